@@ -61,7 +61,8 @@ function tunnelValueSchema(setting: { properties: Json }): Json {
   // In a NetworkPolicy, an empty list admits everyone.
   const from = { type: "array", minItems: 1, items: { ...peer, minProperties: 1 } };
   const ports = { type: "string", pattern: "^[0-9]+-[0-9]+$" };
-  return mapping({ enabled, ...keys, ports, networkPolicy: mapping({ enabled, from }) });
+  const mesh = { enum: ["", "ambient"] };
+  return mapping({ enabled, ...keys, ports, mesh, networkPolicy: mapping({ enabled, from }) });
 }
 
 if (import.meta.main) {

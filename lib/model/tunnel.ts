@@ -32,6 +32,10 @@ export interface TunnelSettings {
   readonly ports: { readonly first: number; readonly last: number };
   readonly portsPerSite: number;
   readonly connectionsPerSite: number;
+  /** Set if the ports may open only behind the mesh's mutual TLS and policies. */
+  readonly mesh?: "ambient" | undefined;
+  /** That of the mesh, if it is not Istio's default. */
+  readonly trustDomain?: string | undefined;
 }
 
 /** The `tunnel` key of a sink. */

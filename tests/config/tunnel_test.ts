@@ -47,6 +47,10 @@ Deno.test("tunnel keys: each mistake has one error, with its position and a reme
     [at("${PINNACE_UNSET}"), /PINNACE_UNSET is not set/],
     ...["21000", "[21000, 21999]", "2-1", "0-5", "1-70000", "1..5"]
       .map((one) => [range(one), /write FIRST-LAST/] as const),
+    [range("21000-21999, mesh: sidecar"), /ambient/],
+    [range("21000-21999, mesh: ambient"), /needs a receiver replica.*; install the receiver chart/],
+    [range("15002-15008, mesh: ambient"), /15006, on which ztunnel listens/],
+    [range("21000-21999, trustDomain: a/b"), /lower-case name/],
     [range("9000-9999"), /includes the port of `receive`/],
     [range("15014-15020"), /includes the port of `admin`/],
     [

@@ -166,6 +166,8 @@ interopTest("chart: passes lint, and names missing or wrong values", ["helm"], a
     [{ tunnel: { enabled: true, ports: "many" } }, "/tunnel/ports"],
     [{ tunnel: { enabled: true, ports: "22000-21000" } }, "ascending range"],
     [{ tunnel: { enabled: true, ports: "15000-15999" } }, "includes ports.admin"],
+    [{ tunnel: { enabled: true, mesh: "sidecar" } }, "/tunnel/mesh"],
+    [{ tunnel: { mesh: "ambient" } }, "set tunnel.enabled"],
     [{ tunnel: { address: "10.0.0.1" } }, "address"],
     [{ tunnel: { networkPolicy: { from: [] } } }, "/tunnel/networkPolicy/from"],
     [{ config: { logs: {} } }, "logs"],
@@ -252,7 +254,10 @@ interopTest("chart: one value turns tunnels on, and the others adjust them", ["h
   assertNotMatch(await render({}), /tunnel|NetworkPolicy/i);
   const standard = await render({ enabled: true });
   assertMatch(standard, /fieldPath: status.podIP\s+- name: OWN/);
-  assertEquals(await render({ enabled: true, ports: null, networkPolicy: null }), standard);
+  assertEquals(
+    await render({ enabled: true, ports: null, mesh: null, networkPolicy: null }),
+    standard,
+  );
   const from = [{ podSelector: { matchLabels: { app: "till" } } }];
   const changed = await render({
     enabled: true,

@@ -115,6 +115,10 @@ async function main(args: readonly string[]): Promise<void> {
   await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), names.includes(ON_NODE));
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
+  if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
+    const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
+    addEventListener("unload", () => print(`not run: ${reason}`));
+  }
   if (args.includes("--full")) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
   const jobs = names.map((name): Job => ({

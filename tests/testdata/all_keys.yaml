@@ -128,6 +128,8 @@ receive:
     ports: 21000-21999 # one for each port of each endpoint
     portsPerSite: 250
     connectionsPerSite: 2048
+    # mesh: ambient              # for a replica in an ambient mesh; default: off
+    trustDomain: cluster.local # of that mesh
     forwarded: false             # true if NAT forwards address here; opens the ports on all interfaces
   enrol: # lets sites join with a token, renew and be revoked; default: disabled
     trustDomain: pinnace.local # sites are named spiffe://DOMAIN/edge/NAME

@@ -12,6 +12,7 @@ import type { SettingsInput } from "../settings/schema.ts";
 import type { SourceFile } from "../source_file.ts";
 import { checkReplicaContent, checkReplicaSettings } from "./replica.ts";
 import { checkSharedOwners } from "./shared_owner.ts";
+import { checkSingleTunnel } from "../settings/tunnel.ts";
 
 export interface RefusalInput {
   readonly settings: Settings;
@@ -45,6 +46,8 @@ export function findRefusals(input: RefusalInput): Refusals {
   const { settings, written, previous, choices, environment, folder } = input;
   const sink = replicaSink(settings);
   if (sink === undefined) {
+    const unsupported = checkSingleTunnel(settings.receive);
+    if (unsupported.length > 0) return { ...NONE, problems: unsupported, keys: REPLICA_KEYS };
     const problems = checkSharedOwners(settings, { folder, environment });
     return problems.length === 0 ? NONE : { ...NONE, problems, keys: ["sinks", "instance"] };
   }

@@ -31,7 +31,7 @@ import {
 import { checkTlsFiles, serverTls } from "./tls.ts";
 import { grantKeys } from "./grants.ts";
 import { describeGrants } from "../../model/grants.ts";
-import { checkReceiveTunnel, receiveTunnel } from "./tunnel.ts";
+import { checkReceiveTunnel, receiveTunnel, trustDomainName } from "./tunnel.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
@@ -66,8 +66,7 @@ const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
 );
 
 const enrol = mapping({
-  trustDomain: z.string().max(253, "must be at most 253 characters long")
-    .regex(/^[a-z\d_-]+(?:\.[a-z\d_-]+)*$/, "must be a lower-case name such as example.org")
+  trustDomain: trustDomainName
     .describe("Sites are named spiffe://DOMAIN/edge/NAME.").default("pinnace.local"),
   lifetime: duration("How long a site's certificate is valid.", "10s", "3650d").prefault("90d"),
   renewAfterExpiry: duration("How long an expired certificate can still be renewed.", "0s", "3650d")

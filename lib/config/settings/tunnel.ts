@@ -49,6 +49,12 @@ function quota(description: string): z.ZodNumber {
   return z.int().min(1, range).max(65535, range).describe(description);
 }
 
+export const trustDomainName = z.string().max(253, "must be at most 253 characters long")
+  .regex(/^[a-z\d_-]+(?:\.[a-z\d_-]+)*$/, "must be a lower-case name such as example.org");
+
+/** https://istio.io/latest/docs/ops/deployment/application-requirements/#ports-used-by-istio */
+const ZTUNNEL_PORTS = [15001, 15006, 15008, 15053];
+
 export const receiveTunnel = advised(
   mapping({
     address: expandable("IP address at which the mesh reaches this receiver."),
@@ -60,6 +66,11 @@ export const receiveTunnel = advised(
       )
       .optional(),
     connectionsPerSite: quota("Most open connections to one site.").default(2048),
+    mesh: z.enum(["ambient"]).describe(
+      "Requires mesh mutual TLS on the ports, and admits only each site's callers. Default: off.",
+    ).optional(),
+    trustDomain: trustDomainName.describe("The mesh's trust domain. Default: cluster.local.")
+      .optional(),
   }, { elsewhere: { allowLocal: "set it in `tunnel` of the edge's sink" } }),
   () => "write { address: 10.0.0.5, ports: 21000-21999 }, or remove `tunnel`",
 ).describe("Forwards connections to the endpoints of edges that ask for it. Default: disabled.")
@@ -75,6 +86,14 @@ export function checkSinkTunnel({ tunnel, tls }: McpSinkSettings, path: Path): P
   return [problem("config/security", path, message, TLS_FOLDER_HINT)];
 }
 
+/** Checks the settings of a process that is not a replica. */
+export function checkSingleTunnel(receive: ReceiveSettings | undefined): Problem[] {
+  if (receive?.tunnel?.mesh === undefined) return [];
+  const message = "`mesh` needs a receiver replica that runs in a pod of the mesh";
+  const hint = "install the receiver chart with `tunnel.mesh`, or remove `mesh`";
+  return [problem("config/security", ["receive", "tunnel", "mesh"], message, hint)];
+}
+
 /** `path` leads to the `tunnel` key. */
 export function checkReceiveTunnel(
   { tunnel, tls }: ReceiveSettings,
@@ -86,6 +105,12 @@ export function checkReceiveTunnel(
   if (tls?.kind !== "folder" && tls?.ca === undefined) {
     const message = "`tunnel` requires mutual TLS, but `receive` has no `tls` with a `ca`";
     problems.push(problem("config/security", path, message, TLS_FOLDER_HINT));
+  }
+  const { first, last } = tunnel.ports;
+  const reserved = tunnel.mesh && ZTUNNEL_PORTS.find((port) => first <= port && port <= last);
+  if (reserved !== undefined) {
+    const message = `the range includes the port ${reserved}, on which ztunnel listens`;
+    problems.push(problem("config/value", [...path, "ports"], message, "choose another range"));
   }
   const expanded = expandTunnel(tunnel, environment);
   if (!expanded.ok) {

@@ -46,7 +46,7 @@ export class ReplicaBackend implements Backend, ReplicaHost {
 
   /** Edges must reach a replica with tunnels during an outage, so it stays in its Service. */
   get whyNotReady(): string | undefined {
-    return this.#tunnelKeeper === undefined ? this.#problem : undefined;
+    return this.#tunnelKeeper === undefined ? this.#problem : this.#tunnelKeeper.whyNotReady;
   }
 
   async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {

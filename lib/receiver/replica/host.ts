@@ -10,7 +10,7 @@ export interface ConnectedReplica
 }
 
 /** Publishes the tunnels of a replica. It outlives each connection to the cluster. */
-export type TunnelKeeper = Pick<Backend, "placementOf" | "handOver">;
+export type TunnelKeeper = Pick<Backend, "placementOf" | "handOver" | "whyNotReady">;
 
 export interface ReplicaHost {
   /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */

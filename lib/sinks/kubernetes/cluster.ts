@@ -15,7 +15,7 @@ import { Readers } from "../../base/indexes/readers.ts";
 import { type LiveObject, OWNER_KEY, summarizeLive } from "./objects.ts";
 import { LabelSearch } from "./api/label_search.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
-import type { Locate } from "./placement.ts";
+import type { TunnelPlaces } from "./placement.ts";
 
 /** Gets the old and the new state of a changed object, each with the keys that find it. */
 export type ChangeListener = (object: LiveObject, keys: readonly string[]) => void;
@@ -50,7 +50,7 @@ export class Cluster implements Disposable {
   /** Aborted on disposal, and with the error as its reason on an outage. */
   readonly signal: AbortSignal;
   /** Set by a replica that has tunnels. */
-  locateTunnel: Locate | undefined;
+  tunnels: TunnelPlaces | undefined;
   readonly #abort = new AbortController();
   readonly #owners: LabelSearch;
   readonly #watches = new Map<string, Watch>();

@@ -7,7 +7,7 @@ import type { StringMap } from "../../wire/messages.ts";
 import { type ApiObject, type ManagedFields, SERVICE } from "./api/resources.ts";
 import { findInvalidMetadata } from "./metadata_limits.ts";
 import { SELECTOR_KEY, type SpecSummary, summarizeSpec } from "./spec_summary.ts";
-import { type Placement, PLACEMENT_KEY, unplace } from "./placement.ts";
+import { type Placement, PLACEMENT_KEY, type PlannedObject, unplace } from "./placement.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 
 export const FIELD_MANAGER = "pinnace";
@@ -65,6 +65,8 @@ export interface LiveObject extends Content {
   readonly hasAppeared?: boolean;
   /** Set if its endpoints are tunnelled. All other fields then describe it as it was planned. */
   readonly tunnel?: Placement;
+  /** The `subjectAltNames` that an entry has for its tunnels. `spec` leaves them out. */
+  readonly addedNames?: readonly string[];
 }
 
 const NONE: StringMap = {};
@@ -94,7 +96,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
   const named = isWritten ? annotations[OWNER_KEY] : undefined; // survives removal of the label
   const owner = kind === SERVICE ? undefined : labels[OWNER_KEY] ?? (named && ownerLabel(named));
   const annotation = owner && annotations[PLACEMENT_KEY];
-  const { spec, tunnel, labels: planned } = unplace(kind, {
+  const { spec, tunnel, addedNames, labels: planned } = unplace(kind, {
     spec: object.spec ?? {},
     labels,
     annotation,
@@ -104,6 +106,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     name: `${metadata.namespace}/${metadata.name}`,
     spec: JSON.stringify(owner === undefined ? {} : spec),
     ...(tunnel && { tunnel }),
+    ...(addedNames && { addedNames }),
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
     generation: metadata.generation ?? 0,
@@ -117,6 +120,10 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     labels: owner === undefined ? NONE : planned,
     annotations: owner === undefined ? NONE : annotations,
   };
+}
+
+export function plannedOf({ kind, name, spec, labels }: LiveObject): PlannedObject {
+  return { kind, name, spec: JSON.parse(spec), labels };
 }
 
 /**

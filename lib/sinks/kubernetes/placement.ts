@@ -10,8 +10,13 @@ import { canonicalJson } from "../../base/canonical_json.ts";
 import { isMapping } from "../../base/is_mapping.ts";
 import type { StringMap } from "../../wire/messages/common.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import type { ObjectName } from "../../model/blocks.ts";
+import { mark, type MeshMarks, unmark } from "./mesh_marks.ts";
 
-/** The annotation with the stand-in as `tunnel`, and its `address` or what was `removed`. JSON. */
+/**
+ * The annotation with the stand-in as `tunnel`, its `address` or what was `removed`, and the record
+ * of any {@link MeshMarks}. JSON.
+ */
 export const PLACEMENT_KEY = "pinnace/tunnel-placement";
 
 /** Validation refuses such an address, so no source can send a stand-in. */
@@ -36,18 +41,33 @@ export interface TunnelUse {
   readonly ports: readonly number[];
 }
 
-export interface Placement extends TunnelUse {
+/** A replica, as the mesh reaches it. */
+export interface Entrance extends Pick<MeshMarks, "identity"> {
+  readonly address: string;
+}
+
+export interface Placement extends TunnelUse, Pick<MeshMarks, "identity"> {
   /** Undefined while the endpoints are removed. */
   readonly address: string | undefined;
 }
 
 /** Returns the address of the replica that listens on all of these ports, if any. */
-export type Locate = (use: TunnelUse) => string | undefined;
+type Locate = (use: TunnelUse) => string | undefined;
 
 interface Content {
   readonly spec: Spec;
   /** The labels in the object's metadata. */
   readonly labels: StringMap;
+}
+
+export interface PlannedObject extends ObjectName, Content {}
+
+/** Tells a writer where tunnels end. */
+export interface TunnelPlaces {
+  /** Returns undefined unless the object's clients can use a replica at once. */
+  locate(use: TunnelUse, object: PlannedObject): Entrance | undefined;
+  /** Returns the `addedNames` of an entry. `inline` is the identity behind its inline endpoints. */
+  namesFor(entry: PlannedObject, inline: string | undefined): readonly string[];
 }
 
 /** An object as it is stored. */
@@ -60,19 +80,33 @@ export function standInFor(receiver: string, source: string): string {
   return `${STAND_IN}${receiver}/${source}`;
 }
 
+export function entranceOf(placement: Placement | undefined): Entrance | undefined {
+  const { address, identity } = placement ?? {};
+  return address === undefined ? undefined : { address, identity };
+}
+
 /** Fills in the address of a planned object, or removes its endpoints if it has none. */
-export function place(kind: string, { spec, labels }: Content, locate: Locate): Placed {
+export function place(
+  kind: string,
+  content: Content,
+  locate: Locate,
+  marks: MeshMarks = {},
+): Placed {
+  const { labels } = content;
+  const { spec, record } = mark(kind, content.spec, marks);
   const use = useOf(kind, spec);
-  if (use === undefined) return { spec, labels, annotation: undefined };
+  if (use === undefined) {
+    return { spec, labels, annotation: spec === content.spec ? undefined : canonicalJson(record) };
+  }
   const tunnel = standInFor(use.receiver, use.source);
   const address = locate(use);
   if (address !== undefined) {
-    const annotation = canonicalJson({ tunnel, address });
+    const annotation = canonicalJson({ tunnel, address, ...record });
     return { spec: withAddress(kind, spec, tunnel, address), labels, annotation };
   }
   if (kind !== WORKLOAD_ENTRY) {
     const { endpoints: removed, ...rest } = spec;
-    return { spec: rest, labels, annotation: canonicalJson({ tunnel, removed }) };
+    return { spec: rest, labels, annotation: canonicalJson({ tunnel, removed, ...record }) };
   }
   const { kept = [], hidden = [] } = Object.groupBy(
     Object.entries(labels),
@@ -88,10 +122,12 @@ export function place(kind: string, { spec, labels }: Content, locate: Locate): 
 /** Reverses {@link place}. Ignores an annotation that does not fit the object. */
 export function unplace(
   kind: string,
-  { annotation, ...stored }: Placed,
-): Content & { readonly tunnel?: Placement } {
-  if (annotation === undefined) return stored;
+  { annotation, ...marked }: Placed,
+): Content & Pick<MeshMarks, "addedNames"> & { readonly tunnel?: Placement } {
+  if (annotation === undefined) return marked;
   const fields = parseMapping(annotation);
+  const { spec: unmarked, identity, addedNames } = unmark(kind, marked.spec, fields);
+  const stored = { ...marked, spec: unmarked, ...(addedNames && { addedNames }) };
   const address = typeof fields.address === "string" ? fields.address : undefined;
   const spec = address !== undefined && typeof fields.tunnel === "string"
     ? withAddress(kind, stored.spec, address, fields.tunnel)
@@ -99,10 +135,11 @@ export function unplace(
   const use = useOf(kind, spec);
   if (use === undefined) return stored;
   const hidden = isMapping(fields.labels) ? fields.labels as StringMap : {};
-  return { spec, labels: { ...hidden, ...stored.labels }, tunnel: { ...use, address } };
+  const tunnel = { ...use, address, ...(identity && { identity }) };
+  return { ...stored, spec, labels: { ...hidden, ...stored.labels }, tunnel };
 }
 
-function useOf(kind: string, spec: Spec): TunnelUse | undefined {
+export function useOf(kind: string, spec: Spec): TunnelUse | undefined {
   const endpoints = (kind === WORKLOAD_ENTRY ? [spec] : mappings(spec.endpoints))
     .filter(({ address }) => typeof address === "string" && address.startsWith(STAND_IN));
   if (endpoints.length === 0) return undefined;

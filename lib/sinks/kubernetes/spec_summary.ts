@@ -36,8 +36,16 @@ export interface SpecSummary {
   readonly selectedAs?: string;
   /** Whether such a WorkloadEntry has {@link UNHEALTHY_LABEL}. */
   readonly isUnhealthy?: boolean;
-  /** The labels that a DestinationRule uses, as `key=value`, or as `key` for any value. */
-  readonly rule?: { readonly host: string; readonly labels: readonly string[] };
+  readonly rule?: RuleSummary;
+}
+
+/** The summary of a DestinationRule. */
+interface RuleSummary {
+  readonly host: string;
+  /** The labels that it uses, as `key=value`, or as `key` for any value. */
+  readonly labels: readonly string[];
+  /** The `sni`, or "", of each setting that verifies a backend by its entry's `subjectAltNames`. */
+  readonly serverNames?: readonly string[];
 }
 
 type Spec = NonNullable<ApiObject["spec"]>;
@@ -58,7 +66,7 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
     return { ...plain, selectedAs, isUnhealthy: UNHEALTHY_LABEL in labels };
   }
   if (kind !== "DestinationRule") return plain;
-  return { ...plain, rule: { host: String(spec.host), labels: usedLabels(spec) } };
+  return { ...plain, rule: summarizeRule(spec) };
 }
 
 function summarizeEntry(spec: Spec, digest: string): SpecSummary {
@@ -84,16 +92,21 @@ function selectorOf(labels: unknown): Pick<SpecSummary, "selector"> {
   return isMapping(labels) ? { selector: labels as StringMap } : {};
 }
 
-function usedLabels(spec: Spec): string[] {
+function summarizeRule(spec: Spec): RuleSummary {
   const subsets = mappings(spec.subsets);
   const child = (parents: readonly Spec[], key: string) => mappings(parents.map((one) => one[key]));
   const policies = child([spec, ...subsets], "trafficPolicy")
     .flatMap((policy) => [policy, ...mappings(policy.portLevelSettings)]);
   const localities = child(child(policies, "loadBalancer"), "localityLbSetting");
-  return [
+  const labels = [
     ...child(subsets, "labels").flatMap(Object.entries).map(([key, value]) => `${key}=${value}`),
     ...localities.flatMap(({ failoverPriority }) => list(failoverPriority).map(String)),
   ];
+  const serverNames = child(policies, "tls")
+    .filter(({ mode }) => mode === "SIMPLE" || mode === "MUTUAL")
+    .filter((tls) => !tls.insecureSkipVerify && list(tls.subjectAltNames).length === 0)
+    .map(({ sni = "" }) => String(sni));
+  return { host: String(spec.host), labels, ...(serverNames.length > 0 && { serverNames }) };
 }
 
 export function list(value: unknown): readonly unknown[] {

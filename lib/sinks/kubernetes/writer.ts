@@ -13,6 +13,7 @@ import {
   isGone,
   type LiveObject,
   manifestOf,
+  plannedOf,
   sharesSpec,
   summarizeDesired,
   summarizeLive,
@@ -21,8 +22,16 @@ import type { Write } from "./plan.ts";
 import { TIMED_OUT } from "./api/client.ts";
 import type { ObjectName } from "../../model/blocks.ts";
 import { OBJECT } from "./api/reply_shapes.ts";
-import { place, type Placed, PLACEMENT_KEY, type TunnelUse } from "./placement.ts";
-import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import {
+  type Entrance,
+  entranceOf,
+  place,
+  type Placed,
+  PLACEMENT_KEY,
+  type PlannedObject,
+  useOf,
+} from "./placement.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { type Departure, handoverMetadata } from "./departure.ts";
 
 /** A failed request. */
@@ -99,7 +108,8 @@ export class Writer {
       if (live !== undefined && isGone(live)) return await this.#awaitDeletion(live);
       const spec = endpoints ? { ...JSON.parse(live!.spec), endpoints } : manifest.spec;
       const { labels = {} } = manifest.metadata;
-      const placed = place(kind, { spec, labels }, (use) => this.#addressFor(use, write.live));
+      const planned = { kind, name, spec, labels };
+      const placed = this.#place(planned, this.#entranceFor(planned, live));
       if (endpoints) return await this.#replaceSpec(live!, placed);
       if (!isDryRun && live && needsReplace(live, resource, placed)) {
         live = await this.#replaceSpec(live, placed);
@@ -182,18 +192,26 @@ export class Writer {
     return this.#resultOf(live, this.#patch(live, "", MERGE_PATCH, { ...fields, metadata }));
   }
 
-  /** Gives tunnelled endpoints another address, or removes them. */
-  move(live: LiveObject, address: string | undefined): Promise<UpdateResult> {
-    const planned = { spec: JSON.parse(live.spec), labels: live.labels };
-    const placed = place(live.kind, planned, () => address);
-    return this.#resultOf(live, this.#replaceSpec(live, placed));
+  /** Gives tunnelled endpoints another replica, or removes them. Also updates `addedNames`. */
+  move(live: LiveObject, entrance: Entrance | undefined): Promise<UpdateResult> {
+    return this.#resultOf(live, this.#replaceSpec(live, this.#place(plannedOf(live), entrance)));
+  }
+
+  #place(planned: PlannedObject, entrance: Entrance | undefined): Placed {
+    const { address, identity } = entrance ?? {};
+    const addedNames = planned.kind === SERVICE_ENTRY
+      ? this.#cluster.tunnels?.namesFor(planned, identity)
+      : undefined;
+    return place(planned.kind, planned, () => address, { identity, addedNames });
   }
 
   /** Only {@link move} removes an address, because its caller has verified that the tunnel is down. */
-  #addressFor(use: TunnelUse, live: LiveObject | undefined): string | undefined {
-    const { receiver, source, address } = live?.tunnel ?? {};
-    const current = receiver === use.receiver && source === use.source ? address : undefined;
-    return this.#cluster.locateTunnel?.(use) ?? current;
+  #entranceFor(planned: PlannedObject, live: LiveObject | undefined): Entrance | undefined {
+    const use = useOf(planned.kind, planned.spec);
+    if (use === undefined) return undefined;
+    const isSame = live?.tunnel?.receiver === use.receiver && live.tunnel.source === use.source;
+    const current = isSame ? entranceOf(live.tunnel) : undefined;
+    return this.#cluster.tunnels?.locate(use, planned) ?? current;
   }
 
   async #resultOf(live: LiveObject, request: Promise<unknown>): Promise<UpdateResult> {

@@ -36,9 +36,13 @@ tunnel:
   enabled: false
   # All sites share these ports. Each port of each endpoint takes one.
   ports: 21000-21999
+  # `ambient` puts the pods into Istio's ambient mesh. Those ports then require mutual TLS, and admit
+  # only each site's callers. Also set trustDomain if the mesh's is not cluster.local.
+  mesh: ""
   networkPolicy:
     enabled: true
     # The NetworkPolicy peers that may connect to those ports. Default: every pod of the cluster.
+    # It does not apply to clients that come through the mesh.
     from: [{ namespaceSelector: {} }]
 
 statusPage:
@@ -99,7 +103,7 @@ podSecurityContext:
   fsGroup: 65532
   seccompProfile: { type: RuntimeDefault }
 
-# The receiver stays outside the mesh, because the edges have no mesh identity.
+# The receiver stays outside the mesh, unless tunnel.mesh is set.
 podLabels:
   sidecar.istio.io/inject: "false"
   istio.io/dataplane-mode: none

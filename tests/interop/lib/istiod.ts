@@ -101,8 +101,9 @@ export class Istiod implements AsyncDisposable {
     kubeconfig: string,
     mesh: object = {},
     env: Readonly<Record<string, string>> = {},
+    moreFlags: Readonly<Record<string, string>> = {},
   ): Promise<Istiod> {
-    return Istiod.#start(kubeconfig, mesh, { PILOT_ENABLE_AMBIENT: "true", ...env });
+    return Istiod.#start(kubeconfig, mesh, { PILOT_ENABLE_AMBIENT: "true", ...env }, moreFlags);
   }
 
   /** `cluster` is the path of a kubeconfig, or a fake that is disposed with istiod. */

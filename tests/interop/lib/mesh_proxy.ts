@@ -36,13 +36,28 @@ const { root: TYPES } = protobuf.parse(`
   message Any { bytes value = 2; }
 
   message Address { Workload workload = 1; Service service = 2; }
-  message Service { string hostname = 3; repeated NetworkAddress addresses = 4; repeated Port ports = 5; }
+  message Service {
+    string hostname = 3;
+    repeated NetworkAddress addresses = 4;
+    repeated Port ports = 5;
+    repeated string subject_alt_names = 6;
+  }
   message NetworkAddress { bytes address = 2; }
-  message Workload { repeated bytes addresses = 3; map<string, PortList> services = 22; }
+  message Workload {
+    string name = 1;
+    repeated bytes addresses = 3;
+    uint32 tunnel_protocol = 5;
+    repeated string authorization_policies = 16;
+    map<string, PortList> services = 22;
+  }
   message PortList { repeated Port ports = 1; }
   message Port { uint32 service_port = 1; uint32 target_port = 2; }
 
-  message Authorization { Action action = 4; }
+  message Authorization { Action action = 4; repeated Group groups = 5; }
+  message Group { repeated Rules rules = 1; }
+  message Rules { repeated Match matches = 2; }
+  message Match { repeated StringMatch namespaces = 1; repeated uint32 destination_ports = 9; }
+  message StringMatch { string exact = 1; }
   enum Action { ALLOW = 0; DENY = 1; }
 
   message NameTable { map<string, NameInfo> table = 1; }
@@ -61,8 +76,22 @@ interface PortList {
 }
 
 interface Address {
-  readonly service: { addresses: { address: Uint8Array }[] } & PortList | null;
-  readonly workload: { addresses: Uint8Array[]; services: Record<string, PortList> } | null;
+  readonly service:
+    | { addresses: { address: Uint8Array }[]; subjectAltNames: string[] } & PortList
+    | null;
+  readonly workload: {
+    name: string;
+    tunnelProtocol: number;
+    authorizationPolicies: string[];
+    addresses: Uint8Array[];
+    services: Record<string, PortList>;
+  } | null;
+}
+
+interface Authorization {
+  readonly groups: {
+    rules: { matches: { namespaces: { exact: string }[]; destinationPorts: number[] }[] }[];
+  }[];
 }
 
 /** A service as ztunnel knows it. The addresses are IPv4 only, and sorted. */
@@ -167,6 +196,34 @@ export class MeshProxy implements Disposable {
     const actions = TYPES.lookupEnum("Action").valuesById;
     const all = this.#decoded<{ action: number }>(AUTHORIZATION);
     return new Map(all.map(([name, { action }]) => [name, actions[action]!]));
+  }
+
+  /** Returns the namespaces and ports in the policy `namespace/name`. */
+  matches(name: string): { namespaces: string[]; ports: number[] } {
+    const { groups = [] } = new Map(this.#decoded<Authorization>(AUTHORIZATION)).get(name) ?? {};
+    const all = groups.flatMap(({ rules }) => rules).flatMap(({ matches }) => matches);
+    return {
+      namespaces: all.flatMap(({ namespaces }) => namespaces).map(({ exact }) => exact),
+      ports: all.flatMap(({ destinationPorts }) => destinationPorts),
+    };
+  }
+
+  /** Returns the sorted names of the policies that select a pod. */
+  policiesOf(pod: string): string[] {
+    return this.#decoded<Address>(ADDRESS)
+      .flatMap(([, { workload }]) => workload?.name === pod ? workload.authorizationPolicies : [])
+      .sort();
+  }
+
+  /** Returns the identities that `namespace/host` accepts, and its workloads' sorted transports. */
+  security(name: string): { names: string[]; transports: string[] } {
+    const all = new Map(this.#decoded<Address>(ADDRESS));
+    const members = [...all.values()].filter(({ workload }) => workload?.services[name]);
+    return {
+      names: all.get(name)?.service?.subjectAltNames ?? [],
+      transports: members.map(({ workload }) => workload!.tunnelProtocol ? "hbone" : "plain")
+        .sort(),
+    };
   }
 
   /** Returns the DNS table: the IP addresses by host. */

@@ -7,9 +7,10 @@ import { Writer } from "../../../sinks/kubernetes/writer.ts";
 import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";
 import type { Finding } from "../../../model/finding.ts";
 import { isGone, type LiveObject } from "../../../sinks/kubernetes/objects.ts";
-import { addressIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
+import { entranceIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import type { EntryNames } from "./mesh/entry_names.ts";
 
 /** The time before a refused write is tried again, in milliseconds. */
 const RETRY_AFTER = 5000;
@@ -19,6 +20,7 @@ const MAX_FINDINGS = 50;
 export class Follower {
   readonly #context: TunnelContext;
   readonly #identity: string | undefined;
+  readonly #names: EntryNames | undefined;
   /** The last refusal, by source. */
   readonly #failures = new Map<string, { readonly finding: Finding; readonly retryAt: number }>();
   /** The sources whose tunnel or objects have changed, or whose objects were misplaced. */
@@ -26,9 +28,10 @@ export class Follower {
   #areAllOutdated = true;
 
   /** `identity` is undefined if this replica holds no tunnels. */
-  constructor(context: TunnelContext, identity: string | undefined) {
+  constructor(context: TunnelContext, identity: string | undefined, names?: EntryNames) {
     const { cluster, directory } = this.#context = context;
     this.#identity = identity;
+    this.#names = names;
     cluster.subscribe(({ tunnel }) => {
       if (tunnel !== undefined) this.#outdated.add(tunnel.source);
     });
@@ -77,9 +80,11 @@ export class Follower {
 
   #misplaced(objects: readonly LiveObject[], record: TunnelRecord | undefined): LiveObject[] {
     if (record?.holder !== undefined && record.holder !== this.#identity) return [];
-    return objects.filter((live) =>
-      !isGone(live) && live.tunnel!.address !== addressIn(record, live.tunnel!.ports)
-    );
+    return objects.filter((live) => {
+      const { address, identity, ports } = live.tunnel!;
+      const wanted = entranceIn(record, ports);
+      return !isGone(live) && (address !== wanted?.address || identity !== wanted?.identity);
+    });
   }
 
   /** The Lease is read after the objects, so a write conflicts with that of any later holder. */
@@ -89,10 +94,12 @@ export class Follower {
     const record = lease && readTunnel(lease);
     const writer = new Writer(cluster, source, cluster.signal, undefined);
     const written: (string | undefined)[] = [];
-    await forEachConcurrently(this.#misplaced(objects, record), MAX_SLOW, async (live) => {
-      const address = addressIn(record, live.tunnel!.ports);
-      const result = await writer.move(live, address);
-      if (result === "updated") written.push(address);
+    const misplaced = this.#misplaced(objects, record);
+    await this.#names?.prepare(misplaced, record?.identity);
+    await forEachConcurrently(misplaced, MAX_SLOW, async (live) => {
+      const entrance = entranceIn(record, live.tunnel!.ports);
+      const result = await writer.move(live, entrance);
+      if (result === "updated") written.push(entrance?.address);
       else if (result !== undefined) {
         const message =
           `its endpoints cannot follow the tunnel of ${source}: ${result.problem.message}`;

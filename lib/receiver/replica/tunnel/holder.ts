@@ -17,6 +17,8 @@ import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
 import { servedBox } from "./served_box.ts";
+import { Protection } from "./mesh/protection.ts";
+import type { Site, SitePolicies } from "./mesh/site_policies.ts";
 
 /** A tunnel that returns within this time keeps its endpoints. Milliseconds. */
 const RELEASE_AFTER = 3000;
@@ -38,9 +40,7 @@ interface Listeners extends Pick<TunnelRecord, "listening" | "taken"> {
   readonly at: number;
 }
 
-interface HeldTunnel {
-  readonly source: string;
-  readonly leaseName: string;
+interface HeldTunnel extends Site {
   status: TunnelStatus;
   lastUp: number;
   listeners?: Listeners;
@@ -65,9 +65,12 @@ export class TunnelHolder implements TunnelKeeper {
   readonly identity: string;
   readonly hub: TunnelHub;
   readonly settings: TunnelSettings;
+  /** Set if the ports may open only while the mesh protects them. */
+  readonly protection: Protection | undefined;
   readonly #clock: Clock;
   readonly #held = new Map<string, HeldTunnel>();
   #isLeaving = false;
+  #hasBeenReady = false;
   #connection: Connection | undefined;
 
   constructor(hub: TunnelHub, settings: TunnelSettings, instance: string, clock: Clock) {
@@ -75,6 +78,17 @@ export class TunnelHolder implements TunnelKeeper {
     this.hub = hub;
     this.settings = settings;
     this.#clock = clock;
+    this.protection = settings.mesh && new Protection(instance, settings.trustDomain);
+  }
+
+  get sites(): ReadonlySet<Site> {
+    return new Set(this.#held.values());
+  }
+
+  /** A pod that the mesh has never protected must not replace one that carries traffic. */
+  get whyNotReady(): string | undefined {
+    this.#hasBeenReady ||= this.#whyClosed === undefined;
+    return this.#hasBeenReady ? undefined : this.#whyClosed;
   }
 
   /** The sources that have ports which cannot be opened, each with a reason. */
@@ -97,6 +111,8 @@ export class TunnelHolder implements TunnelKeeper {
     const isolation = this.#isolation;
     const isPublished = this.#held.get(source)?.isPublished === true;
     const served = servedBox(directory.records, source);
+    const closed = this.#whyClosed;
+    if (closed !== undefined) return { served, isPublished, isolation: closed, refusal: closed };
     if (isPublished) return { served, isPublished, isolation };
     const stored = directory.records.get(tunnelLeaseName(source))?.tunnel;
     const isElsewhere = stored?.holder !== undefined && stored.status.state === "up";
@@ -122,7 +138,7 @@ export class TunnelHolder implements TunnelKeeper {
   }
 
   /** Sends no request unless something has changed. Calls must not overlap. */
-  async sync(ports: ClusterPorts): Promise<void> {
+  async sync(ports: ClusterPorts, policies?: SitePolicies): Promise<void> {
     const { context } = this.#connection!;
     const statuses = this.hub.statuses();
     for (const [source, status] of statuses) {
@@ -137,6 +153,9 @@ export class TunnelHolder implements TunnelKeeper {
     const now = this.#clock.now();
     const due = new Map<HeldTunnel, readonly unknown[]>();
     for (const held of this.#held.values()) {
+      // Its callers may be outdated, and taking the Lease with no port would remove the endpoints.
+      const awaitsPolicy = policies?.hasTried(held) === false && this.#whyClosed === undefined;
+      if (awaitsPolicy && !held.isPublished) continue;
       const inputs = this.#inputsOf(held, statuses.get(held.source), ports);
       if (isSettled(held, inputs, now)) held.lastUp = now;
       else due.set(held, inputs);
@@ -151,10 +170,11 @@ export class TunnelHolder implements TunnelKeeper {
 
   /** Lists all that the sync of a tunnel reads, except for the time and the counters. */
   #inputsOf(
-    { source, leaseName }: HeldTunnel,
+    held: HeldTunnel,
     status: TunnelStatus | undefined,
     ports: ClusterPorts,
   ): unknown[] {
+    const { source, leaseName } = held;
     const current = this.hub.current(source);
     return [
       this.#connection!.context.directory.records.get(leaseName),
@@ -165,8 +185,24 @@ export class TunnelHolder implements TunnelKeeper {
       status?.state,
       status?.lastError?.at,
       status?.deadBackends?.map(({ target }) => target).join(),
-      ...ports.of(source),
+      ...this.#allowed(held, ports),
     ];
+  }
+
+  /** A port opens once only its own site's policy has it. From then on, the mesh decides. */
+  #allowed({ source, leaseName, listeners }: HeldTunnel, ports: ClusterPorts): PortLease[] {
+    if (this.protection === undefined) return ports.of(source);
+    const { state, policies } = this.protection;
+    if (state.is !== "protected") return [];
+    return ports.of(source).filter(({ port }) =>
+      policies.isExclusive(leaseName, port) || listeners?.listening.includes(port)
+    );
+  }
+
+  get #whyClosed(): string | undefined {
+    const state = this.protection?.state;
+    if (state === undefined || state.is === "protected") return undefined;
+    return `the receiver's tunnel ports are closed, because ${state.reason}`;
   }
 
   /** `readAt` is the time of the inputs. */
@@ -193,7 +229,7 @@ export class TunnelHolder implements TunnelKeeper {
 
   async #sync(held: HeldTunnel, ports: ClusterPorts, context: TunnelContext): Promise<void> {
     const { source } = held;
-    await this.#listen(held, ports.of(source), context);
+    await this.#listen(held, this.#allowed(held, ports), context);
     const now = this.#clock.now();
     held.status = this.hub.status(source) ?? { ...held.status, state: "down", connections: 0 };
     if (held.status.state === "up") held.lastUp = now;
@@ -269,10 +305,12 @@ export class TunnelHolder implements TunnelKeeper {
 
   #describe({ source, status, listeners }: HeldTunnel, isOver: boolean): TunnelRecord {
     const { listening, taken, error } = listeners!;
+    const state = this.protection?.state;
     const record = {
       source,
       holder: isOver ? undefined : this.identity,
       address: this.settings.address,
+      identity: state?.is === "protected" ? state.identity : undefined,
       process: this.hub.current(source)?.liveProcess,
       listening,
       taken,

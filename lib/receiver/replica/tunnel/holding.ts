@@ -29,7 +29,7 @@ export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding
   ) {
     return true;
   }
-  if (differs(({ process }) => process)) return true;
+  if (differs((one) => [one.process, one.identity])) return true;
   if (sinceWrite < WRITE_INTERVAL.backends) return false;
   if (differs(({ status }) => status.deadBackends?.map(({ target }) => target))) return true;
   if (sinceWrite < WRITE_INTERVAL.error) return false;

@@ -11,7 +11,7 @@ import type { PortLease } from "../../../tunnel/port_table.ts";
 import { MANAGED_BY, ownerSlug } from "../../../sinks/kubernetes/objects.ts";
 import { instanceOf, type LeaseObject, ROLE_KEY } from "../lease_rules.ts";
 import { list, mappings } from "../../../sinks/kubernetes/spec_summary.ts";
-import { parseMapping } from "../../../sinks/kubernetes/placement.ts";
+import { type Entrance, parseMapping } from "../../../sinks/kubernetes/placement.ts";
 
 /** The annotation with a Lease's content, as JSON. */
 const RECORD_KEY = "pinnace/record";
@@ -22,6 +22,8 @@ export interface TunnelRecord {
   /** The identity in the Lease of the replica that has the tunnel. Undefined once it is released. */
   readonly holder: string | undefined;
   readonly address: string;
+  /** The SPIFFE ID of that replica, if the mesh protects its ports. */
+  readonly identity?: string | undefined;
   /** The edge process whose configuration is served, while its tunnel shows that it runs. */
   readonly process?: string | undefined;
   readonly listening: readonly number[];
@@ -52,13 +54,14 @@ export function portLease({ port, ...content }: PortLease, version?: string): Le
 /** Returns undefined for any other Lease, and for a damaged one. */
 export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
   if (lease.metadata.labels?.[ROLE_KEY] !== "tunnel") return undefined;
-  const { source, address, process, listening, taken, status } = contentOf(lease);
+  const { source, address, identity, process, listening, taken, status } = contentOf(lease);
   if (typeof source !== "string" || typeof address !== "string") return undefined;
   if (lease.metadata.name !== tunnelLeaseName(source) || !isMapping(status)) return undefined;
   return {
     source,
     holder: lease.spec?.holderIdentity || undefined,
     address,
+    ...(typeof identity === "string" && { identity }),
     ...(typeof process === "string" && { process }),
     listening: list(listening).map(readNumber),
     taken: list(taken).map(readNumber),
@@ -89,6 +92,15 @@ export function addressIn(
 ): string | undefined {
   if (record?.holder === undefined) return undefined;
   return ports.every((port) => record.listening.includes(port)) ? record.address : undefined;
+}
+
+/** Like {@link addressIn}, with the holder's mesh identity. */
+export function entranceIn(
+  record: TunnelRecord | undefined,
+  ports: readonly number[],
+): Entrance | undefined {
+  const address = addressIn(record, ports);
+  return address === undefined ? undefined : { address, identity: record!.identity };
 }
 
 /** Returns the record of a tunnel whose replica has stopped at the time `at`. */

@@ -13,7 +13,7 @@ import { TunnelHolder } from "./holder.ts";
 import { cannotWatch, type TunnelContext } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { SourcePorts } from "./source_ports.ts";
-import { addressIn } from "./records.ts";
+import { entranceIn } from "./records.ts";
 import { liveTunnel } from "../lease_records.ts";
 import { DeadReplicas, SETTLING_TIME } from "./dead_replicas.ts";
 import { ReplicaLease } from "../replica_lease.ts";
@@ -26,6 +26,10 @@ import { refuseRival } from "./served_box.ts";
 import { Throttle } from "../../../log/throttle.ts";
 import { errorMessage } from "../../../base/error_message.ts";
 import type { TunnelSettings } from "../../../model/tunnel.ts";
+import { shortHostDomain } from "../../../model/full_host.ts";
+import type { TunnelPlaces } from "../../../sinks/kubernetes/placement.ts";
+import { EntryNames } from "./mesh/entry_names.ts";
+import { MeshTunnels } from "./mesh/mesh_tunnels.ts";
 
 /** Milliseconds. */
 const INTERVALS = { follow: 100, hold: 250, deadReplicas: 1000, sweep: 5000, retry: 1000 };
@@ -56,12 +60,17 @@ export class ReplicaTunnels {
   readonly #holder: TunnelHolder | undefined;
   readonly #ports: ClusterPorts;
   readonly #follower: Follower;
+  readonly #names: EntryNames;
+  readonly #mesh: MeshTunnels | undefined;
   /** Relates the Lease of each tunnel that is held to the address of its replica. */
   readonly #addresses = new Relation();
   readonly #sources = new Map<string, Pick<SourcePorts<never>, "wake" | "wanted">>();
 
   /** Runs as long as the cluster. */
-  constructor(context: TunnelContext, { holder, ownLeases, isAfterOutage }: TunnelsOptions) {
+  constructor(
+    context: TunnelContext & Pick<SinkContext, "settings">,
+    { holder, ownLeases, isAfterOutage }: TunnelsOptions,
+  ) {
     const { cluster, directory, leases } = this.#context = context;
     this.#holder = holder;
     this.#ports = new ClusterPorts(leases, (source) => this.#sources.get(source)?.wake());
@@ -70,11 +79,9 @@ export class ReplicaTunnels {
       this.#ports.learn(name, record);
       this.#addresses.set(name, record?.tunnel?.holder ? [record.tunnel.address] : []);
     });
-    cluster.locateTunnel = ({ receiver, source, ports }) => {
-      if (receiver !== leases.namespace) return undefined;
-      return addressIn(liveTunnel(directory.records, source, directory.now), ports);
-    };
-    this.#follower = new Follower(context, holder?.identity);
+    this.#names = new EntryNames(context, () => shortHostDomain(context.settings().defaults));
+    cluster.tunnels = placesOf(context, this.#names);
+    this.#follower = new Follower(context, holder?.identity, this.#names);
     // This Lease is left to expire, because the tunnels stay when the sink connects again.
     const lease = holder && new ReplicaLease(cluster, ownLeases, holder.identity);
     const outageEnd = isAfterOutage ? cluster.clock.now() : -Infinity;
@@ -89,11 +96,23 @@ export class ReplicaTunnels {
     this.#repeat(() => this.#follower.follow(), INTERVALS.follow);
     this.#repeat(() => dead.release(), INTERVALS.deadReplicas);
     this.#repeat(() => sweeper.sweep(), INTERVALS.sweep);
+    this.#repeat(() => this.#names.follow(), INTERVALS.follow);
+    this.#repeat(() => this.#names.sweep(), INTERVALS.sweep);
     if (holder === undefined || lease === undefined) return;
     holder.connect(context, lease, isUnsettled);
+    this.#mesh = holder.protection && new MeshTunnels({
+      context,
+      protection: holder.protection,
+      holder: holder.identity,
+      ports: this.#ports,
+      names: this.#names,
+      rules: context.settings,
+      sites: () => holder.sites,
+      repeat: (task, interval) => this.#repeat(task, interval),
+    });
     this.#repeat(async () => {
       await lease.start().catch((error) => cluster.fail(error));
-      await holder.sync(this.#ports);
+      await holder.sync(this.#ports, this.#mesh?.policies);
     }, INTERVALS.hold);
   }
 
@@ -114,7 +133,12 @@ export class ReplicaTunnels {
       }];
     }
     const errors = this.#holder?.listenErrors.slice(0, MAX_FINDINGS) ?? [];
-    return [...this.#follower.findings, ...errors.map(portFinding)];
+    return [
+      ...this.#mesh?.findings ?? [],
+      ...this.#names.findings.slice(0, MAX_FINDINGS),
+      ...this.#follower.findings,
+      ...errors.map(portFinding),
+    ];
   }
 
   /** Returns undefined if this replica offers no tunnels. Its receiver then refuses marked objects. */
@@ -147,7 +171,7 @@ export class ReplicaTunnels {
   }
 
   /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */
-  #repeat(task: () => Promise<void>, interval: number): void {
+  #repeat(task: () => Promise<void> | void, interval: number): void {
     const { cluster, directory, log } = this.#context;
     const failures = new Throttle({ period: 60_000 });
     void cluster.monitor(async () => {
@@ -164,6 +188,18 @@ export class ReplicaTunnels {
       }
     }, interval);
   }
+}
+
+function placesOf({ directory, leases }: TunnelContext, names: EntryNames): TunnelPlaces {
+  return {
+    locate: ({ receiver, source, ports }, object) => {
+      if (receiver !== leases.namespace) return undefined;
+      const entrance = entranceIn(liveTunnel(directory.records, source, directory.now), ports);
+      // The follower prepares such entries, and then places the object.
+      return names.rejecting(object, entrance?.identity).length > 0 ? undefined : entrance;
+    },
+    namesFor: (entry, inline) => names.namesFor(entry, inline),
+  };
 }
 
 function portFinding(reason: string): Finding {

@@ -52,10 +52,14 @@ export class LabelUsers {
   }
 
   #usedLive(host: string): string[] {
-    const shortHost = host.split(".")[0]!;
-    return [host, shortHost]
-      .flatMap((written) => [...this.#objects.find(ruleKey(written))])
-      .filter(({ name, rule }) => fullHost(rule!.host, namespaceOf(name), this.#domain) === host)
-      .flatMap(({ rule }) => rule!.labels);
+    return liveRulesFor(this.#objects, host, this.#domain).flatMap(({ rule }) => rule!.labels);
   }
+}
+
+/** Returns the DestinationRules that have exactly this host, once `domain` completes short ones. */
+export function liveRulesFor(objects: ObjectIndex, host: string, domain: string): LiveObject[] {
+  const shortHost = host.split(".")[0]!;
+  return [host, shortHost]
+    .flatMap((written) => [...objects.find(ruleKey(written))])
+    .filter(({ name, rule }) => fullHost(rule!.host, namespaceOf(name), domain) === host);
 }

@@ -125,6 +125,22 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
   resourceNames: [pinnace-enrolment]
   verbs: [get]
 {{- end }}
+{{- if include "receiver.isAmbient" . }}
+- apiGroups: [security.istio.io]
+  resources: [authorizationpolicies]
+  verbs: [list, watch, create, update, delete]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get]
+{{- end }}
+{{- end }}
+
+{{/* Not empty if the replicas are in the ambient mesh. */}}
+{{- define "receiver.isAmbient" -}}
+{{- if and (.Values.tunnel).mesh (not .Values.tunnel.enabled) -}}
+{{- fail "tunnel.mesh protects the tunnel's ports: set tunnel.enabled, or remove tunnel.mesh" -}}
+{{- end -}}
+{{- if (.Values.tunnel).mesh }}true{{ end -}}
 {{- end }}
 
 {{/*
@@ -223,7 +239,8 @@ subjects:
 {{- if (.Values.enrol).enabled }}{{ $_ := set $receive "enrol" (omit .Values.enrol "enabled") }}{{ end -}}
 {{- if (.Values.tunnel).enabled -}}
 {{- $tunnel := dict "address" "${TUNNEL_POD_IP}" "ports" (include "receiver.tunnelPorts" .) -}}
-{{- $_ := set $receive "tunnel" (merge $tunnel (omit .Values.tunnel "enabled" "networkPolicy")) -}}
+{{- with .Values.tunnel.mesh }}{{ $_ := set $tunnel "mesh" . }}{{ end -}}
+{{- $_ := set $receive "tunnel" (merge $tunnel (omit .Values.tunnel "enabled" "mesh" "networkPolicy")) -}}
 {{- end -}}
 {{- /* An address without a host listens on IPv4 and IPv6. A pod may have either. */ -}}
 {{- $_ := set $receive "address" (printf ":%d" (int .Values.ports.receive)) -}}

@@ -4,6 +4,8 @@
 {{- $podIp := dict "fieldRef" (dict "fieldPath" "status.podIP") -}}
 {{- $env = prepend $env (dict "name" "TUNNEL_POD_IP" "valueFrom" $podIp) -}}
 {{- end -}}
+{{- $labels := include "receiver.labels" . | fromYaml -}}
+{{- if include "receiver.isAmbient" . }}{{ $_ := set $labels "istio.io/dataplane-mode" "ambient" }}{{ end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -18,7 +20,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- merge (include "receiver.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+        {{- merge $labels .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         # Some settings apply only at startup, so a new configuration replaces the pods.
         checksum/config: {{ include "receiver.config" . | sha256sum | quote }}

@@ -15,6 +15,10 @@ spec:
     - ports:
         - { protocol: TCP, port: {{ int .Values.ports.receive }} }
         - { protocol: TCP, port: {{ int .Values.ports.admin }} }
+        {{- if include "receiver.isAmbient" . }}
+        # Clients in the mesh reach every port through this one, where ztunnel authorizes them.
+        - { protocol: TCP, port: 15008 }
+        {{- end }}
     - ports:
         - { protocol: TCP, port: {{ first $range }}, endPort: {{ last $range }} }
       from:

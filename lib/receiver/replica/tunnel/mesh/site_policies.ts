@@ -1,0 +1,151 @@
+/**
+ * Keeps one AuthorizationPolicy for the ports of each source.
+ *
+ * The replica that holds a tunnel writes its callers. Others may have other settings, or no site
+ * records yet. A source without a tunnel has no open port, so its callers can wait.
+ */
+import { forEachConcurrently } from "../../../../base/semaphore.ts";
+import { policyOf, type SourceRules } from "../../../../ingest/source_rules.ts";
+import type { Finding } from "../../../../model/finding.ts";
+import type { PortLease } from "../../../../tunnel/port_table.ts";
+import { ApiError } from "../../../../sinks/kubernetes/api/errors.ts";
+import { MAX_SLOW } from "../../../../sinks/kubernetes/steps.ts";
+import type { TunnelContext } from "../context.ts";
+import type { ClusterPorts } from "../ports.ts";
+import { portLeaseName, readPort, tunnelLeaseName } from "../records.ts";
+import { omittedCallers, unwritablePolicy } from "./findings.ts";
+import { callersOf, type Policy } from "./policy.ts";
+import type { Protection } from "./protection.ts";
+
+/** The time before a refused write is tried again, in milliseconds. */
+const RETRY_AFTER = 5000;
+
+/** The last attempt for one source. */
+interface Attempt {
+  /** Another is due when the policy, or one of the other inputs, changes. */
+  readonly policy: Policy | undefined;
+  readonly inputs: readonly unknown[];
+  readonly retryAt: number;
+  readonly finding: Finding | undefined;
+}
+
+export interface SitePoliciesOptions {
+  readonly context: TunnelContext;
+  readonly protection: Pick<Protection, "state" | "policies">;
+  readonly ports: ClusterPorts;
+  readonly rules: () => SourceRules;
+  /** The identity of this replica in the Leases of tunnels. */
+  readonly holder: string;
+}
+
+/** A source whose tunnel reaches this replica. Its policy has the name of its Lease. */
+export interface Site {
+  readonly source: string;
+  readonly leaseName: string;
+}
+
+export class SitePolicies {
+  readonly #options: SitePoliciesOptions;
+  readonly #attempts = new Map<Site, Attempt>();
+  #pruneFailures: readonly Finding[] = [];
+
+  constructor(options: SitePoliciesOptions) {
+    this.#options = options;
+  }
+
+  get findings(): Finding[] {
+    const own = [...this.#attempts.values()].flatMap(({ finding }) => finding ?? []);
+    return [...own, ...this.#pruneFailures];
+  }
+
+  hasTried(site: Site): boolean {
+    return this.#attempts.has(site);
+  }
+
+  /** Sends no request unless something has changed. */
+  async update(sites: ReadonlySet<Site>): Promise<void> {
+    const { state } = this.#options.protection;
+    for (const site of this.#attempts.keys()) {
+      if (!sites.has(site)) this.#attempts.delete(site);
+    }
+    if (state.is !== "protected") return;
+    const due = [...sites].filter((site) => this.#isDue(site, state.baseline));
+    await forEachConcurrently(due, MAX_SLOW, (site) => this.#update(site, state.baseline));
+  }
+
+  /** Removes from every site's policy the ports that it no longer has. */
+  async prune(): Promise<void> {
+    const { context, protection: { state, policies } } = this.#options;
+    if (state.is !== "protected") return;
+    const failures: Finding[] = [];
+    for (const known of policies.all().filter(({ isOfSite }) => isOfSite)) {
+      const { name, from } = known;
+      const ports = await this.#keptPorts(known);
+      if (ports.length === known.ports.length) continue;
+      try {
+        await policies.write(context, { name, known, baseline: state.baseline }, { from, ports });
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        failures.push(unwritablePolicy(name, error.message));
+      }
+    }
+    this.#pruneFailures = failures;
+  }
+
+  /** The watch may not have brought a new port yet, so a loss is confirmed by a read. */
+  async #keptPorts({ name, ports }: Policy): Promise<number[]> {
+    const { cluster, directory, leases } = this.#options.context;
+    const isKept = (lease: PortLease | undefined): boolean =>
+      lease !== undefined && lease.releasedAt === undefined && tunnelLeaseName(lease.site) === name;
+    const lost = new Set<number>();
+    for (const port of ports) {
+      if (isKept(directory.records.get(portLeaseName(port))?.port)) continue;
+      const lease = await leases.get(portLeaseName(port), cluster.signal);
+      if (!isKept(lease && readPort(lease))) lost.add(port);
+    }
+    return ports.filter((port) => !lost.has(port));
+  }
+
+  #inputsOf(site: Site, baseline: Policy): unknown[] {
+    const { ports, rules } = this.#options;
+    return [baseline, rules().receive?.from, this.#isHeldElsewhere(site), ...ports.of(site.source)];
+  }
+
+  #isHeldElsewhere({ leaseName }: Site): boolean {
+    const { context: { directory }, holder } = this.#options;
+    return (directory.records.get(leaseName)?.tunnel?.holder ?? holder) !== holder;
+  }
+
+  #isDue(site: Site, baseline: Policy): boolean {
+    const { context: { cluster }, protection: { policies } } = this.#options;
+    const last = this.#attempts.get(site);
+    if (last === undefined || cluster.clock.now() >= last.retryAt) return true;
+    const inputs = this.#inputsOf(site, baseline);
+    return last.policy !== policies.get(site.leaseName) || inputs.length !== last.inputs.length ||
+      inputs.some((input, index) => input !== last.inputs[index]);
+  }
+
+  async #update(site: Site, baseline: Policy): Promise<void> {
+    const { context, protection: { policies }, rules } = this.#options;
+    const { source, leaseName: name } = site;
+    const inputs = this.#inputsOf(site, baseline);
+    const known = policies.get(name);
+    const ports = this.#options.ports.of(source).map(({ port }) => port);
+    // Tunnels need a certificate, and its URIs and DNS names are matched alike.
+    const { from, omitted } = callersOf(policyOf({ name: source, namedBy: "uri" }, rules()));
+    let finding = omitted.length > 0 ? omittedCallers(source, omitted) : undefined;
+    let retryAt = Infinity;
+    try {
+      // A replica that is about to take over from one outside the mesh finds no policy.
+      const isWriter = !this.#isHeldElsewhere(site) ||
+        (!this.hasTried(site) && ports.some((port) => !known?.ports.includes(port)));
+      const target = { name, known, baseline };
+      if (isWriter && !await policies.write(context, target, { from, ports })) return;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      finding = unwritablePolicy(name, error.message);
+      retryAt = context.cluster.clock.now() + RETRY_AFTER;
+    }
+    this.#attempts.set(site, { policy: policies.get(name), inputs, retryAt, finding });
+  }
+}
