@@ -2,7 +2,7 @@
 import { contentHash } from "../wire/hash.ts";
 import { suggestLabelValue } from "./rules/names.ts";
 
-export const SOURCE_LABEL = "pinnace-source";
+export { SOURCE_LABEL } from "../model/shared_hosts.ts";
 
 /** The value for the local configuration, whose source name is empty. */
 const LOCAL_LABEL = "local";

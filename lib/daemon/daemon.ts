@@ -33,6 +33,7 @@ import { MergeController } from "../publish/merge/merge_controller.ts";
 import { openAddresses, throwIfIdle } from "../net/listen/waiting_port.ts";
 import { SettingsFollower } from "./config/settings_follower.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
+import type { MeshRanges } from "./mesh_ranges.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
 import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
@@ -91,6 +92,7 @@ export class Daemon implements AsyncDisposable {
   readonly #adminService: AdminService;
   readonly #settingsFollower: SettingsFollower;
   readonly #merge: MergeController;
+  readonly #ranges: MeshRanges;
   readonly #rules: Intake["rules"];
   readonly #clientCertificates = new ClientCertificates(systemClock);
   readonly #configProblems: ConfigProblems;
@@ -140,6 +142,10 @@ export class Daemon implements AsyncDisposable {
       incomplete: () => this.#incompleteReason(),
       namespaces: () => this.#configState.namespaces,
       sinkFor: (config) => this.#sources.backend.sinkFor(config),
+      onServiceRanges: (sink, ranges) => {
+        this.#ranges.learn(sink, ranges);
+        this.#sources.sources.review();
+      },
       onBlocked: () => this.#sources.sources.review(),
       report: (audience) => buildReport(this.#edgeState(), audience),
       pulledFrom: (server) => this.#configState.pulledFrom(server),
@@ -162,6 +168,7 @@ export class Daemon implements AsyncDisposable {
       },
     });
     this.#merge = intake.merge;
+    this.#ranges = intake.ranges;
     this.#rules = intake.rules;
     this.#publisher = intake.publisher;
     this.#sources = intake.sources;
@@ -391,6 +398,7 @@ export class Daemon implements AsyncDisposable {
       findings: () => [
         ...this.#merge.findings(),
         ...this.#sources.findings(),
+        ...this.#ranges.findings(),
         ...this.#rules.findings(),
         ...this.#sinks.findings(),
         ...this.#options.sources.findings(),

@@ -27,7 +27,8 @@ export interface DeliveryOptions {
   readonly views: StateFile<UsedView>;
 }
 
-interface DeliveryHooks extends Pick<StatefulSinkServices, "incomplete">, Pick<Backend, "sinkFor"> {
+interface DeliveryHooks
+  extends Pick<StatefulSinkServices, "incomplete" | "onServiceRanges">, Pick<Backend, "sinkFor"> {
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
   readonly onBlocked: () => void;
@@ -77,6 +78,7 @@ export class Delivery {
     sessions.withholding.subscribe(() => rollout.bypass(sessions.withholding.active));
     this.sinks = new SinkManager({
       incomplete: hooks.incomplete,
+      onServiceRanges: hooks.onServiceRanges,
       namespaces: {
         get known() {
           return hooks.namespaces().known;

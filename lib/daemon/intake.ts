@@ -7,6 +7,7 @@ import { Publisher, type PublisherEvent } from "../publish/publisher.ts";
 import type { Sessions } from "../server/session/sessions.ts";
 import { hasAdsClient } from "../sources/xds/node.ts";
 import type { SnapshotStore } from "../store/store.ts";
+import { MeshRanges } from "./mesh_ranges.ts";
 import { ServedFindings } from "./served_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SourceManager } from "./source_manager.ts";
@@ -45,6 +46,7 @@ interface IntakeHooks extends Pick<TunnelHost, "consumers" | "sinks" | "isStoreC
 export class Intake {
   readonly merge: MergeController;
   readonly publisher: Publisher;
+  readonly ranges: MeshRanges;
   readonly rules: ServedFindings;
   readonly sources: SourceManager;
 
@@ -80,7 +82,9 @@ export class Intake {
       createMerger: merge.createMerger,
       onEvent,
     });
+    this.ranges = new MeshRanges(shared.settings, log);
     const conflicts = new UnionConflicts({
+      network: () => this.ranges.network,
       merge,
       blockedEntry: (source, name) => this.sources.sources.blockedEntry(source, name),
       sinkBlocks: hooks.sinkBlocks,

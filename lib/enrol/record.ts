@@ -32,6 +32,7 @@ export const grantsSchema = storedGrantsSchema.extend({
   callers: grantKeys.callers,
   endpointRanges: grantKeys.endpointRanges,
   allowEndpoints: grantKeys.allowEndpoints,
+  withdrawnHosts: grantKeys.hosts,
 });
 
 const unpackedGrants = storedGrantsSchema.transform(unpackGrants).pipe(grantsSchema);

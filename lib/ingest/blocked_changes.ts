@@ -2,6 +2,7 @@
  * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
  * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
  */
+import { withoutAddresses } from "../snapshot/endpoints.ts";
 import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type {
@@ -212,11 +213,13 @@ function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean 
 
 function withRefusal(change: ResourceChange, admission: Admission): ResourceChange {
   const key = keyOf(change);
-  const { cause, hasRefusedEndpoints } = change;
+  const { cause, desired, hasRefusedEndpoints } = change;
   return {
     ...change,
+    desired: desired && withoutAddresses(desired, admission.refusedAddresses.get(key)),
     cause: cause?.code === "rejected" ? cause : admission.refused.get(key) ?? cause,
-    hasRefusedEndpoints: hasRefusedEndpoints || admission.refusedEndpoints.has(key),
+    hasRefusedEndpoints: hasRefusedEndpoints || admission.refusedEndpoints.has(key) ||
+      admission.frozen.has(key),
   };
 }
 

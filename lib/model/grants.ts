@@ -7,6 +7,8 @@ export interface Grants {
   readonly confined?: boolean;
   /** Patterns of hosts. */
   readonly hosts?: readonly string[];
+  /** Patterns that an invited site once had in `hosts`. */
+  readonly withdrawnHosts?: readonly string[];
   /** CIDR ranges. */
   readonly addresses?: readonly string[];
   /** Patterns of `namespace/name`. */

@@ -42,6 +42,15 @@ export function matchesSourcePattern(
 }
 
 /**
+ * Whether `outer` matches every source that `inner` is meant for. A wildcard of `inner` is matched
+ * as a character, which only a wildcard of `outer` can take.
+ */
+export function coversSourcePattern(outer: string, inner: string): boolean {
+  if (inner.startsWith("jwt:")) return matchesSourcePattern(outer, inner, "jwt");
+  return matchesPattern(outer, inner) && matchesIdentityPattern(outer, inner);
+}
+
+/**
  * Returns the first rule of `from` that matches a source, or undefined if none admits it. If there
  * are no rules, every source may write everything.
  */

@@ -128,6 +128,7 @@ export interface ReceiveSettings {
   readonly insecure: boolean;
   readonly from: readonly SourceRule[];
   readonly enrol?: EnrolSettings;
+  readonly serviceRanges?: readonly string[];
   readonly tunnel?: TunnelSettings;
   readonly tokens: Readonly<Record<string, string>>;
   readonly jwt?: JwtSettings;

@@ -25,3 +25,6 @@ export function scaleWeights(weights: readonly number[]): number[] {
   const factor = MEAN_WEIGHT * weights.length / total;
   return effective.map((weight) => Math.max(1, Math.round(weight * factor)));
 }
+
+/** Records the source of each endpoint of a shared host. */
+export const SOURCE_LABEL = "pinnace-source";

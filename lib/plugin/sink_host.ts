@@ -26,6 +26,8 @@ export interface StatefulSinkServices {
   readonly settings: () => Settings;
   /** Returns why resources that exist may be missing from the published state, if they may. */
   readonly incomplete: () => string | undefined;
+  /** Tells the receiver the Service ranges of a sink's cluster. Empty if it cannot read them. */
+  readonly onServiceRanges: (sink: string, ranges: readonly string[]) => void;
   /** Kept in the store, and shared by all sinks. */
   readonly namespaces: NamespaceRecord;
 }

@@ -126,6 +126,26 @@ export function withInstancesOf(live: Resource, own: Resource): Resource {
   return editEntry(own, to, { resolution: from.resolution, endpoints });
 }
 
+/** The last result for each entry. Other caches rely on its identity. */
+const reduced = new WeakMap<Resource, { readonly input: string; readonly resource: Resource }>();
+
+/** Returns a decodable entry without its endpoints at these addresses. */
+export function withoutAddresses(
+  entry: Resource,
+  addresses: ReadonlySet<string> | undefined,
+): Resource {
+  if (addresses === undefined) return entry;
+  const input = JSON.stringify([...addresses]);
+  const known = reduced.get(entry);
+  if (known?.input === input) return known.resource;
+  const decoded = decodeEntry(entry)!;
+  const endpoints = decoded.entry.endpoints.filter(({ address }) => !addresses.has(address));
+  // The name of a refused object may not survive encoding.
+  const resource = { ...editEntry(entry, decoded, { endpoints }), name: entry.name };
+  reduced.set(entry, { input, resource });
+  return resource;
+}
+
 export function editEntry(
   resource: Resource,
   { entry, labels, annotations, createTime }: DecodedEntry,

@@ -39,7 +39,10 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
     const { kind, name, delivered } = change;
     const newest = dependences.newestOf(change);
     const updated = kind === SERVICE_ENTRY && delivered && newest
-      ? update(delivered, newest, cause)
+      ? update(delivered, newest.desired!, {
+        add: !newest.hasRefusedEndpoints && !change.hasRefusedEndpoints,
+        empty: cause.code !== "held",
+      })
       : undefined;
     const block = { kind, name, ...cause, ...(updated?.isStale && { staleEndpoints: true }) };
     isolated.set(keyOf(change), { block, served: updated?.resource ?? delivered });
@@ -50,13 +53,16 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
 /** The last result for each desired entry. Every later change of its source asks for it again. */
 const updates = new WeakMap<Resource, UpdatedEntry & { readonly input: string }>();
 
-function update(delivered: Resource, newest: ResourceChange, { code }: BlockCause): UpdatedEntry {
-  const input = `${delivered.name} ${delivered.version} ${code}`;
-  const known = updates.get(newest.desired!);
+function update(
+  delivered: Resource,
+  newest: Resource,
+  may: { readonly add: boolean; readonly empty: boolean },
+): UpdatedEntry {
+  const input = `${delivered.name} ${delivered.version} ${may.add} ${may.empty}`;
+  const known = updates.get(newest);
   if (known?.input === input) return known;
-  const may = { add: !newest.hasRefusedEndpoints, empty: code !== "held" };
-  const updated = withNewestEndpoints(delivered, newest.desired!, may);
-  updates.set(newest.desired!, { ...updated, input });
+  const updated = withNewestEndpoints(delivered, newest, may);
+  updates.set(newest, { ...updated, input });
   return updated;
 }
 

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { BlockCause } from "../model/blocks.ts";
 import type { Resource } from "../model/resource.ts";
+import { SINGLE_STAND_IN } from "../model/stand_in.ts";
 import { TUNNEL_ANNOTATION } from "../model/tunnel.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import { readEndpointAddresses } from "../wire/entry_head.ts";
@@ -21,7 +22,6 @@ export const TUNNELS_OFF: BlockCause = {
  */
 export const STAND_IN_PREFIX = "100::";
 
-const STAND_IN = /^100:(?::[\da-f]{4}){4}$/;
 const PREFIX = Buffer.from(STAND_IN_PREFIX);
 const MARK = Buffer.from(TUNNEL_ANNOTATION);
 
@@ -32,7 +32,7 @@ export function isMarked(kind: string, resource: Resource): boolean {
 }
 
 export function isStandIn(address: string): boolean {
-  return STAND_IN.test(address);
+  return SINGLE_STAND_IN.test(address);
 }
 
 export function hasStandIn(kind: string, resource: Resource): boolean {

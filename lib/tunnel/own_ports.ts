@@ -15,7 +15,7 @@ export function refuseOwnPorts(
   { address, ports: { first, last } }: TunnelSettings,
 ): BlockCause | undefined {
   const isOwn = (host: string): boolean =>
-    ipaddr.isValid(host) && ipaddr.process(host).toString() === address;
+    ipaddr.isValid(host) && ipaddr.process(host.split("%")[0]!).toString() === address;
   if (!addressesOf(kind, resource).some(isOwn)) return undefined;
   const entry = kind === SERVICE_ENTRY ? decodeEntry(resource)?.entry : undefined;
   const isInRange = entry?.endpoints.flatMap((one) => [...targetsByPort(one, entry.ports).values()])

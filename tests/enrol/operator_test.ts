@@ -52,6 +52,16 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
     }
   });
 
+  await t.step("a withdrawn host stays where it is, and `grant` says so", async () => {
+    const said = await succeeds("grant", "fra", "--replace", "--namespace", "shop", ...config);
+    assertMatch(said, /Withdrew the grant for pay.example.org.*remains/s);
+    await shows(/pinnace grant fra --host 'pay.example.org'/);
+    await bench.edit("fra/pinnace.yaml", '["10.0.0.1"]', '["10.0.0.2"]');
+    await shows(/cannot change where that host leads/);
+    await succeeds("grant", "fra", "--host", "pay.example.org", ...config);
+    await shows(/State: +ok/);
+  });
+
   await t.step("a mistyped revocation never looks like a success", async () => {
     for (const flags of [[], ["--remove"]]) {
       const { code, stdout, stderr } = await pinnace("revoke", "far", ...flags, ...config);

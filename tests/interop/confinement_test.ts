@@ -5,10 +5,13 @@ import fc from "../fast_check.ts";
 import { scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import { readConfig } from "./behind_istiod/proxy_config.ts";
+import { confinesEndpoints, worksWithoutRanges } from "./confinement/endpoints.ts";
+import { keepsNewGrants } from "./confinement/older_release.ts";
 import { A, B, runScenarios } from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
+import { releasePeer } from "./lib/releases.ts";
 import { until } from "./lib/wait.ts";
 
 const READ_SERVICES = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
@@ -206,6 +209,16 @@ interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
     [`${route} confines a site`, async (s) => staysConfined(s, await sinksOf(s), clusterIstiod)],
     [`${route} leaves a site its host`, async (s) => keepsItsHost(s, await sinksOf(s))],
     [`${route} keeps what it served`, async (s) => keepsServedObjects(s, await sinksOf(s))],
+    [`${route} confines endpoints`, async (s) => confinesEndpoints(s, await sinksOf(s), "refuse")],
   ]);
+  scenarios.push(
+    [
+      "a merging replica confines endpoints",
+      async (s) => confinesEndpoints(s, [await s.sink()], "endpoints"),
+    ],
+    ["a replica may not read the ranges", async (s) => worksWithoutRanges(s, [await s.sink()])],
+  );
   await runScenarios(t, Object.fromEntries(scenarios));
 });
+
+interopTest("confinement: 0.3.0 keeps newer grants", [releasePeer("0.3.0")], keepsNewGrants);

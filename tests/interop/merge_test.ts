@@ -176,7 +176,13 @@ interopTest(
   async () => {
     const confined = { confined: true, namespaces: ["shop"] };
     const from = [{ source: "s3", ...confined }, { source: "*", ...confined, hosts: [HOST] }];
-    const receive = { merge: "endpoints", mergeSameName: true, warmup: "0s", from };
+    const receive = {
+      merge: "endpoints",
+      mergeSameName: true,
+      warmup: "0s",
+      from,
+      serviceRanges: ["10.96.0.0/16"],
+    };
     const { config, dialled } = receiving("127.0.0.1", receive);
     const file = (port: string) =>
       edge("s${N}", dialled, [{

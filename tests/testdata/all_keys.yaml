@@ -119,6 +119,7 @@ receive:
       allowEndpoints: ["*.db.example.org"]
       quota: { objects: 500, endpoints: 5000 }
     - { source: "edge-fra-*", site: fra } # an HA pair: one connected member is served
+  serviceRanges: [10.96.0.0/12]  # refused as endpoints of confined sources; default: ask the cluster
   expect: [edge-lab, fra]        # warm-up waits for these; default: the sites and names in from and tokens
   warmup: 60s                    # warm-up time limit; also 0s or unlimited
   jwt: { jwks: jwks.json, issuer: "https://issuer.example", audience: pinnace } # names a source jwt:SUBJECT; default: none

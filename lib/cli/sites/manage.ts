@@ -14,6 +14,7 @@ import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./gra
 import { type ReceiverFlags, requireStore, sourceNamed, withReceiver } from "./receiver.ts";
 import { exists } from "../certs/write_files.ts";
 import { adviceIfUnknown } from "./unknown_site.ts";
+import { describeWithdrawals, recordWithdrawals } from "./withdrawal.ts";
 
 /** An older key is still refused, but could join again with a new token. */
 const MAX_REVOKED_KEYS = 100;
@@ -26,7 +27,8 @@ export function grant(
     if (receiver.cluster === undefined) requireStore(flags);
     const source = sourceNamed(name, receiver);
     const change = (old: SiteGrants): SiteGrants =>
-      grantsOf(flags, flags.replace ? undefined : old);
+      recordWithdrawals(old, grantsOf(flags, flags.replace ? undefined : old));
+    let withdrawals: readonly string[] = [];
     const { grants, invitation } = await editRecord(receiver.store, source, async (record) => {
       const grants = record.grants && change(record.grants);
       const invitation = record.invitation &&
@@ -38,9 +40,11 @@ export function grant(
         ]);
       }
       await checkGrantable(flags, receiver);
+      withdrawals = grants ? describeWithdrawals(name, record.grants!, grants) : [];
       return { ...record, grants, invitation };
     });
-    await out.write(`${source} has: ${describeGrants(grants ?? invitation!.grants)}\n`);
+    const summary = `${source} has: ${describeGrants(grants ?? invitation!.grants)}`;
+    await out.write(linesToText([summary, ...withdrawals]));
   });
 }
 

@@ -8,7 +8,7 @@ const host = z.string().regex(
   "must be a host in lower case, with * as a wildcard and without a port or a trailing dot",
 );
 
-const range = z.string().refine(
+export const range = z.string().refine(
   (text) => /\..*\..*\.|:/.test(text) && (ipaddr.isValid(text) || ipaddr.isValidCIDR(text)),
   "must be an IP address or a range such as 10.20.0.0/16",
 );

@@ -1,7 +1,7 @@
 /** The `receive` section: the MCP ResourceSink that other sources connect to. */
 import * as z from "zod";
 import { matchesPattern } from "../../base/pattern.ts";
-import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
+import { coversSourcePattern, matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import {
   DEFAULT_WARMUP,
   type EnrolSettings,
@@ -29,7 +29,7 @@ import {
   warmup,
 } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";
-import { grantKeys } from "./grants.ts";
+import { grantKeys, range } from "./grants.ts";
 import { describeGrants } from "../../model/grants.ts";
 import { checkReceiveTunnel, receiveTunnel, trustDomainName } from "./tunnel.ts";
 
@@ -51,7 +51,7 @@ const longSourceRule = mapping({
   site: z.string().regex(/^[\w.-]{1,63}$/, "must be 1 to 63 letters, digits, '-', '_' or '.'")
     .describe("Groups the sources into a site (an HA pair). A connected member is served.")
     .optional(),
-}).transform(toModel<SourceRule>());
+}).transform(toModel<Omit<SourceRule, "withdrawnHosts">>());
 
 const sourceRule = shorthand(
   sourcePattern.describe("Pattern for the names of sources that may write to every namespace."),
@@ -86,6 +86,10 @@ const longReceive = mapping({
   ).default(false),
   from: orEmpty(from),
   enrol: enrol.optional(),
+  serviceRanges: rules(range).describe(
+    "The cluster's Service ranges, in which confined sources may have no endpoint. " +
+      "A Kubernetes sink adds those that it may read.",
+  ).optional(),
   tunnel: receiveTunnel.optional(),
   ...bearerKeys,
   tokens: bearerKeys.tokens.default({}),
@@ -226,15 +230,16 @@ function checkExpect({ expect = [], from }: ReceiveSettings, path: Path): Proble
 
 function checkFrom(from: readonly SourceRule[], path: Path): Problem[] {
   const firsts = new Map<string, number>();
-  let matchAll: number | undefined;
+  const wildcards: number[] = [];
   return from.flatMap(({ source }, index) => {
-    const first = matchAll ?? firsts.get(source);
+    const first = firsts.get(source) ??
+      wildcards.find((at) => coversSourcePattern(from[at]!.source, source));
     if (first === undefined) {
       firsts.set(source, index);
-      if (/^\*+$/.test(source)) matchAll = index;
+      if (source.includes("*")) wildcards.push(index);
       return [];
     }
-    const matched = matchAll === undefined ? "the same sources" : "every source";
+    const matched = /^\*+$/.test(from[first]!.source) ? "every source" : "the same sources";
     return [shadowed(path, index, first, matched)];
   });
 }

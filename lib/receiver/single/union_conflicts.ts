@@ -3,10 +3,13 @@ import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.
 import type { BlockedObject } from "../../model/blocks.ts";
 import { conflictBlock } from "../../publish/merge/hidden.ts";
 import type { MergeController } from "../../publish/merge/merge_controller.ts";
+import { LOCAL_PART } from "../../publish/source_states.ts";
+import type { MeshNetwork } from "../../snapshot/grants/mesh_network.ts";
 import type { PendingEntries } from "../../publish/merge/claim.ts";
 
 export interface UnionConflictsOptions {
   readonly merge: MergeController;
+  readonly network?: () => MeshNetwork;
   readonly blockedEntry: NonNullable<PendingEntries["blocked"]>;
   /** The objects that the sinks without a stream have not written. */
   readonly sinkBlocks: () => readonly BlockedObject[];
@@ -16,23 +19,30 @@ export interface UnionConflictsOptions {
   readonly waiting: (source: string) => readonly BlockedObject[];
 }
 
+/** The key under which a judgement depends on the mesh's ranges. No host has a space. */
+const NETWORK_KEY = "mesh network";
+
 type BlocksBySource = ReadonlyMap<string | undefined, readonly BlockedObject[]>;
 
 export class UnionConflicts {
   readonly #options: UnionConflictsOptions;
   /** As of the last {@link takeChanges}. */
   #inCluster: BlocksBySource = new Map();
+  #network: MeshNetwork | undefined;
 
   constructor(options: UnionConflictsOptions) {
     this.#options = options;
   }
 
   of(source: string): SourceConflicts {
-    const { merge, blockedEntry, waiting } = this.#options;
+    const { merge, blockedEntry, waiting, network } = this.#options;
     return {
       undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
       lost: Array.from(merge.hidden(source), conflictBlock),
-      existingHosts: (domain, reads) => merge.existingHostsOf(source, domain, reads),
+      existingHosts: (domain, reads) => {
+        reads.add(NETWORK_KEY);
+        return { ...merge.existingHostsOf(source, domain, reads), network: network?.() };
+      },
       predict: (kind, resource, isRemoved) => {
         const conflict = merge.predict(source, kind, resource, {
           blocked: blockedEntry,
@@ -46,7 +56,13 @@ export class UnionConflicts {
   takeChanges(): UnionChanges {
     const { merge } = this.#options;
     const sources = [...merge.takeAffected(), ...this.#takeChangedInCluster()];
-    return { keys: merge.takeChangedHolders(), sources };
+    const keys = new Map(merge.takeChangedHolders());
+    const network = this.#options.network?.();
+    if (network !== this.#network) {
+      keys.set(LOCAL_PART, new Set(keys.get(LOCAL_PART)).add(NETWORK_KEY));
+    }
+    this.#network = network;
+    return { keys, sources };
   }
 
   #takeChangedInCluster(): string[] {

@@ -44,7 +44,7 @@ export interface EndpointUpdates {
 
 interface KnownUpdates extends EndpointUpdates {
   readonly newest: Resource;
-  readonly code: BlockCode;
+  readonly input: string;
 }
 
 const knownUpdates = new WeakMap<LiveObject, KnownUpdates>();
@@ -57,7 +57,8 @@ export function endpointUpdates(
 ): EndpointUpdates {
   const newest = resource!;
   const known = knownUpdates.get(live);
-  if (known?.newest === newest && known.code === code) return known;
+  const input = `${code} ${hasRefusedEndpoints}`;
+  if (known?.newest === newest && known.input === input) return known;
   if (summarizeDesired(newest).problem !== undefined) return { choices: [], isStale: true };
   const delivered: EntryFields = JSON.parse(live.spec);
   const { endpoints: current = [] } = delivered;
@@ -71,6 +72,6 @@ export function endpointUpdates(
       .filter(({ target }) => target !== currentHash),
     isStale: kept.length < current.length,
   };
-  knownUpdates.set(live, { ...updates, newest, code });
+  knownUpdates.set(live, { ...updates, newest, input });
   return updates;
 }

@@ -1,6 +1,6 @@
 /** Keeps an index of a cluster's Services and ServiceEntries, from its first use. */
 import { type Holder, Holders, keysOfHolder } from "../../snapshot/grants/holders.ts";
-import { parseRange } from "../../snapshot/grants/ranges.ts";
+import { parseRange, type Range } from "../../snapshot/grants/ranges.ts";
 import { SERVICE } from "./api/resources.ts";
 import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
 import { isGone, type LiveObject, ownerLabel } from "./objects.ts";
@@ -36,6 +36,11 @@ export class ClusterHolders {
         return found === label ? "self" : "source";
       },
     };
+  }
+
+  /** No plan depends on the answer, because a later Service would not remove an endpoint. */
+  isClusterIp(address: Range): boolean {
+    return this.#holders.queries(new Set()).ofRange(address).some(({ isService }) => isService);
   }
 
   /** Takes the old or new state of a changed object. Returns the keys that find that state. */

@@ -5,6 +5,8 @@ import {
   type RestrictedValue,
   restrictedValuesOfJson,
 } from "../../snapshot/grants/fields/restricted_values.ts";
+import { type Backend, backendsOf } from "../../snapshot/grants/backends.ts";
+import { withoutAddresses } from "../../snapshot/endpoints.ts";
 import { SERVICE } from "./api/resources.ts";
 import { type Problem, servicesUnread } from "./findings.ts";
 import {
@@ -26,7 +28,7 @@ import type { StringMap } from "../../wire/messages/common.ts";
 /** Returns the same value for all objects of a source, or undefined if it has no restrictions. */
 export type GrantsOf = (object: ObjectName) => SourceGrants | undefined;
 
-export interface Confinement extends Pick<Admission, "tolerated"> {
+export interface Confinement extends Pick<Admission, "tolerated" | "frozen"> {
   /** Includes those of the input. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
   readonly evicted: readonly LiveObject[];
@@ -59,12 +61,14 @@ export function confine(
   const refused = new Map(input.refused);
   const evicted: LiveObject[] = [];
   const tolerated: BlockedObject[] = [];
+  const frozen = new Set<string>();
   const confined = new Set<string>();
   const all = candidatesOf(input, existing.domain, hasFailed);
   for (const [grants, candidates] of Map.groupBy(all, grantsOf)) {
     if (grants === undefined) continue;
     const admission = admit(candidates, grants, existing);
     for (const one of admission.tolerated) tolerated.push(one);
+    for (const key of admission.frozen) frozen.add(key);
     for (const one of admission.evicted) {
       evicted.push(membershipOf(one, input) ?? input.objects.get(one.kind, one.name)!);
     }
@@ -76,13 +80,14 @@ export function confine(
       if (cause === undefined || resource === undefined) continue;
       const hasRefusedEndpoints = earlier?.hasRefusedEndpoints ||
         admission.refusedEndpoints.has(key);
-      refused.set(key, { kind, resource, cause, hasRefusedEndpoints });
+      const allowed = withoutAddresses(resource, admission.refusedAddresses.get(key));
+      refused.set(key, { kind, resource: allowed, cause, hasRefusedEndpoints });
     }
   }
   const unread = [...confined].filter((namespace) =>
     !input.isWatched({ kind: SERVICE, namespace })
   );
-  return { refused, evicted, tolerated, problems: unread.slice(0, 1).map(servicesUnread) };
+  return { refused, evicted, tolerated, frozen, problems: unread.slice(0, 1).map(servicesUnread) };
 }
 
 function* candidatesOf(
@@ -117,6 +122,10 @@ function* candidatesOf(
       name,
       resource,
       served,
+      hasSameSpec: live?.digest === summarizeDesired(resource).digest,
+      servedBackends: served && selectsGenerated(live!)
+        ? () => generatedBackends(live!, byParent.get(name) ?? [])
+        : undefined,
       wanted: claimsOfResource(kind, resource, domain),
       isBlocked,
     };
@@ -139,6 +148,14 @@ function* candidatesOf(
       wanted: desired.has(live.kind) ? undefined : served,
     };
   }
+}
+
+function generatedBackends(
+  entry: LiveObject,
+  workloads: readonly LiveObject[],
+): readonly Backend[] {
+  const endpoints = workloads.map(({ spec }) => JSON.parse(spec));
+  return backendsOf(entry.kind, { ...JSON.parse(entry.spec), endpoints }, []);
 }
 
 const known = new WeakMap<LiveObject, Claims & { readonly domain: string }>();

@@ -4,6 +4,7 @@
  * Plans see a stand-in for the address, in desired and in live objects. A tunnel that moves or is
  * down therefore changes no plan, and neither the guard nor a block can delay the new address.
  */
+import { REPLICA_STAND_IN as STAND_IN } from "../../model/stand_in.ts";
 import type { ApiObject } from "./api/resources.ts";
 import { mappings } from "./spec_summary.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
@@ -18,9 +19,6 @@ import { mark, type MeshMarks, unmark } from "./mesh_marks.ts";
  * of any {@link MeshMarks}. JSON.
  */
 export const PLACEMENT_KEY = "pinnace/tunnel-placement";
-
-/** Validation refuses such an address, so no source can send a stand-in. */
-const STAND_IN = "tunnel://";
 
 /**
  * A WorkloadEntry may lack an address only if it has a network:

@@ -49,6 +49,7 @@ export interface RefusedWrite extends Write {
 export interface Plan {
   readonly writes: readonly Write[];
   readonly refused: readonly RefusedWrite[];
+  readonly frozen?: PlanInput["frozen"];
   /** Writes that would only remove the mark of a hold. */
   readonly marked: readonly Write[];
   /** The owner's objects that are no longer desired. */
@@ -75,6 +76,8 @@ export interface PlanInput extends ConflictInput {
   readonly desired: Collections;
   /** The objects that a receiver has refused, by key. They override those in `desired`. */
   readonly refused?: ReadonlyMap<string, RefusedObject> | undefined;
+  /** The keys of the entries in the cluster that may only lose endpoints. */
+  readonly frozen?: ReadonlySet<string> | undefined;
   /** The objects that must go, whatever is desired, and the problems that are known already. */
   readonly evicted?: readonly LiveObject[];
   readonly problems?: readonly Problem[];
@@ -162,7 +165,8 @@ export function plan(input: PlanInput): Plan {
     else if (live.isWritten) orphans.push(live);
     else problems.push(unmanagedCopy(live));
   }
-  return { writes, refused, marked, orphans, displaced, owned, hosts, problems };
+  const { frozen } = input;
+  return { writes, refused, frozen, marked, orphans, displaced, owned, hosts, problems };
 }
 
 /** Whether another source has written the same object, as sites with one file do. */

@@ -15,11 +15,14 @@ import type { BlockedObject } from "../../model/blocks.ts";
 import { type LiveObject, ownerLabel, parentOf } from "./objects.ts";
 import { WorkloadGenerator } from "./workloads/generate.ts";
 import type { SitePlanner } from "./site_planner.ts";
+import { type MeshNetwork, meshNetworkOf } from "../../snapshot/grants/mesh_network.ts";
+import { serviceRangesOf } from "./service_ranges.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 
 export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
-  readonly settings: () => Pick<Settings, "defaults">;
+  readonly settings: () => Pick<Settings, "defaults" | "receive">;
+  readonly isJudged?: MeshNetwork["isJudged"];
   /** Returns one while the owner's endpoints are merged with those of other owners. */
   readonly sitePlanner?: () => SitePlanner | undefined;
 }
@@ -44,6 +47,7 @@ export class Planner {
   readonly #runner: Pick<StepRunner, "retries" | "storedAs">;
   readonly #shapes = new Shapes();
   readonly #generator = new WorkloadGenerator();
+  #network: MeshNetwork | undefined;
 
   constructor(options: PlannerOptions, runner: Pick<StepRunner, "retries" | "storedAs">) {
     this.#options = options;
@@ -93,7 +97,10 @@ export class Planner {
     const confinement = grantsOf && confine(
       asSent,
       grantsOf,
-      cluster.holders.existingHostsFor(owner, clusterDomain, reads),
+      {
+        ...cluster.holders.existingHostsFor(owner, clusterDomain, reads),
+        network: this.#currentNetwork(),
+      },
       (object) => retries.hasObjectFailed(object),
     );
     const input = { ...asSent, ...confinement, problemOf: (step: Step) => retries.problemOf(step) };
@@ -115,6 +122,17 @@ export class Planner {
       // Or each edit at one site of a shared host would cost a plan at all the others.
       dependsOn: (live) =>
         site === undefined || live.owner === label || !isGenerated(live) || site.dependsOn(live),
+    };
+  }
+
+  #currentNetwork(): MeshNetwork {
+    const { cluster, settings, isJudged } = this.#options;
+    const latest = meshNetworkOf(settings(), serviceRangesOf(cluster).known);
+    if (latest.id === this.#network?.id) return this.#network;
+    return this.#network = {
+      ...latest,
+      ...(isJudged && { isJudged }),
+      ...(!latest.hasServiceRanges && { isClusterIp: (ip) => cluster.holders.isClusterIp(ip) }),
     };
   }
 

@@ -13,6 +13,8 @@ import { StepRunner } from "./step_runner.ts";
 import type { GrantsOf } from "./confinement.ts";
 import type { BlockedObject } from "../../model/blocks.ts";
 import { type DesiredState, type OwnerPlan, Planner, type PlannerOptions } from "./planner.ts";
+import { serviceRangesOf } from "./service_ranges.ts";
+import { needsServiceRanges } from "../../snapshot/grants/mesh_network.ts";
 import { namespaceOf } from "../../model/resource.ts";
 
 export interface ReconcilerOptions<State> extends PlannerOptions {
@@ -96,6 +98,7 @@ export class Reconciler<State extends DesiredState> {
     await this.#summarize(state.collections, signal);
     if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
     const grantsOf = this.#options.grantsIn?.(state);
+    if (needsServiceRanges(this.#options.settings())) await serviceRangesOf(cluster).follow();
     while (true) {
       const unwatched = await this.#scopes.watch(state.collections, signal);
       if (grantsOf !== undefined) await this.#scopes.watchHolders();

@@ -1,4 +1,6 @@
 /** Connects the Kubernetes sink to its cluster. */
+import { serviceRangesOf } from "./service_ranges.ts";
+import { needsServiceRanges } from "../../snapshot/grants/mesh_network.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
@@ -35,5 +37,8 @@ export async function runConnected(
       throw new Error("the kubeconfig has changed; connecting again");
     }
   });
+  const serviceRanges = serviceRangesOf(cluster);
+  serviceRanges.onChange = (ranges) => context.onServiceRanges(config.name, ranges);
+  if (needsServiceRanges(context.settings())) await serviceRanges.follow();
   await work(config, context, cluster);
 }

@@ -1,5 +1,5 @@
 /** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
-import type { KubernetesSinkSettings, Settings } from "../../model/settings.ts";
+import { type KubernetesSinkSettings, mergeModeOf, type Settings } from "../../model/settings.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import { type Collections, LOCAL_PART } from "../../publish/source_states.ts";
 import type { DesiredState } from "../../server/session/membership.ts";
@@ -63,6 +63,10 @@ export async function runSingleOwner(
     describeHold: (hold) => heldCause({ id: hold.id, message: describe(hold) }),
     sourceOf: (object) => sources.get(object),
     grantsIn: ({ delivered }) => grantsIn(delivered.view, settings()),
+    // Only the receiver knows which endpoints are tunnelled, and whose grants apply to merged ones.
+    isJudged: ({ address, isMerged }) =>
+      (isMerged && mergeModeOf(settings()) !== "refuse") ||
+      address === settings().receive?.tunnel?.address,
     log: context.log.with({ sink: name }),
     review: (plan, { collections, delivered: { view } }) => {
       sources.update(view, plan.orphans);

@@ -308,7 +308,9 @@ export class Steps {
     if (kind !== SERVICE_ENTRY || !live || isGone(live) || !newest?.resource) return false;
     if (selectsGenerated(live)) return false;
     const resource = this.#input.workloads?.inlineOf(newest.resource) ?? newest.resource;
-    const { choices, isStale } = endpointUpdates(live, { ...newest, resource }, code);
+    const isFrozen = this.#input.plan.frozen?.has(keyOf({ kind, name }));
+    const change = { ...newest, resource, ...(isFrozen && { hasRefusedEndpoints: true }) };
+    const { choices, isStale } = endpointUpdates(live, change, code);
     const { retries, unchangedBy } = this.#input.progress;
     const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;
     if (isOwnWritePending || unchangedBy.get(resource) === live.digest) return isStale;

@@ -1,8 +1,10 @@
 /** Decides which objects of a source a destination takes, in the same way on every route. */
+import { type ClaimsChange, EndpointChanges, type EndpointLimits } from "./endpoint_changes.ts";
 import type { Claims } from "./claims.ts";
 import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
 import { type BlockCause, type BlockedObject, keyOf } from "../../model/blocks.ts";
 import { Multimap } from "../../base/indexes/multimap.ts";
+import { WithdrawnHosts } from "./withdrawn_hosts.ts";
 import { refusalFor } from "./remedies.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
 import type { Quota } from "../../model/grants.ts";
@@ -18,15 +20,12 @@ export function maxBytesOf({ confined, quota }: SourceGrants): number {
   return 5000 * objects + 300 * endpoints;
 }
 
-export interface Candidate {
-  readonly served: Claims | undefined;
-  /** The same as `served` if it is unchanged. Undefined if it is removed. */
-  readonly wanted: Claims | undefined;
+export interface Candidate extends ClaimsChange {
   /** Whether something else keeps `wanted` from being served, for now. */
   readonly isBlocked?: boolean;
 }
 
-export interface Admission {
+export interface Admission extends EndpointLimits {
   /** By key. */
   readonly refused: ReadonlyMap<string, BlockCause>;
   /** The served objects of a confined source that now affect another owner. They must go. */
@@ -44,6 +43,7 @@ export function admit(
   existing: ExistingHosts,
 ): Admission {
   const rights = new Rights(grants, existing);
+  const endpoints = new EndpointChanges(grants, existing, new WithdrawnHosts(rights, candidates));
   const quota = new QuotaUse(candidates, grants);
   const declared = new Multimap<Claims>();
   const delegates = new Set<string>();
@@ -64,15 +64,18 @@ export function admit(
     candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
       .flatMap(({ wanted }) => wanted ? identitiesOf(wanted) : []),
   );
-  for (const { served, wanted, isBlocked } of inOrderOfReference(candidates)) {
+  for (const candidate of inOrderOfReference(candidates)) {
+    const { served, wanted, isBlocked } = candidate;
+    const { gained, kept } = endpoints.judge(candidate);
     if (wanted === undefined) {
       const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
       for (const host of isKept ? served.hosts : []) declared.add(host, served!);
       continue;
     }
     const now = check(wanted);
+    now.push(...gained, ...kept);
     let before = served === wanted ? now : undefined;
-    const checkServed = () => before ??= check(served);
+    const checkServed = () => before ??= [...check(served), ...kept];
     const refusal = now.find(mustGo) ?? findWidening(served, wanted, checkServed, now) ??
       quota.take(served, wanted);
     const isKept = refusal !== undefined || isBlocked;
@@ -90,7 +93,8 @@ export function admit(
     if (counted.kind !== SERVICE_ENTRY) continue;
     for (const host of counted.hosts) declared.add(host, counted);
   }
-  return { refused, evicted, tolerated, refusedEndpoints };
+  const { refusedAddresses, frozen } = endpoints;
+  return { refused, evicted, tolerated, refusedEndpoints, refusedAddresses, frozen };
 }
 
 /** Entries decide which hosts the source may route, and delegates what its routes may include. */

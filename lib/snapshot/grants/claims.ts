@@ -1,4 +1,5 @@
 /** Lists everything by which an object can affect traffic or controllers beyond its own. */
+import { type Backend, backendsOf, targetPortOf } from "./backends.ts";
 import { parseRange, type Range } from "./ranges.ts";
 import type { StringMap } from "../../wire/messages/common.ts";
 import type { ObjectName } from "../../model/blocks.ts";
@@ -56,6 +57,9 @@ export interface Claims extends ObjectName {
   readonly hasTcpRoutes: boolean;
   readonly hasSelector: boolean;
   readonly endpoints: number;
+  readonly backends: readonly Backend[];
+  /** The ports of an entry's endpoints that have none of their own. */
+  readonly targetPorts: readonly number[];
   /** Absent if it has none. A function, because those of a live object are costly and rarely read. */
   readonly restricted?: (() => readonly RestrictedValue[]) | undefined;
 }
@@ -99,6 +103,8 @@ export function claimsOf(
     hasTcpRoutes: tcp.length > 0,
     hasSelector: spec.workloadSelector !== undefined && (isEntry || kind === "DestinationRule"),
     endpoints: kind === "WorkloadEntry" ? 1 : endpoints.length,
+    backends: backendsOf(kind, spec, metadataKeys),
+    targetPorts: ports.map(targetPortOf),
   };
 }
 

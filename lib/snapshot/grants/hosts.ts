@@ -3,6 +3,8 @@ import { bareHost } from "../../model/full_host.ts";
 
 export const SERVICE_DOMAIN = "svc.cluster.local";
 
+const DOTTED_SERVICE_HOST = /\.[^.]+\.[^.]+\.svc\.cluster\.local$/;
+
 /** `domain` is the mesh's own suffix for Services, which becomes {@link SERVICE_DOMAIN}. */
 export function canonicalHost(host: string, domain: string): string {
   const bare = bareHost(host);
@@ -26,6 +28,14 @@ export function isDefaultHost(host: string, namespace: string, domain: string): 
   if (host.startsWith("*") || /\.svc\.(?!cluster\.local$)/.test(host)) return false;
   return [SERVICE_DOMAIN, domain].some((one) => host.endsWith(`.${namespace}.${one}`)) ||
     /\.service\.consul$|\.[^.]+\.[^.]+\.nacos$/.test(host);
+}
+
+/**
+ * Whether a canonical host has several labels before its namespace. A pod in `shop` looks up
+ * `ledger.bank.shop.svc.cluster.local` before the Service `ledger.bank`.
+ */
+export function isDottedServiceHost(host: string): boolean {
+  return DOTTED_SERVICE_HOST.test(host);
 }
 
 function serviceDomains(domain: string): string[] {

@@ -1,4 +1,5 @@
 /** Compares IP addresses and CIDR ranges, however they are written. */
+import { isIPv4 } from "node:net";
 import ipaddr from "ipaddr.js";
 
 export interface Range {
@@ -12,15 +13,29 @@ const NARROW: Readonly<Record<string, number>> = { 4: 16, 6: 48 };
 const ADDRESS_BITS: Readonly<Record<string, number>> = { 4: 32, 6: 128 };
 const MAPPED_PREFIX = `6${"0".repeat(80)}${"1".repeat(16)}`;
 
+const BYTE_BITS = Array.from({ length: 256 }, (_, byte) => byte.toString(2).padStart(8, "0"));
+
 /** An unspecified address counts as all addresses, because a listener on it takes them all. */
 export function parseRange(text: string): Range | undefined {
+  const range = parsePrefix(text);
+  return range === undefined || range.bits.includes("1") ? range : { text, bits: range.bits[0]! };
+}
+
+export function parsePrefix(text: string): Range | undefined {
   const [written = "", length] = text.split("/");
-  if (!/^[\d.]{7,}$|:/.test(written) || !ipaddr.isValid(written)) return undefined;
-  const bytes = ipaddr.parse(written).toByteArray();
-  const prefix = bytes.map((byte) => byte.toString(2).padStart(8, "0")).join("")
+  const bytes = bytesOf(written);
+  if (bytes === undefined) return undefined;
+  const prefix = bytes.map((byte) => BYTE_BITS[byte]).join("")
     .slice(0, length === undefined ? undefined : Number(length));
   const bits = `${bytes.length === 4 ? 4 : 6}${prefix}`.replace(MAPPED_PREFIX, "4");
-  return { text, bits: bits.includes("1") ? bits : bits[0]! };
+  return { text, bits };
+}
+
+/** Every endpoint is parsed, so the usual form avoids the library's several attempts. */
+function bytesOf(address: string): number[] | undefined {
+  if (isIPv4(address)) return address.split(".").map(Number);
+  const isValid = /^[\d.]{7,}$|:/.test(address) && ipaddr.isValid(address);
+  return isValid ? ipaddr.parse(address).toByteArray() : undefined;
 }
 
 export function containsRange(outer: Range, inner: Range): boolean {

@@ -1,4 +1,5 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
+import type { MeshNetwork } from "./mesh_network.ts";
 import { matchesAny } from "../../base/pattern.ts";
 import { type Claims, STEERING_LABEL } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
@@ -7,7 +8,13 @@ import type { SourceRule } from "../../model/identity_pattern.ts";
 import type { Quota } from "../../model/grants.ts";
 import type { BlockCause } from "../../model/blocks.ts";
 import { ISTIO_RANGE } from "../../model/auto_address.ts";
-import { canonicalHost, isDefaultHost, SERVICE_DOMAIN, serviceNamespaceOf } from "./hosts.ts";
+import {
+  canonicalHost,
+  isDefaultHost,
+  isDottedServiceHost,
+  SERVICE_DOMAIN,
+  serviceNamespaceOf,
+} from "./hosts.ts";
 import { Multimap } from "../../base/indexes/multimap.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
 import { GENERATED_KINDS } from "../../model/generated_names.ts";
@@ -38,6 +45,8 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly grant: readonly [key: GrantKey, item: string];
   /** Set if it can arise without a change of the object or the grants. */
   readonly isOwnership?: boolean;
+  /** Set for a host that the source can have got only by a grant. */
+  readonly isHostWithdrawn?: boolean;
 }
 
 export interface ExistingHosts {
@@ -48,6 +57,8 @@ export interface ExistingHosts {
   readonly isLocal?: (holder: Holder) => boolean;
   /** The suffix that completes short hosts. */
   readonly domain: string;
+  /** Default: only the ranges that every mesh reserves. */
+  readonly network?: MeshNetwork | undefined;
 }
 
 const ISTIO_ADDRESSES = parseRange(ISTIO_RANGE)!;
@@ -60,8 +71,9 @@ const DESCRIPTIVE_KEY = /^app\.kubernetes\.io\/(?:name|version|component|part-of
 
 /** Whether anything beyond namespaces and kinds needs to be checked for a source. */
 export function isRestricted(grants: SourceGrants): boolean {
-  const { hosts, addresses, gateways, metadata, quota } = grants;
-  return isLimited(grants) || (hosts ?? addresses ?? gateways ?? metadata ?? quota) !== undefined;
+  const { hosts, addresses, gateways, metadata, quota, endpointRanges } = grants;
+  return isLimited(grants) ||
+    (hosts ?? addresses ?? gateways ?? metadata ?? quota ?? endpointRanges) !== undefined;
 }
 
 /**
@@ -127,6 +139,14 @@ export class Rights {
     if (confined && claims.restricted) yield* this.#checkFields(claims, declared, delegates);
   }
 
+  /** Finds a host of a confined source's served object whose grant has been withdrawn. */
+  findWithdrawal(claims: Claims): Violation | undefined {
+    for (const host of this.#grants.confined ? claims.hosts : []) {
+      for (const one of this.#checkHost(host, claims, true)) if (one.isHostWithdrawn) return one;
+    }
+    return undefined;
+  }
+
   *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
     if (this.#hosts.includes(host) && host !== "*") return;
     const { confined, hosts } = this.#grants;
@@ -140,12 +160,20 @@ export class Rights {
       host,
     );
     if (namespace !== undefined && !this.#mayWrite(namespace) && !mayNameServices) {
-      yield { reason: `its host ${host} names Services outside the source's namespaces`, grant };
+      const reason = `its host ${host} names Services outside the source's namespaces`;
+      yield { reason, grant, isHostWithdrawn: true };
     } else if (
       (confined || hosts) && !isGranted &&
       !isDefaultHost(host, namespace ?? claims.namespace, domain)
     ) {
-      yield { reason: `its host ${host} is not a default host`, grant };
+      yield { reason: `its host ${host} is not a default host`, grant, isHostWithdrawn: true };
+    } else if (confined && !isGranted && isDottedServiceHost(host)) {
+      // 0.3.0 served such a host without a grant.
+      const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
+        canonicalHost(one, domain)
+      );
+      const reason = `its host ${host} has more than one label before its namespace`;
+      yield { reason, grant, isHostWithdrawn: matchesAny(withdrawn, host) };
     }
     if (!isLimited(this.#grants) && hosts === undefined) return;
     const isEntry = claims.kind === SERVICE_ENTRY;
@@ -160,6 +188,7 @@ export class Rights {
         grant,
         isOwnership,
         isHostLost: isEntry,
+        isHostWithdrawn: rival.hosts.includes(host) && this.#existing.ownerOf(rival) === "source",
       };
     } else if (confined && !isEntry && !isDeclared && !mayNameServices) {
       yield { reason: `the source serves no entry for its host ${host}`, grant, isOwnership: true };

@@ -109,6 +109,15 @@ Deno.test("receive: warns about an unreachable from entry", () => {
   ]);
 });
 
+Deno.test("receive: warns about a from entry only if an earlier pattern covers it", () => {
+  const warnings = (from: string[]) => wrong(at(`tls: t, from: ${JSON.stringify(from)}`)).length;
+  const edge = "spiffe://example.org/edge/";
+  const hidden = [[`${edge}*`, `${edge}fra`], ["edge-*", "edge-fra-*"], ["jwt:*", "jwt:a"]];
+  for (const from of hidden) assertEquals([warnings(from), warnings(from.toReversed())], [1, 0]);
+  const apart = [["edge-*", "*-fra"], ["*fra", `${edge}fra`], ["*:a", "jwt:a"]];
+  for (const from of apart) assertEquals(warnings(from), 0);
+});
+
 Deno.test("receive: rejects ambiguous empty lists", () => {
   assertEquals(malformed(at("from: []")), [
     "receive.from: `from` must not be empty, which could mean allow all or deny all; omit it " +

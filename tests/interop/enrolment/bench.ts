@@ -81,7 +81,7 @@ export class Bench {
   /** Appends a service to the file that `join` wrote. */
   async addService(folder: string, fields: object): Promise<void> {
     const file = `${folder}/pinnace.yaml`;
-    const service = JSON.stringify({ ports: ["80/HTTP"], endpoints: ["127.0.0.1"], ...fields });
+    const service = JSON.stringify({ ports: ["80/HTTP"], endpoints: ["10.0.0.1"], ...fields });
     await this.edit(file, /(?: \[\])?\n$/, `\n  - ${service}\n`);
   }
 

@@ -1,5 +1,6 @@
 /** Plans the generated WorkloadEntries of one site's entry. Does no I/O. */
 import { isMapping } from "../../../base/is_mapping.ts";
+import { keyOf } from "../../../model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import { terminating } from "../../../sinks/kubernetes/findings.ts";
 import { type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
@@ -100,7 +101,8 @@ export class SiteWorkloads {
     );
     if (best === undefined) return deletesFor(unused);
     const namespace = namespaceOf(current.name);
-    const fitted = best === kept || hasRefusedEndpoints
+    const isFrozen = this.#input.frozen?.has(keyOf({ kind: current.kind, name: served.name }));
+    const fitted = best === kept || isFrozen || hasRefusedEndpoints
       ? undefined
       : editEntry(newest, decoded, { ports, endpoints: best });
     const generated = fitted &&

@@ -118,7 +118,8 @@ export class Shapes {
     const unsafe = findObstacle(namespaceOf(name), generated, users, input);
     if (unsafe && live === undefined) return { steps: deletesFor(existing), obstacle: unsafe };
     const isSelectable = canSelect(generated, live);
-    const mayWrite = !unsafe && isSelectable && !refused?.hasRefusedEndpoints;
+    const isFrozen = live !== undefined && input.frozen?.has(keyOf(live));
+    const mayWrite = !unsafe && !isFrozen && isSelectable && !refused?.hasRefusedEndpoints;
     const writes = mayWrite ? writesFor(generated, input) : [];
     const stale = existing.filter((one) => !generated.workloads.has(one.name));
     // The last endpoints go with a change of the entry, which the guard reviews.

@@ -111,6 +111,12 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
 - apiGroups: [""]
   resources: [services]
   verbs: [list, watch]
+{{- /* Only a ClusterRole can allow this, and a release with `namespaces` must need none. */}}
+{{- if not .Values.namespaces }}
+- apiGroups: [networking.k8s.io]
+  resources: [servicecidrs]
+  verbs: [list]
+{{- end }}
 {{- end }}
 {{- end }}
 

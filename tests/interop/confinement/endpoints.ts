@@ -1,0 +1,91 @@
+/** A confined site's endpoints on each route: what stays, what is refused, and a withdrawn host. */
+import { assert, assertEquals } from "@std/assert";
+import { succeeds } from "../enrolment/bench.ts";
+import { A, B, C } from "../kubernetes/scenario.ts";
+
+const READ_RANGES = {
+  apiGroups: ["networking.k8s.io"],
+  resources: ["servicecidrs"],
+  verbs: ["list"],
+};
+
+/** No Service has it. */
+const IN_SERVICE_RANGE = "10.96.255.254";
+const LOOPBACK = "127.0.0.1";
+
+/** Returns the addresses of all endpoints that the mesh gets, inline or not. */
+async function servedAddresses(s, receiver, hasCluster) {
+  const text = hasCluster
+    ? await s.kube.kubectl(["get", "serviceentries,workloadentries", "-n", s.name, "-o", "json"])
+    : await succeeds(
+      "probe",
+      receiver.running.address,
+      "--collection",
+      "ServiceEntry",
+      "-o",
+      "json",
+    );
+  return [...new Set(text.matchAll(/"address": ?"([\d.]+)"/g).map(([, one]) => one))].sort();
+}
+
+export async function confinesEndpoints(s, sinks, merge) {
+  const hasCluster = sinks.length > 0;
+  await s.kube.grant(s.name, [READ_RANGES]);
+  const receive = { warmup: "0s", merge, ...(!hasCluster && { serviceRanges: ["10.96.0.0/16"] }) };
+  const receiver = await s.receiver(`${s.name}-hq`, { sinks, receive });
+  const confine = async (grants, reason) => {
+    const from = [{ source: "*", namespaces: [s.name], confined: true, ...grants }];
+    await receiver.edit({ receive: { ...receive, address: receiver.sink.address, from } });
+    const isNamed = async () =>
+      (await receiver.status()).alerts.some(({ message }) => reason.test(message));
+    await receiver.expect(`an alert matches ${reason}`, isNamed);
+  };
+  const serves = (...expected) =>
+    receiver.eventually("the endpoints", () => servedAddresses(s, receiver, hasCluster), expected);
+  const pay = (endpoints, more) => ({ services: [s.service("pay", A, { endpoints, ...more })] });
+  const site = await s.start({ sinks: [receiver.sink], ...pay([A, LOOPBACK]) });
+  await site.synced();
+
+  await confine({ hosts: [s.host("pay")] }, /loopback.*allowEndpoints/);
+  await site.edit(pay([B, LOOPBACK]));
+  await site.synced();
+  await serves(B, LOOPBACK);
+  await site.edit(pay([A, C, LOOPBACK, IN_SERVICE_RANGE]));
+  await site.behind(/Service range/);
+  await serves(A, C, LOOPBACK);
+  assertEquals(await hasUnknownRange(receiver), false);
+
+  await site.edit(pay([A, C]));
+  await site.synced();
+  await confine({}, /not a default host/);
+  await site.edit(pay([A, B]));
+  await site.behind(/cannot change where/);
+  await serves(A);
+  await site.edit(pay([A, B], { name: "renamed", hosts: [s.host("pay")] }));
+  await site.behind(/renamed/);
+  await serves(A);
+  await site.edit(pay([B], { hosts: undefined }));
+  await site.synced();
+  await serves(B);
+}
+
+/** With the permissions of an earlier chart, only the Services that it may read are protected. */
+export async function worksWithoutRanges(s, sinks) {
+  await s.kube.grant(s.name, [{
+    apiGroups: [""],
+    resources: ["services"],
+    verbs: ["list", "watch"],
+  }]);
+  const { spec } = await s.kube.request("GET", "/api/v1/namespaces/default/services/kubernetes");
+  const from = [{ source: "*", namespaces: [s.name], confined: true }];
+  const receiver = await s.receiver(`${s.name}-hq`, { sinks, receive: { warmup: "0s", from } });
+  const services = s.services({ till: A, printer: spec.clusterIP }, { hosts: undefined });
+  const site = await s.start({ sinks: [receiver.sink], services });
+  await site.behind(/a Service's cluster IP/);
+  await s.holds({ till: A });
+  assert(await hasUnknownRange(receiver));
+}
+
+async function hasUnknownRange(receiver) {
+  return (await receiver.status()).findings.some(({ rule }) => rule === "receive/service-range");
+}
