@@ -11,7 +11,11 @@ import { snapshotOf } from "../view/istio_objects.ts";
 
 const DOMAIN = "svc.mesh.example";
 const LIMITED = { namespaces: ["shop"] };
-const CONFINED = { ...LIMITED, confined: true, kinds: ["ServiceEntry", "WorkloadEntry", "VirtualService"] };
+const CONFINED = {
+  ...LIMITED,
+  confined: true,
+  kinds: ["ServiceEntry", "WorkloadEntry", "VirtualService"],
+};
 const OWN = `till.shop.${DOMAIN}`;
 const DOTTED = `ledger.bank.shop.${DOMAIN}`;
 const PAY = "pay.example.org";
@@ -23,12 +27,17 @@ const NETWORK = meshNetworkOf({
 }, ["10.96.0.0/12"]);
 
 function entry(addresses, { host = OWN, name = "shop/x", targetPort = 80, keys = [] } = {}) {
-  return claimsOf({ kind: "ServiceEntry", name }, {
-    hosts: [host],
-    resolution: "DNS",
-    ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort }],
-    endpoints: addresses.map((address) => ({ address })),
-  }, keys, DOMAIN);
+  return claimsOf(
+    { kind: "ServiceEntry", name },
+    {
+      hosts: [host],
+      resolution: "DNS",
+      ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort }],
+      endpoints: addresses.map((address) => ({ address })),
+    },
+    keys,
+    DOMAIN,
+  );
 }
 
 function route(host, destination) {
@@ -40,7 +49,8 @@ function route(host, destination) {
 
 function judge(candidates, grants = CONFINED) {
   const holders = new Holders();
-  const add = (name, host, isService) => holders.set(name, { ...entry([], { name, host }), isService });
+  const add = (name, host, isService) =>
+    holders.set(name, { ...entry([], { name, host }), isService });
   add("bank/ledger", `ledger.bank.${DOMAIN}`, true);
   add("bank/pos", "pos.service.consul", false);
   return admit(candidates, grants, {
@@ -121,6 +131,8 @@ Deno.test("endpoint grants: a served entry keeps a refused endpoint, but gains n
   assertEquals([added.refused.size, added.refusedEndpoints.size], [1, 0]);
   const onOtherPort = judge([{ served, wanted: entry(["127.0.0.1", A], { targetPort: 15000 }) }]);
   assertEquals([...onOtherPort.refusedEndpoints], [KEY]);
+  const renamed = judge([{ served }, { wanted: entry(["127.0.0.1", A], { name: "shop/y" }) }]);
+  assertEquals([renamed.refusedAddresses.size, renamed.refusedEndpoints.size], [0, 1]);
 });
 
 Deno.test("endpoint grants: an older version lends no tunnel port to new endpoints", () => {

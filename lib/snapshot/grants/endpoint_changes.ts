@@ -77,8 +77,10 @@ export class EndpointChanges implements EndpointLimits {
     const gained = refused.filter(({ backend }) => !isServed(backend));
     if (gained.length === 0) return { gained: [], kept: [refused[0]!.violation] };
     const addresses = new Set(gained.map(({ backend }) => backend.address));
-    // Leaving out an address that only gains a port would withdraw an endpoint that is served.
-    const isOfEndpoints = before.some(({ address }) => addresses.has(address)) ||
+    // Leaving out an address would withdraw it where it is served: on another port, or by the old
+    // half of a rename.
+    const isOfEndpoints = change.served === undefined ||
+      before.some(({ address }) => addresses.has(address)) ||
       wanted.backends.every(({ address }) => addresses.has(address));
     if (!isOfEndpoints) this.refusedAddresses.set(keyOf(wanted), addresses);
     return { gained: [{ ...gained[0]!.violation, isOfEndpoints }], kept: [] };
