@@ -5,8 +5,8 @@
  * the product of their lengths.
  */
 export function matchesPattern(pattern: string, text: string): boolean {
+  if (!pattern.includes("*")) return text === pattern;
   const [first, ...rest] = pattern.split("*");
-  if (rest.length === 0) return text === pattern;
   if (!text.startsWith(first!)) return false;
   const last = rest.pop()!;
   let at = first!.length;

@@ -170,7 +170,8 @@ export function liveClaims(live: LiveObject, domain: string): Claims {
   let values: readonly RestrictedValue[] | undefined;
   const restricted = () =>
     values ??= restrictedValuesOfJson(claims!, JSON.parse(live.spec), domain);
-  claims = { ...claimsOf(live, JSON.parse(live.spec), keys, domain), restricted, domain };
+  const own = claimsOf(live, JSON.parse(live.spec), keys, domain);
+  claims = Object.assign(own, { restricted, domain });
   known.set(live, claims);
   return claims;
 }

@@ -86,8 +86,10 @@ export function claimsOf(
   ];
   const subnets = matches.flatMap(({ destinationSubnets = [] }) => destinationSubnets);
   const gateways = [spec, ...matches].flatMap(({ gateways = [] }) => gateways);
-  const steering = endpoints.flatMap(({ labels = {} }) => Object.keys(labels))
-    .filter((key) => STEERING_LABEL.test(key));
+  const keys = new Set(metadataKeys);
+  for (const { labels } of endpoints) {
+    for (const key in labels) if (STEERING_LABEL.test(key)) keys.add(key);
+  }
   return {
     kind,
     name,
@@ -96,7 +98,7 @@ export function claimsOf(
     addresses: [...addresses, ...subnets, ...hosts].flatMap((one) => parseRange(one) ?? []),
     isAllocated: hasAllocatedAddress({ namespace, hosts: written, addresses }),
     gateways: gateways.filter((one) => one !== "mesh").map((one) => gatewayName(one, namespace)),
-    metadataKeys: [...new Set([...metadataKeys, ...steering])],
+    metadataKeys: [...keys],
     exportTo: exportTo.length === 0 ? ["*"] : exportTo.map((to) => to === "." ? namespace : to),
     ports: ports.map(({ number }) => number),
     sharedListener: addresses.length > 0 ? undefined : listenerOf(ports),
@@ -136,7 +138,7 @@ export function claimsOfResource(kind: string, resource: Resource, domain: strin
   const keys = Object.keys({ ...labels, ...annotations });
   const own = claimsOf({ kind, name: resource.name }, spec, keys, domain);
   const values = restrictedValues(own, spec, domain).concat(unknownValues(kind, unknown));
-  claims = { ...own, restricted: values.length > 0 ? () => values : undefined, domain };
+  claims = Object.assign(own, { restricted: values.length > 0 ? () => values : undefined, domain });
   known.set(resource, claims);
   return claims;
 }

@@ -8,6 +8,9 @@ export interface Holder extends Pick<Claims, "name" | "namespace" | "hosts" | "a
   readonly isService: boolean;
 }
 
+/** As in `name.namespace.svc.cluster.local`. */
+const SERVICE_LABELS = 5;
+
 export class Holders {
   readonly #byName = new Map<string, Holder>();
   readonly #index = new Multimap<Holder>();
@@ -49,8 +52,9 @@ export class HolderQueries {
     if (!host.startsWith("*")) {
       yield* this.#find(host);
       // The pods of a headless Service have names below its own.
-      const parent = host.split(".").slice(-5).join(".");
-      yield* Iterator.from(this.#find(parent)).filter(({ isService }) => isService);
+      const parent = serviceAbove(host);
+      if (parent === undefined) return;
+      for (const holder of this.#find(parent)) if (holder.isService) yield holder;
       return;
     }
     for (const holder of this.#find(`below ${host.replace(/^\*[^.]*/, "*")}`)) {
@@ -89,7 +93,22 @@ export function* keysOfHolder({ hosts, addresses, isService }: Holder): Generato
   }
 }
 
+/** Returns the end of a host that has more labels than the name of a Service. */
+function serviceAbove(host: string): string | undefined {
+  let dot = host.length;
+  for (let count = 0; count < SERVICE_LABELS; count++) {
+    dot = host.lastIndexOf(".", dot - 1);
+    if (dot < 0) return undefined;
+  }
+  return host.slice(dot + 1);
+}
+
 /** The narrowest comes first, and `*` last. */
 function wildcardsOf(host: string): string[] {
-  return [...host.matchAll(/\./g).map(({ index }) => `*${host.slice(index)}`), "*"];
+  const wildcards: string[] = [];
+  for (let dot = host.indexOf("."); dot >= 0; dot = host.indexOf(".", dot + 1)) {
+    wildcards.push(`*${host.slice(dot)}`);
+  }
+  wildcards.push("*");
+  return wildcards;
 }

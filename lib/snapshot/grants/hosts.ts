@@ -3,11 +3,13 @@ import { bareHost } from "../../model/full_host.ts";
 
 export const SERVICE_DOMAIN = "svc.cluster.local";
 
+const SERVICE_SUFFIX = `.${SERVICE_DOMAIN}`;
 const DOTTED_SERVICE_HOST = /\.[^.]+\.[^.]+\.svc\.cluster\.local$/;
 
 /** `domain` is the mesh's own suffix for Services, which becomes {@link SERVICE_DOMAIN}. */
 export function canonicalHost(host: string, domain: string): string {
   const bare = bareHost(host);
+  if (bare.endsWith(SERVICE_SUFFIX)) return bare;
   const suffix = serviceDomains(domain).find((one) => bare.endsWith(`.${one}`));
   return suffix === undefined ? bare : bare.slice(0, -suffix.length) + SERVICE_DOMAIN;
 }
@@ -17,9 +19,9 @@ export function serviceNamespaceOf(host: string, domain: string): string | undef
   const coversAll = host.startsWith("*") &&
     serviceDomains(domain).some((one) => `.${one}`.endsWith(host.slice(1)));
   if (coversAll) return "*";
-  if (!host.endsWith(`.${SERVICE_DOMAIN}`)) return undefined;
-  const labels = host.slice(0, -SERVICE_DOMAIN.length - 1).split(".");
-  if (labels.length > 1) return labels.at(-1);
+  if (!host.endsWith(SERVICE_SUFFIX)) return undefined;
+  const short = host.slice(0, -SERVICE_SUFFIX.length);
+  if (short.includes(".")) return short.slice(short.lastIndexOf(".") + 1);
   return host.startsWith("*") ? "*" : undefined;
 }
 

@@ -1,5 +1,4 @@
 /** Compares IP addresses and CIDR ranges, however they are written. */
-import { isIPv4 } from "node:net";
 import ipaddr from "ipaddr.js";
 
 export interface Range {
@@ -13,6 +12,9 @@ const NARROW: Readonly<Record<string, number>> = { 4: 16, 6: 48 };
 const ADDRESS_BITS: Readonly<Record<string, number>> = { 4: 32, 6: 128 };
 const MAPPED_PREFIX = `6${"0".repeat(80)}${"1".repeat(16)}`;
 
+const OCTET = String.raw`(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`;
+const PLAIN_IPV4 = new RegExp(String.raw`^${OCTET}\.${OCTET}\.${OCTET}\.${OCTET}$`);
+
 const BYTE_BITS = Array.from({ length: 256 }, (_, byte) => byte.toString(2).padStart(8, "0"));
 
 /** An unspecified address counts as all addresses, because a listener on it takes them all. */
@@ -22,6 +24,14 @@ export function parseRange(text: string): Range | undefined {
 }
 
 export function parsePrefix(text: string): Range | undefined {
+  // Every endpoint is parsed, so the usual form avoids the library's several attempts.
+  const octets = PLAIN_IPV4.exec(text)?.slice(1);
+  if (octets) {
+    return {
+      text,
+      bits: octets.reduce((bits, one) => bits + BYTE_BITS[Number(one)], "4"),
+    };
+  }
   const [written = "", length] = text.split("/");
   const bytes = bytesOf(written);
   if (bytes === undefined) return undefined;
@@ -31,9 +41,7 @@ export function parsePrefix(text: string): Range | undefined {
   return { text, bits };
 }
 
-/** Every endpoint is parsed, so the usual form avoids the library's several attempts. */
 function bytesOf(address: string): number[] | undefined {
-  if (isIPv4(address)) return address.split(".").map(Number);
   const isValid = /^[\d.]{7,}$|:/.test(address) && ipaddr.isValid(address);
   return isValid ? ipaddr.parse(address).toByteArray() : undefined;
 }
