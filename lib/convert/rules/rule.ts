@@ -35,6 +35,8 @@ export interface Rule<Spec> extends RuleInfo {
   readonly of?: "metadata";
   /** The id of a less specific rule for the same problem. See {@link withoutReplaced}. */
   readonly replaces?: string;
+  /** Selects the findings of earlier rules that make one of this rule at the same path redundant. */
+  readonly coveredBy?: (finding: Finding) => boolean;
   readonly check: (subject: Subject<Spec>, report: Report) => void;
 }
 
@@ -62,8 +64,12 @@ export function runRules<Spec>(
   let count = 0;
   // Share one closure across rules: there are many, and most report nothing.
   const report: Report = (problem) => {
-    if (++count > limit) return;
     const root = rule.of === "metadata" ? roots.metadata : roots.spec;
+    if (rule.coveredBy !== undefined) {
+      const at = [...root, ...problem.path].join();
+      if (findings.filter(rule.coveredBy).some(({ path }) => path?.join() === at)) return;
+    }
+    if (++count > limit) return;
     findings.push(toFinding(rule, subjectName, root, problem));
   };
   for (rule of rules) {

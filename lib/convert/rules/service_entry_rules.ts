@@ -13,6 +13,7 @@ import { RESOLUTION_RULES } from "./resolution_rules.ts";
 import type { Rule, Subject } from "./rule.ts";
 import { selectorRules, workloadSelectorOf } from "./selectors.ts";
 import { STRICT_RULES } from "./strict_rules.ts";
+import { envoyRule } from "./envoy_rule.ts";
 
 const AUTO_ALLOCATE = "networking.istio.io/enable-autoallocate-ip";
 
@@ -206,6 +207,7 @@ export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
   ...RESOLUTION_RULES,
   exportToRule({ none: true }),
   ...STRICT_RULES,
+  envoyRule("ServiceEntry"),
 ];
 
 /** Whether Istio would auto-allocate an address for the service under its default settings. */

@@ -12,6 +12,7 @@ import type { Rule } from "../rule.ts";
 import { selectorRules } from "../selectors.ts";
 import { settingsOf } from "./traffic_policies.ts";
 import { TRAFFIC_POLICY_RULES } from "./traffic_policy_rules.ts";
+import { envoyRule } from "../envoy_rule.ts";
 
 const host: Rule<DestinationRule> = {
   id: "istio/destination-host",
@@ -115,4 +116,5 @@ export const DESTINATION_RULE_RULES: readonly Rule<DestinationRule>[] = [
     }
   ),
   gatewayCredential,
+  envoyRule("DestinationRule"),
 ];

@@ -18,6 +18,7 @@ import { isFromGatewayApi } from "./route_semantics.ts";
 import type { Rule } from "../rule.ts";
 import { UNREACHABLE_RULES } from "./unreachable_rules.ts";
 import { isGatewayHost, overlap } from "./virtual_hosts.ts";
+import { envoyRule } from "../envoy_rule.ts";
 
 const hosts: Rule<VirtualService> = {
   id: "istio/virtual-service-hosts",
@@ -167,4 +168,5 @@ export const VIRTUAL_SERVICE_RULES: readonly Rule<VirtualService>[] = [
   ...L4_ROUTE_RULES,
   ...ROUTE_DESTINATION_RULES,
   ...UNREACHABLE_RULES,
+  envoyRule("VirtualService"),
 ];
