@@ -10,6 +10,8 @@ export interface EntryReport {
   /** `unchecked` means that nothing failed, but that the server's protocol is not confirmed. */
   readonly result: "passed" | "failed" | "unchecked";
   readonly steps: readonly Step[];
+  /** See {@link Step.isAdvice}. Absent if there is none. */
+  readonly advice?: readonly Step[];
 }
 
 /** Maximum length of a step's texts, in UTF-16 code units. */
@@ -21,22 +23,26 @@ const MIN_SECRET = 4;
 /** Returns the report for these steps, with their texts bounded and free of the secrets. */
 export function entryReport(
   entry: Omit<EntryReport, "result" | "steps">,
-  steps: readonly Step[],
+  found: readonly Step[],
   secrets: Iterable<string>,
 ): EntryReport {
   const hidden = [...secrets].filter(({ length }) => length >= MIN_SECRET)
     .sort((a, b) => b.length - a.length);
   const clean = (text: string) => truncate(hidden.reduce(withoutSecret, text), MAX_TEXT);
+  const printable = ({ isAdvice: _, ...step }: Step): Step => ({
+    ...step,
+    detail: clean(step.detail),
+    ...(step.remedy !== undefined && { remedy: truncate(step.remedy, MAX_TEXT) }),
+  });
+  const steps = found.filter(({ isAdvice }) => !isAdvice).map(printable);
+  const advice = found.filter(({ isAdvice }) => isAdvice).map(printable);
   const isUnchecked = steps.length === 0 ||
     steps.some(({ step, status }) => step === "protocol" && status === "unverified");
   return {
     ...entry,
     result: hasFailure(steps) ? "failed" : isUnchecked ? "unchecked" : "passed",
-    steps: steps.map((step) => ({
-      ...step,
-      detail: clean(step.detail),
-      ...(step.remedy !== undefined && { remedy: truncate(step.remedy, MAX_TEXT) }),
-    })),
+    steps,
+    ...(advice.length > 0 && { advice }),
   };
 }
 

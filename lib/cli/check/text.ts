@@ -35,7 +35,8 @@ const [STATUS_WIDTH, STEP_WIDTH] = ["unverified".length, "authentication".length
 
 /** Returns the block of one sink or source, followed by an empty line. */
 export function describeEntry(report: EntryReport, colours: boolean): string {
-  const { role, name, kind, address = kind, result, steps } = report;
+  const { role, name, kind, address = kind, result, advice = [] } = report;
+  const steps = [...report.steps, ...advice];
   const style = createStyler(colours);
   const failure = steps.find(({ status }) => status === "failed");
   const [verdict, verdictStyle] = RESULTS[result];
@@ -48,6 +49,7 @@ export function describeEntry(report: EntryReport, colours: boolean): string {
     if (step.address !== undefined && step.address !== steps[at - 1]?.address) {
       lines.push(`  ${style(`${step.address}:`, "bold")}`);
     }
+    if (step === advice[0]) lines.push(`  ${style("Advice, which changes no result:", "bold")}`);
     const [status, statusStyle] = STATUSES[step.status];
     const rest = `${nameOf(step).padEnd(STEP_WIDTH)}  ${step.detail}`;
     lines.push(`  ${style(status.padEnd(STATUS_WIDTH), statusStyle)}  ${style(rest, "plain")}`);

@@ -19,6 +19,7 @@ import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts"
 import { folderOf, parseReceiver } from "../init/plan.ts";
 import { safeJson } from "../output/terminal.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
+import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
 import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
 import { parseCertificate } from "../../net/tls/x509/certificate.ts";
 
@@ -44,6 +45,7 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     const { tunnel } = flags;
     if (tunnel) requireTunnels(profile, receiver);
     const address = addressOf(flags, profile, receiver);
+    const advice = await adviseOnMeshes(receiver, grants, tunnel === true);
     const secret = randomBytes(32).toString("base64url");
     const token = formatToken({ address, source, ca: pinOf(profile, now), secret, tunnel });
     if (await store.readAuthority() === undefined) {
@@ -57,8 +59,19 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
           `(${describeGrants(record.grants!)})\n`,
       );
     }
+    const printed = advice.filter(({ status }) => flags.format !== "json" || status === "warning");
+    await err.write(printed.map(describeAdvice).join(""));
     const command = plainCommand("join", token, "--dir", name);
-    const json = { source, address, expires: new Date(expires), grants, tunnel, token, command };
+    const json = {
+      source,
+      address,
+      expires: new Date(expires),
+      grants,
+      tunnel,
+      token,
+      command,
+      ...(advice.length > 0 && { advice }),
+    };
     await out.write(
       flags.format === "json" ? `${safeJson(json, 2)}\n` : linesToText([
         `Invited ${source} to ${address}, with ${describeGrants(grants)}.`,

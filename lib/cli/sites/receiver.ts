@@ -5,12 +5,18 @@ import { defaultStore, isFolder } from "../../daemon/config/store_path.ts";
 import { FileSiteStore } from "../../enrol/file_store.ts";
 import { type Profile, readProfile } from "../../enrol/profile.ts";
 import { type SiteStore, sourceOf, sourceSchema } from "../../enrol/record.ts";
-import { replicaSink } from "../../model/kubernetes_sinks.ts";
+import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { Settings } from "../../model/settings.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
 import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
-import { ClusterError, type Connection, targetOf, withCluster } from "../cluster/connection.ts";
+import {
+  ClusterError,
+  type Connection,
+  type Target,
+  targetOf,
+  withCluster,
+} from "../cluster/connection.ts";
 import { folderOf } from "../init/plan.ts";
 import type { Screens } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
@@ -30,6 +36,8 @@ export interface Receiver {
   readonly profile: () => Promise<Profile>;
   /** `receive.address` of a single receiver. */
   readonly listensOn?: string;
+  /** The clusters to which a single receiver writes. */
+  readonly sinks?: readonly Target[];
   /** Set for replicas. */
   readonly cluster?: Connection;
 }
@@ -97,6 +105,7 @@ async function open(
     trustDomain: settings.receive!.enrol!.trustDomain,
     profile: () => readProfile(settings, folder),
     listensOn: settings.receive!.address,
+    sinks: kubernetesSinks(settings).map(({ kubernetes }) => ({ ...kubernetes, folder })),
   });
 }
 

@@ -19,6 +19,8 @@ export interface Step {
   readonly remedy?: string;
   /** Set if the entry has several addresses. */
   readonly address?: string;
+  /** Set if it concerns the mesh behind the server. It then changes no result or exit code. */
+  readonly isAdvice?: true;
 }
 
 export interface DiagnosisContext {

@@ -16,6 +16,8 @@ import { proxyOf } from "../api/route.ts";
 import { type ClusterAccess, readAccess } from "../api/kubeconfig.ts";
 import { checkCertificates, requireUsablePair } from "../api/certificates.ts";
 import { type Call, connectionSteps } from "./connection.ts";
+import { meshAdvice } from "../mesh/advice.ts";
+import { meshUseOf } from "./mesh_use.ts";
 import { permissionSteps } from "./permissions.ts";
 
 /** Implements `Sink.diagnose`. */
@@ -35,7 +37,10 @@ export async function diagnose(
     ...await connectionSteps(client.access, call, context),
   ];
   if (!hasFailure(steps)) {
-    return [...steps, ...await permissionSteps(config, client.access.namespace, call, context)];
+    steps.push(...await permissionSteps(config, client.access.namespace, call, context));
+    if (hasFailure(steps)) return steps;
+    const advice = await meshAdvice(client, meshUseOf(config, context), context.timeout);
+    return [...steps, ...advice.map((step): Step => ({ ...step, isAdvice: true }))];
   }
   const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
   const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
