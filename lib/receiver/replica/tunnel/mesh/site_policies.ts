@@ -20,6 +20,9 @@ import type { Protection } from "./protection.ts";
 /** The time before a refused write is tried again, in milliseconds. */
 const RETRY_AFTER = 5000;
 
+/** An edit that races with a write is noticed after this time, in milliseconds. */
+const RECHECK_AFTER = 60_000;
+
 /** The last attempt for one source. */
 interface Attempt {
   /** Another is due when the policy, or one of the other inputs, changes. */
@@ -134,7 +137,7 @@ export class SitePolicies {
     // Tunnels need a certificate, and its URIs and DNS names are matched alike.
     const { from, omitted } = callersOf(policyOf({ name: source, namedBy: "uri" }, rules()));
     let finding = omitted.length > 0 ? omittedCallers(source, omitted) : undefined;
-    let retryAt = Infinity;
+    let retryAt = context.cluster.clock.now() + RECHECK_AFTER;
     try {
       // A replica that is about to take over from one outside the mesh finds no policy.
       const isWriter = !this.#isHeldElsewhere(site) ||
