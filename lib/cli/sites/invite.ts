@@ -21,6 +21,7 @@ import { safeJson } from "../output/terminal.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
 import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
+import { recordWithdrawals } from "./withdrawal.ts";
 import { parseCertificate } from "../../net/tls/x509/certificate.ts";
 
 export interface InviteFlags extends ReceiverFlags, GrantFlags {
@@ -51,8 +52,11 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     if (await store.readAuthority() === undefined) {
       await store.writeAuthority(await createEnrolmentCa(now), { replace: false });
     }
-    const invitation = { secretHash: sha256(secret), expires, grants };
-    const record = await editRecord(store, source, (before) => ({ ...before, invitation }));
+    const invitation = { secretHash: sha256(secret), expires };
+    const record = await editRecord(store, source, (before) => ({
+      ...before,
+      invitation: { ...invitation, grants: recordWithdrawals(before.grants, grants) },
+    }));
     if (record.credential !== undefined) {
       await err.write(
         `warning: ${name} has already joined; this token will replace its key, and its grants ` +

@@ -27,6 +27,7 @@ export const RECEIVE_RULES: readonly RuleInfo[] = [
   { id: "receive/name", severity: "error" },
   { id: "receive/namespace", severity: "error" },
   { id: "receive/resource", severity: "error" },
+  { id: "receive/service-range", severity: "warning" },
   { id: "receive/size", severity: "error" },
   { id: "receive/unknown-health", severity: "warning" },
 ];
