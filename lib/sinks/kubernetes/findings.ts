@@ -25,6 +25,8 @@ export const RULES = {
   addressConflict: { id: "kubernetes/address-conflict", severity: "warning" },
   leaseAccess: { id: "kubernetes/lease-access", severity: "warning" },
   tunnelPort: { id: "kubernetes/tunnel-port", severity: "error" },
+  tunnelMesh: { id: "kubernetes/tunnel-mesh", severity: "error" },
+  tunnelMeshLimit: { id: "kubernetes/tunnel-mesh-limit", severity: "warning" },
   mutated: { id: "kubernetes/mutated", severity: "warning" },
 } as const satisfies Record<string, RuleInfo>;
 

@@ -96,9 +96,9 @@ function claimsSidecar(live: LiveObject): boolean {
 }
 
 function error(message: string, hint: string): Finding {
-  return { rule: RULES.tunnelPort.id, severity: "error", message, hint };
+  return { rule: RULES.tunnelMesh.id, severity: "error", message, hint };
 }
 
 function warning(message: string, hint: string): Finding {
-  return { rule: RULES.tunnelPort.id, severity: "warning", message, hint };
+  return { rule: RULES.tunnelMeshLimit.id, severity: "warning", message, hint };
 }
