@@ -5,9 +5,9 @@ import fc from "../fast_check.ts";
 import { scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import { readConfig } from "./behind_istiod/proxy_config.ts";
-import { confinesEndpoints, worksWithoutRanges } from "./confinement/endpoints.ts";
+import { confinesEndpoints, servedAddresses, worksWithoutRanges } from "./confinement/endpoints.ts";
 import { keepsNewGrants } from "./confinement/older_release.ts";
-import { A, B, runScenarios } from "./kubernetes/scenario.ts";
+import { A, B, C, runScenarios } from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
@@ -16,6 +16,8 @@ import { until } from "./lib/wait.ts";
 
 const READ_SERVICES = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
 const NO_FILE = "{ apiVersion: v1, kind: List, items: [] }\n";
+
+const DESTINATION = "VirtualService.http.route.destination.host";
 
 const SINKS = {
   "a single receiver": () => [],
@@ -81,7 +83,8 @@ async function start(s, sinks, grants) {
 }
 
 async function staysConfined(s, sinks, clusterIstiod) {
-  const grants = { namespaces: [s.name], confined: true };
+  // The hostile routes must be refused for their hosts, not for where they lead.
+  const grants = { namespaces: [s.name], confined: true, fields: [DESTINATION] };
   const { receiver, site, victim, other, host, address } = await start(s, sinks, grants);
   const hasCluster = sinks.length > 0;
   const istiod = hasCluster
@@ -174,6 +177,59 @@ async function keepsServedObjects(s, sinks) {
   await site.behind(/1 object blocked.*quota of 2 objects/);
 }
 
+async function keepsServedValues(s, sinks) {
+  const { receiver, site, host, other } = await start(s, sinks, {});
+  const source = `${s.name}-site`;
+  const confine = (fields) => {
+    const from = [
+      { source, namespaces: [s.name], confined: true, fields },
+      { source: "*", namespaces: [other] },
+    ];
+    return receiver.edit({ receive: { address: receiver.sink.address, warmup: "0s", from } });
+  };
+  const missingGrants = async () => {
+    const { sites } = JSON.parse((await receiver.running.get("/api/v1/fleet")).text);
+    return sites.find((one) => one.source === source).problems
+      .filter(({ message }) => message.startsWith("stays served"))
+      .map(({ subject, remedy }) => [subject, /fields: \["(.*)"\]/.exec(remedy)[1]]);
+  };
+  const serve = (address, ports) =>
+    site.edit({ services: [s.service("till", address, { hosts: undefined, ports })] });
+  const route = (destination) => {
+    const spec = routeTo(`till.${s.name}.svc.cluster.local`, destination);
+    return site.writeFile("istio.yaml", manifest("VirtualService", s.name, "till", spec));
+  };
+  const isServedAt = (address) =>
+    receiver.expect(
+      `the endpoint ${address}`,
+      async () => (await servedAddresses(s, receiver, sinks.length > 0)).includes(address),
+    );
+  await route(host);
+  await site.start();
+  await serve(C, ["15020/HTTP"]);
+  await isServedAt(C);
+  await site.synced();
+
+  await confine(undefined);
+  await receiver.eventually("the fleet", missingGrants, [
+    [`ServiceEntry ${s.name}/till`, "ServiceEntry.ports"],
+    [`VirtualService ${s.name}/till`, DESTINATION],
+  ]);
+  await serve(B, ["15020/HTTP"]);
+  await isServedAt(B);
+  await site.synced();
+
+  await serve(C, ["15020/HTTP", "15004/HTTP"]);
+  await site.behind(/ports include 15004/);
+  await isServedAt(C);
+  await route("loans.example.org");
+  await site.behind(/names loans.example.org/);
+
+  await confine(["ServiceEntry.ports", DESTINATION]);
+  await site.synced();
+  await receiver.eventually("the fleet", missingGrants, []);
+}
+
 async function keepsItsHost(s, sinks) {
   const other = await s.namespace("other");
   const host = `own.${s.name}.svc.cluster.local`;
@@ -208,6 +264,7 @@ interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
   const scenarios = Object.entries(SINKS).flatMap(([route, sinksOf]) => [
     [`${route} confines a site`, async (s) => staysConfined(s, await sinksOf(s), clusterIstiod)],
     [`${route} leaves a site its host`, async (s) => keepsItsHost(s, await sinksOf(s))],
+    [`${route} keeps served values`, async (s) => keepsServedValues(s, await sinksOf(s))],
     [`${route} keeps what it served`, async (s) => keepsServedObjects(s, await sinksOf(s))],
     [`${route} confines endpoints`, async (s) => confinesEndpoints(s, await sinksOf(s), "refuse")],
   ]);

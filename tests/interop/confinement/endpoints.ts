@@ -14,7 +14,7 @@ const IN_SERVICE_RANGE = "10.96.255.254";
 const LOOPBACK = "127.0.0.1";
 
 /** Returns the addresses of all endpoints that the mesh gets, inline or not. */
-async function servedAddresses(s, receiver, hasCluster) {
+export async function servedAddresses(s, receiver, hasCluster) {
   const text = hasCluster
     ? await s.kube.kubectl(["get", "serviceentries,workloadentries", "-n", s.name, "-o", "json"])
     : await succeeds(
