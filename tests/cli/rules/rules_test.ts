@@ -30,6 +30,7 @@ const NOT_RULES = [
   "report",
   "rival",
   "term",
+  "tolerated",
   "tunnel-placement",
 ].map((name) => `pinnace/${name}`);
 
