@@ -1,4 +1,5 @@
 /** Checks that requests reach the intended backends, with a real API server, istiod and Consul. */
+import { MESHES } from "./backends/meshes.ts";
 import { compareWithIstiod } from "./backends/oracle.ts";
 import { changeShapeUnderLoad } from "./backends/requests.ts";
 import { WORKLOADS } from "./backends/workloads.ts";
@@ -17,6 +18,7 @@ const SCENARIOS = {
   "a change of shape loses no request": changeShapeUnderLoad,
   ...SHARED_HOSTS,
   ...WORKLOADS,
+  ...MESHES,
 };
 
 interopTest("backends", [...KUBE_PEERS, "istiod", CONSUL, ENVOY], async (t) => {

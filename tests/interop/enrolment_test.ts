@@ -299,6 +299,24 @@ interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t
     );
   });
 
+  await t.step("invite warns of a mesh-wide rule, and succeeds", async () => {
+    await kube.request("POST", "/api/v1/namespaces", { metadata: { name: "istio-system" } });
+    await kube.request(
+      "POST",
+      "/apis/networking.istio.io/v1/namespaces/istio-system/destinationrules",
+      {
+        apiVersion: "networking.istio.io/v1",
+        kind: "DestinationRule",
+        metadata: { name: "all" },
+        spec: { host: "*.local", trafficPolicy: { tls: { mode: "ISTIO_MUTUAL" } } },
+      },
+    );
+    const flags = ["--namespace", "shop", "--address", addressOf(first), ...cluster];
+    const { code, stderr } = await pinnace("invite", "advised", ...flags);
+    assertEquals(code, 0, stderr);
+    assertMatch(stderr, /^warning: .*istio-system\/all sets ISTIO_MUTUAL/);
+  });
+
   await t.step("of two joins on two replicas, one wins and can repeat on the other", async () => {
     const pods = [first, second];
     for (let round = 0; round < scaled(20, 3); round++) {
