@@ -97,3 +97,22 @@ Deno.test("validate --as sidecar: finds a registry's entry in a later document",
   const text = `${rule}---\ninclude: consul://127.0.0.1:8500\n`;
   assertEquals(await warnings(text, "sidecar"), ["8 sidecar/dns-capture"]);
 });
+
+Deno.test("validate --as: names a split that gateways ignore, and a network that needs one", async () => {
+  const notes = async (text: string, kind: string): Promise<string[]> => {
+    await using dir = await folder({ "p.yaml": text });
+    const { stdout } = await pinnace("validate", dir.path, "--as", kind, "-o", "json");
+    const { findings }: FindingsReport = JSON.parse(stdout);
+    return findings.filter(({ rule }) => rule.startsWith("mesh/"))
+      .map(({ line, rule }) => `${line} ${rule}`);
+  };
+  const text = `${SERVICE.replace("locality", "network")}  split: { v1: 1 }\n`;
+  const both = ["4 mesh/network-gateway", "5 mesh/gateway-split"];
+  for (const kind of ["sidecar", "ambient"]) assertEquals(await notes(text, kind), both);
+  assertEquals(await notes(SERVICE, "ambient"), []);
+  const sinks = "sinks: [{ address: 127.0.0.1:1, tls: tls, tunnel: true }]\n";
+  assertEquals(await notes(text + sinks, "ambient"), ["5 mesh/gateway-split"]);
+  assertEquals(await notes(`${text}  tunnel: false\n${sinks}`, "ambient"), both);
+  const workload = manifest("WorkloadEntry", "  address: 192.0.2.1\n  network: fra");
+  assertEquals(await notes(workload, "ambient"), ["7 mesh/network-gateway"]);
+});

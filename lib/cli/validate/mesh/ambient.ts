@@ -13,8 +13,8 @@ import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
 
 const WAYPOINT_RULE = "ambient/waypoint";
 const WAYPOINT_LABEL = "istio.io/use-waypoint";
-const ADD_WAYPOINT = `deploy a waypoint, and put the label ${WAYPOINT_LABEL} on the service, ` +
-  "unless its namespace has it";
+const ADD_WAYPOINT = `deploy a waypoint, and put the label ${WAYPOINT_LABEL} on the namespace; ` +
+  `to label the service instead, an invited site needs the grant --metadata ${WAYPOINT_LABEL}`;
 
 export function ambientFindings(read: ReadConfig, entries: readonly Entry[]): Finding[] {
   const { defaults } = read.result.settings!;

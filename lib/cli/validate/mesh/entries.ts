@@ -13,7 +13,7 @@ import type { LoadedService } from "../../../config/services/loaded_service.ts";
 
 export interface Entry extends EntryOutline {
   readonly owner: LoadedService | LoadedManifest;
-  readonly endpoints: readonly Pick<Endpoint, "address" | "network">[];
+  readonly endpoints: readonly Pick<Endpoint, "address" | "network" | "labels">[];
 }
 
 export function entriesOf({ services, manifests }: ReadConfig): Entry[] {

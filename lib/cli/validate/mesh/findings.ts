@@ -5,6 +5,7 @@ import type { ReadConfig } from "../../read_config.ts";
 import type { CheckedKind } from "../audiences.ts";
 import { ambientFindings } from "./ambient.ts";
 import { entriesOf, place } from "./entries.ts";
+import { gatewayFindings } from "./gateways.ts";
 import { sidecarFindings } from "./sidecar.ts";
 
 export function meshFindings(read: ReadConfig, chosen: readonly CheckedKind[] = []): Finding[] {
@@ -21,5 +22,6 @@ export function meshFindings(read: ReadConfig, chosen: readonly CheckedKind[] = 
     ...splitHosts.filter((finding) => !reported.has(keyOf(finding))),
     ...hasSidecars ? sidecarFindings(read, entries) : [],
     ...isAmbient ? ambientFindings(read, entries) : [],
+    ...gatewayFindings(read, entries),
   ];
 }
