@@ -38,6 +38,8 @@ export const answerSchema = z.discriminatedUnion("type", [
     cas: z.string(),
     certificate: z.string(),
     namespace: namespaceSchema,
+    /** Since 0.4.0: the rules of a shared host are equal with `exportTo: ["*"]` and without it. */
+    acceptsEitherExport: z.boolean().optional(),
   }),
   z.object({
     type: z.enum(["refused", "unavailable"]),

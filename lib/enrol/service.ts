@@ -87,7 +87,8 @@ export class EnrolService {
     const { record: { source, grants, credential }, event } = await this.#options.issue(request);
     const { certificate, key } = credential!;
     if (event !== undefined) this.#options.log.info(`site ${event}`, { source, address, key });
-    return { type: "issued", cas, certificate, namespace: grants!.namespaces[0]! };
+    const namespace = grants!.namespaces[0]!;
+    return { type: "issued", cas, certificate, namespace, acceptsEitherExport: true };
   }
 
   #admit(client: string): boolean {

@@ -32,212 +32,245 @@ const REVOCATION = 5000;
 
 const DISCONNECTED = /disconnected.*edge\/fra/;
 
-interopTest("enrolment: a single receiver", [releasePeer("0.2.0")], async (t) => {
-  await using stack = new AsyncDisposableStack();
-  const root = stack.use(await TempFolder.create());
-  const config = ["--config", root.at("receiver/pinnace.yaml")];
-  const bench = new Bench(root, config);
-  const port = freePort();
-  const init = (folder: string, ...args: string[]) =>
-    succeeds(
-      "init",
-      ...args,
-      "--dir",
-      root.at(folder),
-      "--ca",
-      root.at("ca"),
-      "--admin",
-      `127.0.0.1:${freePort()}`,
-    );
-  await succeeds("certs", "ca", root.at("ca"));
-  await init("receiver", "receiver");
-  await bench.edit("receiver/pinnace.yaml", ":9901", `:${port}`);
-  await bench.edit("receiver/pinnace.yaml", ":15012", `:${freePort()}`);
-  await init("hand-made", "edge", "fra", "--receiver", `127.0.0.1:${port}`);
-  let receiver!: Process;
-  const restart = async (launch?: Launch) => {
-    await receiver?.[Symbol.asyncDispose]();
-    receiver = stack.use(start(config, launch));
-    await logged(receiver, /accepting connections from sources/);
-  };
-  const sources = () => succeeds("sources", "list", ...config);
-  const synced = async (edge: Process) => {
-    await logged(edge, /connecting to sink/);
-    await succeeds("status", "--wait", "--timeout", "60s", ...bench.config("fra"));
-  };
-  const token = await bench.invite("fra");
-  await restart();
-
-  await t.step("a site joins once, and only the receiver that its token names", async () => {
-    await fails(/whole mesh/, "invite", "x", "--namespace", "kube-system", ...config);
-    await fails(/not accept tunnels/, "invite", "x", "--namespace", "shop", "--tunnel", ...config);
-    const otherCa = formatToken({ ...parseToken(token), ca: "0".repeat(64) });
-    await fails(/token was not sent/, ...bench.joinArguments(otherCa, "fra"));
-    const piped = new InProcess(bench.joinArguments("-", "fra"), new TextEncoder().encode(token));
-    assertEquals(await piped.exited, 0, piped.stderr);
-    await succeeds(...bench.joinArguments(token, "fra"));
-    await fails(/already used/, ...bench.joinArguments(token, "second"));
-    await bench.addService("fra", { name: "a" });
-    assertEquals(await bench.check("fra"), "accepted");
-    await bench.edit("hand-made/pinnace.yaml", "defaults: {", "defaults: { namespace: shop,");
-    assertEquals(await bench.check("hand-made"), "accepted");
-    await logged(receiver, /site joined.*edge\/fra/);
-    const texts = [...receiver.text];
-    for await (const { name } of Deno.readDir(root.at("receiver/data/sites"))) {
-      texts.push(await bench.read(`receiver/data/sites/${name}`));
-    }
-    for (const secret of [token, parseToken(token).secret]) assert(!texts.join().includes(secret));
-  });
-
-  await t.step("OpenSSL accepts the certificate only as a client of the enrolment CA", async () => {
-    const verify = (ca: string, purpose: string) =>
-      openssl(
-        "verify",
-        "-x509_strict",
-        "-purpose",
-        purpose,
-        "-trusted",
-        root.at(ca),
-        root.at("fra/tls/tls.crt"),
+interopTest(
+  "enrolment: a single receiver",
+  [releasePeer("0.2.0"), releasePeer("0.3.0")],
+  async (t) => {
+    await using stack = new AsyncDisposableStack();
+    const root = stack.use(await TempFolder.create());
+    const config = ["--config", root.at("receiver/pinnace.yaml")];
+    const bench = new Bench(root, config);
+    const port = freePort();
+    const init = (folder: string, ...args: string[]) =>
+      succeeds(
+        "init",
+        ...args,
+        "--dir",
+        root.at(folder),
+        "--ca",
+        root.at("ca"),
+        "--admin",
+        `127.0.0.1:${freePort()}`,
       );
-    assertMatch(await verify("receiver/data/sites/enrolment-ca.pem", "sslclient"), /: OK/);
-    assertMatch(await verify("receiver/data/sites/enrolment-ca.pem", "sslserver"), /failed/);
-    assertMatch(await verify("receiver/tls/ca.crt", "sslclient"), /failed/);
-  });
-
-  await t.step(
-    "a client without a certificate gets one refusal on the enrolment protocol",
-    async () => {
-      const args = ["s_client", "-quiet", "-alpn", "pinnace-enrol/1", "-connect"];
-      await using client = start([`127.0.0.1:${port}`], {
-        command: "openssl",
-        args,
-        cwd: root.path,
-      });
-      await client.say("PRI * HTTP/2.0");
-      await logged(client, /"refused".*malformed/);
-      await client.end();
-    },
-  );
-
-  await t.step("join works through a proxy", async () => {
-    const proxy = await tinyproxy(root, port);
-    await using _ = proxy.process;
-    const url = `http://edge:secret@127.0.0.1:${proxy.port}`;
-    await succeeds(...bench.joinArguments(await bench.invite("ams"), "ams"), "--proxy", url);
-    assertMatch(await proxy.requests(), /CONNECT/);
-    assertMatch(await bench.read("ams/pinnace.yaml"), /edge:\$\{PROXY_PASSWORD\}@/);
-  });
-
-  await t.step("a join can be repeated after either side is killed at any step", async () => {
-    for (let step = 0;; step += scaled(1, 4)) {
-      const name = `killed-${step}`;
-      const args = bench.joinArguments(await bench.invite(name), name);
-      await using join = start(args, killedAt(step, name));
-      const { success, signal } = await join.end(60_000);
-      if (success && step > 0) break;
-      assertEquals(signal, "SIGKILL", join.describe());
-      await succeeds(...args);
-      assertEquals(await bench.check(name), "accepted");
-    }
-    const args = bench.joinArguments(await bench.invite("lost"), "lost");
-    for (const step of [0, 1]) {
-      await restart(killedAt(step, "pinnace-site-"));
-      await fails(/safe to try again/, ...args);
-      assertEquals((await receiver.end()).signal, "SIGKILL");
-    }
+    await succeeds("certs", "ca", root.at("ca"));
+    await init("receiver", "receiver");
+    await bench.edit("receiver/pinnace.yaml", ":9901", `:${port}`);
+    await bench.edit("receiver/pinnace.yaml", ":15012", `:${freePort()}`);
+    await init("hand-made", "edge", "fra", "--receiver", `127.0.0.1:${port}`);
+    let receiver!: Process;
+    const restart = async (launch?: Launch) => {
+      await receiver?.[Symbol.asyncDispose]();
+      receiver = stack.use(start(config, launch));
+      await logged(receiver, /accepting connections from sources/);
+    };
+    const sources = () => succeeds("sources", "list", ...config);
+    const synced = async (edge: Process) => {
+      await logged(edge, /connecting to sink/);
+      await succeeds("status", "--wait", "--timeout", "60s", ...bench.config("fra"));
+    };
+    const token = await bench.invite("fra");
     await restart();
-    await succeeds(...args);
-    assertEquals(await bench.check("lost"), "accepted");
-  });
 
-  await t.step("a revocation covers every key and invitation, and outlasts a restart", async () => {
-    await using edge = start(bench.config("fra"));
-    await synced(edge);
-    const unused = await bench.invite("fra");
-    await succeeds("revoke", "fra", ...config);
-    await logged(receiver, DISCONNECTED, REVOCATION);
-    await logged(receiver, /site revoked.*edge\/fra/);
-    await edge[Symbol.asyncDispose]();
-    await restart();
-    assertMatch(await sources(), /edge\/fra/);
-    await fails(/revoked/, ...bench.joinArguments(unused, "unused"));
-    await succeeds("revoke", "fra", "--remove", ...config);
-    await until("the objects are gone", async () => !/edge\/fra/.test(await sources()));
-    await Deno.rename(root.at("fra"), root.at("stolen"));
-    await succeeds(...bench.joinArguments(await bench.invite("fra"), "fra"));
-    assertEquals(await bench.check("fra"), "accepted");
-    for (const old of ["stolen", "hand-made"]) assertMatch(await bench.check(old), /is revoked/);
-    await using stolen = start(bench.config("stolen"));
-    await logged(stolen, /cannot renew.*is revoked/);
-  });
+    await t.step("a site joins once, and only the receiver that its token names", async () => {
+      await fails(/whole mesh/, "invite", "x", "--namespace", "kube-system", ...config);
+      await fails(
+        /not accept tunnels/,
+        "invite",
+        "x",
+        "--namespace",
+        "shop",
+        "--tunnel",
+        ...config,
+      );
+      const otherCa = formatToken({ ...parseToken(token), ca: "0".repeat(64) });
+      await fails(/token was not sent/, ...bench.joinArguments(otherCa, "fra"));
+      const piped = new InProcess(bench.joinArguments("-", "fra"), new TextEncoder().encode(token));
+      assertEquals(await piped.exited, 0, piped.stderr);
+      await succeeds(...bench.joinArguments(token, "fra"));
+      await fails(/already used/, ...bench.joinArguments(token, "second"));
+      await bench.addService("fra", { name: "a" });
+      assertEquals(await bench.check("fra"), "accepted");
+      await bench.edit("hand-made/pinnace.yaml", "defaults: {", "defaults: { namespace: shop,");
+      assertEquals(await bench.check("hand-made"), "accepted");
+      await logged(receiver, /site joined.*edge\/fra/);
+      const texts = [...receiver.text];
+      for await (const { name } of Deno.readDir(root.at("receiver/data/sites"))) {
+        texts.push(await bench.read(`receiver/data/sites/${name}`));
+      }
+      for (const secret of [token, parseToken(token).secret]) {
+        assert(!texts.join().includes(secret));
+      }
+    });
 
-  await t.step("--force replaces the key, and keeps the configuration", async () => {
-    const before = await bench.read("fra/pinnace.yaml");
-    const args = bench.joinArguments(await bench.invite("fra"), "fra");
-    await fails(/add --force/, ...args);
-    const misplaced = bench.joinArguments(await bench.invite("other"), "receiver");
-    await fails(/belongs to/, ...misplaced, "--force");
-    await succeeds(...args, "--force");
-    assertEquals(await bench.read("fra/pinnace.yaml"), before);
-    assertEquals(await bench.check("fra"), "accepted");
-  });
-
-  await t.step("no certificate is accepted while the records cannot be read", async () => {
-    const sites = root.at("receiver/data/sites");
-    await Deno.rename(sites, `${sites}.away`);
-    await Deno.writeTextFile(sites, "");
-    await until("it is refused", async () => /cannot be checked/.test(await bench.check("fra")));
-    assertMatch(await succeeds("status", ...config), /cannot read the site records/);
-    await Deno.remove(sites);
-    await Deno.rename(`${sites}.away`, sites);
-    await until("it is accepted", async () => await bench.check("fra") === "accepted");
-  });
-
-  await t.step("both CAs rotate without a visit to the site", async () => {
-    const before = await bench.read("fra/tls/tls.crt");
-    await succeeds("sites", "rotate-ca", ...config);
-    await succeeds("certs", "ca", root.at("next"));
-    await bench.edit("receiver/tls/ca.crt", /$/, await bench.read("next/ca.crt"));
-    await using edge = start(bench.config("fra"));
-    await edge.expect(
-      "it confirms the CAs",
-      async () => /fra: joined, valid until \S+$/m.test(await succeeds("sites", "list", ...config)),
+    await t.step(
+      "OpenSSL accepts the certificate only as a client of the enrolment CA",
+      async () => {
+        const verify = (ca: string, purpose: string) =>
+          openssl(
+            "verify",
+            "-x509_strict",
+            "-purpose",
+            purpose,
+            "-trusted",
+            root.at(ca),
+            root.at("fra/tls/tls.crt"),
+          );
+        assertMatch(await verify("receiver/data/sites/enrolment-ca.pem", "sslclient"), /: OK/);
+        assertMatch(await verify("receiver/data/sites/enrolment-ca.pem", "sslserver"), /failed/);
+        assertMatch(await verify("receiver/tls/ca.crt", "sslclient"), /failed/);
+      },
     );
-    assertNotEquals(await bench.read("fra/tls/tls.crt"), before);
-    const issue = ["certs", "issue", root.at("receiver/tls"), "127.0.0.1", "--server", "--force"];
-    await succeeds(...issue, "--days", "3650", "--ca", root.at("next"));
-  });
 
-  await t.step(
-    "an edge renews after months offline, also if it is killed while it does",
-    async () => {
-      const later = await daysLater(300);
-      await restart(later);
-      const killed = killedAt(0, "tls.crt");
-      await using first = start(bench.config("fra"), {
-        ...killed,
-        env: { ...killed.env, ...later.env },
-      });
-      assertEquals((await first.end(60_000)).signal, "SIGKILL");
-      await logged(receiver, /site renewed.*edge\/fra/);
-      await using edge = start(bench.config("fra"), later);
-      await logged(edge, /renewed the certificate/);
-      await logged(receiver, / connected.*edge\/fra/);
-    },
-  );
+    await t.step(
+      "a client without a certificate gets one refusal on the enrolment protocol",
+      async () => {
+        const args = ["s_client", "-quiet", "-alpn", "pinnace-enrol/1", "-connect"];
+        await using client = start([`127.0.0.1:${port}`], {
+          command: "openssl",
+          args,
+          cwd: root.path,
+        });
+        await client.say("PRI * HTTP/2.0");
+        await logged(client, /"refused".*malformed/);
+        await client.end();
+      },
+    );
 
-  await t.step("an older release can be an enrolled edge, but does not trust one", async () => {
-    await restart();
-    await succeeds(...bench.joinArguments(await bench.invite("old"), "old"));
-    await bench.edit("old/pinnace.yaml", ", addresses: auto", "");
-    await using _ = start(bench.config("old"), releaseLaunch("0.2.0"));
-    await logged(receiver, / connected.*edge\/old/);
-    await bench.edit("receiver/pinnace.yaml", /^ *(enrol|exceptNamespaces):.*\n/gm, "");
-    await restart(releaseLaunch("0.2.0"));
-    assertMatch(await bench.check("old"), /not signed by a trusted CA/);
-  });
-});
+    await t.step("join works through a proxy", async () => {
+      const proxy = await tinyproxy(root, port);
+      await using _ = proxy.process;
+      const url = `http://edge:secret@127.0.0.1:${proxy.port}`;
+      await succeeds(...bench.joinArguments(await bench.invite("ams"), "ams"), "--proxy", url);
+      assertMatch(await proxy.requests(), /CONNECT/);
+      assertMatch(await bench.read("ams/pinnace.yaml"), /edge:\$\{PROXY_PASSWORD\}@/);
+    });
+
+    await t.step("a join can be repeated after either side is killed at any step", async () => {
+      for (let step = 0;; step += scaled(1, 4)) {
+        const name = `killed-${step}`;
+        const args = bench.joinArguments(await bench.invite(name), name);
+        await using join = start(args, killedAt(step, name));
+        const { success, signal } = await join.end(60_000);
+        if (success && step > 0) break;
+        assertEquals(signal, "SIGKILL", join.describe());
+        await succeeds(...args);
+        assertEquals(await bench.check(name), "accepted");
+      }
+      const args = bench.joinArguments(await bench.invite("lost"), "lost");
+      for (const step of [0, 1]) {
+        await restart(killedAt(step, "pinnace-site-"));
+        await fails(/safe to try again/, ...args);
+        assertEquals((await receiver.end()).signal, "SIGKILL");
+      }
+      await restart();
+      await succeeds(...args);
+      assertEquals(await bench.check("lost"), "accepted");
+    });
+
+    await t.step(
+      "a revocation covers every key and invitation, and outlasts a restart",
+      async () => {
+        await using edge = start(bench.config("fra"));
+        await synced(edge);
+        const unused = await bench.invite("fra");
+        await succeeds("revoke", "fra", ...config);
+        await logged(receiver, DISCONNECTED, REVOCATION);
+        await logged(receiver, /site revoked.*edge\/fra/);
+        await edge[Symbol.asyncDispose]();
+        await restart();
+        assertMatch(await sources(), /edge\/fra/);
+        await fails(/revoked/, ...bench.joinArguments(unused, "unused"));
+        await succeeds("revoke", "fra", "--remove", ...config);
+        await until("the objects are gone", async () => !/edge\/fra/.test(await sources()));
+        await Deno.rename(root.at("fra"), root.at("stolen"));
+        await succeeds(...bench.joinArguments(await bench.invite("fra"), "fra"));
+        assertEquals(await bench.check("fra"), "accepted");
+        for (const old of ["stolen", "hand-made"]) {
+          assertMatch(
+            await bench.check(old),
+            /is revoked/,
+          );
+        }
+        await using stolen = start(bench.config("stolen"));
+        await logged(stolen, /cannot renew.*is revoked/);
+      },
+    );
+
+    await t.step("--force replaces the key, and keeps the configuration", async () => {
+      const before = await bench.read("fra/pinnace.yaml");
+      const args = bench.joinArguments(await bench.invite("fra"), "fra");
+      await fails(/add --force/, ...args);
+      const misplaced = bench.joinArguments(await bench.invite("other"), "receiver");
+      await fails(/belongs to/, ...misplaced, "--force");
+      await succeeds(...args, "--force");
+      assertEquals(await bench.read("fra/pinnace.yaml"), before);
+      assertEquals(await bench.check("fra"), "accepted");
+    });
+
+    await t.step("no certificate is accepted while the records cannot be read", async () => {
+      const sites = root.at("receiver/data/sites");
+      await Deno.rename(sites, `${sites}.away`);
+      await Deno.writeTextFile(sites, "");
+      await until("it is refused", async () => /cannot be checked/.test(await bench.check("fra")));
+      assertMatch(await succeeds("status", ...config), /cannot read the site records/);
+      await Deno.remove(sites);
+      await Deno.rename(`${sites}.away`, sites);
+      await until("it is accepted", async () => await bench.check("fra") === "accepted");
+    });
+
+    await t.step("both CAs rotate without a visit to the site", async () => {
+      const before = await bench.read("fra/tls/tls.crt");
+      await succeeds("sites", "rotate-ca", ...config);
+      await succeeds("certs", "ca", root.at("next"));
+      await bench.edit("receiver/tls/ca.crt", /$/, await bench.read("next/ca.crt"));
+      await using edge = start(bench.config("fra"));
+      await edge.expect(
+        "it confirms the CAs",
+        async () =>
+          /fra: joined, valid until \S+$/m.test(await succeeds("sites", "list", ...config)),
+      );
+      assertNotEquals(await bench.read("fra/tls/tls.crt"), before);
+      const issue = ["certs", "issue", root.at("receiver/tls"), "127.0.0.1", "--server", "--force"];
+      await succeeds(...issue, "--days", "3650", "--ca", root.at("next"));
+    });
+
+    await t.step(
+      "an edge renews after months offline, also if it is killed while it does",
+      async () => {
+        const later = await daysLater(300);
+        await restart(later);
+        const killed = killedAt(0, "tls.crt");
+        await using first = start(bench.config("fra"), {
+          ...killed,
+          env: { ...killed.env, ...later.env },
+        });
+        assertEquals((await first.end(60_000)).signal, "SIGKILL");
+        await logged(receiver, /site renewed.*edge\/fra/);
+        await using edge = start(bench.config("fra"), later);
+        await logged(edge, /renewed the certificate/);
+        await logged(receiver, / connected.*edge\/fra/);
+      },
+    );
+
+    await t.step("join leaves exportTo to the mesh, unless the receiver is of 0.3.0", async () => {
+      assertMatch(await bench.read("fra/pinnace.yaml"), /^defaults: .*exportTo: \[\]/m);
+      await restart(releaseLaunch("0.3.0"));
+      await succeeds(...bench.joinArguments(await bench.invite("early"), "early"));
+      assertMatch(await bench.read("early/pinnace.yaml"), /^defaults: .*addresses: auto }$/m);
+    });
+
+    await t.step("an older release can be an enrolled edge, but does not trust one", async () => {
+      await restart();
+      await succeeds(...bench.joinArguments(await bench.invite("old"), "old"));
+      await bench.edit("old/pinnace.yaml", ", addresses: auto", "");
+      await using _ = start(bench.config("old"), releaseLaunch("0.2.0"));
+      await logged(receiver, / connected.*edge\/old/);
+      await bench.edit("receiver/pinnace.yaml", /^ *(enrol|exceptNamespaces):.*\n/gm, "");
+      await restart(releaseLaunch("0.2.0"));
+      assertMatch(await bench.check("old"), /not signed by a trusted CA/);
+    });
+  },
+);
 
 interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t) => {
   await using stack = new AsyncDisposableStack();

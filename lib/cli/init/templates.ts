@@ -63,6 +63,17 @@ export interface Joined {
   /** May contain variables. */
   readonly proxy: string | undefined;
   readonly tunnel: boolean;
+  /** If not, the receiver would block rules that differ from those of earlier sites in `exportTo`. */
+  readonly acceptsEitherExport: boolean;
+}
+
+function joinedDefaults({ namespace, acceptsEitherExport }: Joined): string {
+  const keys = `namespace: ${scalar(namespace)}, addresses: auto`;
+  if (acceptsEitherExport) return defaultsKey(keys);
+  return `# Once the receiver runs 0.4.0, add an empty exportTo to let the mesh decide who sees a service.
+defaults: { ${keys} }
+
+`;
 }
 
 export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?: Joined): string {
@@ -70,9 +81,7 @@ export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?
   const tunnel = joined?.tunnel
     ? "    tunnel: true # the mesh reaches the endpoints through this edge\n"
     : "";
-  const defaults = joined
-    ? defaultsKey(`namespace: ${scalar(joined.namespace)}`, "addresses: auto")
-    : defaultsKey();
+  const defaults = joined ? joinedDefaults(joined) : defaultsKey();
   const example = exampleName(name);
   const services = joined ? noServices(example, joined.namespace) : exampleServices(example);
   return `instance: ${scalar(name)}

@@ -62,9 +62,9 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     const key = await savedKey(pendingPath);
     const csr = await createRequest(key);
     const request = { type: "join", source, secret, csr, isRepeat } as const;
-    const { certificate, cas, namespace } = await withRetries((signal) =>
-      requestCertificate(route, { ca, key }, request, signal)
-    ).catch(async (error) => {
+    const { certificate, cas, namespace, acceptsEitherExport = false } = await withRetries((
+      signal,
+    ) => requestCertificate(route, { ca, key }, request, signal)).catch(async (error) => {
       if (error instanceof RefusalError && isNewKey) await Deno.remove(pendingPath);
       throw error;
     });
@@ -72,11 +72,12 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     const path = join(folder, CONFIG_FILE);
     const hasConfig = exists(path);
     const proxy = flags.proxy && withoutPassword(flags.proxy);
+    const joined = { namespace, proxy, tunnel, acceptsEitherExport };
     await writeFiles([
       { path: caPath, text: cas, replace: true },
       { path: keyPath, text: keyToPem(key), secret: true, replace: true },
       { path: certPath, text: certificate, replace: true },
-      ...hasConfig ? [] : [{ path, text: edgeConfig(site, address, { namespace, proxy, tunnel }) }],
+      ...hasConfig ? [] : [{ path, text: edgeConfig(site, address, joined) }],
     ]);
     await disk.syncFolder(tls);
     if (pendingPath !== keyPath) await Deno.remove(pendingPath);
