@@ -78,7 +78,7 @@ export class Envoy implements AsyncDisposable {
    * Starts an Envoy with the given bootstrap plus an admin address, and waits until that address
    * responds.
    */
-  static async run(bootstrap: JsonObject): Promise<Envoy> {
+  static async run(bootstrap: JsonObject, logLevel = "info"): Promise<Envoy> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-envoy-" });
     const file = `${folder}/bootstrap.json`;
     const admin = { address: { socket_address: { address: "127.0.0.1", port_value: 0 } } };
@@ -88,7 +88,7 @@ export class Envoy implements AsyncDisposable {
       command: binary(ENVOY),
       args: [
         ...["--config-path", file, "--admin-address-path", `${folder}/admin`],
-        ...["--disable-hot-restart", "--concurrency", "1", "--log-level", "info"],
+        ...["--disable-hot-restart", "--concurrency", "1", "--log-level", logLevel],
       ],
       cwd: folder,
     });
