@@ -11,6 +11,8 @@ import {
   type RuleInfo,
   toFinding,
 } from "./rule.ts";
+import { ENVOY_RULE } from "./envoy_rule.ts";
+import { MAX_HOST_AND_SUBSET, rejectLongHost } from "../../wire/envoy_limits/values.ts";
 
 type TrafficRule = RuleInfo & { readonly check: (service: Service) => readonly Problem[] };
 
@@ -85,11 +87,27 @@ const splitPort: TrafficRule = {
   },
 };
 
+/** The schema keeps everything else in the generated rules within Envoy's limits. */
+const subsetLength: TrafficRule = {
+  ...ENVOY_RULE,
+  check: ({ hosts, subsets = {} }) => {
+    const problems: Problem[] = [];
+    for (const name of Object.keys(subsets)) {
+      if (hosts.every((host) => host.length + name.length <= MAX_HOST_AND_SUBSET)) continue;
+      rejectLongHost(["subsets", name], (path, what, hint) => {
+        problems.push({ path, message: `behind istiod, Envoy rejects ${what}`, hint });
+      });
+    }
+    return problems;
+  },
+};
+
 export const TRAFFIC_RULES: readonly TrafficRule[] = [
   trafficHost,
   subsetLabel,
   splitSum,
   splitPort,
+  subsetLength,
 ];
 
 /** Validates a service's traffic settings. Finding paths are relative to the service. */

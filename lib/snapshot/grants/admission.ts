@@ -9,6 +9,7 @@ import { refusalFor } from "./remedies.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
 import type { Quota } from "../../model/grants.ts";
 import { referencesOf } from "../references.ts";
+import { Disagreements } from "./disagreements.ts";
 
 export const CONFINED_QUOTA = { objects: 2000, endpoints: 20_000 } as const;
 
@@ -42,6 +43,18 @@ export function admit(
   grants: SourceGrants,
   existing: ExistingHosts,
 ): Admission {
+  const disagreements = new Disagreements(candidates, grants, true);
+  const admission = judgeAll(candidates, grants, existing, disagreements);
+  if (!disagreements.isMistaken) return admission;
+  return judgeAll(candidates, grants, existing, new Disagreements(candidates, grants, false));
+}
+
+function judgeAll(
+  candidates: readonly Candidate[],
+  grants: SourceGrants,
+  existing: ExistingHosts,
+  disagreements: Disagreements,
+): Admission {
   const rights = new Rights(grants, existing);
   const endpoints = new EndpointChanges(grants, existing, new WithdrawnHosts(rights, candidates));
   const quota = new QuotaUse(candidates, grants);
@@ -56,7 +69,9 @@ export function admit(
     ...refusalFor(why, grants),
   });
   const check = (claims?: Claims) =>
-    claims ? rights.violations(claims, declared, delegates).toArray() : [];
+    claims
+      ? [...rights.violations(claims, declared, delegates), ...disagreements.violations(claims)]
+      : [];
   const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
   const refusedEndpoints = new Set<string>();
   // The old half of a blocked rename stays, and so may its rules.
@@ -89,6 +104,7 @@ export function admit(
     }
     const counted = isKept ? served : wanted;
     if (counted === undefined || eviction !== undefined) continue;
+    disagreements.count(counted);
     if (isDelegate(counted)) delegates.add(counted.name);
     if (counted.kind !== SERVICE_ENTRY) continue;
     for (const host of counted.hosts) declared.add(host, counted);

@@ -5,7 +5,7 @@ import type { StringMap } from "../../wire/messages/common.ts";
 import type { ObjectName } from "../../model/blocks.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
-import { fullHost } from "../../model/full_host.ts";
+import { fullHost, isShortHost } from "../../model/full_host.ts";
 import { canonicalHost } from "./hosts.ts";
 import { hasAllocatedAddress } from "../../model/auto_address.ts";
 import { decodeObject } from "../decode_object.ts";
@@ -14,6 +14,7 @@ import {
   restrictedValues,
   unknownValues,
 } from "./fields/restricted_values.ts";
+import { type HostSetting, hostSettingsOf, type SettingSpec } from "./host_settings.ts";
 
 interface Route {
   readonly match?: readonly {
@@ -24,7 +25,7 @@ interface Route {
 }
 
 /** These fields are alike in a decoded message and in Istio's JSON. */
-export interface ClaimingSpec {
+export interface ClaimingSpec extends SettingSpec {
   readonly host?: string;
   readonly hosts?: readonly string[];
   readonly addresses?: readonly string[];
@@ -54,6 +55,7 @@ export interface Claims extends ObjectName {
   readonly ports: readonly number[];
   /** The most general listener that an entry without addresses shares with all other hosts. */
   readonly sharedListener: "tcp" | "tls" | undefined;
+  readonly hostSettings: readonly HostSetting[];
   readonly hasTcpRoutes: boolean;
   readonly hasSelector: boolean;
   readonly endpoints: number;
@@ -84,6 +86,8 @@ export function claimsOf(
     ...matches.flatMap(({ sniHosts = [] }) => sniHosts),
     ...(spec.servers ?? []).flatMap(({ hosts = [] }) => hosts.map((one) => one.split("/").at(-1)!)),
   ];
+  // Unlike `fullHost`, this keeps the case.
+  const qualified = (host: string) => isShortHost(host) ? `${host}.${namespace}.${domain}` : host;
   const subnets = matches.flatMap(({ destinationSubnets = [] }) => destinationSubnets);
   const gateways = [spec, ...matches].flatMap(({ gateways = [] }) => gateways);
   const keys = new Set(metadataKeys);
@@ -102,6 +106,7 @@ export function claimsOf(
     exportTo: exportTo.length === 0 ? ["*"] : exportTo.map((to) => to === "." ? namespace : to),
     ports: ports.map(({ number }) => number),
     sharedListener: addresses.length > 0 ? undefined : listenerOf(ports),
+    hostSettings: hostSettingsOf(kind, spec, isEntry ? written : written.map(qualified)),
     hasTcpRoutes: tcp.length > 0,
     hasSelector: spec.workloadSelector !== undefined && (isEntry || kind === "DestinationRule"),
     endpoints: kind === "WorkloadEntry" ? 1 : endpoints.length,

@@ -12,7 +12,7 @@ import type {
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration } from "../shared/durations.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
-import { MAX_RING_SIZE } from "../../wire/envoy_limits/values.ts";
+import { isValidTableSize, MAX_RING_SIZE } from "../../wire/envoy_limits/values.ts";
 
 /** Returns the cluster's load balancing policy. */
 export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
@@ -31,9 +31,6 @@ export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partiall
   }
 }
 
-/** Envoy's maximum Maglev table size. */
-const MAX_MAGLEV_TABLE_SIZE = 5_000_011;
-
 function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Partially<Cluster> {
   const { maglev, ringHash, minimumRingSize } = hash;
   if (maglev !== undefined) {
@@ -50,15 +47,6 @@ function hashing(hash: NonNullable<LoadBalancerSettings["consistentHash"]>): Par
 function ring(size: Int64): Partially<Cluster> {
   const value = Math.min(Number(size), MAX_RING_SIZE);
   return value === 0 ? {} : { ringHashLbConfig: { minimumRingSize: { value } } };
-}
-
-/** Whether the size is a prime within the limit. Envoy rejects any other Maglev table size. */
-function isValidTableSize(size: number): boolean {
-  if (size < 2 || size > MAX_MAGLEV_TABLE_SIZE) return false;
-  for (let divisor = 2; divisor * divisor <= size; divisor++) {
-    if (size % divisor === 0) return false;
-  }
-  return true;
 }
 
 function slowStart(

@@ -16,17 +16,31 @@ import {
   checkNotEmpty,
   checkPercent,
   checkSingleLine,
+  isValidTableSize,
+  MAX_HOST_AND_SUBSET,
   MAX_RING_SIZE,
+  MAX_SNI_BYTES,
   type Path,
   type Reject,
+  rejectLongHost,
   within,
 } from "./values.ts";
 
-const MAX_SNI_BYTES = 255;
+/** Envoy's last priority is 128, and istiod makes up to five for each label and for none. */
+const MAX_PRIORITY_LABELS = 24;
 
 export function checkDestinationRule(spec: DestinationRule, reject: Reject): void {
   if (spec.trafficPolicy) checkPolicy(spec.trafficPolicy, within(["trafficPolicy"], reject));
-  spec.subsets.forEach(({ trafficPolicy }, at) => {
+  const names = new Set<string>();
+  spec.subsets.forEach(({ name, trafficPolicy }, at) => {
+    if (names.has(name.toLowerCase())) {
+      const what = "two subsets with one name, whatever its case, in an east-west gateway";
+      reject(["subsets", at, "name"], what, "rename one");
+    }
+    names.add(name.toLowerCase());
+    if (spec.host.length + name.length > MAX_HOST_AND_SUBSET) {
+      rejectLongHost(["subsets", at, "name"], reject);
+    }
     if (trafficPolicy) checkPolicy(trafficPolicy, within(["subsets", at, "trafficPolicy"], reject));
   });
 }
@@ -54,6 +68,11 @@ function checkSettings(
 function checkLoadBalancer(settings: LoadBalancerSettings, reject: Reject): void {
   const { consistentHash, warmup, warmupDurationSecs } = settings;
   if (consistentHash) checkHash(consistentHash, within(["consistentHash"], reject));
+  for (const key of ["localityLbSetting", "zoneAwareLbSetting"] as const) {
+    if ((settings[key]?.failoverPriority.length ?? 0) <= MAX_PRIORITY_LABELS) continue;
+    const what = "as many priorities as these labels can make";
+    reject([key, "failoverPriority"], what, `list at most ${MAX_PRIORITY_LABELS}`);
+  }
   checkDuration(["warmupDurationSecs"], warmupDurationSecs, reject);
   checkDuration(["warmup", "duration"], warmup?.duration, reject);
   checkPercent(["warmup", "minimumPercent"], warmup?.minimumPercent?.value, reject);
@@ -63,6 +82,11 @@ function checkHash(hash: LoadBalancerSettingsConsistentHashLB, reject: Reject): 
   const { httpHeaderName, httpCookie, ringHash } = hash;
   checkRingSize(["minimumRingSize"], hash.minimumRingSize, reject);
   checkRingSize(["ringHash", "minimumRingSize"], ringHash?.minimumRingSize ?? 0, reject);
+  const tableSize = Number(hash.maglev?.tableSize ?? 0);
+  // Istio takes 1 for a prime, and Envoy then crashes.
+  if (tableSize !== 0 && !isValidTableSize(tableSize)) {
+    reject(["maglev", "tableSize"], `the table size ${tableSize}`, "use a prime such as 65537");
+  }
   checkNotEmpty(["httpQueryParameterName"], hash.httpQueryParameterName, reject);
   checkNotEmpty(["httpHeaderName"], httpHeaderName, reject);
   checkSingleLine(["httpHeaderName"], httpHeaderName ?? "", reject);

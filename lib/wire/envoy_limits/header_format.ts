@@ -7,6 +7,7 @@ import type { Path, Reject } from "./values.ts";
 /** An escaped percent sign, a substitution, or a stray percent sign. */
 const SUBSTITUTION = /%%|%([A-Z0-9_]+)((?:\([^)]*\))?(?::\d+)?)%|%/g;
 
+const HEADER_NAME = ":?[!#$%&'*+.^_`|~0-9A-Za-z-]+";
 const LENGTH = String.raw`(?::\d{1,9})?`;
 
 function names(prefixes: string, suffixes: string): string[] {
@@ -21,8 +22,9 @@ const WITHOUT_ARGUMENT = [
   ),
   ...names(
     "DOWNSTREAM_LOCAL_ DOWNSTREAM_PEER_ UPSTREAM_LOCAL_ UPSTREAM_PEER_",
-    "URI_SAN DNS_SAN IP_SAN SUBJECT",
+    "URI_SAN DNS_SAN IP_SAN",
   ),
+  ...names("DOWNSTREAM_LOCAL_ DOWNSTREAM_PEER_ UPSTREAM_PEER_", "SUBJECT"),
   ...names("DOWNSTREAM_LOCAL_ DOWNSTREAM_PEER_", "EMAIL_SAN OTHERNAME_SAN"),
   ...names("DOWNSTREAM_PEER_", "FINGERPRINT_1 FINGERPRINT_256 SERIAL"),
   ...names("DOWNSTREAM_PEER_CHAIN_", "FINGERPRINTS_1 FINGERPRINTS_256 SERIALS"),
@@ -59,7 +61,7 @@ export const FORMAT_COMMANDS: ReadonlyMap<string, RegExp> = new Map([
   ...withSyntax(WITHOUT_ARGUMENT, ""),
   // `%n` is a line break.
   ...withSyntax(TIMES, String.raw`(?!.*%[-_0^#]*[1-9]*[EO]?n)(?:\(.*\))?`),
-  ...withSyntax(HEADERS, String.raw`\([^?]+(?:\?[^?]+)?\)${LENGTH}`),
+  ...withSyntax(HEADERS, String.raw`\(${HEADER_NAME}(?:\?${HEADER_NAME})?\)${LENGTH}`),
   ...withSyntax(["ENVIRONMENT", "QUERY_PARAM", "CEL"], String.raw`\(.+\)${LENGTH}`),
   ...withSyntax(["PER_REQUEST_STATE"], String.raw`\([^:]+\)`),
   ...withSyntax(names("DYNAMIC_ CLUSTER_ UPSTREAM_", "METADATA"), String.raw`\(.+\)`),

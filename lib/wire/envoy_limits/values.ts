@@ -26,6 +26,10 @@ export const MAX_PARAMETER_NAME_BYTES = 1024;
 
 export const MAX_RING_SIZE = 8 * 1024 * 1024;
 
+const MAX_MAGLEV_TABLE_SIZE = 5_000_011;
+
+export const MAX_SNI_BYTES = 255;
+
 /** In RE2 instructions, as set by Istio's bootstrap. */
 export const MAX_ENVOY_PROGRAM_SIZE = 32768;
 
@@ -47,6 +51,23 @@ export function isHttpStatus(status: number): boolean {
 /** Whether Envoy accepts the string as a literal header value. */
 export function isSafeHeaderValue(text: string): boolean {
   return !/[\0\n\r]/.test(text);
+}
+
+/** Whether the size is a prime within the limit. Envoy rejects any other Maglev table size. */
+export function isValidTableSize(size: number): boolean {
+  if (size < 2 || size > MAX_MAGLEV_TABLE_SIZE) return false;
+  for (let divisor = 2; divisor * divisor <= size; divisor++) {
+    if (size % divisor === 0) return false;
+  }
+  return true;
+}
+
+/** For mutual TLS, istiod sets the server name `outbound_.PORT_.SUBSET_.HOST`. */
+export const MAX_HOST_AND_SUBSET = MAX_SNI_BYTES - "outbound_.65535_._.".length;
+
+export function rejectLongHost(path: Path, reject: Reject): void {
+  const hint = `use at most ${MAX_HOST_AND_SUBSET} characters for a host and a subset together`;
+  reject(path, "the TLS server name that istiod makes from this name", hint);
 }
 
 export function checkLength(path: Path, text: string, maxBytes: number, reject: Reject): void {

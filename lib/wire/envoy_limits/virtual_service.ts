@@ -16,6 +16,7 @@ import {
   type Reject,
   within,
 } from "./values.ts";
+import { checkServerNames } from "./server_names.ts";
 
 /** For any other code, istiod makes a route without an action. 0 is the default. */
 const REDIRECT_CODES: ReadonlySet<number> = new Set([0, 301, 302, 303, 307, 308]);
@@ -25,7 +26,14 @@ const MAX_ADDED_HEADERS = 1000;
 const SIDES = ["request", "response"] as const;
 
 export function checkVirtualService(spec: VirtualService, reject: Reject): void {
-  spec.http.forEach((route, index) => checkHttpRoute(route, within(["http", index], reject)));
+  spec.http.forEach((route, index) => {
+    const rejectHere = within(["http", index], reject);
+    checkHttpRoute(route, rejectHere);
+    // A delegate's route inherits the headers of the route that names it.
+    const isPart = spec.hosts.length === 0 || route.delegate !== undefined;
+    checkHeaderCount(route, isPart ? MAX_ADDED_HEADERS / 2 : MAX_ADDED_HEADERS, rejectHere);
+  });
+  checkServerNames(spec, reject);
 }
 
 function checkHttpRoute(route: HTTPRoute, reject: Reject): void {
@@ -33,7 +41,6 @@ function checkHttpRoute(route: HTTPRoute, reject: Reject): void {
   route.match.forEach((match, index) => checkMatch(match, within(["match", index], reject)));
   checkHeaders(["headers"], route.headers, reject);
   route.route.forEach(({ headers }, at) => checkHeaders(["route", at, "headers"], headers, reject));
-  checkHeaderCount(route, reject);
   checkWeightSum(["route"], route.route.reduce((sum, { weight }) => sum + weight, 0), reject);
   checkRedirect(route, reject);
   checkRewrite(route, reject);
@@ -83,13 +90,13 @@ function checkHeaders(path: Path, headers: Headers | undefined, reject: Reject):
 }
 
 /** istiod appends the headers of a route's only destination to those of the route. */
-function checkHeaderCount({ headers, route }: HTTPRoute, reject: Reject): void {
+function checkHeaderCount({ headers, route }: HTTPRoute, limit: number, reject: Reject): void {
   for (const side of SIDES) {
     const count = (one: Headers | undefined) =>
       Object.keys(one?.[side]?.set ?? {}).length + Object.keys(one?.[side]?.add ?? {}).length;
     const most = route.reduce((max, to) => Math.max(max, count(to.headers)), 0);
-    if (count(headers) + most <= MAX_ADDED_HEADERS) continue;
-    reject([], `more than ${MAX_ADDED_HEADERS} ${side} headers in a route`, "set fewer");
+    if (count(headers) + most <= limit) continue;
+    reject(["headers"], `so many ${side} headers in a route`, `set at most ${limit}`);
   }
 }
 
