@@ -18,13 +18,17 @@ import { compact, deferImports, namePackages, requireOnlyBuiltins } from "./chun
 import { NOTICES, thirdPartyNotices } from "./notices.ts";
 import { DIST, print, ROOT } from "./script.ts";
 
-/** The binary's permissions. They exclude subprocesses, native libraries and remote imports. */
+/**
+ * The binary's permissions. They exclude native libraries and remote imports. Only commands run
+ * programs: a server gives up that right first.
+ */
 export const PERMISSIONS = [
   "--allow-net",
   "--allow-read",
   "--allow-write",
   "--allow-env",
   "--allow-sys=hostname",
+  "--allow-run",
   "--deny-import",
 ] as const;
 

@@ -87,9 +87,10 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   assertEquals(flags(tasks.pinnace), [...PERMISSIONS].sort());
   for (const task of [tasks.pinnace, tasks.start]) assertEquals(task.split(" ")[2], V8_FLAGS);
   const kinds = (all: readonly string[]) => all.map((flag) => flag.split("=")[0]).sort();
-  assertEquals(kinds(flags(tasks.start)), kinds(PERMISSIONS));
+  const ofServer = kinds(PERMISSIONS.filter((flag) => flag !== "--allow-run"));
+  assertEquals(kinds(flags(tasks.start)), ofServer);
   const documented = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;
-  assertEquals(kinds(flags(documented)), kinds(PERMISSIONS));
+  assertEquals(kinds(flags(documented)), ofServer);
 });
 
 Deno.test("packaging: the npm launcher has the binary's permissions and V8 flags", () => {

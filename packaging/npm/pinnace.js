@@ -22,6 +22,7 @@ const RUNTIME_FLAGS = [
   "--allow-write",
   "--allow-env",
   "--allow-sys=hostname",
+  "--allow-run",
   "--deny-import",
 ];
 

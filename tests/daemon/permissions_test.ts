@@ -44,7 +44,7 @@ async function settled(process: Process): Promise<string> {
   return process.text.join("\n");
 }
 
-fullTest("permissions: each one is required", async (t) => {
+fullTest("permissions: a server requires each one but that to run programs", async (t) => {
   const without: Readonly<Record<string, RegExp>> = {
     "--allow-net": /Requires net access/,
     "--allow-read": /Requires read access/,
@@ -53,13 +53,26 @@ fullTest("permissions: each one is required", async (t) => {
     "--allow-sys=hostname": /Requires sys access to "hostname"/,
   };
   const allowed = PERMISSIONS.filter((flag) => flag.startsWith("--allow-"));
-  assertEquals(Object.keys(without).sort(), [...allowed].sort());
+  assertEquals([...Object.keys(without), "--allow-run"].sort(), [...allowed].sort());
   for (const [flag, expected] of Object.entries(without)) {
     await t.step(`without ${flag}`, async () => {
       await using started = await start(() => PERMISSIONS.filter((one) => one !== flag));
       assertMatch(await settled(started.process), expected);
     });
   }
+});
+
+fullTest("permissions: a server cannot run programs, from before its first worker", async () => {
+  const preload = ["--preload", `${ROOT}tests/daemon/run_attempts.ts`];
+  await using started = await start(() => [...PERMISSIONS, ...preload]);
+  const { process } = started;
+  assertStringIncludes(await settled(process), "serving MCP and ADS");
+  await process.expect("each thread has tried", () => process.objects.length >= 3);
+  assertEquals(process.objects, [
+    { thread: "launch", outcome: "ran" },
+    { thread: "main", outcome: "NotCapable" },
+    { thread: "worker", outcome: "NotCapable" },
+  ]);
 });
 
 fullTest("permissions: file access can be limited to the program, config and store", async () => {

@@ -1,5 +1,6 @@
 /** Flags of `pinnace run`, which is also the default command. */
 import type { Command } from "commander";
+import { openFileLimit } from "../../net/listen/open_files.ts";
 import { STORE } from "../admin/flags.ts";
 import { requiredConfig, withConfig } from "../config_flags.ts";
 import { withExamples } from "../examples.ts";
@@ -50,10 +51,17 @@ export function addRunOptions(command: Command): Command {
 
 /** Serves with the command's flags, and returns the exit code. */
 export async function serve(command: Command, context: CommandContext): Promise<number> {
+  if (context.ownsProcess) giveUpRunningPrograms();
   const config = requiredConfig(command);
   // A SIGHUP would end the process while the modules load. The files are read afterwards anyway.
   using _earlyReload = onReload(() => {});
   using earlyWorker = new EarlyWorker(context.workerUrl);
   const { run } = await import("./run.ts");
   return await run({ ...command.opts<RunFlags>(), config, ...context, earlyWorker });
+}
+
+/** Must precede the first worker, which keeps a copy of the permissions that it started with. */
+function giveUpRunningPrograms(): void {
+  openFileLimit(); // its first call needs every permission
+  Deno.permissions.revokeSync({ name: "run" });
 }

@@ -40,6 +40,9 @@ export function openFileLimit(limits: () => string = readLimits): number {
   return soft === undefined || soft === "unlimited" ? Infinity : Number(soft);
 }
 
+/** Kept, because a server can read it only until it gives up a permission. */
+let ownLimits: string | undefined;
+
 function readLimits(): string {
-  return Deno.readTextFileSync("/proc/self/limits");
+  return ownLimits ??= Deno.readTextFileSync("/proc/self/limits");
 }
