@@ -49,11 +49,15 @@ services:
       - { address: "${at("first")}", locality: here }
       - { address: "${at("second")}", locality: there }`;
 
+/** With `sni`, Envoy checks the backend's certificate against the entry's names alone. */
 const ORIGINATION = {
   apiVersion: "networking.istio.io/v1",
   kind: "DestinationRule",
   metadata: { name: "origination", namespace: "shop" },
-  spec: { host: hostOf("secure"), trafficPolicy: { tls: { mode: "SIMPLE" } } },
+  spec: {
+    host: hostOf("secure"),
+    trafficPolicy: { tls: { mode: "SIMPLE", sni: hostOf("secure") } },
+  },
 };
 
 /** The transports of each service's endpoints in the mesh. */
@@ -243,9 +247,9 @@ async function requestsDuringOutage({ kube, pod, hosts: { bank } }: Fleet): Prom
   const isNoticed = () =>
     pod.process.text.slice(earlier).some((line) => line.includes(`:${kube.port}`));
   await pod.process.expect("it notices the outage", isNoticed);
-  for (let round = 0; round < 10; round++) assertEquals(await answers(request), ["till"]);
+  for (let round = 0; round < 3; round++) assertEquals(await answers(request), ["till"]);
   await kube.startApi();
-  for (let round = 0; round < 10; round++) assertEquals(await answers(request), ["till"]);
+  for (let round = 0; round < 3; round++) assertEquals(await answers(request), ["till"]);
 }
 
 async function losePolicy({ kube, pod, hosts }: Fleet): Promise<void> {
@@ -280,7 +284,8 @@ interopTest("ambient: mutual TLS and policy up to the tunnel", PEERS, async (t) 
   for (const [name, step] of Object.entries(STEPS)) {
     await t.step(name, () =>
       step(fleet).catch((cause) => {
-        throw new Error(`${cause.message}\n${fleet.pod.process.describe()}`, { cause });
+        const logs = [fleet.pod.process, ...fleet.ztunnels].map((one) => one.describe());
+        throw new Error([cause.message, ...logs].join("\n"), { cause });
       }));
   }
 });

@@ -72,9 +72,10 @@ export class Sidecar {
 
   /** Returns the name of the backend that answers, or Envoy's error. */
   async call(service: string): Promise<string> {
-    const headers = { cluster: clusterOf(service) };
-    const response = await fetch(`http://127.0.0.1:${PORT}/`, { headers });
-    return response.ok ? (await response.json()).who : await response.text();
+    // `fetch` cannot set the host.
+    const headers = ["-H", `cluster: ${clusterOf(service)}`, "-H", `host: ${hostOf(service)}`];
+    const body = await run("curl", "--silent", "--noproxy", "*", ...headers, `127.0.0.1:${PORT}`);
+    return body.startsWith("{") ? JSON.parse(body).who : body;
   }
 
   async #secrets(): Promise<object[]> {

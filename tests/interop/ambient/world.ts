@@ -30,6 +30,7 @@ export interface World {
   readonly istiod: Istiod;
   readonly bench: Bench;
   readonly hosts: Readonly<Record<typeof HOSTS[number], Host>>;
+  readonly ztunnels: Process[];
   /** Signs the certificates of the receiver and the backends. */
   readonly authority: Authority;
 }
@@ -64,7 +65,7 @@ export async function startWorld(stack: AsyncDisposableStack): Promise<World> {
     receive: { merge: "endpoints" },
     tunnel: { enabled: true },
   });
-  return { stack, kube, istiod, bench, hosts, authority };
+  return { stack, kube, istiod, bench, hosts, authority, ztunnels: [] };
 }
 
 export function upgrade({ bench }: World, values: Values): Promise<string> {

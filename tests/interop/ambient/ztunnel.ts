@@ -9,7 +9,10 @@ import { markCaptured, RELEASE, SECURE_PORT, type World, ZTUNNEL } from "./world
 
 /** https://istio.io/latest/docs/ambient/architecture/traffic-redirection/ */
 const REDIRECT = `table ip ambient {
-  chain inbound { type nat hook prerouting priority -100; tcp dport != 15008 redirect to :15006; }
+  chain inbound {
+    type nat hook prerouting priority -100;
+    tcp dport != 15008 tcp flags & (syn | ack) == syn redirect to :15006
+  }
 }`;
 
 /** Without a ztunnel, this only listens on its port. */
@@ -85,7 +88,9 @@ async function startZtunnel(
   const resolver = await root.write(`${namespace}.resolv`, "nameserver 127.0.0.1\n");
   const mount = 'mount --bind "$0" /etc/resolv.conf && exec env "$@"';
   const command = ["unshare", "--mount", "sh", "-c", mount, resolver, ...env, ZTUNNEL!];
-  await stack.use(host.start("ztunnel", ...command)).expect("ztunnel is ready", async () => {
+  const process = stack.use(host.start(`ztunnel of ${namespace}`, ...command));
+  world.ztunnels.push(process);
+  await process.expect("ztunnel is ready", async () => {
     const response = await fetch(`http://${host.address}:15021/healthz/ready`);
     await response.body?.cancel();
     return response.ok;

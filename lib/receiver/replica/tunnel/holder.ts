@@ -59,6 +59,7 @@ interface Connection {
   readonly lease: Pick<ReplicaLease, "isLate">;
   /** Whether the API server has lately been down or slow. */
   readonly isUnsettled: () => boolean;
+  readonly policies: SitePolicies | undefined;
 }
 
 export class TunnelHolder implements TunnelKeeper {
@@ -98,8 +99,13 @@ export class TunnelHolder implements TunnelKeeper {
     );
   }
 
-  connect(context: TunnelContext, lease: Connection["lease"], isUnsettled: () => boolean): void {
-    this.#connection = { context, lease, isUnsettled };
+  connect(
+    context: TunnelContext,
+    lease: Connection["lease"],
+    isUnsettled: () => boolean,
+    policies?: SitePolicies,
+  ): void {
+    this.#connection = { context, lease, isUnsettled, policies };
   }
 
   /**
@@ -138,8 +144,8 @@ export class TunnelHolder implements TunnelKeeper {
   }
 
   /** Sends no request unless something has changed. Calls must not overlap. */
-  async sync(ports: ClusterPorts, policies?: SitePolicies): Promise<void> {
-    const { context } = this.#connection!;
+  async sync(ports: ClusterPorts): Promise<void> {
+    const { context, policies } = this.#connection!;
     const statuses = this.hub.statuses();
     for (const [source, status] of statuses) {
       if (status.state !== "up" || this.#held.has(source)) continue;
@@ -154,7 +160,7 @@ export class TunnelHolder implements TunnelKeeper {
     const due = new Map<HeldTunnel, readonly unknown[]>();
     for (const held of this.#held.values()) {
       // Its callers may be outdated, and taking the Lease with no port would remove the endpoints.
-      const awaitsPolicy = policies?.hasTried(held) === false && this.#whyClosed === undefined;
+      const awaitsPolicy = policies?.isReady(held) === false && this.#whyClosed === undefined;
       if (awaitsPolicy && !held.isPublished) continue;
       const inputs = this.#inputsOf(held, statuses.get(held.source), ports);
       if (isSettled(held, inputs, now)) held.lastUp = now;
@@ -195,7 +201,8 @@ export class TunnelHolder implements TunnelKeeper {
     const { state, policies } = this.protection;
     if (state.is !== "protected") return [];
     return ports.of(source).filter(({ port }) =>
-      policies.isExclusive(leaseName, port) || listeners?.listening.includes(port)
+      (policies.isExclusive(leaseName, port) && !this.#connection!.policies?.isPropagating(port)) ||
+      listeners?.listening.includes(port)
     );
   }
 

@@ -99,7 +99,6 @@ export class ReplicaTunnels {
     this.#repeat(() => this.#names.follow(), INTERVALS.follow);
     this.#repeat(() => this.#names.sweep(), INTERVALS.sweep);
     if (holder === undefined || lease === undefined) return;
-    holder.connect(context, lease, isUnsettled);
     this.#mesh = holder.protection && new MeshTunnels({
       context,
       protection: holder.protection,
@@ -110,9 +109,10 @@ export class ReplicaTunnels {
       sites: () => holder.sites,
       repeat: (task, interval) => this.#repeat(task, interval),
     });
+    holder.connect(context, lease, isUnsettled, this.#mesh?.policies);
     this.#repeat(async () => {
       await lease.start().catch((error) => cluster.fail(error));
-      await holder.sync(this.#ports, this.#mesh?.policies);
+      await holder.sync(this.#ports);
     }, INTERVALS.hold);
   }
 

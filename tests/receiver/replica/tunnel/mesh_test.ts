@@ -115,22 +115,23 @@ function startReplica() {
   const context = { cluster, leases, directory: replica, onProblems: () => {} };
   const ports = new ClusterPorts(leases, () => {});
   const holder = new TunnelHolder(hub, { address: "10.0.0.5", mesh: "ambient" }, "one", clock);
-  holder.connect(context, { isLate: false }, () => false);
   const { protection } = holder;
   const baseline = readPolicy({ metadata: { name: "pinnace", uid: "1" } });
   Object.defineProperty(protection, "state", { value: { is: "protected", identity, baseline } });
   const from = ["a", "b"].map((source) => ({ source, namespaces: [source] }));
   const rules = () => ({ receive: { from }, pull: [] });
   const policies = new SitePolicies({ context, protection, ports, rules, holder: holder.identity });
+  holder.connect(context, { isLate: false }, () => false, policies);
   return Object.assign(replica, {
     policies,
     allowed: (source) => protection.policies.get(tunnelLeaseName(source))?.ports,
     assign: (port, site) => ports.store({ port, site, target: `x:${port}` }),
-    run: async () => {
+    run: async (wait = 1000) => {
       now += 10_000;
-      await holder.sync(ports, policies);
+      await holder.sync(ports);
       await policies.update(holder.sites);
-      await holder.sync(ports, policies);
+      now += wait;
+      await holder.sync(ports);
     },
   });
 }
@@ -139,7 +140,8 @@ Deno.test("tunnel mesh: a port opens once its policy exists, and no old caller h
   const replica = startReplica();
   await replica.assign(1, "a");
   await replica.assign(2, "a");
-  await replica.run();
+  await replica.run(0);
+  assertEquals([replica.allowed("a"), replica.open.a], [[1, 2], undefined]);
   await replica.run();
   assertEquals([replica.open, replica.writes], [{ a: [1, 2], b: [] }, 1]);
 

@@ -23,12 +23,17 @@ const RETRY_AFTER = 5000;
 /** An edit that races with a write is noticed after this time, in milliseconds. */
 const RECHECK_AFTER = 60_000;
 
+/** The head start of a policy over the endpoints with its new ports, in milliseconds. */
+const PROPAGATION = 500;
+
 /** The last attempt for one source. */
 interface Attempt {
   /** Another is due when the policy, or one of the other inputs, changes. */
   readonly policy: Policy | undefined;
   readonly inputs: readonly unknown[];
   readonly retryAt: number;
+  /** The time at which the first attempt has reached ztunnel. */
+  readonly readyAt: number;
   readonly finding: Finding | undefined;
 }
 
@@ -50,6 +55,8 @@ export interface Site {
 export class SitePolicies {
   readonly #options: SitePoliciesOptions;
   readonly #attempts = new Map<Site, Attempt>();
+  /** When each port that this replica has added to a policy has reached ztunnel. */
+  readonly #portsReadyAt = new Map<number, number>();
   #pruneFailures: readonly Finding[] = [];
 
   constructor(options: SitePoliciesOptions) {
@@ -61,8 +68,14 @@ export class SitePolicies {
     return [...own, ...this.#pruneFailures];
   }
 
-  hasTried(site: Site): boolean {
-    return this.#attempts.has(site);
+  /** Whether a site's policy has been updated since its tunnel arrived, or that was refused. */
+  isReady(site: Site): boolean {
+    return this.#now >= (this.#attempts.get(site)?.readyAt ?? Infinity);
+  }
+
+  /** Whether ztunnel may not know yet that a port is allowed. */
+  isPropagating(port: number): boolean {
+    return this.#now < (this.#portsReadyAt.get(port) ?? -Infinity);
   }
 
   /** Sends no request unless something has changed. */
@@ -109,6 +122,10 @@ export class SitePolicies {
     return ports.filter((port) => !lost.has(port));
   }
 
+  get #now(): number {
+    return this.#options.context.cluster.clock.now();
+  }
+
   #inputsOf(site: Site, baseline: Policy): unknown[] {
     const { ports, rules } = this.#options;
     return [baseline, rules().receive?.from, this.#isHeldElsewhere(site), ...ports.of(site.source)];
@@ -120,9 +137,9 @@ export class SitePolicies {
   }
 
   #isDue(site: Site, baseline: Policy): boolean {
-    const { context: { cluster }, protection: { policies } } = this.#options;
+    const { policies } = this.#options.protection;
     const last = this.#attempts.get(site);
-    if (last === undefined || cluster.clock.now() >= last.retryAt) return true;
+    if (last === undefined || this.#now >= last.retryAt) return true;
     const inputs = this.#inputsOf(site, baseline);
     return last.policy !== policies.get(site.leaseName) || inputs.length !== last.inputs.length ||
       inputs.some((input, index) => input !== last.inputs[index]);
@@ -137,18 +154,25 @@ export class SitePolicies {
     // Tunnels need a certificate, and its URIs and DNS names are matched alike.
     const { from, omitted } = callersOf(policyOf({ name: source, namedBy: "uri" }, rules()));
     let finding = omitted.length > 0 ? omittedCallers(source, omitted) : undefined;
-    let retryAt = context.cluster.clock.now() + RECHECK_AFTER;
+    let retryAt = this.#now + RECHECK_AFTER;
+    const last = this.#attempts.get(site);
+    const added = ports.filter((port) => !known?.ports.includes(port));
+    for (const port of added) this.#portsReadyAt.set(port, Infinity);
     try {
       // A replica that is about to take over from one outside the mesh finds no policy.
       const isWriter = !this.#isHeldElsewhere(site) ||
-        (!this.hasTried(site) && ports.some((port) => !known?.ports.includes(port)));
+        (last === undefined && added.length > 0);
       const target = { name, known, baseline };
       if (isWriter && !await policies.write(context, target, { from, ports })) return;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       finding = unwritablePolicy(name, error.message);
-      retryAt = context.cluster.clock.now() + RETRY_AFTER;
+      retryAt = this.#now + RETRY_AFTER;
+    } finally {
+      for (const port of added) this.#portsReadyAt.set(port, this.#now + PROPAGATION);
     }
-    this.#attempts.set(site, { policy: policies.get(name), inputs, retryAt, finding });
+    const readyAt = last?.readyAt ??
+      ports.reduce((at, port) => Math.max(at, this.#portsReadyAt.get(port) ?? at), this.#now);
+    this.#attempts.set(site, { policy: policies.get(name), inputs, retryAt, readyAt, finding });
   }
 }
