@@ -224,14 +224,33 @@ async function ztunnelRequests(fleet: Fleet): Promise<void> {
   assert(await fleet.pod.probe("readinessProbe", fleet.hosts.after.address));
 }
 
-async function sidecarRequests({ sidecar, backends }: Fleet): Promise<void> {
-  await sidecar.start();
+async function sidecarRequests({ sidecar }: Fleet): Promise<void> {
+  const envoy = await sidecar.start();
   assertEquals(await sidecar.call("till"), "till");
   assertEquals(await sidecar.call("secure"), "secure");
   assertEquals(await answers(() => sidecar.call("mixed")), ["direct", "till"]);
   assertEquals(await answers(() => sidecar.call("pair")), ["first"]);
-  await backends.get("first")!.end();
-  await eventually("failover", () => answers(() => sidecar.call("pair")), ["second"]);
+  envoy.process.signal("SIGKILL");
+  await envoy.process.end();
+}
+
+/** The calls come from the pod itself, so that they need no ztunnel. */
+async function failover(fleet: Fleet): Promise<void> {
+  const { stack, backends, sidecar, hosts } = fleet;
+  const callAll = async (): Promise<string[]> =>
+    (await Promise.all(endpointsOf(fleet, "pair").map((one) => call(hosts.after, "plain", one))))
+      .sort();
+  await backends.get("first")![Symbol.asyncDispose]();
+  await eventually("ztunnel has only the living backend", callAll, ["second"]);
+  await eventually("so has a sidecar", () => sidecar.transports("pair"), ["hbone"]);
+  if (ZTUNNEL) {
+    await sidecar.start();
+    assertEquals(await answers(() => sidecar.call("pair")), ["second"]);
+    const request = () => call(hosts.shop, "ztunnel", hostOf("pair"));
+    await eventually("ztunnel fails over", () => answers(request), ["second"]);
+  }
+  stack.use(new HttpUpstream({ name: "first", hostname: PUBLIC, port: BACKENDS.first }));
+  await eventually("the backend returns", callAll, ["first", "second"]);
 }
 
 async function grantCaller(fleet: Fleet): Promise<void> {
@@ -271,6 +290,7 @@ const STEPS: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
     "requests from an allowed, a denied and a plain client": ztunnelRequests,
     "requests from a sidecar": sidecarRequests,
   }),
+  "a dead backend loses its endpoint until it returns": failover,
   "a grant adds a caller": grantCaller,
   ...(ZTUNNEL && { "an outage of the API server fails no request": requestsDuringOutage }),
   "the ports close without the chart's policy": losePolicy,

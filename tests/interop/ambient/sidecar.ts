@@ -51,7 +51,7 @@ export class Sidecar {
   }
 
   /** There is no agent, so the configuration and its secrets are static. */
-  async start(): Promise<void> {
+  async start(): Promise<Envoy> {
     const clusters = [await this.resource("cds", HBONE)];
     for (const name of this.#services.map(clusterOf)) {
       const { edsClusterConfig: _, ...cluster } = await this.resource("cds", name);
@@ -68,6 +68,7 @@ export class Sidecar {
       staticResources: JSON.parse(JSON.stringify(resources), withoutIstioParts),
     });
     await this.#world.stack.use(envoy).ready();
+    return envoy;
   }
 
   /** Returns the name of the backend that answers, or Envoy's error. */

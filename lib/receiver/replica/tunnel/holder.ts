@@ -311,7 +311,9 @@ export class TunnelHolder implements TunnelKeeper {
   }
 
   #describe({ source, status, listeners }: HeldTunnel, isOver: boolean): TunnelRecord {
-    const { listening, taken, error } = listeners!;
+    const { leases, listening, taken, error } = listeners!;
+    const deadTargets = new Set(status.deadBackends?.map(({ target }) => target));
+    const dead = leases.filter(({ target }) => deadTargets.has(target)).map(({ port }) => port);
     const state = this.protection?.state;
     const record = {
       source,
@@ -321,6 +323,7 @@ export class TunnelHolder implements TunnelKeeper {
       process: this.hub.current(source)?.liveProcess,
       listening,
       taken,
+      dead: this.protection && dead,
       status: { ...status, lastError: error ?? status.lastError },
     };
     return this.#isLeaving ? abandoned(record, new Date().toISOString()) : record;

@@ -29,6 +29,8 @@ export interface TunnelRecord {
   readonly listening: readonly number[];
   /** The ports that another program has at that address. */
   readonly taken: readonly number[];
+  /** The ports whose backend is dead. Only a replica in the mesh lists them. */
+  readonly dead?: readonly number[] | undefined;
   readonly status: TunnelStatus;
 }
 
@@ -54,7 +56,7 @@ export function portLease({ port, ...content }: PortLease, version?: string): Le
 /** Returns undefined for any other Lease, and for a damaged one. */
 export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
   if (lease.metadata.labels?.[ROLE_KEY] !== "tunnel") return undefined;
-  const { source, address, identity, process, listening, taken, status } = contentOf(lease);
+  const { source, address, identity, process, listening, taken, dead, status } = contentOf(lease);
   if (typeof source !== "string" || typeof address !== "string") return undefined;
   if (lease.metadata.name !== tunnelLeaseName(source) || !isMapping(status)) return undefined;
   return {
@@ -65,6 +67,7 @@ export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
     ...(typeof process === "string" && { process }),
     listening: list(listening).map(readNumber),
     taken: list(taken).map(readNumber),
+    ...(dead !== undefined && { dead: list(dead).map(readNumber) }),
     status: withDeadBackends(readStatus(status), readDeadBackends(status.deadBackends)),
   };
 }
@@ -94,11 +97,15 @@ export function addressIn(
   return ports.every((port) => record.listening.includes(port)) ? record.address : undefined;
 }
 
-/** Like {@link addressIn}, with the holder's mesh identity. */
+/**
+ * Like {@link addressIn}, with the holder's mesh identity. In the mesh, a dead backend has no
+ * entrance: behind HBONE, Envoy takes a closed port for a successful connect, and never ejects it.
+ */
 export function entranceIn(
   record: TunnelRecord | undefined,
   ports: readonly number[],
 ): Entrance | undefined {
+  if (ports.length > 0 && ports.every((port) => record?.dead?.includes(port))) return undefined;
   const address = addressIn(record, ports);
   return address === undefined ? undefined : { address, identity: record!.identity };
 }

@@ -5,7 +5,11 @@ import { entryWarnings } from "../../../../lib/receiver/replica/tunnel/mesh/find
 import { callersOf, readPolicy } from "../../../../lib/receiver/replica/tunnel/mesh/policy.ts";
 import { SitePolicies } from "../../../../lib/receiver/replica/tunnel/mesh/site_policies.ts";
 import { ClusterPorts } from "../../../../lib/receiver/replica/tunnel/ports.ts";
-import { portLeaseName, tunnelLeaseName } from "../../../../lib/receiver/replica/tunnel/records.ts";
+import {
+  entranceIn,
+  portLeaseName,
+  tunnelLeaseName,
+} from "../../../../lib/receiver/replica/tunnel/records.ts";
 import { ApiError } from "../../../../lib/sinks/kubernetes/api/errors.ts";
 import { ObjectIndex } from "../../../../lib/sinks/kubernetes/object_index.ts";
 import { place, standInFor, unplace } from "../../../../lib/sinks/kubernetes/placement.ts";
@@ -39,6 +43,12 @@ Deno.test("tunnel mesh: a mark that someone removes counts as missing", () => {
   const { annotation } = placed({ identity, addedNames: [identity] });
   const read = unplace("ServiceEntry", { ...placed({}), annotation });
   assertEquals([read.tunnel.identity, read.addedNames], [undefined, undefined]);
+});
+
+Deno.test("tunnel mesh: an endpoint stays while one of its ports has a backend", () => {
+  const record = { holder: "one", address: "10.0.0.5", identity, listening: [1, 2], dead: [1] };
+  assertEquals(entranceIn(record, [1]), undefined);
+  assertEquals(entranceIn(record, [1, 2]), { address: "10.0.0.5", identity });
 });
 
 Deno.test("tunnel mesh: the callers are never more than the grants name", () => {
