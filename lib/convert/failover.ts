@@ -22,12 +22,15 @@ const LABEL_VALUE = "true";
 /** Adds the labels that {@link failoverPolicy} uses. Returns its input if `failover` is unset. */
 export function withFailoverLabels(
   endpoints: readonly Endpoint[],
-  { failover }: Pick<Service, "failover">,
+  { failover, resolution }: Pick<Service, "failover" | "resolution">,
 ): readonly Endpoint[] {
   if (failover === undefined) return endpoints;
   const priorities = prioritiesOf(endpoints, failover);
   const last = Math.max(0, ...priorities);
-  return endpoints.map((endpoint, index) => {
+  // istiod 1.31 crashes if it prioritizes the endpoints of a DNS cluster with several localities.
+  const omitsLocality = resolution === "DNS";
+  return endpoints.map((given, index) => {
+    const endpoint = omitsLocality ? { ...given, locality: "" } : given;
     const labels = labelNames(last - priorities[index]!).map((name) => [name, LABEL_VALUE]);
     return labels.length === 0
       ? endpoint

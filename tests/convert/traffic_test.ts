@@ -187,3 +187,13 @@ Deno.test("wildcards: warns about covered services without their own traffic set
   assertEquals(found(under, longer).map(([index]) => index), [2]);
   assertEquals(checkWildcards([service({ hosts: ["*.example.com"] }), under]), []);
 });
+
+Deno.test("traffic: failover orders DNS endpoints by label only, because istiod would crash", () => {
+  const endpoints = ["eu", "us"].map((locality) =>
+    endpoint({ address: `${locality}.example`, locality })
+  );
+  const { resource } = convertService(service({ resolution: "DNS", endpoints, failover: ["us"] }));
+  const entry = serviceEntryCodec.decode(mcpResourceCodec.decode(resource!.bytes).body!.value);
+  const served = entry.endpoints.map(({ locality, labels }) => [locality, Object.keys(labels)]);
+  assertEquals(served, [["", []], ["", ["pinnace-failover-1"]]]);
+});

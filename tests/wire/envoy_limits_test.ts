@@ -105,8 +105,11 @@ Deno.test("envoy limits: validate warns with file and line, unless the value has
 
 Deno.test("envoy limits: validate also checks the subsets that a service generates", async () => {
   const service = {
-    name: "till", hosts: [`${text(60)}.`.repeat(3) + "example"], ports: ["80/HTTP"],
-    endpoints: [{ address: "192.0.2.1", labels: { version: text(50) } }], split: { [text(50)]: 1 },
+    name: "till",
+    hosts: [`${text(60)}.`.repeat(3) + "example"],
+    ports: ["80/HTTP"],
+    endpoints: [{ address: "192.0.2.1", labels: { version: text(50) } }],
+    split: { [text(50)]: 1 },
   };
   await using dir = await folder({ "p.yaml": JSON.stringify({ services: [service] }) });
   const { stdout } = await pinnace("validate", "--config", `${dir.path}/p.yaml`);

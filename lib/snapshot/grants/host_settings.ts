@@ -1,18 +1,32 @@
 /**
  * Lists the settings on which all objects for a host must agree. istiod builds one listener or
- * cluster from them without comparing them, and Envoy rejects the result.
+ * cluster from them without comparing them, and then it crashes or Envoy rejects the result.
  */
 import { contentHash } from "../../wire/hash.ts";
 
+interface Balancing {
+  readonly distribute?: readonly object[];
+  readonly failoverPriority?: readonly string[];
+}
+
 interface Policy {
   readonly loadBalancer?: {
-    readonly localityLbSetting?: { readonly distribute?: readonly object[] };
+    readonly localityLbSetting?: Balancing;
+    readonly zoneAwareLbSetting?: Balancing;
   };
   readonly portLevelSettings?: readonly Policy[];
 }
 
+interface Endpoint {
+  readonly address?: string;
+  readonly locality?: string;
+  readonly network?: string;
+  readonly labels?: object;
+}
+
 /** These fields are alike in a decoded message and in Istio's JSON. */
 export interface SettingSpec {
+  readonly endpoints?: readonly Endpoint[];
   readonly resolution?: string | number;
   readonly tls?: readonly {
     readonly match?: readonly { readonly sniHosts?: readonly string[] }[];
@@ -22,7 +36,7 @@ export interface SettingSpec {
 }
 
 export interface HostSetting {
-  readonly topic: "spelling" | "serverNames" | "roundRobin";
+  readonly topic: "spelling" | "serverNames" | "roundRobin" | "dns" | "priorities";
   /** A host or a subset of one, in lower case. */
   readonly host: string;
   /** Empty for the usual choice. */
@@ -39,9 +53,7 @@ export function hostSettingsOf(
 ): HostSetting[] {
   if (kind === "ServiceEntry") return ofEntry(spec, hosts);
   if (kind === "VirtualService") return ofRoutes(spec, hosts);
-  return kind === "DestinationRule"
-    ? [...ofSubsets(spec, hosts), ...ofDistribution(spec, hosts)]
-    : [];
+  return kind === "DestinationRule" ? [...ofSubsets(spec, hosts), ...ofBalancing(spec, hosts)] : [];
 }
 
 function setting(
@@ -58,13 +70,24 @@ function spelling(host: string, field: string): HostSetting {
   return setting("spelling", host, host === host.toLowerCase() ? "" : host, field);
 }
 
-/** A round-robin cluster must have exactly one endpoint, and another entry would add its own. */
-function ofEntry({ resolution }: SettingSpec, hosts: readonly string[]): HostSetting[] {
+/** All entries of a host add endpoints to one cluster. A round-robin one must have exactly one. */
+function ofEntry(
+  { resolution, endpoints = [] }: SettingSpec,
+  hosts: readonly string[],
+): HostSetting[] {
+  const isDns = resolution === "DNS" || resolution === "DNS_ROUND_ROBIN";
+  const isScattered = isDns && endpoints.some(mayLeaveGroup);
   const value = resolution === "DNS_ROUND_ROBIN" ? resolution : "";
   const settings: HostSetting[] = [];
   for (const host of hosts) {
     settings.push(spelling(host, "ServiceEntry.hosts"));
     settings.push(setting("roundRobin", host, value, "ServiceEntry.resolution"));
+    if (isDns || endpoints.length > 0) {
+      settings.push(setting("dns", host, isDns ? "DNS" : "", "ServiceEntry.resolution"));
+    }
+    if (isScattered) {
+      settings.push(setting("priorities", host, "scattered", "ServiceEntry.endpoints.locality"));
+    }
   }
   return settings;
 }
@@ -89,18 +112,34 @@ function ofSubsets({ subsets = [] }: SettingSpec, [host]: readonly string[]): Ho
 }
 
 /** `distribute` removes the endpoints of other localities, even a round-robin cluster's only one. */
-function ofDistribution(
+function ofBalancing(
   { trafficPolicy, subsets = [] }: SettingSpec,
-  hosts: readonly string[],
+  [host = ""]: readonly string[],
 ): HostSetting[] {
-  if (!distributes(trafficPolicy) && !subsets.some((one) => distributes(one.trafficPolicy))) {
-    return [];
+  const field = "DestinationRule.trafficPolicy.loadBalancer.localityLbSetting";
+  const all = [trafficPolicy, ...subsets.map((one) => one.trafficPolicy)].flatMap(balancingOf);
+  const settings: HostSetting[] = [];
+  if (all.some(({ distribute }) => distribute?.length)) {
+    settings.push(setting("roundRobin", host, "", `${field}.distribute`));
   }
-  const field = "DestinationRule.trafficPolicy.loadBalancer.localityLbSetting.distribute";
-  return hosts.map((host) => setting("roundRobin", host, "", field));
+  if (all.some(({ failoverPriority }) => failoverPriority?.length)) {
+    settings.push(setting("priorities", host, "", `${field}.failoverPriority`));
+  }
+  return settings;
 }
 
-function distributes({ loadBalancer, portLevelSettings = [] }: Policy = {}): boolean {
-  const { distribute = [] } = loadBalancer?.localityLbSetting ?? {};
-  return distribute.length > 0 || portLevelSettings.some((one) => distributes(one));
+function balancingOf(policy: Policy | undefined): Balancing[] {
+  if (policy === undefined) return [];
+  const { localityLbSetting = {}, zoneAwareLbSetting = {} } = policy.loadBalancer ?? {};
+  return [
+    localityLbSetting,
+    zoneAwareLbSetting,
+    ...policy.portLevelSettings?.flatMap(balancingOf) ?? [],
+  ];
+}
+
+/** With `failoverPriority`, istiod 1.31 crashes unless a DNS cluster keeps all endpoints in one group. */
+function mayLeaveGroup({ address, locality, network, labels = {} }: Endpoint): boolean {
+  if (!address || locality || network) return true;
+  return Object.keys(labels).some((key) => /^istio-locality$|^topology\.istio\.io\//.test(key));
 }
