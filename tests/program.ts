@@ -6,6 +6,7 @@
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import "./no_kubeconfig.ts";
 import { ROOT } from "./source_files.ts";
 
 /** The command that starts Pinnace. Its own arguments follow `args`. */

@@ -1,6 +1,7 @@
 /** Tests the Kubernetes sink of an edge against a real API server. */
 import { KINDS } from "../../lib/model/kind.ts";
 import { ACCESS } from "./kubernetes/access.ts";
+import { CREDENTIAL_PLUGINS } from "./kubernetes/credential_plugins.ts";
 import { LATE_KIND, OBJECTS } from "./kubernetes/objects.ts";
 import { PRUNING } from "./kubernetes/pruning.ts";
 import { ROLLOUT } from "./kubernetes/rollout.ts";
@@ -14,7 +15,15 @@ interopTest(
   "kubernetes sink",
   KUBE_PEERS,
   (t) =>
-    runScenarios(t, { ...TRANSPORT, ...ADMISSION, ...ACCESS, ...OBJECTS, ...ROLLOUT, ...PRUNING }, {
+    runScenarios(t, {
+      ...TRANSPORT,
+      ...ADMISSION,
+      ...ACCESS,
+      ...CREDENTIAL_PLUGINS,
+      ...OBJECTS,
+      ...ROLLOUT,
+      ...PRUNING,
+    }, {
       crds: KINDS.map(({ kind }) => kind).filter((kind) => kind !== LATE_KIND),
     }),
 );

@@ -68,13 +68,9 @@ function checkOwner(command: Command): void {
 }
 
 function commandError(flags: ClusterCommandFlags, args: readonly string[]): string | undefined {
-  const { config, sink, kubeconfig } = flags;
+  const { config, sink } = flags;
   if (args.includes("")) return "the owner must not be empty";
   if (sink !== undefined && config === undefined) return "--sink needs --config";
   if (config !== undefined && sink === undefined) return "--config needs --sink NAME";
-  const hasCluster = (kubeconfig ?? sink) !== undefined || Deno.env.get("KUBERNETES_SERVICE_HOST");
-  return clusterFlagsError(flags) ??
-    (hasCluster
-      ? undefined
-      : "outside a pod, pass --kubeconfig FILE, or --config FILE --sink NAME");
+  return clusterFlagsError(flags);
 }

@@ -5,12 +5,21 @@ import { kubernetesSinks } from "../../model/kubernetes_sinks.ts";
 import type { KubernetesSettings, Settings } from "../../model/settings.ts";
 import { ApiClient } from "../../sinks/kubernetes/api/client.ts";
 import { ApiError, OutageError } from "../../sinks/kubernetes/api/errors.ts";
-import { KubeconfigError, readAccess } from "../../sinks/kubernetes/api/kubeconfig.ts";
+import {
+  type ClusterAccess,
+  expandKubeconfig,
+  KubeconfigError,
+  readAccess,
+  readKubeconfig,
+} from "../../sinks/kubernetes/api/kubeconfig.ts";
 import { Resources } from "../../sinks/kubernetes/api/resources.ts";
 import { EXIT } from "../exit.ts";
 import { escapeControls } from "../../base/display.ts";
 import { errorText, type Screens, standardScreens } from "../output/terminal.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
+import { defaultKubeconfig, describeNoKubeconfig } from "./default_kubeconfig.ts";
+import { PluginCredentials } from "./exec/plugin_credentials.ts";
+import { invocationOf } from "./exec/protocol.ts";
 import { readSinkState } from "./sink_state.ts";
 import type { ClusterCommandFlags, ClusterFlags } from "./flags.ts";
 
@@ -19,10 +28,15 @@ export class ClusterError extends Error {
   override readonly name = "ClusterError";
 }
 
+/** The flags do not select a cluster, which is a usage error. */
+export class NoClusterError extends ClusterError {}
+
 /** A sink's settings as the flags override them. */
 export interface Target extends KubernetesSettings {
   /** The base of a relative `kubeconfig`. */
   readonly folder: string;
+  /** Set if the user chose `kubeconfig`, and not a configuration. Only then may it run a plugin. */
+  readonly chosenBy?: "flag" | "default";
   /** The namespaces that the configuration's store has recorded. */
   readonly recorded?: readonly string[];
 }
@@ -37,29 +51,77 @@ export interface Connection {
 /** The names that an error lists. The rest are counted. */
 export const MAX_NAMES = 20;
 
-/** Returns the cluster of `--sink`, or of `--kubeconfig`, with which the sink may be of any kind. */
+/** How a command chooses its cluster if neither flags nor a sink name one. */
+export interface Defaults {
+  /** It deletes or revokes, so it does not rely on the current context. */
+  readonly isDestructive?: boolean;
+  /** In a pod, the service account precedes the default kubeconfig. */
+  readonly prefersPod?: boolean;
+}
+
+/**
+ * Returns the cluster of `--kubeconfig`, of `--sink`, or that kubectl would use, in that order. With
+ * `--kubeconfig` or `--context`, the sink may be of any kind.
+ */
 export function targetOf(
   { sink, kubeconfig, context, namespace }: ClusterFlags,
   config?: { readonly folder: string; readonly settings: Settings },
+  { isDestructive = false, prefersPod = sink !== undefined }: Defaults = {},
 ): Target {
   const own = sink === undefined ? {} : sinkSettings(sink, config!.settings);
-  const namespaces = namespace && { namespaces: [...new Set(namespace)] };
-  if (kubeconfig !== undefined) {
-    const { context: _, ...rest } = own ?? {};
-    return { ...rest, ...namespaces, kubeconfig, ...(context && { context }), folder: Deno.cwd() };
-  }
-  if (own === undefined) {
+  const flagged = {
+    ...(namespace && { namespaces: [...new Set(namespace)] }),
+    ...(context && { context }),
+  };
+  const { context: _, ...settings } = own ?? {};
+  const base = { ...settings, ...flagged, folder: Deno.cwd() };
+  if (kubeconfig !== undefined) return { ...base, kubeconfig, chosenBy: "flag" };
+  if (own?.kubeconfig !== undefined) return { ...own, ...flagged, folder: config!.folder };
+  if (own === undefined && !context) {
     throw new ClusterError(
       `${sink} is not a Kubernetes sink; if it is a receiver that writes to a cluster, ` +
-        "add --kubeconfig FILE",
+        "add --kubeconfig FILE or --context NAME",
     );
   }
-  if (own.kubeconfig === undefined && !Deno.env.get("KUBERNETES_SERVICE_HOST")) {
+  const mayUsePod = !context && Boolean(Deno.env.get("KUBERNETES_SERVICE_HOST"));
+  if (mayUsePod && prefersPod) return base;
+  const isTooVague = isDestructive && !context;
+  const found = isTooVague ? undefined : defaultKubeconfig();
+  if (found !== undefined) return { ...base, kubeconfig: found, chosenBy: "default" };
+  if (sink !== undefined && !context) {
     throw new ClusterError(
-      `the sink ${sink} uses its pod's service account; outside a pod, add --kubeconfig FILE`,
+      `the sink ${sink} uses its pod's service account; outside a pod, ` +
+        "add --kubeconfig FILE or --context NAME",
     );
   }
-  return { ...own, ...namespaces, folder: config?.folder ?? Deno.cwd() };
+  if (isTooVague) {
+    throw new NoClusterError(
+      "a command that deletes or revokes does not assume the current context; " +
+        "pass --context NAME or --kubeconfig FILE",
+    );
+  }
+  if (mayUsePod) return base;
+  throw new NoClusterError(`${escapeControls(describeNoKubeconfig())}; pass --kubeconfig FILE`);
+}
+
+async function accessOf(target: Target, signal: AbortSignal): Promise<ClusterAccess> {
+  const { chosenBy, kubeconfig, folder } = target;
+  if (chosenBy === undefined) return await readAccess(target, folder);
+  const paths = chosenBy === "flag" ? expandKubeconfig(kubeconfig!) : kubeconfig!;
+  const { name: context, access, exec } = await readKubeconfig(
+    paths,
+    folder,
+    target.context,
+    "user",
+  );
+  if (chosenBy === "default") {
+    const note = `Using the context ${escapeControls(context)} (${access.server}).\n`;
+    await standardScreens().err.write(note);
+  }
+  if (exec === undefined) return { ...access, context };
+  const plugin = new PluginCredentials(invocationOf(exec, Deno.stdin.isTerminal()), signal);
+  await plugin.current(); // a login must not use up the deadline of a request
+  return { ...access, context, plugin };
 }
 
 /** Connects and calls `use`. Converts the errors of the credentials and the API to ClusterError. */
@@ -69,7 +131,7 @@ export async function withCluster<T>(
 ): Promise<T> {
   const abort = new AbortController();
   try {
-    using client = new ApiClient(await readAccess(target, target.folder));
+    using client = new ApiClient(await accessOf(target, abort.signal));
     return await use({ target, resources: new Resources(client), signal: abort.signal });
   } catch (error) {
     const types = [KubeconfigError, TokenFileError, OutageError, ApiError];
@@ -85,19 +147,20 @@ export async function withCluster<T>(
 export async function runClusterCommand(
   flags: ClusterCommandFlags,
   command: (connection: Connection, screens: Screens) => Promise<void>,
+  defaults: Defaults = {},
 ): Promise<number> {
   const screens = standardScreens();
   try {
     const { config: path } = flags;
     const config = path === undefined ? undefined : settingsOf(path);
     const recorded = path === undefined ? [] : (await readSinkState(path, undefined)).namespaces;
-    const target = { ...targetOf(flags, config), recorded };
+    const target = { ...targetOf(flags, config, { ...defaults, prefersPod: true }), recorded };
     await withCluster(target, (connection) => command(connection, screens));
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     await screens.err.write(errorText(error));
-    return EXIT.failure;
+    return error instanceof NoClusterError ? EXIT.usage : EXIT.failure;
   }
 }
 

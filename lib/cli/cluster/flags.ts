@@ -31,15 +31,14 @@ export function parseNamespace(text: string): string {
 /** Adds all of {@link ClusterFlags} except `--sink`, whose meaning depends on the command. */
 export function addClusterOptions(command: Command): Command {
   return command
-    .option("--kubeconfig <file>", "Kubeconfig of the cluster")
+    .option("--kubeconfig <file>", "Kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
     .option("--context <name>", "Context in the kubeconfig (default: its current-context)")
     .option("--namespace <name>", "Search only this namespace; repeatable", collect);
 }
 
 /** Returns a usage error, if there is one. */
 export function clusterFlagsError(flags: ClusterFlags): string | undefined {
-  const { kubeconfig, context, namespace = [] } = flags;
-  if (context !== undefined && kubeconfig === undefined) return "--context needs --kubeconfig";
+  const { namespace = [] } = flags;
   const invalid = namespace.find((name) => !NAMESPACE.test(name));
   if (invalid === undefined) return emptyFlagError(flags);
   return `invalid --namespace ${JSON.stringify(invalid)}: give one namespace name per flag`;

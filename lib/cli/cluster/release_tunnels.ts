@@ -26,5 +26,5 @@ export function releaseTunnels(flags: ReleaseTunnelsFlags): Promise<number> {
     throw new ClusterError(
       `addresses of stopped replicas may still be published:${lines.join("")}`,
     );
-  });
+  }, { isDestructive: true });
 }

@@ -44,6 +44,7 @@ export function remove(flags: ClusterCommandFlags, name: string | undefined): Pr
       name === undefined
         ? removeAll(flags, connection, screens)
         : removeOwner(name, flags, connection, screens),
+    { isDestructive: true },
   );
 }
 

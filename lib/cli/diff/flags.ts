@@ -21,7 +21,9 @@ export interface DiffFlags extends AdminTlsFlags, ClusterFlags {
 const ADMIN_FLAGS = ["admin", "tokenFile", "ca", "cert", "key", "serverName"] as const;
 
 /** The flags that apply only if the old side is a cluster. */
-const CLUSTER_FLAGS = ["context", "namespace", "owner"] as const;
+const CLUSTER_FLAGS = ["namespace", "owner"] as const;
+
+const CLUSTER_SELECTORS = ["sink", "kubeconfig", "context"] as const;
 
 export function addDiffCommand(program: Command, exit: Exit): void {
   const command = withExamples(
@@ -86,7 +88,9 @@ export async function runDiff(
   if (first === undefined) return "missing required argument 'old'";
   if (more.length > 0) return `expected at most two sides, but was given ${more.length + 2}`;
   if (isStdin(first) && isStdin(second ?? "")) return "only one side can be standard input";
-  if ((flags.sink ?? flags.kubeconfig) !== undefined) {
+  const hasOneSide = second === undefined && flags.admin === undefined;
+  const isOwnerInCluster = flags.owner !== undefined && hasOneSide;
+  if (isOwnerInCluster || CLUSTER_SELECTORS.some((name) => flags[name] !== undefined)) {
     return await runClusterDiff(flags, first, second);
   }
   const stray = CLUSTER_FLAGS.find((name) => flags[name] !== undefined);
@@ -116,7 +120,7 @@ async function runClusterDiff(
   config: string,
   extra: string | undefined,
 ): Promise<number | string> {
-  const flag = flags.sink === undefined ? "--kubeconfig" : "--sink";
+  const flag = `--${CLUSTER_SELECTORS.find((name) => flags[name] !== undefined) ?? "owner"}`;
   if (extra !== undefined) return `${flag} replaces <old>; pass only the configuration`;
   if (config === "") return "the configuration must not be empty";
   const stray = ADMIN_FLAGS.find((name) => flags[name] !== undefined);

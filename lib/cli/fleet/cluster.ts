@@ -6,15 +6,17 @@ import { leaseScope, listLeases } from "../../receiver/replica/directory.ts";
 import { contactsOf } from "../../receiver/replica/lease_records.ts";
 import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import { ApiError, OutageError } from "../../sinks/kubernetes/api/errors.ts";
+import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
 import {
   ClusterError,
   type Connection,
+  NoClusterError,
   targetOf,
   warn,
   withCluster,
 } from "../cluster/connection.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
-import { reportErrors, SetupError } from "../certs/setup_error.ts";
+import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import type { Screens } from "../output/terminal.ts";
 import { readSharedHosts } from "./cluster_hosts.ts";
 
@@ -38,7 +40,11 @@ export function withClusterFleet(
     try {
       await use(await withCluster(targetOf(flags), read));
     } catch (error) {
+      if (error instanceof NoClusterError) {
+        throw new ArgumentError(error.message, "for a single receiver, pass its --admin address");
+      }
       if (!(error instanceof ClusterError)) throw error;
+      if (error.cause instanceof KubeconfigError) throw new SetupError(error.message, []);
       throw new SetupError(
         error.message,
         "the kubeconfig must allow listing the Leases in the replicas' namespace",

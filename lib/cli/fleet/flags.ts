@@ -14,11 +14,6 @@ export function addFleetCommand(program: Command, exit: Exit): void {
     .description("Show the version, state and problems of every site")
     .argument("[name]", "Name or SPIFFE ID of a site to show in detail");
   const action = async (flags: FleetFlags, [name]: string[]): Promise<number> => {
-    if (
-      flags.kubeconfig === undefined && (flags.context ?? flags.receiverNamespace) !== undefined
-    ) {
-      command.error("error: --context and --receiver-namespace need --kubeconfig");
-    }
     if (name === "") command.error("error: the name must not be empty");
     if (name !== undefined && (flags.state ?? flags.version ?? flags.search ?? flags.problems)) {
       command.error("error: a name cannot be combined with a filter; omit one of them");
@@ -30,8 +25,17 @@ export function addFleetCommand(program: Command, exit: Exit): void {
       new Option("--kubeconfig <file>", "Read the cluster of the replicas, not an admin API")
         .conflicts(ADMIN_FLAGS),
     )
-    .option("--context <name>", "Context in the kubeconfig (default: its current-context)")
-    .option("--receiver-namespace <name>", "Namespace of the replicas (default: search for it)")
+    .addOption(
+      new Option("--context <name>", "Read the cluster of this context in the kubeconfig")
+        .conflicts(ADMIN_FLAGS),
+    )
+    .addOption(
+      new Option(
+        "--receiver-namespace <name>",
+        "Namespace of the replicas (default: search for it)",
+      )
+        .conflicts(ADMIN_FLAGS),
+    )
     .addOption(
       choiceOption("--state <state>", "Only sites in this state (repeatable)", SITE_STATES, {
         repeatable: true,
@@ -47,7 +51,7 @@ export function addFleetCommand(program: Command, exit: Exit): void {
   withExamples(
     command,
     ["List the sites of a receiver", "fleet --admin 127.0.0.1:15014"],
-    ["List the sites of replicas that need attention", "fleet --kubeconfig kc --problems"],
+    ["List the sites of replicas that need attention", "fleet --context prod --problems"],
     ["Show one site", "fleet fra --kubeconfig kc"],
   );
 }

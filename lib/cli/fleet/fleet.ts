@@ -5,6 +5,7 @@ import { explainMissingSite, findSite, type FleetFilter, listFleet } from "../..
 import type { Fleet, SiteState } from "../../model/fleet.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { runAdminCommand } from "../admin/command.ts";
+import type { Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson, standardScreens } from "../output/terminal.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
@@ -21,15 +22,19 @@ export async function showFleet(name: string | undefined, flags: FleetFlags): Pr
   const show = async (fleet: Fleet): Promise<void> => {
     printed = await printFleet(fleet, name, flags);
   };
-  const read = flags.kubeconfig === undefined
+  const read = (flags.kubeconfig ?? flags.context ?? flags.receiverNamespace) === undefined
     ? await runAdminCommand(flags, async (located) => await show(await fetchFleet(located)))
     : await (await import("./cluster.ts")).withClusterFleet(flags, show);
   return read === EXIT.ok ? printed : read;
 }
 
-async function fetchFleet(options: AdminOptions): Promise<Fleet> {
+async function fetchFleet(options: Located): Promise<Fleet> {
   const body = await requestAdmin(options, "/api/v1/fleet").catch((error) => {
-    if (!(error instanceof AdminError) || error.status !== 404) throw error;
+    if (!(error instanceof AdminError)) throw error;
+    if (error.status === "none" && options.origin === "default") {
+      throw new AdminError(`${error.message}; for a cluster, use --context or --kubeconfig`);
+    }
+    if (error.status !== 404) throw error;
   });
   if (isMapping(body) && Array.isArray(body["sites"]) && body["sites"].every(isSite)) {
     return body as unknown as Fleet;

@@ -70,7 +70,7 @@ function addRevoke(program: Command, exit: Exit): void {
   const command = withExamples(
     program.command("revoke").description("Refuse all keys and invitations of a site"),
     ["Cut off a site, and keep its services", `revoke fra ${CONFIG}`],
-    ["Also delete its objects from the cluster", "revoke fra --remove --kubeconfig kc"],
+    ["Also delete its objects from the cluster", "revoke fra --remove --context prod"],
   ).argument("<name>", "Name or SPIFFE ID of the site");
   addReceiverOptions(command).option("--remove", "Also delete the site's objects")
     .action(async (name: string, flags: ReceiverFlags) =>
@@ -116,7 +116,7 @@ function addGrantOptions(command: Command): Command {
 function addReceiverOptions(command: Command): Command {
   return command.option("-c, --config <file|dir>", "Configuration of the receiver")
     .addOption(STORE)
-    .option("--kubeconfig <file>", "Kubeconfig of the cluster in which the replicas run")
+    .option("--kubeconfig <file>", "Kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
     .option("--context <name>", "Context in the kubeconfig (default: its current-context)")
     .option("--receiver-namespace <name>", "Namespace of the replicas (default: search for it)")
     .hook("preAction", refuseEmptyFlags);

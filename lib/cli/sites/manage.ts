@@ -45,7 +45,7 @@ export function grant(
     });
     const summary = `${source} has: ${describeGrants(grants ?? invitation!.grants)}`;
     await out.write(linesToText([summary, ...withdrawals]));
-  });
+  }, { isDestructive: flags.replace === true });
 }
 
 export function revoke(
@@ -90,7 +90,7 @@ export function revoke(
       await screens.err.write("warning: no receiver has run with this store; check --store\n");
     }
     if (remove && cluster !== undefined) await removeFromCluster(source, cluster, screens);
-  });
+  }, { isDestructive: true });
 }
 
 export function rotateCa(flags: ReceiverFlags): Promise<number> {
@@ -101,7 +101,7 @@ export function rotateCa(flags: ReceiverFlags): Promise<number> {
       `Replaced the enrolment CA in ${store.place}.`,
       "Each site gets a new certificate within an hour of being online, and works until then.",
     ]));
-  });
+  }, { isDestructive: true });
 }
 
 /** Waits until the site's replica has released its Lease, or it has expired. */

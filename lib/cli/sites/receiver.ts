@@ -13,6 +13,8 @@ import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts
 import {
   ClusterError,
   type Connection,
+  type Defaults,
+  NoClusterError,
   type Target,
   targetOf,
   withCluster,
@@ -45,11 +47,18 @@ export interface Receiver {
 type Action = (receiver: Receiver, screens: Screens) => Promise<void>;
 
 /** Runs a command on the receiver's records, and returns its exit code. */
-export function withReceiver(flags: ReceiverFlags, action: Action): Promise<number> {
+export function withReceiver(
+  flags: ReceiverFlags,
+  action: Action,
+  defaults: Defaults = {},
+): Promise<number> {
   return reportErrors(async (screens) => {
     try {
-      await open(flags, (receiver) => action(receiver, screens));
+      await open(flags, defaults, (receiver) => action(receiver, screens));
     } catch (error) {
+      if (error instanceof NoClusterError) {
+        throw new ArgumentError(error.message, "for a single receiver, pass its --config");
+      }
       if (error instanceof ClusterError) {
         throw new SetupError(error.message, "correct that, and run the command again");
       }
@@ -68,16 +77,12 @@ export function sourceNamed(name: string, { trustDomain }: Receiver): string {
 
 async function open(
   flags: ReceiverFlags,
+  defaults: Defaults,
   use: (receiver: Receiver) => Promise<void>,
 ): Promise<void> {
   const { config: path, kubeconfig, context, receiverNamespace } = flags;
-  if (kubeconfig === undefined && (path === undefined || context !== undefined)) {
-    throw new ArgumentError(
-      context === undefined
-        ? "--config or --kubeconfig is required"
-        : "--context needs --kubeconfig",
-      "name the receiver's configuration, or the cluster in which its replicas run",
-    );
+  if (flags.store !== undefined && (path ?? kubeconfig) === undefined) {
+    throw new ArgumentError("--store needs --config", "name the receiver's configuration");
   }
   const config = path === undefined ? undefined : readReceiverConfig(path);
   const sink = config && replicaSink(config.settings);
@@ -88,15 +93,15 @@ async function open(
       ...(context && { context }),
     };
     return await withCluster(
-      targetOf(selection, config),
+      targetOf(selection, config, defaults),
       async (connection) =>
         await use(
           await findReplicas(connection, receiverNamespace ?? sink?.kubernetes.leaseNamespace),
         ),
     );
   }
-  if (kubeconfig !== undefined || receiverNamespace !== undefined) {
-    const hint = "omit --kubeconfig and --receiver-namespace";
+  if ((kubeconfig ?? context ?? receiverNamespace) !== undefined) {
+    const hint = "omit --kubeconfig, --context and --receiver-namespace";
     throw new ArgumentError(`${path} is a single receiver, with its sites in its store`, hint);
   }
   const { settings, folder } = config;

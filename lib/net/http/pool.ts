@@ -41,7 +41,7 @@ const MAX_IDLE = 90_000;
 
 /** Has as many connections as the caller has had requests in flight. Disposing it closes them. */
 export class HttpPool implements Disposable {
-  readonly #route: HttpRoute;
+  #route: HttpRoute;
   readonly #bodies = new BodyBudget();
   readonly #open = new Set<AbortController>();
   /** The most recently used is last. */
@@ -50,6 +50,12 @@ export class HttpPool implements Disposable {
 
   constructor(route: HttpRoute) {
     this.#route = route;
+  }
+
+  /** Later requests use this route, on new connections. Those in flight continue. */
+  reroute(route: HttpRoute): void {
+    this.#route = route;
+    this.#closeIdle(() => true);
   }
 
   /** Sends a request and reads the response. No error repeats the path or query. */
@@ -73,6 +79,7 @@ export class HttpPool implements Disposable {
   async open(request: PooledRequest): Promise<HttpResponse> {
     const { path, headers, signal } = request;
     signal.throwIfAborted();
+    const route = this.#route;
     const idle = this.#takeIdle();
     const closing = idle?.closing ?? this.#track();
     const abort = () => closing.abort(signal.reason);
@@ -86,7 +93,8 @@ export class HttpPool implements Disposable {
       });
       return onDisposal(response, (isRead) => {
         signal.removeEventListener("abort", abort);
-        const isReusable = isRead && connection.socket.writable && !closing.signal.aborted;
+        const isReusable = isRead && connection.socket.writable && !closing.signal.aborted &&
+          route === this.#route;
         if (isReusable) this.#idle.push({ connection, closing, since: performance.now() });
         else closing.abort();
       });

@@ -13,7 +13,7 @@ Deno.test("cluster: rejects flags that select no cluster", async () => {
   const cases = [
     [["list", "--sink", "a"], "--sink needs --config"],
     [["list", "--config", "a"], "--config needs --sink"],
-    [["list", "--context", "a"], "--context needs --kubeconfig"],
+    [["list", "--context", "a"], "no file in KUBECONFIG exists"],
     [["list", "--kubeconfig", ""], "--kubeconfig must not be empty"],
     [["list", "--kubeconfig", "a", "--namespace", "a,b"], 'invalid --namespace "a,b"'],
     [["remove", "", "--kubeconfig", "a"], "the owner must not be empty"],
@@ -29,11 +29,9 @@ Deno.test("cluster: rejects flags that select no cluster", async () => {
   }
 });
 
-Deno.test("cluster: names the flags that are needed outside a pod", {
-  ignore: Deno.env.has("KUBERNETES_SERVICE_HOST"),
-}, async () => {
+Deno.test("cluster: names the flags that are needed outside a pod", async () => {
   const { code, stderr } = await pinnace("cluster", "list");
-  assertStringIncludes(stderr, "pass --kubeconfig FILE, or --config FILE --sink NAME");
+  assertStringIncludes(stderr, "pass --kubeconfig FILE");
   assertEquals(code, 2);
 });
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import "../../no_kubeconfig.ts";
 import { AbortWaitError, until, type WaitOptions } from "./wait.ts";
 
 export interface ProcessSpec {
@@ -27,6 +28,7 @@ const MAX_LINES = 20_000;
 /** The environment variables that child processes inherit. */
 const INHERITED_ENV = [
   ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
+  "KUBECONFIG", // names no file, and hides the one in HOME
   ...["SEED", "TEST_FULL", "TEST_BUNDLE"], // for test scripts that run in a process of their own
   ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
 ];

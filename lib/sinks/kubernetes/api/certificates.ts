@@ -8,7 +8,7 @@ import {
   TlsFilesError,
   type TlsMaterial,
 } from "../../../net/tls/tls_files.ts";
-import { type ClusterAccess, KubeconfigError } from "./kubeconfig.ts";
+import { type ClusterAccess, type Credential, KubeconfigError } from "./kubeconfig.ts";
 
 /** Stands in for file names in messages, because the PEM text may be inline. */
 const FIELDS = {
@@ -18,17 +18,22 @@ const FIELDS = {
   key: "`client-key`",
 } as const satisfies TlsFiles;
 
-export function materialOf({ ca, cert, key }: ClusterAccess): TlsMaterial {
+export function materialOf(
+  { ca, cert, key }: Pick<ClusterAccess, "ca" | "cert" | "key">,
+): TlsMaterial {
   return { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
 }
 
 /** Rejects with a {@link KubeconfigError} if no handshake can use the client certificate. */
-export async function requireUsablePair(access: ClusterAccess): Promise<void> {
+export async function requireUsablePair(
+  credential: Credential,
+  place = "the kubeconfig",
+): Promise<void> {
   try {
-    await checkPair(materialOf(access), FIELDS);
+    await checkPair(materialOf(credential), FIELDS);
   } catch (error) {
     if (!(error instanceof TlsFilesError)) throw error;
-    throw new KubeconfigError(`in the kubeconfig, ${error.message}; ${error.hint}`);
+    throw new KubeconfigError(`in ${place}, ${error.message}; ${error.hint}`);
   }
 }
 

@@ -12,7 +12,7 @@ import { HttpPool } from "../../../net/http/pool.ts";
 import type { HttpRoute } from "../../../net/http/route.ts";
 import { requireUsablePair } from "./certificates.ts";
 import { ApiError, type Outage, OutageError } from "./errors.ts";
-import type { ClusterAccess } from "./kubeconfig.ts";
+import type { ClusterAccess, Credential } from "./kubeconfig.ts";
 import { outageOf, routeOf } from "./route.ts";
 import { Replies } from "./replies.ts";
 import { MAPPING, type Shape } from "./reply_shapes.ts";
@@ -73,6 +73,9 @@ const RETRY_DELAYS = [50, 250, 1000];
 /** A throttled request is retried until it has waited this long, in milliseconds. */
 const MAX_THROTTLED = 60_000;
 
+/** Each refusal runs the credential plugin again, which may ask for a login. */
+const MAX_PLUGIN_REFUSALS = 2;
+
 /** How long a token from a file is reused, in milliseconds. */
 const TOKEN_LIFETIME = 10_000;
 
@@ -84,7 +87,7 @@ export class ApiClient implements Disposable {
   readonly access: ClusterAccess;
   readonly replies: Replies;
   readonly #clock: Clock;
-  readonly #route: HttpRoute;
+  #route: HttpRoute;
   readonly #pool: HttpPool;
   readonly #onWarning: (header: string) => void;
   readonly #slots = new Semaphore(MAX_IN_FLIGHT);
@@ -125,6 +128,7 @@ export class ApiClient implements Disposable {
     using _slot = request.urgent ? undefined : await this.#slots.acquire(signal);
     const delays = request.failFast ? [] : [...RETRY_DELAYS];
     let throttled = 0;
+    let refusals = 0;
     while (true) {
       await request.precondition?.();
       const result = await this.#attempt(request, signal);
@@ -132,7 +136,8 @@ export class ApiClient implements Disposable {
       const { retryAfter } = result;
       const delay = retryAfter ?? delays.shift();
       throttled += retryAfter ?? 0;
-      if (delay === undefined || throttled > MAX_THROTTLED) {
+      if (this.access.plugin && result.step === "authentication") refusals++;
+      if (delay === undefined || throttled > MAX_THROTTLED || refusals >= MAX_PLUGIN_REFUSALS) {
         throw new OutageError(this.access.server, result);
       }
       await this.#clock.sleep(delay, signal);
@@ -159,7 +164,9 @@ export class ApiClient implements Disposable {
   ): Promise<ApiResponse | Retryable> {
     const { method = "GET", path, body, idleTimeout = TIMEOUT } = request;
     const isWrite = WRITES.includes(method);
-    const headers = await this.#headers(request);
+    const issued = await this.access.plugin?.current();
+    const headers = this.#headers(request, issued ? issued.token : await this.#currentToken());
+    if (issued) this.#useCertificate(issued);
     signal.throwIfAborted();
     using stack = new DisposableStack();
     const deadline = stack.use(new Deadline(signal, this.#clock));
@@ -186,6 +193,7 @@ export class ApiClient implements Disposable {
       return outageOf(error, this.#route);
     }
     stack.use(response);
+    if (issued && response.status === 401) this.access.plugin?.discard(issued);
     if (response.date !== undefined) this.#serverClockOffset = response.date - this.#clock.now();
     const warning = response.header("warning");
     if (warning !== undefined) this.#onWarning(warning);
@@ -202,7 +210,9 @@ export class ApiClient implements Disposable {
       return {
         step: "authentication",
         reason: "the credentials are not accepted",
-        remedy: "renew the token or the client certificate",
+        remedy: this.access.plugin
+          ? "log in again, as a user that the cluster knows"
+          : "renew the token or the client certificate",
       };
     }
     if (status === 429) {
@@ -245,8 +255,13 @@ export class ApiClient implements Disposable {
     }
   }
 
-  async #headers({ body, contentType }: ApiRequest): Promise<Record<string, string>> {
-    const token = await this.#currentToken();
+  #useCertificate({ cert, key }: Credential): void {
+    if (cert === this.#route.pem?.cert) return;
+    this.#route = routeOf({ ...this.access, cert, key });
+    this.#pool.reroute(this.#route);
+  }
+
+  #headers({ body, contentType }: ApiRequest, token: string | undefined): Record<string, string> {
     return {
       "accept": "application/json",
       "user-agent": `pinnace/${VERSION}`,

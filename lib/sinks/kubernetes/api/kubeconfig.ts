@@ -5,14 +5,28 @@ import { loadAll, YAMLException } from "js-yaml";
 import { errorMessage } from "../../../base/error_message.ts";
 import { isMapping } from "../../../base/is_mapping.ts";
 import { isLoopback } from "../../../base/loopback.ts";
-import { readSmallFile } from "../../../base/small_file.ts";
+import { type ReadOptions, readSmallFile } from "../../../base/small_file.ts";
 import { listFirst } from "../../../base/text.ts";
 import { urlAddress } from "../../../base/url_address.ts";
 import { type Environment, expand, processEnvironment } from "../../../config/settings/expand.ts";
 import type { KubernetesSettings } from "../../../model/settings.ts";
 
-/** How to reach an API server. Certificates and keys are PEM. */
-export interface ClusterAccess {
+/** Certificates and keys are PEM. */
+export interface Credential {
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly token?: string | undefined;
+}
+
+/** Supplies credentials that change. */
+export interface CredentialSource {
+  current(): Promise<Credential>;
+  /** Reports that the server refused a result of `current`. */
+  discard(credential: Credential): void;
+}
+
+/** How to reach an API server. */
+export interface ClusterAccess extends Credential {
   /** The base URL, without a trailing slash. */
   readonly server: string;
   /** The namespace of the context or the pod. */
@@ -20,13 +34,34 @@ export interface ClusterAccess {
   /** The name that the certificate must have, if not the host of `server`. */
   readonly serverName?: string | undefined;
   readonly ca?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly token?: string | undefined;
   /** An absolute path. Takes precedence over `token`. */
   readonly tokenFile?: string | undefined;
   readonly proxyUrl?: string | undefined;
+  /** The name of the context. Set only for the user's own kubeconfig, as is `plugin`. */
+  readonly context?: string;
+  readonly plugin?: CredentialSource;
 }
+
+/** The `exec` field of a user, not yet validated, and what its plugin may be told of the cluster. */
+export interface ExecEntry {
+  readonly settings: unknown;
+  readonly file: string;
+  readonly user: string;
+  readonly cluster: Fields;
+  readonly ca: string | undefined;
+}
+
+/** Who chose the kubeconfig. A configuration must not be able to run a program. */
+type Chooser = "configuration" | "user";
+
+interface Context {
+  readonly name: string;
+  readonly access: ClusterAccess;
+  readonly exec?: ExecEntry;
+}
+
+/** What a bearer token may consist of. */
+export const TOKEN = /^[\x21-\x7e]*$/;
 
 /** The credentials are missing or unusable. The message has the remedy, and never a secret. */
 export class KubeconfigError extends Error {
@@ -50,7 +85,6 @@ const USE_TOKEN_FILE = "use a service account token or a client certificate, or 
 
 /** Fields that would change the identity or the server check, so they cannot be ignored. */
 const UNSUPPORTED: Readonly<Record<string, string>> = {
-  "exec": `Pinnace runs no other programs; ${USE_TOKEN_FILE}`,
   "auth-provider": USE_TOKEN_FILE,
   "username": USE_TOKEN_FILE,
   "as": "use the credentials of the impersonated user",
@@ -64,15 +98,40 @@ export async function readAccess(
   environment: Environment = processEnvironment,
 ): Promise<ClusterAccess> {
   if (kubeconfig === undefined) return await readInCluster(environment);
-  const expanded = expand(kubeconfig, environment);
-  if (!expanded.ok) throw new KubeconfigError(`kubeconfig: ${expanded.message}; ${expanded.hint}`);
+  const paths = expandKubeconfig(kubeconfig, environment);
+  return (await readKubeconfig(paths, folder, context, "configuration")).access;
+}
+
+/** Replaces variables. Throws a {@link KubeconfigError}. */
+export function expandKubeconfig(
+  text: string,
+  environment: Environment = processEnvironment,
+): string {
+  const expanded = expand(text, environment);
+  if (expanded.ok) return expanded.text;
+  throw new KubeconfigError(`kubeconfig: ${expanded.message}; ${expanded.hint}`);
+}
+
+/** Whether a path, or any in a list of paths, exists. */
+export function hasKubeconfig(paths: string): boolean {
+  return ![paths, ...paths.split(delimiter)].every(isMissing);
+}
+
+/** Reads a context, by default the current one. Rejects with a {@link KubeconfigError}. */
+export async function readKubeconfig(
+  paths: string,
+  folder: string,
+  context: string | undefined,
+  chooser: Chooser,
+): Promise<Context> {
   const files: Section[] = [];
-  const { found, missing } = listedFiles(expanded.text, folder);
+  const { found, missing } = listedFiles(paths, folder);
   for (const file of found) {
-    files.push({ file, fields: parse(await readText(file, "the kubeconfig"), file) });
+    const text = await readText(file, "the kubeconfig", { pipes: chooser === "user" });
+    files.push({ file, fields: parse(text, file) });
   }
   try {
-    return await readContext(files, context);
+    return await readContext(files, context, chooser);
   } catch (error) {
     const skipped = missing.length > 0 ? ` (not found: ${listFirst(missing, 10)})` : "";
     throw new KubeconfigError(`${found.join(delimiter)}${skipped}: ${errorMessage(error)}`);
@@ -154,18 +213,29 @@ function parse(text: string, file: string): Fields {
 async function readContext(
   files: readonly Section[],
   name: string | undefined,
-): Promise<ClusterAccess> {
+  chooser: Chooser,
+): Promise<Context> {
   if (!files.some(({ fields }) => Array.isArray(fields["contexts"]))) {
     throw new Error("not a kubeconfig: it has no `contexts`");
   }
   name ??= files.map((file) => stringOf(file, "current-context")).find(Boolean);
-  if (name === undefined) throw new Error("it has no current-context; set kubernetes.context");
+  if (name === undefined) {
+    const remedy = chooser === "user" ? "pass --context" : "set kubernetes.context";
+    throw new Error(`it has no current-context; ${remedy}`);
+  }
   const context = entryOf(files, "context", name);
   const cluster = entryOf(files, "cluster", stringOf(context, "cluster") ?? "");
   const userName = stringOf(context, "user");
   const user: Section = userName === undefined
     ? { ...context, fields: {} }
     : entryOf(files, "user", userName);
+  const settings = user.fields["exec"];
+  if (settings && chooser === "configuration") {
+    throw new Error(
+      `the context ${name} uses \`exec\`, which is not supported in a kubeconfig that a ` +
+        `configuration names: plugins run only for commands, as with --kubeconfig; ${USE_TOKEN_FILE}`,
+    );
+  }
   for (const [field, remedy] of Object.entries(UNSUPPORTED)) {
     if (!user.fields[field] && !cluster.fields[field]) continue;
     throw new Error(`the context ${name} uses \`${field}\`, which is not supported: ${remedy}`);
@@ -185,10 +255,19 @@ async function readContext(
   if ((access.cert === undefined) !== (access.key === undefined)) {
     throw new Error(`the user ${userName} needs both a client certificate and a client key`);
   }
-  if (!/^[\x21-\x7e]*$/.test(access.token ?? "")) {
+  if (!TOKEN.test(access.token ?? "")) {
     throw new Error(`the token of the user ${userName} has characters that no token has`);
   }
-  return access;
+  // As for kubectl, any other credential takes precedence over the plugin.
+  if (!settings || access.token || access.tokenFile || access.cert) return { name, access };
+  const exec = {
+    settings,
+    file: user.file,
+    user: userName!,
+    cluster: cluster.fields,
+    ca: access.ca,
+  };
+  return { name, access, exec };
 }
 
 function serverOf(cluster: Section): string {
@@ -251,8 +330,8 @@ function decodeBase64(data: string): string {
   }
 }
 
-async function readText(path: string, what: string): Promise<string> {
-  const read = await readSmallFile(path, MAX_FILE_BYTES);
+async function readText(path: string, what: string, options?: ReadOptions): Promise<string> {
+  const read = await readSmallFile(path, MAX_FILE_BYTES, options);
   if (read.ok) return read.text;
   throw new KubeconfigError(`${what} ${path} ${read.reason}`);
 }
