@@ -298,7 +298,7 @@ function describeSource(one: StatusSource): Status["sources"][number] {
 }
 
 function describeCertificate(
-  { use, subject, notAfter, warnAt, problem }: StatusCertificate,
+  { use, subject, notAfter, warnAt, unsaved, problem }: StatusCertificate,
 ): Status["certificates"][number] {
   return {
     use,
@@ -306,6 +306,7 @@ function describeCertificate(
       subject: mapDefined(subject, truncatePeerString),
       warnAt: mapDefined(warnAt, (at) => new Date(at).toISOString()),
       notAfter: mapDefined(notAfter, (at) => new Date(at).toISOString()),
+      unsaved,
       problem,
     }),
   };

@@ -146,6 +146,7 @@ const certificate = z.object({
   warnAt: time.optional().describe(
     "For a certificate that the edge renews itself, when the renewal counts as overdue.",
   ),
+  unsaved: z.string().optional().describe("Why a renewal that is in use could not be saved."),
   problem: z.string().optional(),
 });
 

@@ -9,7 +9,8 @@ import type { ClientTlsSettings, Settings, TlsFiles } from "../model/settings.ts
 import type { Clock } from "../base/clock.ts";
 import { readClientFiles } from "../net/tls/client_tls.ts";
 import { formatCertDate } from "../net/tls/format_date.ts";
-import type { LocalCertificate } from "../net/tls/tls_files.ts";
+import { onRenewed, whyUnsaved } from "../net/tls/renewed_files.ts";
+import { type LocalCertificate, tlsPaths } from "../net/tls/tls_files.ts";
 import { BACKDATE, expiryWarning } from "../model/certificate_expiry.ts";
 import { hasEnrolledCertificate } from "../net/tls/enrolled.ts";
 
@@ -56,6 +57,7 @@ interface ReadResult {
   /** Set if the edge renews the certificate itself. In milliseconds. */
   readonly lifetime?: number;
   readonly problem?: string;
+  readonly unsaved?: string | undefined;
 }
 
 /** Tracks the client certificates. Disposing it stops the polling. */
@@ -74,15 +76,13 @@ export class ClientCertificates implements Disposable {
   configure(uses: readonly ClientUse[]): void {
     if (JSON.stringify(uses) === JSON.stringify(this.#uses)) return;
     this.#uses = uses;
-    this.#polling.abort();
-    this.#polling = new AbortController();
-    if (uses.length > 0) void this.#poll(this.#polling.signal);
+    this.#restartPolling();
   }
 
   /** Returns the last poll's results, omitting unread files and folders without a certificate. */
   list(): readonly StatusCertificate[] {
     return this.#uses.flatMap(({ use, files }): StatusCertificate[] => {
-      const { own, problem, lifetime } = this.#results.get(keyOf(files)) ?? {};
+      const { own, problem, lifetime, unsaved } = this.#results.get(keyOf(files)) ?? {};
       if (own === undefined) return problem === undefined ? [] : [{ use, problem }];
       const { subject, notAfter } = own;
       const reason = problem ?? this.#validityProblem(own);
@@ -92,6 +92,7 @@ export class ClientCertificates implements Disposable {
         subject,
         notAfter,
         ...renewal,
+        ...(unsaved && { unsaved }),
         ...(reason === undefined ? {} : { problem: reason }),
       }];
     });
@@ -99,6 +100,14 @@ export class ClientCertificates implements Disposable {
 
   [Symbol.dispose](): void {
     this.#polling.abort();
+  }
+
+  #restartPolling(): void {
+    this.#polling.abort();
+    this.#polling = new AbortController();
+    if (this.#uses.length === 0) return;
+    onRenewed(() => this.#restartPolling(), this.#polling.signal);
+    void this.#poll(this.#polling.signal);
   }
 
   async #poll(signal: AbortSignal): Promise<void> {
@@ -121,7 +130,8 @@ export class ClientCertificates implements Disposable {
       const { own } = await readClientFiles(files, signal);
       if (own === undefined) return {};
       if (!await hasEnrolledCertificate(files)) return { own };
-      return { own, lifetime: own.notAfter - own.notBefore - BACKDATE };
+      const unsaved = Object.values(tlsPaths(files)).map(whyUnsaved).find(Boolean);
+      return { own, lifetime: own.notAfter - own.notBefore - BACKDATE, unsaved };
     } catch (error) {
       const problem = errorMessage(error);
       return { ...this.#results.get(keyOf(files)), problem };

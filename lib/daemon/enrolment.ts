@@ -235,11 +235,11 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     const { issue } = await import("../enrol/issuer.ts");
     if (this.#store === undefined) throw new Error("the cluster is unreachable");
     if (!this.#roster.isCurrent) throw new Error("the site records cannot be read");
-    const outcome = await issue(this.#store, request, this.#enrol, Date.now());
+    const outcome = await issue(this.#store, request, this.#enrol, Date.now(), this.records);
     // The edge connects right after the answer, and the port must know its key by then.
-    const { certificate } = outcome.record.credential!;
+    const { source, credential } = outcome.record;
     for (let waited = 0; waited < CATCH_UP_TIMEOUT; waited += CATCH_UP_INTERVAL) {
-      if (this.#roster.find(request.source)?.credential?.certificate === certificate) break;
+      if (this.#roster.find(source)?.credential?.certificate === credential!.certificate) break;
       await monotonicClock.sleep(CATCH_UP_INTERVAL, this.#abort.signal);
     }
     return outcome;

@@ -5,6 +5,7 @@ import type { TLSSocket } from "node:tls";
 import { errorMessage } from "../base/error_message.ts";
 import { formatHostPort } from "../base/host_port.ts";
 import { untilAborted } from "../base/until_aborted.ts";
+import { ConnectError } from "../net/connect_error.ts";
 import { connectThrough, type Proxy, ProxyError } from "../net/dial/connect_proxy.ts";
 import { connectTcp } from "../net/dial/tcp.ts";
 import { completeClientTls, secureClient } from "../net/tls/client_tls.ts";
@@ -12,10 +13,11 @@ import { certificatesToPem } from "../net/tls/pem.ts";
 import { peerChain } from "../net/tls/runtime_handle.ts";
 import { certificatesOf } from "../net/tls/tls_files.ts";
 import { verifyChain } from "../net/tls/x509/verify_chain.ts";
-import { EnrolError, RefusalError } from "./error.ts";
+import { EnrolError, RefusalError, type Setback, TransientError } from "./error.ts";
 import {
   type Answer,
   answerSchema,
+  BUSY,
   type CertificateRequest,
   ENROL_PROTOCOL,
   type Issued,
@@ -94,12 +96,14 @@ async function exchange(
   const expire = (): void => deadline.abort(new Error(`no answer within ${TIMEOUT / 1000} s`));
   stack.adopt(setTimeout(expire, TIMEOUT), clearTimeout);
   const signal = AbortSignal.any([parent, deadline.signal]);
+  let setback: Setback = "unreachable";
   try {
     const material = await completeClientTls({ ca: ca ?? "" }, serverName);
     const first = proxy ?? route;
     const socket = await connectTcp({ host: first.host, port: first.port }, signal);
     stack.defer(() => socket.destroy());
     if (proxy !== undefined) await connectThrough(socket, route, proxy, signal);
+    setback = "unanswered";
     const verify = ca === undefined ? () => Promise.resolve() : undefined;
     const secured = await secureClient(
       socket,
@@ -108,19 +112,35 @@ async function exchange(
       verify,
     ) as TLSSocket;
     stack.defer(() => secured.destroy());
-    if (secured.alpnProtocol !== ENROL_PROTOCOL) throw new Error("it does not offer enrolment");
+    if (secured.alpnProtocol !== ENROL_PROTOCOL) {
+      throw new ConnectError("notHttp2", "it does not offer enrolment");
+    }
     const chain = peerChain(secured);
     secured.write(`${JSON.stringify(request)}\n`);
     const line = await untilAborted(readLine(secured, MAX_ANSWER), signal);
     const answer = parseJson(answerSchema, line);
     if (answer === undefined) throw new Error("its answer is malformed");
     if (!("hint" in answer)) return { answer, chain };
-    if (ca === undefined) throw new Error("it is busy, or cannot read its certificates");
-    throw new (answer.type === "refused" ? RefusalError : EnrolError)(answer.message, answer.hint);
+    if (answer.message === BUSY.message) throw new TransientError("busy", BUSY.message, BUSY.hint);
+    if (ca === undefined) throw new Error("it cannot read its certificates");
+    if (answer.type === "refused") throw new RefusalError(answer.message, answer.hint);
+    throw new TransientError(setback, answer.message, answer.hint);
   } catch (error) {
     if (error instanceof EnrolError) throw error;
-    const at = formatHostPort(host, port);
-    const hint = error instanceof ProxyError ? "check the proxy, then try again" : CHECK_RECEIVER;
-    throw new EnrolError(`cannot enrol at ${at}: ${errorMessage(error)}`, hint);
+    // A server under load may close a connection, but does not change its protocol or certificate.
+    const isWrongServer = error instanceof ConnectError &&
+      !["closed", "handshake"].includes(error.code);
+    const message = `cannot enrol at ${formatHostPort(host, port)}: ${errorMessage(error)}`;
+    throw new TransientError(isWrongServer ? "unreachable" : setback, message, remedyFor(error));
   }
+}
+
+function remedyFor(error: unknown): string {
+  if (error instanceof ProxyError) return "check the proxy, then try again";
+  if (!(error instanceof ConnectError) || error.code !== "invalidCertificate") {
+    return CHECK_RECEIVER;
+  }
+  const today = new Date().toISOString().slice(0, "YYYY-MM-DD".length);
+  return `check this machine's clock, by which today is ${today}; ` +
+    "if its date and time are right, reissue the receiver's certificate";
 }

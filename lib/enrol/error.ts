@@ -14,6 +14,18 @@ export class RefusalError extends EnrolError {
   override readonly name = "RefusalError";
 }
 
+/** There was no connection; a connection but no decision; or the answer to ask later. */
+export type Setback = "unreachable" | "unanswered" | "busy";
+
+/** The same request may succeed later. */
+export class TransientError extends EnrolError {
+  override readonly name = "TransientError";
+
+  constructor(readonly setback: Setback, message: string, hint: string) {
+    super(message, hint);
+  }
+}
+
 /** Returns the cause of any error, with its remedy if it has one. */
 export function withRemedy(error: unknown): string {
   if (!(error instanceof Error)) return String(error);

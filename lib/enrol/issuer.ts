@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import type { EnrolSettings } from "../model/settings.ts";
 import { ENROLMENT_CA_NAME } from "../net/tls/enrolled.ts";
 import { formatCertDate } from "../net/tls/format_date.ts";
-import { certificatesToPem, keyToPem } from "../net/tls/pem.ts";
+import { certificatesToPem, keyToPem, pemBlocks } from "../net/tls/pem.ts";
 import { createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sign.ts";
 import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
 import { EnrolError, RefusalError } from "./error.ts";
@@ -14,6 +14,9 @@ import { BACKDATE } from "../model/certificate_expiry.ts";
 
 /** In milliseconds. The CA alone admits nobody, so an early expiry would protect nothing. */
 const CA_LIFETIME = 30 * 365 * 86_400_000;
+
+/** Bounds the size of a record. */
+const MAX_EARLIER_ISSUERS = 3;
 
 const INVITE_AGAIN = "get a new token with `pinnace invite`, and run `pinnace join` with --force";
 
@@ -35,20 +38,22 @@ export async function createEnrolmentCa(now: number): Promise<string> {
 
 /**
  * Ensures that the site's record has a current certificate, or rejects with a {@link RefusalError}.
- * One write both spends the invitation and names the key, so a request is safe to repeat.
+ * One write both spends the invitation and names the key, so a request is safe to repeat. A renewal
+ * goes to the record among `known` that has its key, because a damaged certificate names no site.
  */
 export async function issue(
   store: SiteStore,
   request: CertificateRequest,
   settings: EnrolSettings,
   now: number,
+  known: readonly SiteRecord[] = [],
 ): Promise<Outcome> {
-  const { source } = request;
   const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
   if (publicKey === undefined) {
     throw new RefusalError("the request is not signed by a P-256 key", INVITE_AGAIN);
   }
   const key = sha256(publicKey);
+  const source = request.type === "join" ? request.source : ownerOf(key, request.source, known);
   const sign = async (ca: KeyPair): Promise<Omit<Credential, "secretHash">> => {
     const validity = { notBefore: now - BACKDATE, notAfter: now + Math.round(settings.lifetime) };
     const names = [{ type: "url", value: source }] as const;
@@ -81,13 +86,33 @@ export async function issue(
       );
     }
     const ca = await authorityOf(store);
-    const isCurrent = !isDue(held, now) && held.issuer === certificatesToPem([ca.certificate]);
-    const renewed = isCurrent ? {} : await sign(ca);
+    const isRotated = !held.issuer.startsWith(certificatesToPem([ca.certificate]));
+    const isCurrent = !isDue(held, now) && !isRotated;
+    const renewed = isCurrent ? held : await sign(ca);
+    const issuer = renewed.issuer + (isRotated ? earlierIssuers(held) : "");
     const trusts = request.type === "renew" ? request.trusts : held.trusts;
     event = isCurrent ? undefined : "renewed";
-    return { ...before, credential: { ...held, ...renewed, trusts } };
+    return { ...before, credential: { ...held, ...renewed, issuer, trusts } };
   });
   return { record, event };
+}
+
+function ownerOf(key: string, claimed: string | undefined, known: readonly SiteRecord[]): string {
+  const owners = known
+    .filter(({ credential, revoked }) => credential?.key === key || revoked?.keys.includes(key))
+    .map(({ source }) => source);
+  const owner = owners.find((source) => source === claimed) ?? owners[0] ?? claimed;
+  if (owner === undefined) throw new RefusalError("no site record names this key", INVITE_AGAIN);
+  return owner;
+}
+
+/**
+ * The edge may never get or save its new certificate, so the CAs of its earlier ones stay until the
+ * next regular renewal. They admit only the recorded key, which could renew anyway.
+ */
+function earlierIssuers({ issuer }: Credential): string {
+  const kept = pemBlocks(issuer, /^CERTIFICATE$/).slice(0, MAX_EARLIER_ISSUERS);
+  return kept.map(({ text }) => `${text}\n`).join("");
 }
 
 /** Only hashes are compared, so the time taken reveals nothing about the secret. */

@@ -28,7 +28,13 @@ export const requestSchema = z.discriminatedUnion("type", [
     /** Only repeats an earlier join, and leaves an unused invitation alone. */
     isRepeat: z.boolean(),
   }),
-  z.object({ type: z.literal("renew"), source: sourceSchema, csr, trusts: digestSchema }),
+  z.object({
+    type: z.literal("renew"),
+    /** Since 0.4.0, absent if the edge has lost its certificate. The key identifies the site. */
+    source: sourceSchema.optional(),
+    csr,
+    trusts: digestSchema,
+  }),
 ]);
 
 export const answerSchema = z.discriminatedUnion("type", [
@@ -52,6 +58,13 @@ export type Request = z.output<typeof requestSchema>;
 export type CertificateRequest = Exclude<Request, { type: "cas" }>;
 export type Answer = z.output<typeof answerSchema>;
 export type Issued = Extract<Answer, { type: "issued" }>;
+
+/** `join` recognizes this answer by its message, which 0.3.0 sends too. */
+export const BUSY = {
+  type: "unavailable",
+  message: "the receiver has too many enrolment requests",
+  hint: "try again in a minute",
+} as const satisfies Answer;
 
 /** Resolves with the first line. Destroys the stream if it ever carries over `limit` bytes. */
 export function readLine(stream: Readable, limit: number): Promise<string> {

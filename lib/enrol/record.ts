@@ -51,7 +51,7 @@ const recordSchema = z.object({
     /** The invitation that this key used. Only this key may repeat the join. */
     secretHash: digestSchema,
     certificate: z.string(),
-    /** The enrolment CA that signed it, which may since have been replaced. */
+    /** The enrolment CA that signed it, then those of earlier certificates that may be in use. */
     issuer: z.string(),
     issued: z.int(),
     expires: z.int(),

@@ -3,24 +3,50 @@
  * receiver decides when a new certificate is due. The key stays, so no crash leaves a broken pair.
  */
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
-import { systemClock } from "../base/clock.ts";
-import { errorMessage } from "../base/error_message.ts";
+import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../log/log.ts";
+import { BACKDATE } from "../model/certificate_expiry.ts";
+import type { TlsFiles } from "../model/settings.ts";
 import type { DialTarget } from "../net/dial/dial_target.ts";
-import { hasEnrolledCertificate } from "../net/tls/enrolled.ts";
+import { mayBeEnrolled } from "../net/tls/enrolled.ts";
 import { certificateNames } from "../net/tls/identity.ts";
+import { whyUnsaved } from "../net/tls/renewed_files.ts";
 import { createRequest } from "../net/tls/sign.ts";
-import { certificatesOf, privateKeyOf, readTlsFiles, tlsPaths } from "../net/tls/tls_files.ts";
+import { certificatesOf, privateKeyOf, tlsPaths } from "../net/tls/tls_files.ts";
 import { requestCertificate } from "./client.ts";
 import { EnrolError, withRemedy } from "./error.ts";
-import { sha256 } from "./record.ts";
-import { replaceFile } from "./replace_file.ts";
-import { BACKDATE } from "../model/certificate_expiry.ts";
+import { sha256, sourceSchema } from "./record.ts";
+import {
+  certificatesIn,
+  readSiteFile,
+  type SiteFile,
+  sparePathOf,
+  updateSiteFile,
+} from "./site_files.ts";
+
+export interface RenewalContext {
+  readonly log: Pick<Logger, "info" | "warn">;
+  /** The wall clock. */
+  readonly clock: Clock;
+  /** Whether a stream or a tunnel is down because the receiver has refused the certificate. */
+  readonly isRefused: () => boolean;
+  /** Called when connections have a new certificate or new CAs to try. */
+  readonly onChanged: () => void;
+}
+
+type SiteFiles = Readonly<Record<"cert" | "key" | "ca" | "spareCa", SiteFile>>;
+
+interface Renewal {
+  /** The longest wait until the next request, in milliseconds. */
+  readonly interval: number;
+  /** The content of each file afterwards, by path. */
+  readonly expected: ReadonlyMap<string, string>;
+}
 
 /** In milliseconds. */
 const MAX_INTERVAL = 3_600_000;
 const MIN_INTERVAL = 1000;
-const WAKE_INTERVAL = 10_000;
+const WAKE_INTERVAL = 5000;
 const RETRY: Backoff = { initial: 2000, max: 60_000 };
 
 const CHECKS_PER_LIFETIME = 10;
@@ -28,70 +54,119 @@ const CHECKS_PER_LIFETIME = 10;
 /** Runs until the signal is aborted or the certificate is not an enrolled one. Never rejects. */
 export async function keepRenewed(
   target: DialTarget,
-  log: Logger,
+  context: RenewalContext,
   signal: AbortSignal,
 ): Promise<void> {
-  let failures = 0;
+  const { log, clock } = context;
+  let retries = 0;
   let reported: string | undefined;
-  while (!signal.aborted && await hasEnrolledCertificate(target.tls!.files)) {
-    let delay: number;
+  const warn = (message: string, reason: string): void => {
+    if (reason !== reported && !signal.aborted) log.warn(message, { reason });
+    reported = reason;
+  };
+  while (!signal.aborted && await mayBeEnrolled(target.tls!.files)) {
     try {
-      delay = await renew(target, log, signal) * (1 - Math.random() / 2);
-      failures = 0;
-      reported = undefined;
+      const renewal = await renew(target, context, signal);
+      const unsaved = renewal.expected.keys().map(whyUnsaved).find(Boolean);
+      if (unsaved === undefined) reported = undefined;
+      else warn("cannot save the renewal; using it from memory, and retrying", unsaved);
+      // The backoff limits the requests if renewing does not end the trouble.
+      const backoff = backoffDelay(++retries, Math.random(), RETRY);
+      const interval = renewal.interval * (1 - Math.random() / 2);
+      await clock.sleep(Math.min(backoff, interval), signal);
+      if (unsaved !== undefined) continue;
+      for await (const _ of wakeUps(interval - backoff, clock, signal)) {
+        if (context.isRefused() || await hasChanged(renewal)) break;
+        retries = 0;
+      }
     } catch (error) {
-      if (signal.aborted) return;
-      const reason = withRemedy(error);
-      if (reason !== reported) log.warn("cannot renew the certificate; retrying", { reason });
-      reported = reason;
-      delay = backoffDelay(++failures, Math.random(), RETRY);
+      if (reported === undefined) retries = 0;
+      warn("cannot renew the certificate; retrying", withRemedy(error));
+      await clock.sleep(backoffDelay(++retries, Math.random(), RETRY), signal);
     }
-    await sleepByWallClock(delay, signal);
   }
 }
 
-/** Asks the receiver once, and returns the longest wait until the next time, in milliseconds. */
-async function renew(target: DialTarget, log: Logger, signal: AbortSignal): Promise<number> {
+/** Asks the receiver once, and puts its answer to use. */
+async function renew(
+  target: DialTarget,
+  { log, onChanged }: RenewalContext,
+  signal: AbortSignal,
+): Promise<Renewal> {
   const { files, serverName } = target.tls!;
-  const paths = tlsPaths(files);
-  const { cert = "", key: keyPem = "", ca } = await readTlsFiles(files);
+  const before = await readSiteFiles(files);
+  const ca = intactCas(before);
+  const key = privateKeyOf(before.key.inUse ?? "", before.key.path);
+  const csr = await createRequest(key);
+  // CAs that are only in memory stay unconfirmed, because a restart would lose them.
+  const trusts = sha256(before.ca.onDisk ?? "");
+  const request = { type: "renew", source: sourceIn(before.cert), csr, trusts } as const;
+  const issued = await requestCertificate({ ...target, serverName }, { ca, key }, request, signal);
+
+  // `pinnace join --force` may have replaced the files meanwhile.
+  if (JSON.stringify(await readSiteFiles(files)) !== JSON.stringify(before)) {
+    return { interval: MIN_INTERVAL, expected: new Map() };
+  }
+  await updateSiteFile(before.cert, issued.certificate);
+  await updateSiteFile(before.ca, issued.cas);
+  await updateSiteFile(before.spareCa, issued.cas);
+
+  const { raw, validFrom, validTo } = certificatesOf(issued.certificate, before.cert.path)[0]!;
+  const hasNewCertificate = issued.certificate !== before.cert.inUse;
+  const hasNewCas = issued.cas !== before.ca.inUse;
+  if (hasNewCertificate) {
+    const [source] = certificateNames(raw).uris;
+    log.info("renewed the certificate", { source, expires: new Date(validTo).toISOString() });
+  }
+  if (hasNewCas) log.info("updated the receiver's CAs", { file: before.ca.path });
+  if (hasNewCertificate || hasNewCas) onChanged();
+
+  const expected = new Map([[before.cert.path, issued.certificate], [before.ca.path, issued.cas]]);
+  const hasSavedCas = issued.cas !== before.ca.onDisk && whyUnsaved(before.ca.path) === undefined;
+  if (hasSavedCas) return { interval: MIN_INTERVAL, expected }; // The next request confirms them.
+  const lifetime = Date.parse(validTo) - Date.parse(validFrom) - BACKDATE;
+  const interval = Math.max(MIN_INTERVAL, Math.min(MAX_INTERVAL, lifetime / CHECKS_PER_LIFETIME));
+  return { interval, expected };
+}
+
+async function readSiteFiles(files: TlsFiles): Promise<SiteFiles> {
+  const { cert, key, ca } = tlsPaths(files);
   if (ca === undefined) {
     throw new EnrolError("`tls` has no CA file", "use the ca.crt that `pinnace join` wrote");
   }
-  const key = privateKeyOf(keyPem, paths.key!);
-  const [source = ""] = certificateNames(certificatesOf(cert, paths.cert!)[0]!.raw).uris;
-  const csr = await createRequest(key);
-  const request = { type: "renew", source, csr, trusts: sha256(ca) } as const;
-  const issued = await requestCertificate({ ...target, serverName }, { ca, key }, request, signal);
-  // `pinnace join --force` may have replaced the key meanwhile.
-  if ((await readTlsFiles(files)).key !== keyPem) return MIN_INTERVAL;
-  const { validFrom, validTo } = certificatesOf(issued.certificate, paths.cert!)[0]!;
-  if (issued.certificate !== cert) {
-    await save(paths.cert!, issued.certificate);
-    log.info("renewed the certificate", { source, expires: new Date(validTo).toISOString() });
-  }
-  if (issued.cas !== ca) {
-    await save(paths.ca!, issued.cas);
-    log.info("updated the receiver's CAs", { file: paths.ca! });
-    return MIN_INTERVAL; // The next request reports that they are saved.
-  }
-  const lifetime = Date.parse(validTo) - Date.parse(validFrom) - BACKDATE;
-  return Math.max(MIN_INTERVAL, Math.min(MAX_INTERVAL, lifetime / CHECKS_PER_LIFETIME));
+  return {
+    cert: await readSiteFile(cert!),
+    key: await readSiteFile(key!),
+    ca: await readSiteFile(ca),
+    spareCa: await readSiteFile(sparePathOf(ca)),
+  };
 }
 
-async function save(path: string, text: string): Promise<void> {
-  try {
-    await replaceFile(await Deno.realPath(path), text, 0o644);
-  } catch (error) {
-    const reason = errorMessage(error).replace(/ \(os error \d+\).*$/s, "");
-    throw new EnrolError(`cannot write ${path}: ${reason}`, "let Pinnace write to that folder");
-  }
+function intactCas({ ca, spareCa }: SiteFiles): string {
+  const intact = [ca, spareCa].find((file) => certificatesIn(file).length > 0);
+  if (intact !== undefined) return intact.inUse!;
+  throw new EnrolError(`${ca.path} is missing or damaged`, "copy the receiver's ca.crt there");
 }
 
-/** Timers stand still while a machine is suspended, but its certificate keeps ageing. */
-async function sleepByWallClock(delay: number, signal: AbortSignal): Promise<void> {
-  const end = Date.now() + delay;
-  for (let left = delay; left > 0 && Date.now() < end && !signal.aborted; left -= WAKE_INTERVAL) {
-    await systemClock.sleep(Math.min(left, WAKE_INTERVAL), signal);
+/** Returns undefined if the certificate is too damaged to name the site. */
+function sourceIn(cert: SiteFile): string | undefined {
+  const [leaf] = certificatesIn(cert);
+  return leaf && sourceSchema.safeParse(certificateNames(leaf.raw).uris[0]).data;
+}
+
+async function hasChanged({ expected }: Renewal): Promise<boolean> {
+  for (const [path, text] of expected) if ((await readSiteFile(path)).inUse !== text) return true;
+  return false;
+}
+
+/**
+ * Yields now and then until `delay` has passed by the timers or by the wall clock. Timers stand
+ * still while a machine is suspended, but its certificate keeps ageing.
+ */
+async function* wakeUps(delay: number, clock: Clock, signal: AbortSignal): AsyncGenerator<void> {
+  const end = clock.now() + delay;
+  for (let left = delay; left > 0 && clock.now() < end && !signal.aborted; left -= WAKE_INTERVAL) {
+    yield;
+    await clock.sleep(Math.min(left, WAKE_INTERVAL), signal);
   }
 }

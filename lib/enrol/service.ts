@@ -7,6 +7,7 @@ import { RefusalError, withRemedy } from "./error.ts";
 import type { Outcome } from "./issuer.ts";
 import {
   type Answer,
+  BUSY,
   type CertificateRequest,
   MAX_REQUEST,
   readLine,
@@ -27,11 +28,8 @@ const TOTAL_RATE: Rate = { burst: 200, perSecond: 30 };
 const MAX_CLIENTS = 4096;
 const MAX_IN_PROGRESS = 32;
 
-const BUSY: Answer = {
-  type: "unavailable",
-  message: "the receiver has too many enrolment requests",
-  hint: "try again in a minute",
-};
+/** One for the CAs, and one for the certificate. */
+const REQUESTS_PER_JOIN = 2;
 
 export class EnrolService {
   readonly #options: ServiceOptions;
@@ -85,10 +83,18 @@ export class EnrolService {
     const cas = await this.#options.cas();
     if (request.type === "cas") return { type: "cas", cas };
     const { record: { source, grants, credential }, event } = await this.#options.issue(request);
-    const { certificate, key } = credential!;
-    if (event !== undefined) this.#options.log.info(`site ${event}`, { source, address, key });
+    const { certificate, key: fingerprint } = credential!;
+    if (event !== undefined) {
+      this.#options.log.info(`site ${event}`, { source, address, fingerprint });
+    }
+    if (event === "joined") this.#refundJoin(clientOfAddress(address));
     const namespace = grants!.namespaces[0]!;
     return { type: "issued", cas, certificate, namespace, acceptsEitherExport: true };
+  }
+
+  /** A token works once, so joins need not count against an address that many sites share. */
+  #refundJoin(client: string): void {
+    for (let count = 0; count < REQUESTS_PER_JOIN; count++) this.#clients.get(client)?.refund();
   }
 
   #admit(client: string): boolean {

@@ -8,7 +8,7 @@ import { digestSchema, parseJson, sourceSchema } from "./record.ts";
 const PREFIX = "pinnace1.";
 
 /** In characters. */
-export const MAX_TOKEN = 2048;
+const MAX_TOKEN = 2048;
 
 export const secretSchema = z.string().regex(/^[\w-]{43}$/);
 
@@ -28,15 +28,26 @@ export function formatToken(token: Token): string {
   return PREFIX + Buffer.from(JSON.stringify(token)).toString("base64url");
 }
 
-/** Throws an {@link EnrolError}, which does not quote the text. */
+/**
+ * Finds the token in pasted text, where it may be wrapped, quoted or part of a command. Throws an
+ * {@link EnrolError}, which does not quote the text.
+ */
 export function parseToken(text: string): Token {
-  const trimmed = text.trim();
-  const json = Buffer.from(trimmed.slice(PREFIX.length, MAX_TOKEN), "base64url");
-  const isIntact = PREFIX + json.toString("base64url") === trimmed;
-  const token = isIntact ? parseJson(tokenSchema, json.toString()) : undefined;
-  if (token !== undefined) return token;
+  const [, ...candidates] = text.replace(/[^\w.-]/g, "").split(PREFIX);
+  const tokens = candidates.flatMap((candidate) => decodeStart(candidate) ?? []);
+  if (new Set(tokens.map(formatToken)).size > 1) {
+    throw new EnrolError("the text holds several tokens", "pass only the one for this site");
+  }
+  if (tokens[0] !== undefined) return tokens[0];
   throw new EnrolError(
     "the token is incomplete or malformed",
     `copy all of it from the output of \`pinnace invite\`; it starts with "${PREFIX}"`,
   );
+}
+
+/** No value in a token has a brace, so the first one ends it, whatever text follows. */
+function decodeStart(text: string): Token | undefined {
+  const [encoded] = text.slice(0, MAX_TOKEN).split(".");
+  const json = Buffer.from(encoded!, "base64url").toString();
+  return parseJson(tokenSchema, json.slice(0, json.indexOf("}") + 1));
 }

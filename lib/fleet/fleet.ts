@@ -11,6 +11,7 @@ import {
   TUNNEL_DOWN,
 } from "../model/fleet.ts";
 import type { DeadBackend } from "../model/tunnel.ts";
+import { DROPPED_RENEWAL, hasDroppedRenewal } from "./dropped_renewal.ts";
 import { errorsFirst } from "./report.ts";
 import { SharedHostIndex } from "./shared_hosts.ts";
 
@@ -79,7 +80,8 @@ function assess(
     return { ...rest, state: "invited", problems: invitationProblems(invitation.expires, now) };
   }
   // A stream outlasts the certificate that opened it. The edge knows which one it will use next.
-  const presented = credential
+  const isDropped = credential !== undefined && hasDroppedRenewal(contact, credential, now);
+  const presented = credential && !isDropped
     ? new Date(credential.expires).toISOString()
     : contact.certificateExpires;
   const expires = presented && (contact.report?.certificateExpires ?? presented);
@@ -89,6 +91,7 @@ function assess(
     ...contact.report?.problems ?? [],
     ...contact.observed ?? [],
     ...tunnelProblems(contact),
+    ...isDropped ? [DROPPED_RENEWAL] : [],
     ...expires ? certificateProblems(expires, lifetime, now) : [],
   ]);
   const { observed: _, ...rest } = contact;
@@ -152,7 +155,7 @@ function certificateProblems(
     message: `the certificate ${left > 0 ? "expires" : "expired"} on ${expires}`,
     remedy: renewedLifetime === undefined
       ? "replace it, or let the site renew its own with `pinnace invite`"
-      : "the edge renews it once it can reach the receiver and write to its TLS folder",
+      : "the edge renews it once it can reach the receiver",
   }];
 }
 

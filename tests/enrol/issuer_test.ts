@@ -10,7 +10,7 @@ import { presentedBy, Roster } from "../../lib/enrol/roster.ts";
 import { EnrolService } from "../../lib/enrol/service.ts";
 import { formatToken, parseToken } from "../../lib/enrol/token.ts";
 import { createRequest, generateKey, requestedKey } from "../../lib/net/tls/sign.ts";
-import { trustStore } from "../../lib/net/tls/x509/verify_chain.ts";
+import { trustStore, verifyChain } from "../../lib/net/tls/x509/verify_chain.ts";
 import fc from "../fast_check.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { runs } from "../scale.ts";
@@ -94,6 +94,40 @@ Deno.test("enrolment: renews the recorded key when due, up to the limit after ex
   await assertRejects(async () => renew(56, await joinRequest()), RefusalError, "names this key");
   await assertRejects(() => renew(55 + 90 + 366), RefusalError, "too long ago");
   assertEquals(await renew(55 + 90 + 364), "renewed");
+});
+
+Deno.test("enrolment: a certificate outlasts rotations until the next regular renewal", async () => {
+  await using folder = await TempFolder.create();
+  const store = await invitedStore(folder);
+  const request = await joinRequest();
+  const first = (await issue(store, request, SETTINGS, NOW)).record.credential!.certificate;
+  const renew = async (day: number) => {
+    const now = NOW + day * DAY;
+    const { record, event } = await issue(store, renewalOf(request), SETTINGS, now);
+    const ca = record.credential!.issuer;
+    return [event, verifyChain(trustStore(first), { ca, role: "client", now })?.kind ?? "accepted"];
+  };
+  for (const day of [1, 2]) {
+    await store.writeAuthority(await createEnrolmentCa(NOW), { replace: true });
+    assertEquals(await renew(day), ["renewed", "accepted"]);
+    assertEquals(await renew(day), [undefined, "accepted"]);
+  }
+  assertEquals(await renew(60), ["renewed", "untrusted"]);
+});
+
+Deno.test("enrolment: a renewal finds its site by the key, unless that is revoked", async () => {
+  await using folder = await TempFolder.create();
+  const store = await invitedStore(folder);
+  const request = await joinRequest();
+  const { record } = await issue(store, request, SETTINGS, NOW);
+  const renew = ({ csr }: CertificateRequest, source?: string) =>
+    issue(store, { type: "renew", source, csr, trusts: sha256("") }, SETTINGS, NOW, [record]);
+  assertEquals((await renew(request)).record.source, source);
+  assertEquals((await renew(request, `${source}x`)).record.source, source);
+  await assertRejects(async () => renew(await joinRequest()), RefusalError, "no site record");
+  const revoked = { at: NOW, keys: [record.credential!.key], remove: false };
+  await editRecord(store, source, () => ({ format: 1, source, revoked }));
+  await assertRejects(() => renew(request), RefusalError, "is revoked");
 });
 
 Deno.test("enrolment: a certificate needs an intact record that names its key", async () => {

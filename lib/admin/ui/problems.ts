@@ -208,10 +208,11 @@ function* findingProblems(status: Status): Iterable<Problem> {
 }
 
 function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
-  for (const { use, subject = "", notAfter, warnAt, problem } of status.certificates) {
+  for (const { use, subject = "", notAfter, warnAt, unsaved, problem } of status.certificates) {
     const left = notAfter === undefined ? Infinity : Date.parse(notAfter) - now;
     const name = `The certificate for ${use}`;
     const action = { purpose: "See how to renew it", command: "pinnace help certs renew" };
+    if (unsaved) yield { tone: "warn", title: `${name} is not saved`, reason: unsaved };
     if (problem !== undefined) yield { tone: "bad", title: `${name} is unusable`, reason: problem };
     else if (left <= 0) {
       yield { tone: "bad", title: `${name} has expired`, reason: subject, since: notAfter, action };

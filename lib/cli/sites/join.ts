@@ -8,9 +8,12 @@ import { parseHostPort } from "../../config/settings/address.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandProxy } from "../../config/settings/proxy.ts";
 import { fetchCa, requestCertificate, type Route } from "../../enrol/client.ts";
-import { EnrolError, RefusalError } from "../../enrol/error.ts";
+import { RefusalError } from "../../enrol/error.ts";
+import type { CertificateRequest, Issued } from "../../enrol/messages.ts";
 import { sha256 } from "../../enrol/record.ts";
-import { MAX_TOKEN, parseToken, type Token } from "../../enrol/token.ts";
+import { withRetries } from "../../enrol/retries.ts";
+import { readSiteFile, sparePathOf } from "../../enrol/site_files.ts";
+import { parseToken, type Token } from "../../enrol/token.ts";
 import { keyToPem } from "../../net/tls/pem.ts";
 import { createRequest, generateKey } from "../../net/tls/sign.ts";
 import { disk } from "../../store/file_system.ts";
@@ -25,8 +28,7 @@ import { adminNotes, edgeSiteOf, folderOf } from "../init/plan.ts";
 import { edgeConfig } from "../init/templates.ts";
 import { readPipe } from "../input/read_pipe.ts";
 import { proxyOf } from "../../net/dial/targets.ts";
-import { trustStore } from "../../net/tls/x509/verify_chain.ts";
-import { certificateNames } from "../../net/tls/identity.ts";
+import { protectExistingKey } from "./existing_key.ts";
 
 export interface JoinFlags {
   readonly tokenFile?: string;
@@ -36,13 +38,20 @@ export interface JoinFlags {
   readonly force?: boolean;
 }
 
-/** The waits before each further attempt, in milliseconds. */
-const RETRY_DELAYS: readonly number[] = [500, 2000];
+/** Sends a request to the receiver, and waits while that is busy. */
+type Ask = (key: KeyObject, request: CertificateRequest) => Promise<Issued>;
+
+interface Joined extends Issued {
+  readonly key: KeyObject;
+}
+
+/** In bytes. The file may hold a whole message around the token. */
+const MAX_TOKEN_FILE = 64 * 1024;
 
 const PASSWORD_VARIABLE = "PROXY_PASSWORD";
 
 export function joinReceiver(argument: string | undefined, flags: JoinFlags): Promise<number> {
-  return reportErrors(async ({ out }) => {
+  return reportErrors(async ({ out, err }) => {
     const token = parseToken(await tokenText(argument, flags));
     const { source, secret, address, tunnel = false } = token;
     const name = source.split("/").at(-1)!;
@@ -50,40 +59,50 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     const site = edgeSiteOf(name, folder, neighboursOf(folder), flags);
     checkConfig({ config: edgeConfig(site, address) });
     const route = routeOf(token, flags);
-    const ca = await withRetries((signal) => fetchCa(route, token.ca, signal));
+    let announced: string | undefined;
+    const onWait = async (reason: string): Promise<void> => {
+      if (reason !== announced) await err.write(linesToText([`Waiting to try again: ${reason}.`]));
+      announced = reason;
+    };
+    const ca = await withRetries((signal) => fetchCa(route, token.ca, signal), systemClock, onWait);
+    const ask: Ask = (key, request) =>
+      withRetries(
+        (signal) => requestCertificate(route, { ca, key }, request, signal),
+        systemClock,
+        onWait,
+      );
 
     const tls = join(folder, TLS_FOLDER);
     const [keyPath, certPath, caPath] = tlsFilesIn(tls);
-    await refuseOtherIdentity(certPath, source);
-    const isRepeat = exists(certPath) && !flags.force;
+    const copies = await protectExistingKey(folder, token, () => knowsKey(ask, source, tls));
     // A working key stays in place until its successor has a certificate.
     const pendingPath = flags.force ? join(tls, `.${sha256(secret).slice(0, 16)}.key`) : keyPath;
-    const isNewKey = !exists(pendingPath);
-    const key = await savedKey(pendingPath);
-    const csr = await createRequest(key);
-    const request = { type: "join", source, secret, csr, isRepeat } as const;
-    const { certificate, cas, namespace, acceptsEitherExport = false } = await withRetries((
-      signal,
-    ) => requestCertificate(route, { ca, key }, request, signal)).catch(async (error) => {
-      if (error instanceof RefusalError && isNewKey) await Deno.remove(pendingPath);
-      throw error;
-    });
+    const { key, certificate, cas, namespace, acceptsEitherExport = false } = flags.force
+      ? await replaceKey(ask, token, pendingPath, keyPath)
+      : await joinWithKey(ask, token, keyPath, { isRepeat: exists(certPath) });
 
     const path = join(folder, CONFIG_FILE);
     const hasConfig = exists(path);
     const proxy = flags.proxy && withoutPassword(flags.proxy);
     const joined = { namespace, proxy, tunnel, acceptsEitherExport };
     await writeFiles([
+      ...copies,
       { path: caPath, text: cas, replace: true },
+      { path: sparePathOf(caPath), text: cas, replace: true },
       { path: keyPath, text: keyToPem(key), secret: true, replace: true },
       { path: certPath, text: certificate, replace: true },
       ...hasConfig ? [] : [{ path, text: edgeConfig(site, address, joined) }],
     ]);
     await disk.syncFolder(tls);
-    if (pendingPath !== keyPath) await Deno.remove(pendingPath);
+    if (flags.force && exists(pendingPath)) await Deno.remove(pendingPath);
     await out.write(linesToText([
       `Joined as ${source}.`,
       `Wrote ${tls}. Keep it writable: the edge renews its certificate there.`,
+      ...copies[0]
+        ? [
+          `Kept the earlier key, which this receiver does not know, in ${dirname(copies[0].path)}.`,
+        ]
+        : [],
       ...hasConfig
         ? [
           `Kept ${path}. Its sink must dial ${address}, with \`tls: ${TLS_FOLDER}\`.`,
@@ -106,16 +125,55 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
   });
 }
 
-/** `--force` in the wrong folder must not destroy the key of a receiver or of another site. */
-async function refuseOtherIdentity(certPath: string, source: string): Promise<void> {
-  const [leaf] = exists(certPath) ? trustStore(await Deno.readTextFile(certPath)) : [];
-  if (leaf === undefined) return;
-  const { uris, dnsNames } = certificateNames(leaf);
-  if (uris.includes(source)) return;
-  throw new SetupError(
-    `${certPath} belongs to ${uris[0] ?? dnsNames[0] ?? "another name"}, not to ${source}`,
-    `choose another --dir, or move ${dirname(certPath)} away if its key is no longer needed`,
-  );
+/** Creates the key if it is missing, and then removes it again if the receiver refuses it. */
+async function joinWithKey(
+  ask: Ask,
+  { source, secret }: Token,
+  keyPath: string,
+  { isRepeat }: { readonly isRepeat: boolean },
+): Promise<Joined> {
+  const isNewKey = !exists(keyPath);
+  const key = await savedKey(keyPath);
+  const csr = await createRequest(key);
+  try {
+    return { ...await ask(key, { type: "join", source, secret, csr, isRepeat }), key };
+  } catch (error) {
+    if (error instanceof RefusalError && isNewKey) await Deno.remove(keyPath);
+    throw error;
+  }
+}
+
+/** Joins with a new key, unless an earlier run has spent the token on the present one. */
+async function replaceKey(
+  ask: Ask,
+  token: Token,
+  pendingPath: string,
+  keyPath: string,
+): Promise<Joined> {
+  try {
+    return await joinWithKey(ask, token, pendingPath, { isRepeat: false });
+  } catch (error) {
+    if (!(error instanceof RefusalError) || await usableKey(keyPath) === undefined) throw error;
+    return await joinWithKey(ask, token, keyPath, { isRepeat: true }).catch((second) => {
+      throw second instanceof RefusalError ? error : second;
+    });
+  }
+}
+
+/** Whether the receiver has, or once had, the key of this TLS folder. */
+async function knowsKey(ask: Ask, source: string, tls: string): Promise<boolean> {
+  const [keyPath, , caPath] = tlsFilesIn(tls);
+  const key = await usableKey(keyPath);
+  if (key === undefined) return false;
+  const trusts = sha256((await readSiteFile(caPath)).onDisk ?? "");
+  try {
+    await ask(key, { type: "renew", source, csr: await createRequest(key), trusts });
+    return true;
+  } catch (error) {
+    if (!(error instanceof RefusalError)) throw error;
+    // A refusal has no code, and 0.3.0 uses these words too.
+    return /is revoked|too long ago/.test(error.message);
+  }
 }
 
 async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags): Promise<string> {
@@ -130,7 +188,7 @@ async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags)
     throw new SetupError("standard input is empty or unreadable", hint);
   }
   if (argument !== undefined) return argument;
-  const read = await readSmallFile(tokenFile!, MAX_TOKEN, { pipes: true });
+  const read = await readSmallFile(tokenFile!, MAX_TOKEN_FILE, { pipes: true });
   if (read.ok) return read.text;
   // The path is not quoted, because it may be the token by mistake.
   throw new SetupError(
@@ -157,7 +215,7 @@ function withoutPassword(proxy: string): string {
 async function savedKey(path: string): Promise<KeyObject> {
   if (exists(path)) {
     const key = await readKey(path, "add --force");
-    if (key.asymmetricKeyDetails?.namedCurve === "prime256v1") return key;
+    if (isP256(key)) return key;
     throw new SetupError(`${path} already exists`, "add --force to replace it");
   }
   const { key } = await generateKey();
@@ -166,15 +224,12 @@ async function savedKey(path: string): Promise<KeyObject> {
   return key;
 }
 
-async function withRetries<T>(attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const { signal } = new AbortController();
-  for (const delay of RETRY_DELAYS) {
-    try {
-      return await attempt(signal);
-    } catch (error) {
-      if (!(error instanceof EnrolError) || error instanceof RefusalError) throw error;
-      await systemClock.sleep(delay, signal);
-    }
-  }
-  return await attempt(signal);
+/** Returns undefined unless the file has a key that could have joined. */
+async function usableKey(path: string): Promise<KeyObject | undefined> {
+  const key = await readKey(path, "add --force").catch(() => undefined);
+  return key && isP256(key) ? key : undefined;
+}
+
+function isP256(key: KeyObject): boolean {
+  return key.asymmetricKeyDetails?.namedCurve === "prime256v1";
 }

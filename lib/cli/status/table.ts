@@ -156,7 +156,7 @@ function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
 }
 
 function certificateLine(
-  { use, subject, notAfter, warnAt, problem }: Status["certificates"][number],
+  { use, subject, notAfter, warnAt, unsaved, problem }: Status["certificates"][number],
   { now }: StatusLayout,
 ): Cell[][] {
   if (subject === undefined || notAfter === undefined) {
@@ -164,7 +164,9 @@ function certificateLine(
   }
   const left = Date.parse(notAfter) - now;
   const isDue = warnAt === undefined ? left <= EXPIRY_WARNING_MS : now >= Date.parse(warnAt);
-  if (problem === undefined && !isDue) return [];
+  if (problem === undefined && !isDue) {
+    return unsaved ? [[`certificate for ${use} is not saved: `, cell(unsaved, "warn")]] : [];
+  }
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
     : cell(`expires in ${duration(left)}`, isDue ? "warn" : "plain");

@@ -46,6 +46,13 @@ const UNUSABLE_TLS: SiteProblem = {
   remedy: "run `pinnace check` at the site",
 };
 
+const UNSAVED_RENEWAL: SiteProblem = {
+  kind: "certificate",
+  severity: "warning",
+  message: "the site cannot save its renewal, and uses it from memory",
+  remedy: "free disk space at the site, or make its TLS folder writable",
+};
+
 export function buildReport(state: EdgeState, audience: ReportAudience): SiteReport {
   const { outages, checks, configProblems } = state;
   const errors = errorsOf(state.findings);
@@ -80,6 +87,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   if (certificate?.problem && state.now < (certificate.notAfter ?? Infinity)) {
     problems.push(UNUSABLE_TLS);
   }
+  if (certificate?.unsaved) problems.push(UNSAVED_RENEWAL);
   const certificateExpires = certificate && expiryToReport(certificate, state.now);
   return boundReport({
     version: VERSION,
@@ -108,10 +116,11 @@ function isKnownTo({ sink, blocks }: ReportAudience, { kind, subject }: Alert): 
 
 /** The receiver knows the certificates that it renews, unless the edge fails to save them. */
 function expiryToReport(
-  { notAfter, warnAt = 0 }: StatusCertificate,
+  { notAfter, warnAt = 0, unsaved }: StatusCertificate,
   now: number,
 ): string | undefined {
-  return notAfter === undefined || now < warnAt ? undefined : new Date(notAfter).toISOString();
+  const isKnown = now < warnAt && unsaved === undefined;
+  return notAfter === undefined || isKnown ? undefined : new Date(notAfter).toISOString();
 }
 
 /** The texts came from the receiver. They return to it so that its other replicas have them too. */

@@ -1,9 +1,10 @@
 /** The link between TLS and enrolment, whose own modules load only where it is used. */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { readSmallFile } from "../../base/small_file.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { pemBlocks } from "./pem.ts";
-import { readTlsFiles } from "./tls_files.ts";
+import { certificatesOf, MAX_FILE_SIZE, readTlsFiles, tlsPaths } from "./tls_files.ts";
 
 /** Starts the common name of every enrolment CA. */
 export const ENROLMENT_CA_NAME = "Pinnace enrolment CA";
@@ -31,4 +32,17 @@ export async function hasEnrolledCertificate(files: TlsFiles): Promise<boolean> 
   const material = await readTlsFiles(files).catch(() => undefined);
   const [leaf] = pemBlocks(material?.cert ?? "", /^CERTIFICATE$/);
   return leaf?.der.includes(ENROLMENT_CA_NAME) ?? false;
+}
+
+/** Also true for a key whose certificate is lost or damaged, of which only the receiver can tell. */
+export async function mayBeEnrolled(files: TlsFiles): Promise<boolean> {
+  const { cert, key } = tlsPaths(files);
+  if (cert === undefined || key === undefined) return false;
+  if (!(await readSmallFile(key, MAX_FILE_SIZE)).ok) return false;
+  const read = await readSmallFile(cert, MAX_FILE_SIZE);
+  try {
+    return !read.ok || certificatesOf(read.text, cert)[0]!.raw.includes(ENROLMENT_CA_NAME);
+  } catch {
+    return true;
+  }
 }

@@ -10,6 +10,7 @@ import type { TlsFiles } from "../../model/settings.ts";
 import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
 import { pemBlocks } from "./pem.ts";
+import { textInUse } from "./renewed_files.ts";
 import { denial, readSmallFile } from "../../base/small_file.ts";
 
 /** The PEM contents of the files. Each is absent if it is not configured or not in the folder. */
@@ -71,8 +72,9 @@ export async function readTlsFiles(files: TlsFiles): Promise<TlsMaterial> {
   if (files.kind === "folder") await requireFolder(files.folder);
   for (const [name, path] of Object.entries(tlsPaths(files)) as ["cert" | "key" | "ca", string][]) {
     const read = await readSmallFile(path, MAX_FILE_SIZE);
-    if (read.ok) material[name] = read.text;
-    else if (!read.missing || files.kind === "files") {
+    const text = textInUse(path, read.ok ? read.text : undefined);
+    if (text !== undefined) material[name] = text;
+    else if (!read.ok && (!read.missing || files.kind === "files")) {
       throw new TlsFilesError(
         `${path} ${read.reason}`,
         read.remedy ?? "it must be a readable PEM file",

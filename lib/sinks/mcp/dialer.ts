@@ -11,10 +11,12 @@ import { targetOf } from "../../net/dial/targets.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
 import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import type { Lag } from "../../plugin/sink_member.ts";
+import { whyDown } from "../../model/tunnel.ts";
+import { blamesCertificate } from "./failure.ts";
 import { isUnroutedFamily } from "./lag.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
 import { systemClock } from "../../base/clock.ts";
-import { hasEnrolledCertificate } from "../../net/tls/enrolled.ts";
+import { mayBeEnrolled } from "../../net/tls/enrolled.ts";
 import type { Tunnelling } from "./tunnelling.ts";
 
 /** Delay before the next lookup after a success and after a failure, in milliseconds. */
@@ -43,7 +45,7 @@ export async function run(
   const tunnelling = tunnel && new (await import("./tunnelling.ts")).Tunnelling(target, context);
   await using dialer = new SinkDialer(target, { ...context, ...context.streams }, tunnelling);
   context.report(() => dialer.status());
-  renewIfEnrolled(target, context, signal).catch((error) =>
+  renewIfEnrolled(target, dialer, context, signal).catch((error) =>
     context.log.error("cannot renew certificates; restart Pinnace", { reason: errorMessage(error) })
   );
   await whenAborted(signal);
@@ -51,13 +53,19 @@ export async function run(
 
 async function renewIfEnrolled(
   target: SinkTarget,
+  dialer: SinkDialer,
   { log }: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
   while (target.tls !== undefined && !signal.aborted) {
-    if (await hasEnrolledCertificate(target.tls.files)) {
+    if (await mayBeEnrolled(target.tls.files)) {
       const { keepRenewed } = await import("../../enrol/renewal.ts");
-      await keepRenewed(target, log.with({ sink: target.name }), signal);
+      await keepRenewed(target, {
+        log: log.with({ sink: target.name }),
+        clock: systemClock,
+        isRefused: () => dialer.failures().some(blamesCertificate),
+        onChanged: () => dialer.retryNow(),
+      }, signal);
     }
     await systemClock.sleep(ENROLLED_INTERVAL, signal);
   }
@@ -95,6 +103,17 @@ export class SinkDialer implements AsyncDisposable {
       links: this.#links.tasks.map((link) => link.status()),
       ...(this.#tunnelling && { tunnels: this.#tunnelling.status() }),
     };
+  }
+
+  /** Returns the last error of each stream and tunnel that is down. */
+  failures(): string[] {
+    const streams = this.#links.tasks.flatMap((link) => link.status().lastError ?? []);
+    const tunnels = this.#tunnelling?.status().filter(({ state }) => state === "down") ?? [];
+    return [...streams, ...tunnels.map(whyDown)];
+  }
+
+  retryNow(): void {
+    for (const link of this.#links.tasks) link.retryNow();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -37,3 +37,9 @@ export function explainRefusal(failure: string): string {
   const refusal = /GOAWAY, code 12: (your certificate .*)\)$/s.exec(failure)?.[1];
   return refusal === undefined ? failure : `the receiver refused this edge: ${refusal}`;
 }
+
+/** Whether the error of a stream or a tunnel says, or suggests, that its certificate was refused. */
+export function blamesCertificate(failure: string): boolean {
+  // A receiver that cannot read its records refuses all sites, and can renew none.
+  return /your certificate (?!cannot be checked)|the client certificate/.test(failure);
+}

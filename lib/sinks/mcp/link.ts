@@ -187,6 +187,10 @@ export class SinkLink implements AsyncDisposable {
     return lag && { since: lag.since, reason: `${this.#address}: ${lag.reason}` };
   }
 
+  retryNow(): void {
+    this.#loop.retryNow();
+  }
+
   /** Clears the lag. Called when another link reaches the same receiver. */
   resetLag(): void {
     this.#lag.reset();

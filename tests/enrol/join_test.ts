@@ -1,0 +1,46 @@
+/** The parts of `pinnace join` that need no receiver. */
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { EnrolError, RefusalError, type Setback, TransientError } from "../../lib/enrol/error.ts";
+import { sha256 } from "../../lib/enrol/record.ts";
+import { withRetries } from "../../lib/enrol/retries.ts";
+import { formatToken, parseToken, type Token } from "../../lib/enrol/token.ts";
+
+function tokenFor(name: string): Token {
+  const source = `spiffe://example.org/edge/${name}`;
+  return { address: "[::1]:9901", source, ca: sha256(""), secret: "s".repeat(43) };
+}
+
+Deno.test("join: takes a token as it is pasted, but not two, nor a part of one", () => {
+  // Each length ends the base64 differently.
+  for (const token of ["a", "ab", "abc"].map(tokenFor)) {
+    const text = formatToken(token);
+    const wrapped = ["\r\n", "\n> ", " \\\n  ", "=\n", "\u200b", "\u00a0", "\u00ad"]
+      .map((lineBreak) => text.match(/.{1,72}/g)!.join(lineBreak));
+    const surrounded = [
+      `\ufeff"${text}"`,
+      `“${text}”.`,
+      `\`${text}\``,
+      `Run this:\n  pinnace join ${text} --dir fra\nThanks.`,
+      JSON.stringify({ token: text, command: `pinnace join ${text}` }),
+    ];
+    for (const pasted of [...wrapped, ...surrounded]) assertEquals(parseToken(pasted), token);
+    assertThrows(() => parseToken(`"${text.slice(0, -1)}"`), EnrolError, "incomplete");
+    assertThrows(() => parseToken(`${text}\n${formatToken(tokenFor("x"))}`), EnrolError, "several");
+  }
+});
+
+Deno.test("join: waits long for a busy receiver, briefly for none, and not after a refusal", async () => {
+  const skip = () => Promise.resolve();
+  const attemptsWith = async (...errors: EnrolError[]): Promise<number> => {
+    let attempts = 0;
+    const attempt = () => Promise.reject(errors[attempts++ % errors.length]);
+    await assertRejects(() => withRetries(attempt, { sleep: skip }, skip), EnrolError);
+    return attempts;
+  };
+  const failure = (setback: Setback) => new TransientError(setback, "", "");
+  assertEquals(await attemptsWith(new RefusalError("", "")), 1);
+  assertEquals(await attemptsWith(failure("unreachable")), 3);
+  assertEquals(await attemptsWith(failure("unanswered")), 9);
+  assertEquals(await attemptsWith(failure("busy")), 81);
+  assertEquals(await attemptsWith(failure("unreachable"), failure("busy")), 162);
+});
