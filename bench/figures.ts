@@ -95,6 +95,7 @@ export const FIGURES = {
   replicaEditCpu: ["CPU of an edit, on replicas", "ms"],
   replicaEditGrowth: ["CPU of an edit on replicas, 1,000 sites relative to 100", "times"],
   singleEditCpu: ["CPU of an edit, on a single receiver", "ms"],
+  fullChangeCpu: ["CPU when every service changes", "ms"],
   singleEditGrowth: ["CPU of an edit on a single receiver, 1,000 sites relative to 100", "times"],
   serviceCpu: ["CPU of an unrelated Service, on replicas", "ms"],
   serviceGrowth: ["CPU of an unrelated Service, 1,000 sites relative to 100", "times"],

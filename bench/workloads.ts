@@ -29,6 +29,7 @@ import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { measureSelectors } from "./selectors.ts";
 import { measureWan } from "./wan.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
+import { measureAdmission, measureUncheckedAdmission } from "./admission.ts";
 import { measureBlocked } from "./blocked.ts";
 import { measureBareRelay, measureEnvoyTunnel, measurePinnaceTunnel } from "./tunnel/measure.ts";
 import { measurePlainEdge, releasedProgram } from "./released.ts";
@@ -39,6 +40,7 @@ export const PINNACE = "Pinnace";
 const ENVOY = "Envoy";
 const BARE_RELAY = "bare relay in Deno";
 const RELEASED = "Pinnace 0.2.0";
+const UNCHECKED = "Pinnace without field checks";
 const BARE_CLIENT = "bare client in Deno";
 const KUBECTL = "kubectl";
 const DEBOUNCED = "Pinnace with push.quiet: 100ms";
@@ -54,7 +56,13 @@ export interface Target {
   readonly of?: readonly Rival[];
 }
 
-type Rival = Alternative | typeof KUBECTL | typeof DEBOUNCED | typeof ENVOY | typeof RELEASED;
+type Rival =
+  | Alternative
+  | typeof KUBECTL
+  | typeof DEBOUNCED
+  | typeof ENVOY
+  | typeof RELEASED
+  | typeof UNCHECKED;
 
 type Run = (context: BenchContext) => Promise<Figures>;
 
@@ -220,6 +228,12 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     measureBlocked,
     { blockedSlowdown: 1.2 },
   ),
+  "admission": {
+    title: "a confined site with 2,000 objects",
+    contenders: { [PINNACE]: measureAdmission, [UNCHECKED]: measureUncheckedAdmission },
+    targets: atMost({ singleEditCpu: 1.1, fullChangeCpu: 1.1 }, [UNCHECKED]),
+    runs: { [PINNACE]: 3, [UNCHECKED]: 3 },
+  },
   "greedy": {
     ...standalone(
       "an edge of 300 services, beside a source of 16 MiB pushes",
