@@ -89,7 +89,7 @@ export function claimsOf(
   // Unlike `fullHost`, this keeps the case.
   const qualified = (host: string) => isShortHost(host) ? `${host}.${namespace}.${domain}` : host;
   const subnets = matches.flatMap(({ destinationSubnets = [] }) => destinationSubnets);
-  const gateways = [spec, ...matches].flatMap(({ gateways = [] }) => gateways);
+  const gateways = [...spec.gateways ?? [], ...matches.flatMap(({ gateways = [] }) => gateways)];
   const keys = new Set(metadataKeys);
   for (const { labels } of endpoints) {
     for (const key in labels) if (STEERING_LABEL.test(key)) keys.add(key);
@@ -99,7 +99,9 @@ export function claimsOf(
     name,
     namespace,
     hosts: [...new Set(hosts.map((host) => canonicalHost(host, domain)))],
-    addresses: [...addresses, ...subnets, ...hosts].flatMap((one) => parseRange(one) ?? []),
+    addresses: [...addresses, ...subnets, ...hosts].map(parseRange).filter((one) =>
+      one !== undefined
+    ),
     isAllocated: hasAllocatedAddress({ namespace, hosts: written, addresses }),
     gateways: gateways.filter((one) => one !== "mesh").map((one) => gatewayName(one, namespace)),
     metadataKeys: [...keys],
@@ -140,7 +142,7 @@ export function claimsOfResource(kind: string, resource: Resource, domain: strin
   const { spec, labels, annotations } = decodeObject(kind, resource, {
     onUnknown: (number, bytes) => unknown.add(`${number} ${bytes.toBase64()}`),
   });
-  const keys = Object.keys({ ...labels, ...annotations });
+  const keys = [...Object.keys(labels), ...Object.keys(annotations)];
   const own = claimsOf({ kind, name: resource.name }, spec, keys, domain);
   const values = restrictedValues(own, spec, domain).concat(unknownValues(kind, unknown));
   claims = Object.assign(own, { restricted: values.length > 0 ? () => values : undefined, domain });

@@ -32,6 +32,8 @@ export function parsePrefix(text: string): Range | undefined {
       bits: octets.reduce((bits, one) => bits + BYTE_BITS[Number(one)], "4"),
     };
   }
+  const isName = !/^[\d.]/.test(text) && !text.includes(":");
+  if (isName) return undefined;
   const [written = "", length] = text.split("/");
   const bytes = bytesOf(written);
   if (bytes === undefined) return undefined;

@@ -208,9 +208,9 @@ export class Rights {
         (owner === "none" || isEntry || isDeclared);
       if (confined || !(isContest || isShared)) yield holder;
     }
-    yield* holders.above(host).filter((one) =>
-      ownerOf(one) === "source" && !one.hosts.includes(host) && this.#isForeign(one)
-    );
+    for (const one of holders.above(host)) {
+      if (ownerOf(one) === "source" && !one.hosts.includes(host) && this.#isForeign(one)) yield one;
+    }
   }
 
   *#checkRange(range: Range, { isAllocated, hosts }: Claims): Generator<Violation, void> {

@@ -62,14 +62,25 @@ function walk(nodes: readonly FieldNode[], parent: Message, visit: Visitor): voi
   for (const node of nodes) {
     const content = node.isChecked && parent[node.name];
     if (!content) continue;
-    const enter = (value: unknown, key?: string): void => {
-      visit(node.verdict, { field: node.path, value, key, parent });
-      walk(node.children, value as Message, visit);
-    };
-    if (node.shape === "single") enter(content);
-    else if (node.shape === "list") (content as unknown[]).forEach((item) => enter(item));
-    else Object.entries(content).forEach(([key, value]) => enter(value, key));
+    if (node.shape === "single") {
+      enter(node, parent, content, visit);
+    } else if (node.shape === "list") {
+      for (const item of content as unknown[]) enter(node, parent, item, visit);
+    } else {
+      for (const [key, value] of Object.entries(content)) enter(node, parent, value, visit, key);
+    }
   }
+}
+
+function enter(
+  node: FieldNode,
+  parent: Message,
+  value: unknown,
+  visit: Visitor,
+  key?: string,
+): void {
+  if (node.verdict.is !== "allowed") visit(node.verdict, { field: node.path, value, key, parent });
+  walk(node.children, value as Message, visit);
 }
 
 /** Follows a path that has indexes and map keys. */
