@@ -1,6 +1,7 @@
 /** Parses the command line and runs the command. */
 import { type Command, CommanderError } from "commander";
 import { VERSION } from "../base/version.ts";
+import { installedService } from "../daemon/config/installed_service.ts";
 import { COMMANDS } from "./commands.ts";
 import { withExamples } from "./examples.ts";
 import { EXIT, type Exit } from "./exit.ts";
@@ -53,6 +54,10 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
     .exitOverride()
     .hook("preAction", async (_, command) => {
       refusePipedConfig(command);
+      const service = installedService();
+      if (service !== undefined) {
+        await (await import("./service/defaults.ts")).applyServiceDefaults(command, service);
+      }
       for (const warning of (command as StrictCommand).overridden.values()) {
         await print(`${escapeControls(warning)}\n`, Deno.stderr);
       }

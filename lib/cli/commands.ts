@@ -14,6 +14,7 @@ import { addProbeCommand } from "./probe/command.ts";
 import { addRenderCommand } from "./render/flags.ts";
 import { addRulesCommand } from "./rules/flags.ts";
 import { addRunCommand, type CommandContext } from "./run/flags.ts";
+import { addServiceCommands } from "./service/flags.ts";
 import { addSnapshotCommands } from "./snapshots/flags.ts";
 import { addSourceCommands } from "./sources/flags.ts";
 import { addStatusCommand } from "./status/flags.ts";
@@ -32,6 +33,7 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
     addInitCommands,
     addCertsCommands,
     addRunCommand,
+    addServiceCommands,
   ],
   "Add and remove sites:": [
     addSiteCommands,

@@ -12,6 +12,7 @@ import {
 import type { LogLevel, LogSettings } from "../model/settings.ts";
 import type { Fields } from "./fields.ts";
 import { formatJson, formatText, type Line } from "./format.ts";
+import { PRIORITIES } from "./journal.ts";
 import type { LogSink } from "./stream_sink.ts";
 
 export { type Fields, formatErrorChain as explain } from "./fields.ts";
@@ -34,6 +35,8 @@ export interface LogOptions extends LogSettings {
   readonly sink: LogSink;
   /** Whether to colour text output. Enable this only for a terminal. Default: false. */
   readonly colours?: boolean;
+  /** Whether to start each line with its priority for the journal. Default: false. */
+  readonly priorities?: boolean;
 }
 
 /** The shared output of all loggers in a process, with one level and one format. */
@@ -133,12 +136,14 @@ export class Logger {
 class LineHandler extends BaseHandler {
   readonly #sink: LogSink;
   readonly #colours: boolean;
+  readonly #priorities: boolean;
   #json = false;
 
   constructor(options: LogOptions) {
     super(LEVELS[options.level]);
     this.#sink = options.sink;
     this.#colours = options.colours ?? false;
+    this.#priorities = options.priorities ?? false;
     this.configure(options);
   }
 
@@ -159,7 +164,8 @@ class LineHandler extends BaseHandler {
       message: record.msg,
       fields: record.args[0] as Fields,
     };
-    return this.#json ? formatJson(line) : formatText(line, this.#colours);
+    const text = this.#json ? formatJson(line) : formatText(line, this.#colours);
+    return this.#priorities ? PRIORITIES[line.level] + text : text;
   }
 
   override log(line: string): void {

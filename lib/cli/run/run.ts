@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { trimOnRequest } from "../../daemon/garbage.ts";
 import { AdminListenError } from "../../admin/http.ts";
 import { TokenKeeper } from "../../admin/token.ts";
+import { logsToJournal } from "../../log/journal.ts";
 import { Log, StreamSink } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import { openSourceStore } from "../../ingest/store/open_source_store.ts";
@@ -47,7 +48,7 @@ const INITIAL_LOG = { level: "info", format: "text" } as const;
 export async function run(options: RunOptions): Promise<number> {
   await using sink = new StreamSink(Deno.stderr);
   const colours = Deno.stderr.isTerminal() && !Deno.noColor;
-  const log = new Log({ ...INITIAL_LOG, sink: sink.write, colours });
+  const log = new Log({ ...INITIAL_LOG, sink: sink.write, colours, priorities: logsToJournal() });
   try {
     await runUntilStopped({ ...options, config: resolve(options.config) }, log);
     return EXIT.ok;

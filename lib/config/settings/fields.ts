@@ -6,7 +6,7 @@ import { KINDS } from "../../model/kind.ts";
 import type { WarmupLimit } from "../../model/settings.ts";
 import { ADDRESS_HINT, portAdvice } from "./address.ts";
 import { anyCasePattern } from "./spellings.ts";
-import { advised, withBareZero, withVariables } from "./traits.ts";
+import { advised, asPath, withBareZero, withVariables } from "./traits.ts";
 import {
   DURATION_PATTERN,
   durationAdvice,
@@ -135,7 +135,7 @@ export function address(what: string): z.ZodString {
 
 /** The path of a file or folder. */
 export function path(what: string): z.ZodString {
-  return expandable(`${what} Relative to the --config folder.`);
+  return asPath(expandable(`${what} Relative to the --config folder.`));
 }
 
 export const PLAIN_NAME = /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/;

@@ -11,6 +11,7 @@ interface Traits {
   readonly neverBlank?: true;
   readonly hasExtensionKeys?: true;
   readonly takesZero?: true;
+  readonly isPath?: true;
   readonly advice?: Advice;
   readonly takesVariables?: (text: string) => boolean;
 }
@@ -31,6 +32,11 @@ function withTraits<T extends z.ZodType>(schema: T, traits: Traits): T {
 /** Rejects a blank value for a mapping whose entries restrict access. `{}` stays valid. */
 export function neverBlank<T extends z.ZodType>(schema: T): T {
   return withTraits(schema, { neverBlank: true });
+}
+
+/** Declares that a string names a file or folder, which `service install` must provide. */
+export function asPath<T extends z.ZodType>(schema: T): T {
+  return withTraits(schema, { isPath: true });
 }
 
 /** Lets a duration be the number 0, which needs no unit. */

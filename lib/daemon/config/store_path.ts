@@ -1,11 +1,13 @@
 /** Locates the configuration folder and the default store, which `--store` overrides. */
 import { basename, dirname, join } from "node:path";
+import { installedService, SERVICE_STORE } from "./installed_service.ts";
 
 /**
  * Returns `data/` in the configuration folder, or the {@link separateStore} if that exists.
- * `config` is absolute.
+ * The installed service has its own store. `config` is absolute.
  */
 export function defaultStore(config: string): string {
+  if (config === installedService()?.config) return SERVICE_STORE;
   const separate = separateStore(config);
   return isFolder(separate) ? separate : dirname(separate);
 }

@@ -1,0 +1,101 @@
+/** Decides which installed files to replace, so that no edit and no renewal is lost. */
+import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
+import { dirname } from "node:path";
+import { plainCommand } from "../../base/shell.ts";
+import { SetupError } from "../certs/setup_error.ts";
+import { exists } from "../certs/write_files.ts";
+import type { Copy, Layout } from "./layout.ts";
+
+/** What the last installation read, by installed path. */
+export type Originals = Readonly<
+  Record<string, { readonly kind: Copy["kind"]; readonly hash: string }>
+>;
+
+export interface Changes {
+  readonly write: readonly Copy[];
+  /** The copies that are not made, because the installed file is newer. */
+  readonly keep: readonly Copy[];
+  /** Unedited configuration files whose originals are gone. */
+  readonly remove: readonly string[];
+  readonly originals: Originals;
+}
+
+type Verdict = "write" | "keep" | "same" | "conflict";
+
+export function hashOf(content: string | Uint8Array): string {
+  return createHash("sha256").update(content).digest("hex");
+}
+
+/** Throws a {@link SetupError} if a file was edited in both places. */
+export function planChanges({ copies, config }: Layout, before: Originals): Changes {
+  const verdicts = new Map(copies.map((copy) => [copy, compare(copy, before[copy.to]?.hash)]));
+  for (const copy of copies) followCertificate(copy, verdicts, before[copy.to]?.hash);
+  const { write = [], keep = [], conflict } = Object.groupBy(copies, (one) => verdicts.get(one)!);
+  if (conflict !== undefined) {
+    const { from, to } = conflict[0]!;
+    throw new SetupError(`${from} is newer than ${to}, which may have edits of its own`, [
+      `to keep the installed files, run: ${plainCommand("service", "install", "--config", config)}`,
+      `to replace ${to}, move it away and run this command again`,
+    ]);
+  }
+  if (copies.some(({ kind, from, to }) => kind === "main" && from === to)) {
+    return { write, keep, remove: [], originals: before };
+  }
+  const originals = Object.fromEntries(
+    copies.map(({ to, kind, content }) => [to, { kind, hash: hashOf(content) }]),
+  );
+  // An edited main file may still include a file that the original no longer does.
+  const mayRemove = !keep.some(({ kind }) => kind === "main");
+  const remove = Object.entries(mayRemove ? before : {})
+    .filter(([path, { kind }]) => kind !== "credential" && !(path in originals))
+    .filter(([path, { hash }]) => exists(path) && hashOf(Deno.readFileSync(path)) === hash)
+    .map(([path]) => path);
+  return { write, keep, remove, originals };
+}
+
+function compare({ kind, from, to, content }: Copy, lastHash: string | undefined): Verdict {
+  const isUnchanged = hashOf(content) === lastHash;
+  // Deleting an included file is an edit too.
+  if (!exists(to)) return kind === "include" && isUnchanged ? "keep" : "write";
+  const installed = Deno.readFileSync(to);
+  if (content.equals(installed)) return "same";
+  if (from === to) return "write";
+  if (isUnchanged || Deno.statSync(from).mtime! < Deno.statSync(to).mtime!) return "keep";
+  return hashOf(installed) === lastHash ? "write" : "conflict";
+}
+
+/** Of two certificates, the one issued later wins with its key, whatever the files' times are. */
+function followCertificate(
+  copy: Copy,
+  verdicts: Map<Copy, Verdict>,
+  lastHash: string | undefined,
+): void {
+  if (copy.kind !== "credential" || verdicts.get(copy) === "same") return;
+  const offered = parsed(() => new X509Certificate(copy.content));
+  const installed = parsed(() => new X509Certificate(Deno.readFileSync(copy.to)));
+  if (offered === undefined || installed === undefined) return;
+  const credentials = [...verdicts.keys()].filter(({ kind }) => kind === "credential");
+  const keys = credentials.filter(({ content }) =>
+    parsed(() => offered.checkPrivateKey(createPrivateKey(content)))
+  );
+  if (keys.length === 0) return;
+  const isNewer = hashOf(copy.content) !== lastHash &&
+    Date.parse(offered.validFrom) >= Date.parse(installed.validFrom);
+  // A renewal also updates the CAs.
+  const cas = credentials.filter((one) =>
+    verdicts.get(one) === "conflict" && dirname(one.to) === dirname(copy.to) &&
+    parsed(() => new X509Certificate(one.content).ca)
+  );
+  for (const one of [copy, ...keys, ...cas]) {
+    if (verdicts.get(one) === "same" || !exists(one.to)) continue;
+    verdicts.set(one, isNewer ? "write" : "keep");
+  }
+}
+
+function parsed<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch {
+    return undefined; // The file is of another kind.
+  }
+}

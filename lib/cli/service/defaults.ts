@@ -1,0 +1,55 @@
+/** Lets the other commands work with the installed service without further flags. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import type { Command } from "commander";
+import { escapeControls } from "../../base/display.ts";
+import { type InstalledService, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
+import { print } from "../output/terminal.ts";
+import { commandPath } from "../strict_command.ts";
+import { loadServiceEnvironment } from "./environment.ts";
+
+/** The commands that go to the default admin address unless one of {@link TARGETS} is given. */
+const ADMIN_COMMANDS = ["status", "fleet", "snapshots", "sources", "healthcheck"];
+const TARGETS = ["config", "admin", "store", "kubeconfig", "context", "receiverNamespace"];
+
+/** Completes the flags and the environment of a command that is about to run. */
+export async function applyServiceDefaults(
+  command: Command,
+  service: InstalledService,
+): Promise<void> {
+  const [, name = "run"] = commandPath(command).split(" ");
+  if (name === "service" || name === "run") return;
+  const flags = command.opts();
+  const hasTarget = TARGETS.some((flag) => flags[flag] !== undefined) ||
+    Deno.env.get("PINNACE_ADMIN")?.trim();
+  if (ADMIN_COMMANDS.includes(name) && !hasTarget) selectService(command, service);
+
+  // A revocation in the store of the original would have no effect.
+  const usesSiteRecords = hasOption(command, "--receiver-namespace") && !flags["store"];
+  const isOriginal = service.source !== service.config && names(flags["config"], service.source);
+  if (usesSiteRecords && isOriginal) {
+    const note = `note: using ${service.config}, the service's copy of ${flags["config"]}`;
+    await print(`${escapeControls(note)}\n`, Deno.stderr);
+    command.setOptionValue("config", service.config);
+  }
+
+  const words = [...Object.values(command.opts()), ...command.args].flat();
+  if (words.some((word) => names(word, service.config))) loadServiceEnvironment();
+}
+
+function selectService(command: Command, { config, admin }: InstalledService): void {
+  // The configuration is more current, but only root and the service's group can see it.
+  if (hasOption(command, "--config") && existsSync(config)) {
+    command.setOptionValue("config", config);
+  } else if (admin !== undefined) {
+    command.setOptionValue("admin", admin).setOptionValue("store", SERVICE_STORE);
+  }
+}
+
+function hasOption(command: Command, flag: string): boolean {
+  return command.options.some(({ long }) => long === flag);
+}
+
+function names(word: unknown, path: string): boolean {
+  return typeof word === "string" && resolve(word) === path;
+}

@@ -1,0 +1,163 @@
+/** Finds what a configuration needs from its machine: files, variables and ports. */
+import { delimiter, dirname, resolve } from "node:path";
+import { loadAll } from "js-yaml";
+import { isMapping } from "../../base/is_mapping.ts";
+import { findIncluded, findRoot } from "../../config/files/files.ts";
+import { splitPattern } from "../../config/files/paths.ts";
+import type { Path } from "../../config/problem.ts";
+import { type HostPort, parseHostPort } from "../../config/settings/address.ts";
+import { expand } from "../../config/settings/expand.ts";
+import { expandTlsFiles } from "../../config/settings/expand_files.ts";
+import { settingsSchema } from "../../config/settings/schema.ts";
+import { formsOf, schemasAt, traitsOf } from "../../config/settings/traits.ts";
+import { isFolder } from "../../daemon/config/store_path.ts";
+import type { Settings } from "../../model/settings.ts";
+import { hasEnrolledCertificate } from "../../net/tls/enrolled.ts";
+import { tlsPaths } from "../../net/tls/tls_files.ts";
+import { SetupError } from "../certs/setup_error.ts";
+import { tlsFilesIn } from "../certs/tls_folder.ts";
+import { exists } from "../certs/write_files.ts";
+import type { ReadConfig } from "../read_config.ts";
+
+/** A value that names files. All paths but `written` are absolute. */
+export interface Reference {
+  readonly kind: "include" | "exclude" | "credential";
+  readonly written: string;
+  /** The files in which the value may be written. */
+  readonly holders: readonly string[];
+  /** The folder at which a relative value starts. */
+  readonly base: string;
+  /** The value with its variables expanded. Only a kubeconfig can have several parts. */
+  readonly parts: readonly string[];
+  /** The files that it refers to, and the folder that holds them if it names one. */
+  readonly paths: readonly string[];
+}
+
+export const CA_VARIABLES: readonly string[] = ["SSL_CERT_FILE", "DENO_CERT"];
+
+export const PROXY_VARIABLES: readonly string[] = ["HTTPS", "HTTP", "ALL", "NO"]
+  .flatMap((prefix) => [`${prefix}_PROXY`, `${prefix.toLowerCase()}_proxy`]);
+
+const KUBECONFIG_PATHS = /^(?:certificate-authority|client-(?:certificate|key)|token(?:F|-f)ile)$/;
+
+/** `config` is absolute, and `read` has no errors. */
+export function referencesOf(config: string, read: ReadConfig): Reference[] {
+  const root = findRoot(config);
+  const base = root.folder;
+  const main = root.files.map(({ path }) => path);
+  const { include } = read.result.settings!;
+  const included = new Set(findIncluded(include, root).files.map(({ path }) => path));
+  const references = include.flatMap((written): Reference[] => {
+    const common = { written, holders: main, base };
+    if (written.startsWith("!")) {
+      return [{ ...common, kind: "exclude", parts: [written.slice(1)], paths: [] }];
+    }
+    const files = findIncluded([written], root).files.map(({ path }) => path);
+    const start = [splitPattern(base, written).base].filter(isFolder);
+    const paths = [...start, ...files.filter((path) => included.has(path))];
+    return [{ ...common, kind: "include", parts: [written], paths }];
+  });
+
+  for (const { settings } of read.written) {
+    for (const [path, written] of stringsIn(settings)) {
+      const forms = schemasAt(settingsSchema, path).flatMap(formsOf);
+      if (!forms.some((form) => traitsOf(form).isPath)) continue;
+      if (path.at(-1) === "kubeconfig") references.push(...kubeconfigs(written, main, base));
+      else references.push(credential(written, [expanded(written)], main, base));
+    }
+  }
+  for (const written of healthCheckPaths(read)) {
+    references.push(credential(written, [expanded(written)], [...main, ...included], base));
+  }
+  return references;
+}
+
+export function credential(
+  written: string,
+  parts: readonly string[],
+  holders: readonly string[],
+  base: string,
+): Reference {
+  // Other files in a TLS folder, such as the key of a CA, are not for the service.
+  const paths = parts.map((part) => resolve(base, part))
+    .flatMap((path) => isFolder(path) ? [path, ...tlsFilesIn(path).filter(exists)] : [path]);
+  return { kind: "credential", written, parts, holders, base, paths };
+}
+
+/** Returns the reference to a kubeconfig or a list of them, and the references in those files. */
+function kubeconfigs(written: string, holders: readonly string[], base: string): Reference[] {
+  const text = expanded(written);
+  const isPresent = (part: string): boolean => part !== "" && exists(resolve(base, part));
+  const found = isPresent(text) ? [text] : text.split(delimiter).filter(isPresent);
+  const references = [credential(written, found.length > 0 ? found : [text], holders, base)];
+  for (const file of found.map((part) => resolve(base, part))) {
+    for (const [path, value] of stringsIn(readKubeconfig(file))) {
+      if (!KUBECONFIG_PATHS.test(String(path.at(-1))) || value === "") continue;
+      const inner = credential(value, [value], [file], dirname(file));
+      // Other contexts may name files that are long gone.
+      if (inner.paths.every(exists)) references.push(inner);
+    }
+  }
+  return references;
+}
+
+function readKubeconfig(file: string): unknown {
+  try {
+    return loadAll(Deno.readTextFileSync(file));
+  } catch {
+    // The parser's message would quote credentials.
+    throw new SetupError(`cannot read the kubeconfig ${file}`, "`pinnace validate` says why");
+  }
+}
+
+function healthCheckPaths({ services }: ReadConfig): Set<string> {
+  const strings = services.flatMap(({ service }) => stringsIn(service.healthCheck?.tls?.files));
+  return new Set(strings.filter(([[key]]) => key !== "kind").map(([, written]) => written));
+}
+
+/** Returns the names of the variables that the configuration refers to. */
+export function variablesOf(read: ReadConfig): Set<string> {
+  const names = new Set<string>();
+  const values = read.written.flatMap(({ settings }) => stringsIn(settings));
+  for (const text of [...values.map(([, value]) => value), ...healthCheckPaths(read)]) {
+    expand(text, (name) => void names.add(name));
+  }
+  return names;
+}
+
+export function usesEnvironmentProxy({ result }: ReadConfig): boolean {
+  return stringsIn(result.settings).some(([path, text]) =>
+    path.at(-1) === "proxy" && text === "env"
+  );
+}
+
+/** Returns the TLS files of each identity from `pinnace join`, which the service renews. */
+export async function renewedFiles({ result, folder }: ReadConfig): Promise<string[]> {
+  const paths: string[] = [];
+  for (const { tls } of result.settings!.sinks) {
+    const found = tls && expandTlsFiles(tls.files, { folder });
+    if (!found?.ok || !await hasEnrolledCertificate(found.files)) continue;
+    paths.push(...Object.values(tlsPaths(found.files)));
+  }
+  return paths;
+}
+
+/** Returns the fixed addresses that the service listens on. */
+export function listenersOf({ admin, listen, receive }: Settings): HostPort[] {
+  return [admin, receive?.address, ...listen.map(({ address }) => address)]
+    .flatMap((address) => address === undefined ? [] : parseHostPort(expanded(address)) ?? [])
+    .filter(({ port }) => port !== 0);
+}
+
+function expanded(text: string): string {
+  const expansion = expand(text);
+  if (!expansion.ok) throw new SetupError(expansion.message, expansion.hint);
+  return expansion.text;
+}
+
+function stringsIn(value: unknown, path: Path = []): [Path, string][] {
+  if (typeof value === "string") return [[path, value]];
+  if (!Array.isArray(value) && !isMapping(value)) return [];
+  const entries = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
+  return entries.flatMap(([key, inner]) => stringsIn(inner, [...path, key]));
+}

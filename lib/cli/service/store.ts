@@ -1,0 +1,61 @@
+/** Gives the service the store that its configuration has used so far. */
+import { rmSync } from "node:fs";
+import { relative } from "node:path";
+import { SERVICE_STORE } from "../../daemon/config/installed_service.ts";
+import { isFolder } from "../../daemon/config/store_path.ts";
+import { ConfigRecordStore, readConfigRecord } from "../../store/config_record.ts";
+import { disk } from "../../store/file_system.ts";
+import { lockStore, StoreLockedError } from "../../store/store_lock.ts";
+import { SetupError } from "../certs/setup_error.ts";
+import { exists, realPath } from "../certs/write_files.ts";
+import { runTool } from "./system.ts";
+
+/** Exists while a copy is incomplete. The store may be a mount point, so no rename can finish it. */
+const COPYING = `${SERVICE_STORE}/.copying`;
+
+/** Copies the store at `place`, unless the service has one. Returns the lines to print. */
+export async function copyStore(place: string): Promise<string[]> {
+  if (!hasFiles(place) || realPath(place) === realPath(SERVICE_STORE)) return [];
+  await using _lock = exists(`${place}/lock`) ? await lock(place) : undefined;
+  if (hasFiles(SERVICE_STORE) && !exists(COPYING)) {
+    return [`Kept the store ${SERVICE_STORE}. The service does not use ${place}.`];
+  }
+  Deno.mkdirSync(COPYING, { recursive: true, mode: 0o700 });
+  await runTool("cp", "-R", "--preserve=timestamps", `${place}/.`, SERVICE_STORE);
+  rmSync(`${SERVICE_STORE}/lock`, { force: true });
+  await runTool("sync", "--file-system", SERVICE_STORE);
+  Deno.removeSync(COPYING);
+  return [`Copied the store ${place} to ${SERVICE_STORE}.`];
+}
+
+/** Makes the store belong to the service's user and to `config`. The service must be stopped. */
+export async function adoptStore(config: string): Promise<void> {
+  if (!isFolder(SERVICE_STORE)) return;
+  // The service reports a damaged record, and starts without it.
+  const stored = await readConfigRecord(SERVICE_STORE, disk).catch(() => undefined);
+  if (stored !== undefined && stored.config.absolute !== config) {
+    const { copied, ...record } = stored;
+    const paths = { absolute: config, relative: relative(SERVICE_STORE, config) };
+    const id = JSON.stringify({ ...record, config: paths, outdated: record.outdated || copied });
+    const records = new ConfigRecordStore(SERVICE_STORE, disk, () => Promise.resolve());
+    await records.save({ id }, { signal: new AbortController().signal });
+  }
+  await runTool("chown", "-R", "pinnace:pinnace", realPath(SERVICE_STORE));
+}
+
+async function lock(place: string): Promise<AsyncDisposable> {
+  try {
+    const started = new Date().toISOString();
+    return await lockStore(place, { pid: Deno.pid, host: Deno.hostname(), started });
+  } catch (error) {
+    if (!(error instanceof StoreLockedError)) throw error;
+    const holder = error.owner ? `process ${error.owner.pid}` : "another process";
+    const hint = "stop it, and run this command again";
+    throw new SetupError(`${holder} already runs this configuration`, hint);
+  }
+}
+
+function hasFiles(folder: string): boolean {
+  return isFolder(folder) &&
+    [...Deno.readDirSync(folder)].some(({ name }) => name !== "lost+found");
+}
