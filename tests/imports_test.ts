@@ -67,7 +67,9 @@ Deno.test("imports: every folder has a layer", () => {
 Deno.test("imports: the program uses only non-test packages from the import map", () => {
   const map = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`)).imports;
   const named = (to: string, name: string) => to === name || to.startsWith(`${name}/`);
-  const packages = all.filter(({ to }) => !/^(lib|proto|vendor|docs)\/|^main\.ts$|^node:/.test(to));
+  const packages = all.filter(({ to }) =>
+    !/^(lib|proto|vendor|docs|packaging)\/|^main\.ts$|^node:/.test(to)
+  );
   const unknown = packages.filter(({ to }) => !Object.keys(map).some((name) => named(to, name)));
   assertEquals(unknown.map(({ from, to }) => `${from} → ${to}`), []);
   const testing = packages.filter(({ to }) => FOR_TESTS.some((name) => named(to, name)));

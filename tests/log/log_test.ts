@@ -18,6 +18,14 @@ Deno.test("log: a text line has time, level, category, message and fields", () =
   );
 });
 
+Deno.test("log: for the journal, each line starts with its syslog priority", () => {
+  for (const format of ["text", "json"] as const) {
+    const { log, lines } = open({ format, priorities: true });
+    for (const level of ["debug", "info", "warn", "error"] as const) log.logger("sink")[level]("x");
+    assertEquals(lines.map((line) => line.slice(0, 3)), ["<7>", "<6>", "<4>", "<3>"]);
+  }
+});
+
 Deno.test("log: a JSON line has flattened fields next to time, level, category and msg", () => {
   const { log, lines } = open({ format: "json" });
   log.logger("sink").error("down", {

@@ -11,7 +11,7 @@ const PAGE = Deno.readTextFileSync(`${ROOT}/docs/contributing/architecture.md`);
 
 function copyWithExamples(): string {
   const copy = Deno.makeTempDirSync();
-  for (const name of ["main.ts", "deno.json", "deno.lock", "lib", "proto", "vendor"]) {
+  for (const name of ["main.ts", "deno.json", "deno.lock", "lib", "packaging", "proto", "vendor"]) {
     cpSync(`${ROOT}/${name}`, `${copy}/${name}`, { recursive: true });
   }
   const blocks = [...PAGE.matchAll(/^```ts\n\/\/ (\S+)\n(.*?)^```/gms)];

@@ -28,7 +28,10 @@ export function hashOf(content: string | Uint8Array): string {
 
 /** Throws a {@link SetupError} if a file was edited in both places. */
 export function planChanges({ copies, config }: Layout, before: Originals): Changes {
-  const verdicts = new Map(copies.map((copy) => [copy, compare(copy, before[copy.to]?.hash)]));
+  const hasMain = copies.some(({ kind, to }) => kind === "main" && exists(to));
+  const verdicts = new Map(
+    copies.map((copy) => [copy, compare(copy, before[copy.to]?.hash, hasMain)]),
+  );
   for (const copy of copies) followCertificate(copy, verdicts, before[copy.to]?.hash);
   const { write = [], keep = [], conflict } = Object.groupBy(copies, (one) => verdicts.get(one)!);
   if (conflict !== undefined) {
@@ -53,10 +56,14 @@ export function planChanges({ copies, config }: Layout, before: Originals): Chan
   return { write, keep, remove, originals };
 }
 
-function compare({ kind, from, to, content }: Copy, lastHash: string | undefined): Verdict {
+function compare(
+  { kind, from, to, content }: Copy,
+  lastHash: string | undefined,
+  hasMain: boolean,
+): Verdict {
   const isUnchanged = hashOf(content) === lastHash;
-  // Deleting an included file is an edit too.
-  if (!exists(to)) return kind === "include" && isUnchanged ? "keep" : "write";
+  // Deleting a part of the configuration is an edit too.
+  if (!exists(to)) return kind !== "credential" && hasMain && isUnchanged ? "keep" : "write";
   const installed = Deno.readFileSync(to);
   if (content.equals(installed)) return "same";
   if (from === to) return "write";

@@ -1,0 +1,199 @@
+/** The decisions of `service install`, in temporary folders. Nothing here touches systemd. */
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { dirname, join, relative } from "node:path";
+import { SetupError } from "../../../lib/cli/certs/setup_error.ts";
+import { canRead } from "../../../lib/cli/service/account.ts";
+import { type Originals, planChanges } from "../../../lib/cli/service/changes.ts";
+import { parseEnvironment, withVariables } from "../../../lib/cli/service/environment.ts";
+import { planLayout } from "../../../lib/cli/service/layout.ts";
+import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
+import { readValidConfig } from "../../../lib/cli/service/plan.ts";
+import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
+import { dropIn } from "../../../lib/cli/service/unit.ts";
+import { certificatesToPem, keyToPem } from "../../../lib/net/tls/pem.ts";
+import { createRoot } from "../../../lib/net/tls/sign.ts";
+import { PERMISSIONS, V8_FLAGS } from "../../../scripts/compile.ts";
+
+/** Installs from `fra/` into `etc/pinnace/`. The service can read only `public/`. */
+class Machine implements Disposable {
+  readonly root: string = Deno.makeTempDirSync();
+  #originals: Originals = {};
+  #seconds = 0;
+
+  /** Each file is newer than all before it. */
+  write(files: Readonly<Record<string, string>>): void {
+    for (const [name, text] of Object.entries(files)) {
+      const path = join(this.root, name);
+      Deno.mkdirSync(dirname(path), { recursive: true });
+      Deno.writeTextFileSync(path, text);
+      Deno.utimeSync(path, 0, ++this.#seconds);
+    }
+  }
+
+  installed(name: string): string {
+    return Deno.readTextFileSync(join(this.root, "etc/pinnace", name));
+  }
+
+  /** Returns the originals that were copied. */
+  install(name = "fra/pinnace.yaml"): string[] {
+    const config = join(this.root, name);
+    const layout = planLayout(config, referencesOf(config, readValidConfig(config)), {
+      target: join(this.root, "etc/pinnace"),
+      canStay: (path) => path.startsWith(join(this.root, "public")),
+    });
+    const { write, remove, originals } = planChanges(layout, this.#originals);
+    for (const folder of layout.folders) Deno.mkdirSync(folder, { recursive: true });
+    for (const { to, content } of write) this.write({ [relative(this.root, to)]: `${content}` });
+    for (const path of remove) Deno.removeSync(path);
+    this.#originals = originals;
+    return write.map(({ from }) => relative(this.root, from)).sort();
+  }
+
+  services(name = "pinnace.yaml"): string[] {
+    const { services } = readValidConfig(join(this.root, "etc/pinnace", name));
+    return services.map(({ service }) => service.name).sort();
+  }
+
+  [Symbol.dispose](): void {
+    Deno.removeSync(this.root, { recursive: true });
+  }
+}
+
+const EDGE = "sinks: [{ address: localhost:9901, tls: tls }]\n";
+
+function service(name: string, more = ""): string {
+  return `services: [{ name: ${name}, ports: [80/HTTP], endpoints: [10.0.0.1], ${more} }]\n`;
+}
+
+async function identity(folder: string, year: number): Promise<Record<string, string>> {
+  const validity = { notBefore: Date.UTC(year), notAfter: Date.UTC(year + 1) };
+  const { certificate, key } = await createRoot("fra", validity);
+  return {
+    [`${folder}/tls/tls.crt`]: certificatesToPem([certificate]),
+    [`${folder}/tls/tls.key`]: keyToPem(key),
+  };
+}
+
+Deno.test("service: copies what a folder names, and nothing else", () => {
+  using machine = new Machine();
+  const needed = {
+    "fra/a.yaml": `${EDGE}include: ["teams/**/*.yaml", "!draft.yaml"]`,
+    "fra/b.yaml": service("b"),
+    "fra/check.crt": "ca",
+    "fra/teams/x/c.yaml": service("c", "healthCheck: { http: /, tls: { ca: check.crt } }"),
+    "fra/tls/ca.crt": "ca",
+  };
+  machine.write({ ...needed, "fra/tls/ca.key": "key", "fra/teams/draft.yaml": service("d") });
+  assertEquals(machine.install("fra"), Object.keys(needed));
+  assertEquals(machine.installed("a.yaml"), needed["fra/a.yaml"]);
+  assertEquals(machine.services("."), ["b", "c"]);
+  assertEquals(machine.install("fra"), []);
+});
+
+Deno.test("service: files elsewhere stay if it can read them, and are copied otherwise", () => {
+  using machine = new Machine();
+  const { root } = machine;
+  const external = `${root}/etc/pinnace/external${root}`;
+  const config = (shared: string, open: string, token: string, kubeconfig: string): string => `
+include: ["${shared}/*.yaml", ${open}] # stays
+sinks:
+  - { address: "localhost:1", tokenFile: '${token}' }
+  - name: cluster
+    kubernetes:
+      kubeconfig: ${kubeconfig} # stays
+`;
+  const kubeconfig = (key: string): string => `users: [{ user: { client-key: ${key} } }]`;
+  machine.write({
+    "fra/pinnace.yaml": config("../shared", "../public/s", `${root}/fra/token`, "../public/kube"),
+    "fra/token": "secret",
+    "shared/a.yaml": service("a"),
+    "public/s/b.yaml": service("b"),
+    "public/kube": kubeconfig(`${root}/key`),
+    "key": "secret",
+  });
+  const copied = ["fra/pinnace.yaml", "fra/token", "key", "public/kube", "shared/a.yaml"];
+  assertEquals(machine.install(), copied);
+  const token = `${root}/etc/pinnace/token`;
+  assertEquals(
+    machine.installed("pinnace.yaml"),
+    config(`${external}/shared`, `${root}/public/s`, token, `${external}/public/kube`),
+  );
+  assertEquals(machine.installed(`external${root}/public/kube`), kubeconfig(`${external}/key`));
+  assertEquals(machine.services(), ["a", "b"]);
+  assertEquals(machine.install(), []);
+  assertEquals(machine.install("etc/pinnace/pinnace.yaml"), []);
+});
+
+Deno.test("service: a repeat follows the original, but loses no edit of the installed file", () => {
+  using machine = new Machine();
+  machine.write({ "fra/pinnace.yaml": service("a") });
+  machine.install();
+  machine.write({ "fra/pinnace.yaml": service("b") });
+  assertEquals(machine.install(), ["fra/pinnace.yaml"]);
+  machine.write({ "etc/pinnace/pinnace.yaml": service("c"), "fra/pinnace.yaml": service("b") });
+  assertEquals(machine.install(), []);
+  machine.write({ "fra/pinnace.yaml": service("d") });
+  assertThrows(() => machine.install(), SetupError, "may have edits of its own");
+  assertEquals(machine.services(), ["c"]);
+});
+
+Deno.test("service: a file that was deleted on either side stays deleted", () => {
+  for (const [config, folder] of [["pinnace.yaml", "s"], [".", "."]] as const) {
+    using machine = new Machine();
+    machine.write({ "fra/pinnace.yaml": "include: [s]", "fra/s/c.yaml": service("c") });
+    for (const name of ["a", "b"]) machine.write({ [`fra/${folder}/${name}.yaml`]: service(name) });
+    machine.install(`fra/${config}`);
+    Deno.removeSync(`${machine.root}/fra/${folder}/a.yaml`);
+    machine.install(`fra/${config}`);
+    Deno.removeSync(`${machine.root}/etc/pinnace/${folder}/b.yaml`);
+    machine.install(`fra/${config}`);
+    assertEquals(machine.services(config), ["c"]);
+  }
+});
+
+Deno.test("service: the later certificate wins with its key, whichever file is newer", async () => {
+  using machine = new Machine();
+  const renewed = await identity("etc/pinnace", 2021);
+  machine.write({ ...renewed, ...await identity("fra", 2020), "fra/pinnace.yaml": EDGE });
+  assertEquals(machine.install(), ["fra/pinnace.yaml"]);
+  machine.write({ ...await identity("fra", 2022), ...renewed });
+  assertEquals(machine.install(), ["fra/tls/tls.crt", "fra/tls/tls.key"]);
+});
+
+Deno.test("service: names a missing file, and how to pass a variable through sudo", () => {
+  using machine = new Machine();
+  machine.write({ "fra/pinnace.yaml": EDGE });
+  assertThrows(() => machine.install(), SetupError, "fra/tls does not exist");
+  machine.write({ "fra/pinnace.yaml": "instance: ${NO_SUCH_SITE}" });
+  const { hint } = assertThrows(() => machine.install(), SetupError, "cannot install");
+  assertStringIncludes(hint.at(-1)!, "sudo --preserve-env=NO_SUCH_SITE");
+  machine.write({ "fra/pinnace.yaml": "instance: ${NO_SUCH_SITE:-fra} # ${OTHER}" });
+  const read = readValidConfig(`${machine.root}/fra/pinnace.yaml`);
+  assertEquals([...variablesOf(read)], ["NO_SUCH_SITE"]);
+});
+
+Deno.test("service: the environment file keeps its lines, and holds any value", () => {
+  const old = "# B=no\nA = one two \nB='$x\\'";
+  const odd = ' "a" \\ $b `c` #\nA=2';
+  const text = withVariables(old, new Map([["A", "new"], ["C", odd]]));
+  assert(text.startsWith(`${old}\n`));
+  assertEquals([...parseEnvironment(text)], [["A", "one two"], ["B", "$x\\"], ["C", odd]]);
+});
+
+Deno.test("service: cannot read what its sandbox hides", () => {
+  const account = { uid: 999, gid: 999, groups: [999] };
+  const paths = ["/home/a/token", "/tmp", "/etc/passwd"];
+  assertEquals(paths.filter((path) => canRead(account, path)), ["/etc/passwd"]);
+});
+
+Deno.test("service: the drop-in quotes its paths, and has a capability only for low ports", () => {
+  const options = { program: "/p", config: "/a b%$.yaml", writable: ["/t s"], ports: [1024] };
+  assertStringIncludes(dropIn(options), 'ExecStart=/p --config "/a b%%$$.yaml" --store');
+  assertStringIncludes(dropIn(options), 'ReadWritePaths="-/t s"');
+  assert(!dropIn(options).includes("CAP_"));
+  assertStringIncludes(dropIn({ ...options, ports: [443] }), "AmbientCapabilities=CAP_NET_BIND");
+});
+
+Deno.test("service: the copied bundle runs with the binary's flags", () => {
+  assertEquals(RUNTIME_FLAGS.toSorted(), [V8_FLAGS, "--no-prompt", ...PERMISSIONS].sort());
+});
