@@ -3,6 +3,7 @@ import { resolve, sep } from "node:path";
 import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../config/load.ts";
 import type { LoadedManifest } from "../config/services/manifests.ts";
+import { type Environment, processEnvironment } from "../config/settings/expand.ts";
 import type { LoadResult } from "../config/worker/messages.ts";
 import { type Finding, formatFinding, type Position } from "../model/finding.ts";
 import { istioConverter } from "../daemon/config/converter.ts";
@@ -38,13 +39,17 @@ export interface ReadConfig {
 export type ConfigPaths = string | readonly string[];
 
 /** Reads, validates and converts a configuration. */
-export function readConfig(config: ConfigPaths): ReadConfig {
+export function readConfig(
+  config: ConfigPaths,
+  environment: Environment = processEnvironment,
+): ReadConfig {
   registerKinds();
   const inputs = new Map([config].flat().map((path) => [resolve(inputName(path)), path]));
   const piped = new Map(
     [...inputs].filter(([, path]) => isPipe(path)).map(([key, path]) => [key, readPipe(path)]),
   );
-  const reader = new ConfigReader([...inputs.keys()], { converter: istioConverter(), piped });
+  const options = { converter: istioConverter(), piped, environment };
+  const reader = new ConfigReader([...inputs.keys()], options);
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);
   const withFindings: ReadConfig["withFindings"] = (more) => {

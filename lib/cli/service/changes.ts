@@ -37,7 +37,9 @@ export function planChanges({ copies, config }: Layout, before: Originals): Chan
   if (conflict !== undefined) {
     const { from, to } = conflict[0]!;
     throw new SetupError(`${from} is newer than ${to}, which may have edits of its own`, [
-      `to keep the installed files, run: ${plainCommand("service", "install", "--config", config)}`,
+      `to keep the installed files, run: sudo ${
+        plainCommand("service", "install", "--config", config)
+      }`,
       `to replace ${to}, move it away and run this command again`,
     ]);
   }

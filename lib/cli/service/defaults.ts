@@ -34,7 +34,9 @@ export async function applyServiceDefaults(
   }
 
   const words = [...Object.values(command.opts()), ...command.args].flat();
-  if (words.some((word) => names(word, service.config))) loadServiceEnvironment();
+  if (!words.some((word) => names(word, service.config))) return;
+  if (existsSync(service.config)) loadServiceEnvironment();
+  else await print("note: reading the service's configuration needs sudo\n", Deno.stderr);
 }
 
 function selectService(command: Command, { config, admin }: InstalledService): void {

@@ -23,7 +23,7 @@ import {
   putFile,
   writeHistory,
 } from "./files.ts";
-import { listenersOf, referencesOf, renewedFiles } from "./needs.ts";
+import { listenersOf, PROXY_VARIABLES, referencesOf, renewedFiles, variablesOf } from "./needs.ts";
 import { type Plan, planInstallation, readValidConfig } from "./plan.ts";
 import { activateProgram, type Program, runningProgram, stageProgram } from "./program.ts";
 import { requireFreePorts, startService } from "./start.ts";
@@ -46,6 +46,7 @@ export function install(flags: StoreFlags): Promise<number> {
     try {
       await say(...await copyStore(plan.store));
       await installFiles(plan, say);
+      await installVariables(plan, say);
       await installUnit(plan, program, say);
     } catch (error) {
       if (wasRunning) await runTool("systemctl", "start", UNIT);
@@ -65,15 +66,21 @@ export function install(flags: StoreFlags): Promise<number> {
 }
 
 async function installFiles(plan: Plan, say: Say): Promise<void> {
-  const { source, layout, changes, account, variables, history } = plan;
+  const { source, layout, changes, account, history } = plan;
   const { write, keep, remove, originals } = changes;
   await say(...backUp([...write.map(({ to }) => to), ...remove]));
   applyChanges(layout, changes, account);
-  putFile(SERVICE_ENVIRONMENT, withVariables(readServiceEnvironment(), variables), 0o600);
   writeHistory({ source, config: layout.config, originals, unit: history?.unit ?? UNIT_HASH });
   if (write.length > 0) await say(`Copied ${plural(write.length, "file")} to ${SERVICE_FOLDER}.`);
   await say(...keep.map(({ from, to }) => `Did not copy ${from}: ${to} was changed later.`));
   await say(...remove.map((path) => `Removed ${path}, whose original is no longer used.`));
+}
+
+async function installVariables({ layout, caVariables }: Plan, say: Say): Promise<void> {
+  const needed = [...variablesOf(layout.config), ...PROXY_VARIABLES];
+  const values = Object.entries(Deno.env.toObject()).filter(([name]) => needed.includes(name));
+  const variables = new Map([...values, ...caVariables]);
+  putFile(SERVICE_ENVIRONMENT, withVariables(readServiceEnvironment(), variables), 0o600);
   const names = [...variables.keys()].join(", ");
   if (names !== "") await say(`${SERVICE_ENVIRONMENT} sets ${names}.`);
 }

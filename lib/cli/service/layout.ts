@@ -1,7 +1,7 @@
 /**
- * Decides where the service finds each file. Files in the configuration's folder keep their relative
- * paths. A file elsewhere stays there if the service can read it, because another program may
- * maintain it. Otherwise it goes to `external/`, and the value that names it is rewritten.
+ * Decides where the service finds each file. Relative paths within the configuration's folder are
+ * kept. Any other file stays where it is if the service can read it, because another program may
+ * maintain it. Otherwise it is copied, and the value that names it is rewritten.
  */
 import { Buffer } from "node:buffer";
 import { delimiter, isAbsolute, join, relative, resolve } from "node:path";
@@ -51,9 +51,10 @@ export function planLayout(
   // 1. Select what to copy. A file that names a copied file is copied too, so that it can change.
   const moved = new Set<Reference>();
   const edited = new Set<string>();
-  const mustMove = (path: string): boolean => isOwn(path) || edited.has(path) || !canStay(path);
+  const mustMove = (path: string): boolean => edited.has(path) || !canStay(path);
   for (const reference of references.toReversed()) {
-    if (!reference.paths.some(mustMove)) continue;
+    const isLocal = !reference.parts.every(isAbsolute) && reference.paths.some(isOwn);
+    if (!isLocal && !reference.paths.some(mustMove)) continue;
     moved.add(reference);
     for (const holder of holdersOf(reference)) edited.add(holder);
   }
@@ -75,10 +76,11 @@ export function planLayout(
   // 3. Rewrite the values that would no longer lead to their files.
   const values = new Map<Reference, string>();
   for (const reference of references) {
-    const { kind, written, base, parts, holders } = reference;
+    const { kind, written, base, parts, paths, holders } = reference;
     const places = parts.map((part) => resolve(base, part)).map((path) => {
-      const followsInclude = kind === "exclude" && folders.some((one) => isWithin(one, path));
-      return moved.has(reference) || isOwn(path) || followsInclude ? placeOf(path) : path;
+      // An exclusion, or a pattern without matches, goes with the folder that it is in.
+      const follows = paths.length === 0 && [folder, ...folders].some((one) => isWithin(one, path));
+      return moved.has(reference) || follows ? placeOf(path) : path;
     });
     const value = (kind === "exclude" ? "!" : "") + places.join(delimiter);
     values.set(reference, value);

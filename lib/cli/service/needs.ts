@@ -17,7 +17,7 @@ import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
 import { exists } from "../certs/write_files.ts";
-import type { ReadConfig } from "../read_config.ts";
+import { type ReadConfig, readConfig } from "../read_config.ts";
 
 /** A value that names files. All paths but `written` are absolute. */
 export interface Reference {
@@ -116,8 +116,13 @@ function healthCheckPaths({ services }: ReadConfig): Set<string> {
 }
 
 /** Returns the names of the variables that the configuration refers to. */
-export function variablesOf(read: ReadConfig): Set<string> {
+export function variablesOf(config: string): Set<string> {
   const names = new Set<string>();
+  // Loading replaces some references, as in `instance`, and leaves others for the time of use.
+  const read = readConfig(config, (name) => {
+    if (!PROXY_VARIABLES.includes(name)) names.add(name);
+    return Deno.env.get(name);
+  });
   const values = read.written.flatMap(({ settings }) => stringsIn(settings));
   for (const text of [...values.map(([, value]) => value), ...healthCheckPaths(read)]) {
     expand(text, (name) => void names.add(name));

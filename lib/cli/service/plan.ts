@@ -1,4 +1,5 @@
 /** Works out an installation, and refuses a bad one before a running service is disturbed. */
+import { resolve } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
 import {
   SERVICE_ENVIRONMENT,
@@ -27,7 +28,8 @@ export interface Plan {
   readonly account: Account;
   readonly layout: Layout;
   readonly changes: Changes;
-  readonly variables: Variables;
+  /** The variables that name CA files, with the paths that the service needs. */
+  readonly caVariables: Variables;
   /** The store that the configuration has used so far. It need not exist. */
   readonly store: string;
   readonly warnings: readonly string[];
@@ -45,11 +47,9 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
   if (!isInPlace && config !== history?.source) refuseOtherInstance(read);
   const store = await findStore(flags, warnings);
 
-  const names = [...needs.variablesOf(read), ...needs.PROXY_VARIABLES];
-  const variables = new Map(
-    Object.entries(Deno.env.toObject()).filter(([name]) => names.includes(name)),
-  );
-  warnings.push(...unsetVariables(read).map((name) => `${name} is not set; ${passHint([name])}`));
+  for (const name of unsetVariables(config, read)) {
+    warnings.push(`${name} is not set; ${passHint([name])}`);
+  }
   const caFiles = needs.CA_VARIABLES.filter((name) => Deno.env.get(name))
     .map((name) => needs.credential(name, [Deno.env.get(name)!], [], Deno.cwd()));
 
@@ -59,14 +59,15 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
     target: SERVICE_FOLDER,
     canStay: (path) => canRead(account, path) && !renewed.includes(path),
   });
-  for (const file of caFiles) variables.set(file.written, layout.values.get(file)!);
+  const caVariables = new Map(caFiles.map((file) => [file.written, layout.values.get(file)!]));
   const changes = planChanges(layout, history?.originals ?? {});
+  if (!isInPlace) await refuseOtherName(layout, changes);
   for (const { from, to } of changes.write) {
     if (isInside(from, folderOf(config)) || renewed.includes(from)) continue;
     warnings.push(`the service reads ${to}, a copy that does not follow changes of ${from}`);
   }
   const source = isInPlace ? history?.source ?? config : config;
-  return { source, history, account, layout, changes, variables, store, warnings };
+  return { source, history, account, layout, changes, caVariables, store, warnings };
 }
 
 /** Throws a {@link SetupError} with the first errors of the configuration, if it has any. */
@@ -90,8 +91,8 @@ async function restoreHome(): Promise<void> {
 }
 
 /** Returns the optional variables that sudo may have dropped. */
-function unsetVariables(read: ReadConfig): string[] {
-  const names = needs.variablesOf(read);
+function unsetVariables(config: string, read: ReadConfig): string[] {
+  const names = needs.variablesOf(config);
   if (needs.usesEnvironmentProxy(read) && !Deno.env.has("https_proxy")) names.add("HTTPS_PROXY");
   return [...names].filter((name) => !Deno.env.has(name));
 }
@@ -111,6 +112,17 @@ function refuseOtherInstance({ result }: ReadConfig): void {
     "to replace it, run `sudo pinnace service uninstall`, " +
       `and move ${SERVICE_FOLDER} and ${SERVICE_STORE} away`,
   );
+}
+
+/** A copy under another name would silently take the place of an edited configuration. */
+async function refuseOtherName({ config, copies }: Layout, { remove }: Changes): Promise<void> {
+  const current = await unitFlag("--config");
+  if (current === undefined || !isInside(current, SERVICE_FOLDER) || !exists(current)) return;
+  if ([config, ...remove, ...copies.map(({ to }) => to)].includes(resolve(current))) return;
+  throw new SetupError(`the service runs ${current}, and would change to ${config}`, [
+    `to keep it, run: sudo ${plainCommand("service", "install", "--config", current)}`,
+    "to change, run `sudo pinnace service uninstall` first",
+  ]);
 }
 
 async function findStore({ config, store }: StoreFlags, warnings: string[]): Promise<string> {

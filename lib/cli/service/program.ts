@@ -49,6 +49,7 @@ export async function stageProgram(program: Program): Promise<void> {
   const executable = Deno.execPath();
   if (program.kind === "binary") {
     if (executable !== COMMAND) putFile(COMMAND, Deno.readFileSync(executable), 0o755);
+    else Deno.chmodSync(COMMAND, 0o755);
     return;
   }
   rmSync(STAGED, { recursive: true, force: true });

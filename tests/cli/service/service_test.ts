@@ -168,8 +168,7 @@ Deno.test("service: names a missing file, and how to pass a variable through sud
   const { hint } = assertThrows(() => machine.install(), SetupError, "cannot install");
   assertStringIncludes(hint.at(-1)!, "sudo --preserve-env=NO_SUCH_SITE");
   machine.write({ "fra/pinnace.yaml": "instance: ${NO_SUCH_SITE:-fra} # ${OTHER}" });
-  const read = readValidConfig(`${machine.root}/fra/pinnace.yaml`);
-  assertEquals([...variablesOf(read)], ["NO_SUCH_SITE"]);
+  assertEquals([...variablesOf(`${machine.root}/fra/pinnace.yaml`)], ["NO_SUCH_SITE"]);
 });
 
 Deno.test("service: the environment file keeps its lines, and holds any value", () => {
