@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import { VERSION } from "../../lib/base/version.ts";
 import { lockedPackages, programRoots } from "../../scripts/locked_packages.ts";
 import { buildPackage } from "../../scripts/package.ts";
+import { FAILING_PLUGIN } from "../cli/cluster/failing_plugin.ts";
 import { folder } from "../cli/command.ts";
 import { ROOT } from "../source_files.ts";
 import { step } from "./lib/installs.ts";
@@ -119,6 +120,12 @@ interopTest("install: from the tarball", ["istiod"], async (t) => {
   });
 
   await t.step("the example reaches istiod through a receiver", () => exampleToIstiod(pinnace));
+
+  await t.step("a command runs a credential plugin", async () => {
+    await pinnace.write("kubeconfig", FAILING_PLUGIN.kubeconfig);
+    const { stderr } = await pinnace.run(["fleet", "--kubeconfig", "kubeconfig"]);
+    assertStringIncludes(stderr, FAILING_PLUGIN.message);
+  });
 
   await t.step("exit codes, stdin and process substitution pass through", async () => {
     const version = { code: 0, stdout: `pinnace ${VERSION}\n`, stderr: "" };

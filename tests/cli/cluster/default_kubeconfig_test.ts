@@ -48,7 +48,7 @@ Deno.test("default kubeconfig: tests and their processes never see the one in HO
   assertEquals(defaultKubeconfig(), undefined);
   await using child = Process.start({ name: "env", command: "printenv", args: ["KUBECONFIG"] });
   await child.end();
-  assertEquals(child.text, [Deno.env.get("KUBECONFIG")]);
+  assertEquals(child.text, [Deno.env.get("KUBECONFIG")!]);
 });
 
 Deno.test("default kubeconfig: every command merges the files of KUBECONFIG", async () => {

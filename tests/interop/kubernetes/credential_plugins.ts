@@ -29,7 +29,7 @@ async function prepare(s: Scenario, variant: Variant): Promise<string> {
   const reply = { apiVersion: exec.apiVersion, kind: "ExecCredential", status, ...variant.reply };
   await s.folder.write("reply", JSON.stringify(reply));
   await s.folder.write("given", "");
-  return await s.kubeconfig({ cluster: variant.cluster ?? {}, user: { exec, ...variant.user } });
+  return await s.kubeconfig({ cluster: { ...variant.cluster }, user: { exec, ...variant.user } });
 }
 
 /** Another process writes it, because a script that a fork has open for writing cannot start. */
