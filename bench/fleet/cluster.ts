@@ -3,7 +3,11 @@ import { forEachConcurrently } from "../../lib/base/semaphore.ts";
 import { ClusterSiteStore } from "../../lib/receiver/replica/site_store.ts";
 import { ApiClient } from "../../lib/sinks/kubernetes/api/client.ts";
 import { readAccess } from "../../lib/sinks/kubernetes/api/kubeconfig.ts";
-import { ISTIO_RULE, LEASE_RULE } from "../../tests/interop/kubernetes/scenario.ts";
+import {
+  CONFIG_MAP_RULE,
+  ISTIO_RULE,
+  LEASE_RULE,
+} from "../../tests/interop/kubernetes/scenario.ts";
 import { Kube } from "../../tests/interop/lib/kube.ts";
 import type { KubeWrite } from "../../tests/interop/lib/kube_audit.ts";
 import { LEASES, pathOf } from "../../tests/interop/lib/kube_resources.ts";
@@ -36,7 +40,7 @@ export class FleetCluster implements AsyncDisposable {
     await using starting = new AsyncDisposableStack();
     const namespaces = [NAMESPACE, RECEIVER, OTHERS];
     const kube = starting.use(await Kube.start({ namespaces, users: [USER] }));
-    await kube.grant(USER, [ISTIO_RULE, LEASE_RULE, SERVICE_RULE]);
+    await kube.grant(USER, [ISTIO_RULE, LEASE_RULE, SERVICE_RULE, CONFIG_MAP_RULE]);
     const cluster = new FleetCluster(kube, await kube.tokenKubeconfig(USER, RECEIVER));
     using client = new ApiClient(await readAccess({ kubeconfig: kube.kubeconfig }, "/"));
     await storeRecords(sites, new ClusterSiteStore(client, RECEIVER, new AbortController().signal));

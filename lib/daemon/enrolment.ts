@@ -25,8 +25,12 @@ import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
 import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
 import { TUNNEL_PROTOCOL } from "../net/listen/listen_options.ts";
 import { peerChain } from "../net/tls/runtime_handle.ts";
-import type { ClusterSiteStore } from "../receiver/replica/site_store.ts";
 import { StoreError } from "../store/store.ts";
+import { type Applied, appliedOf } from "../enrol/applied.ts";
+import { sourcesUnder } from "../fleet/dns_names.ts";
+import type { SiteContact } from "../model/fleet.ts";
+import type { ReplicaRecords } from "../receiver/replica/records/replica_records.ts";
+import { shortName } from "../fleet/fleet.ts";
 
 export interface EnrolmentOptions {
   /** The base of relative paths. */
@@ -34,14 +38,16 @@ export interface EnrolmentOptions {
   readonly storeFolder: string;
   readonly log: Logger;
   readonly sources: Pick<Sources, "has" | "forget">;
+  readonly contacts: (settings: Settings) => readonly SiteContact[];
   readonly onRulesChanged: () => void;
 }
 
 const READING = "read the site records";
+const CONFIRMING = "confirm revocations";
 
 /** In milliseconds. */
 const MAX_UNREAD = 3000;
-const REPUBLISH_INTERVAL = 60_000;
+const COPY_RETRY_INTERVAL = 5000;
 const RETRY_INTERVAL = 1000;
 const PROFILE_INTERVAL = 5000;
 const FIRST_READ_TIMEOUT = 5000;
@@ -63,8 +69,10 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #rules: readonly SourceRule[] = [];
   #merged = new WeakMap<Settings, Settings>();
   #store: SiteStore | undefined;
-  #cluster: ClusterSiteStore | undefined;
-  #published: { readonly text: string; readonly at: number } | undefined;
+  #replica: ReplicaRecords | undefined;
+  #applied: Applied = {};
+  /** What a single receiver has last confirmed, as JSON. */
+  #confirmed = "{}";
 
   /** `settings` must have `receive.enrol`. */
   constructor(settings: Settings, options: EnrolmentOptions) {
@@ -87,11 +95,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   async start(): Promise<void> {
     const { signal } = this.#abort;
     if (clusterOf(this.#settings) !== undefined) {
-      this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#followCluster(ok));
-      const waiting = AbortSignal.any([signal, this.#firstRead.signal]);
-      await monotonicClock.sleep(FIRST_READ_TIMEOUT, waiting);
-      this.#repeat("publish the receiver's profile", PROFILE_INTERVAL, () => this.#publish());
-      return;
+      return await this.#startReplica();
     }
     const store = new FileSiteStore(this.#options.storeFolder, signal);
     try {
@@ -102,6 +106,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     }
     this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#follow(store, ok));
     this.#repeat("remove a revoked site", RETRY_INTERVAL, () => this.#removeRevoked());
+    this.#repeat(CONFIRMING, RETRY_INTERVAL, () => this.#confirm(store));
   }
 
   /** Takes the settings that can change at run time, such as the namespaces of a sink. */
@@ -147,9 +152,12 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#closeIfRefused(raw);
   }
 
+  /** Close the port first, because a replica then tells the cluster that it holds no site. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
     await Promise.all(this.#tasks);
+    for (const raw of this.#connections.keys()) raw.destroy();
+    await this.#replica?.leave();
   }
 
   /** Runs a step until disposal, with an alert from a failure until it ends or calls `ok`. */
@@ -177,23 +185,29 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
   }
 
-  async #followCluster(ok: () => void): Promise<void> {
-    const { ApiClient } = await import("../sinks/kubernetes/api/client.ts");
-    const { readAccess } = await import("../sinks/kubernetes/api/kubeconfig.ts");
-    const { ClusterSiteStore } = await import("../receiver/replica/site_store.ts");
-    const kubernetes = clusterOf(this.#settings);
-    if (kubernetes === undefined) {
-      throw new Error("the receiver is no longer a replica; restart it");
-    }
-    using client = new ApiClient(await readAccess(kubernetes, this.#options.folder));
-    const namespace = kubernetes.leaseNamespace ?? client.access.namespace;
-    this.#cluster = new ClusterSiteStore(client, namespace, this.#abort.signal);
-    try {
-      await this.#follow(this.#cluster, ok);
-    } finally {
-      this.#cluster = undefined;
-      this.#store = undefined;
-    }
+  async #startReplica(): Promise<void> {
+    const { signal } = this.#abort;
+    const { ReplicaRecords } = await import("../receiver/replica/records/replica_records.ts");
+    const replica = new ReplicaRecords({
+      ...this.#options,
+      settings: () => this.#settings,
+      signal,
+    });
+    this.#replica = replica;
+    this.#repeat(READING, RETRY_INTERVAL, async (ok) => {
+      try {
+        await replica.connect((store) => this.#follow(store, ok));
+      } finally {
+        this.#store = undefined;
+      }
+    });
+    await monotonicClock.sleep(
+      FIRST_READ_TIMEOUT,
+      AbortSignal.any([signal, this.#firstRead.signal]),
+    );
+    this.#repeat("publish the receiver's profile", PROFILE_INTERVAL, () => replica.publish());
+    this.#repeat(CONFIRMING, RETRY_INTERVAL, () => replica.confirm(this.#applied));
+    this.#repeat("copy the site records", COPY_RETRY_INTERVAL, (ok) => replica.keepCopies(ok));
   }
 
   async #follow(store: SiteStore, ok: () => void): Promise<void> {
@@ -209,6 +223,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#roster.update(texts);
     this.#firstRead.abort();
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
+    this.#applied = appliedOf(this.records);
     const { damaged, rules } = this.#roster;
     const message = `a site is refused, because its record is missing or unreadable ` +
       `(${listFirst(damaged, 5)}); ${DAMAGED_HINT}`;
@@ -245,24 +260,26 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     return outcome;
   }
 
-  /** Writes a change at once, and later repairs a profile that an old pod has overwritten. */
-  async #publish(): Promise<void> {
-    const cluster = this.#cluster;
-    if (cluster === undefined) return;
-    const profile = await readProfile(this.#settings, this.#options.folder);
-    const text = JSON.stringify(profile);
-    const at = monotonicClock.now();
-    if (text === this.#published?.text && at - this.#published.at < REPUBLISH_INTERVAL) return;
-    await cluster.writeProfile(profile);
-    this.#published = { text, at };
+  async #confirm(store: FileSiteStore): Promise<void> {
+    const text = JSON.stringify(this.#applied);
+    if (text !== this.#confirmed) await store.writeApplied(this.#applied);
+    this.#confirmed = text;
   }
 
   async #removeRevoked(): Promise<void> {
     const { sources } = this.#options;
-    for (const { source, revoked, credential } of this.#roster.records) {
-      if (!revoked?.remove || credential !== undefined || !sources.has(source)) continue;
-      const { ok, message } = await sources.forget(source);
-      if (!ok) throw new Error(message);
+    const removed = this.records.filter(({ revoked, credential }) =>
+      revoked?.remove && !credential
+    );
+    const due = removed.filter(({ source }) =>
+      sources.has(source) || sources.has(shortName(source))
+    );
+    for (const { source } of due) {
+      for (const name of sourcesUnder(source, this.#options.contacts(this.#settings))) {
+        if (!sources.has(name)) continue;
+        const { ok, message } = await sources.forget(name);
+        if (!ok) throw new Error(message);
+      }
     }
   }
 }

@@ -290,6 +290,7 @@ export class SourceManager implements AsyncDisposable {
     this.#enrolment = new Enrolment(settings, {
       ...this.#sites,
       sources: this.sources,
+      contacts: ({ receive }) => receive ? this.backend.contacts(receive).contacts : [],
       onRulesChanged: () => {
         if (this.#settings === undefined) return;
         this.configureAccess(this.#settings);
@@ -393,11 +394,11 @@ export class SourceManager implements AsyncDisposable {
     this.#warmup[Symbol.dispose]();
     await Promise.all([
       saved,
-      this.#enrolment?.[Symbol.asyncDispose](),
       this.#pulls[Symbol.asyncDispose](),
       this.#tunnels?.[Symbol.asyncDispose](),
       this.#listener[Symbol.asyncDispose](),
     ]);
+    await this.#enrolment?.[Symbol.asyncDispose]();
     await this.#validator[Symbol.asyncDispose]();
     await this.sources[Symbol.asyncDispose]();
   }

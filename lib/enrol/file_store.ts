@@ -3,11 +3,19 @@ import { join } from "node:path";
 import { systemClock } from "../base/clock.ts";
 import { readSmallFile } from "../base/small_file.ts";
 import { disk } from "../store/file_system.ts";
+import { type Applied, appliedSchema } from "./applied.ts";
 import { EnrolError } from "./error.ts";
-import { MAX_RECORD, type RecordTexts, type SiteStore, type TextEdit } from "./record.ts";
+import {
+  MAX_RECORD,
+  parseJson,
+  type RecordTexts,
+  type SiteStore,
+  type TextEdit,
+} from "./record.ts";
 import { inheritOwner, replaceFile } from "./replace_file.ts";
 
 const AUTHORITY_FILE = "enrolment-ca.pem";
+const APPLIED_FILE = "applied.json";
 
 /** In milliseconds. */
 const POLL_INTERVAL = 500;
@@ -71,6 +79,14 @@ export class FileSiteStore implements SiteStore {
 
   writeAuthority(pem: string, { replace }: { readonly replace: boolean }): Promise<void> {
     return this.#edit(AUTHORITY_FILE, (old) => replace ? pem : old ?? pem);
+  }
+
+  async readApplied(): Promise<Applied | undefined> {
+    return parseJson(appliedSchema, await this.#read(APPLIED_FILE) ?? "");
+  }
+
+  writeApplied(applied: Applied): Promise<void> {
+    return this.#edit(APPLIED_FILE, () => JSON.stringify(applied));
   }
 
   async #edit(name: string, change: TextEdit): Promise<void> {

@@ -14,6 +14,7 @@ import type { DeadBackend } from "../model/tunnel.ts";
 import { DROPPED_RENEWAL, hasDroppedRenewal } from "./dropped_renewal.ts";
 import { errorsFirst } from "./report.ts";
 import { SharedHostIndex } from "./shared_hosts.ts";
+import { sourcesUnder } from "./dns_names.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
 export interface EnrolledSite {
@@ -26,12 +27,18 @@ export interface EnrolledSite {
 /** `now` is the wall clock, in milliseconds since the epoch. */
 export function buildFleet(
   contacts: readonly SiteContact[],
-  records: readonly EnrolledSite[],
+  stored: readonly EnrolledSite[],
   now: number,
   incomplete?: string,
   shared: readonly SharedHost[] = [],
 ): Fleet {
   const contactOf = new Map(contacts.map((contact) => [contact.source, contact]));
+  // An edge with a DNS name has one row, although its revocation is stored under a SPIFFE ID.
+  const records = stored.flatMap((record) => {
+    if (!record.revoked || record.credential || record.invitation) return record;
+    const seen = sourcesUnder(record.source, contacts).filter((source) => contactOf.has(source));
+    return seen.length === 0 ? record : seen.map((source) => ({ ...record, source }));
+  });
   const recordOf = new Map(records.map((record) => [record.source, record]));
   // A row for a mistyped `revoke` would suggest that a site has been cut off.
   const enrolled = records.filter((one) =>

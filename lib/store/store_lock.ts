@@ -77,6 +77,16 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
   }
 }
 
+/** Whether it is certain that no process holds the store. */
+export function isStoreFree(folder: string): boolean {
+  try {
+    using file = Deno.openSync(join(folder, "lock"));
+    return file.tryLockSync(false);
+  } catch (error) {
+    return error instanceof Deno.errors.NotFound;
+  }
+}
+
 /** Returns whether the lock was acquired, or an error message if locking is unsupported. */
 async function tryLock(file: Deno.FsFile): Promise<boolean | string> {
   try {

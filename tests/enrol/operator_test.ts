@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { pinnace } from "../cli/command.ts";
 import { InProcess } from "../cli/in_process.ts";
-import { Bench, succeeds } from "../interop/enrolment/bench.ts";
+import { Bench, fails, succeeds } from "../interop/enrolment/bench.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { fullTest } from "../scale.ts";
@@ -71,6 +71,7 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
         /^warning: NO KNOWN SITE WAS CUT OFF.*\n.*did you mean fra, which is NOT/,
       );
     }
+    await fails(/not a known site/, "revoke", "far", "--wait", ...config);
     await logged(receiver, /site revoked.*edge\/far/);
     assertNotMatch(await fleet(), /revoked/);
     assertMatch(await succeeds("sites", "list", ...config), /far: revoked, but no known site/);
@@ -89,8 +90,42 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
     assertMatch(await succeeds("revoke", "lisbon", ...config), /^Revoked/);
   });
 
+  await t.step("--remove covers an edge with a DNS name", async () => {
+    const name = "till.example.org";
+    await init("till", "edge", "till", "--receiver", `127.0.0.1:${port}`);
+    await succeeds(
+      "certs",
+      "issue",
+      root.at("till/tls"),
+      name,
+      "--client",
+      "--force",
+      "--ca",
+      root.at("ca"),
+    );
+    await bench.edit("till/pinnace.yaml", /^services:.*/ms, "services: []\n");
+    await bench.edit("receiver/pinnace.yaml", /source: *"?spiffe:[^\s,]+/, 'source: "*"');
+    await using till = new InProcess(bench.config("till"));
+    const contacts = () => bench.read("receiver/data/fleet.state");
+    await till.expect("its contact is saved", async () => (await contacts()).includes(name));
+    await succeeds("revoke", name, "--remove", "--wait", ...config);
+    const isGone = async () => !(await succeeds("sources", "list", ...config)).includes(name);
+    await till.expect("it is forgotten", isGone);
+    assertMatch(await fleet(name), /State: +revoked/);
+  });
+
+  await t.step("--wait fails with a store that the receiver does not use", async () => {
+    const store = ["--store", root.at("other")];
+    await Deno.mkdir(root.at("other/snapshots"), { recursive: true });
+    await bench.invite("fra", ...store);
+    await fails(/no receiver uses the store/, "revoke", "fra", "--wait", ...store, ...config);
+  });
+
   await t.step("a revoked edge logs the refusal and the remedy", async () => {
-    assertMatch(await succeeds("revoke", "fra", ...config), /^Revoked/);
+    assertMatch(
+      await succeeds("revoke", "fra", "--wait", ...config),
+      /^Revoked.*No receiver holds/s,
+    );
     await logged(edge, /WARN.*receiver refused this edge: .* is revoked.*invite.*join --force/);
     assertMatch(await bench.check("fra"), /is revoked.*`pinnace invite` at the receiver/);
     await shows(/State: +revoked/);

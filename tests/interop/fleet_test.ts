@@ -11,6 +11,7 @@ import {
   A,
   B,
   C,
+  CONFIG_MAP_RULE,
   ISTIO_RULE,
   LEASE_RULE,
   runScenarios,
@@ -58,7 +59,7 @@ async function replicasAgree(s: Scenario): Promise<void> {
     }),
   );
   const alerts = { webhook: `http://127.0.0.1:${webhook.addr.port}/` };
-  await s.kube.grant(s.name, [{
+  await s.kube.grant(s.name, [CONFIG_MAP_RULE, {
     apiGroups: [""],
     resources: ["secrets"],
     verbs: ["get", "create"],

@@ -24,6 +24,7 @@ import {
 } from "./lib/releases.ts";
 import { slowClaim } from "./kubernetes/failover.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
+import { SITE_RECORDS } from "./kubernetes/site_records.ts";
 
 async function oldEdge(s, release) {
   const { sink } = await startReplica(s, "new");
@@ -195,7 +196,7 @@ async function mixedTunnels(s, release) {
   await world.serves(current, "web", "a@2");
 }
 
-const scenarios = { ...LIVENESS };
+const scenarios = { ...LIVENESS, ...SITE_RECORDS };
 for (const release of TUNNEL_RELEASES) {
   Object.assign(scenarios, {
     [`sites, shared hosts and tunnel ports of ${release} are taken over`]: (s) =>

@@ -28,7 +28,7 @@ export async function showFleet(name: string | undefined, flags: FleetFlags): Pr
   return read === EXIT.ok ? printed : read;
 }
 
-async function fetchFleet(options: Located): Promise<Fleet> {
+export async function fetchFleet(options: Located): Promise<Fleet> {
   const body = await requestAdmin(options, "/api/v1/fleet").catch((error) => {
     if (!(error instanceof AdminError)) throw error;
     if (error.status === "none" && options.origin === "default") {

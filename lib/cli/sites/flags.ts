@@ -8,6 +8,8 @@ import type { GrantFlags } from "./grants.ts";
 import type { InviteFlags } from "./invite.ts";
 import type { JoinFlags } from "./join.ts";
 import type { ReceiverFlags } from "./receiver.ts";
+import type { RevokeFlags } from "./revoke/revoke.ts";
+import { timeoutOf } from "../status/flags.ts";
 
 const CONFIG = "--config receiver/pinnace.yaml";
 
@@ -69,13 +71,18 @@ function addGrant(program: Command, exit: Exit): void {
 function addRevoke(program: Command, exit: Exit): void {
   const command = withExamples(
     program.command("revoke").description("Refuse all keys and invitations of a site"),
-    ["Cut off a site, and keep its services", `revoke fra ${CONFIG}`],
+    ["Cut off a site, and keep its services", `revoke fra --wait ${CONFIG}`],
     ["Also delete its objects from the cluster", "revoke fra --remove --context prod"],
   ).argument("<name>", "Name or SPIFFE ID of the site");
   addReceiverOptions(command).option("--remove", "Also delete the site's objects")
-    .action(async (name: string, flags: ReceiverFlags) =>
-      exit(await (await import("./manage.ts")).revoke(name, flags))
-    );
+    .option("--wait", "Exit 0 only once no receiver holds the site's connections")
+    .option("--timeout <duration>", "With --wait: exit 1 after this time (default: 2m)", timeoutOf)
+    .action(async (name: string, flags: RevokeFlags) => {
+      if (flags.timeout !== undefined && !flags.wait) {
+        command.error("error: --timeout needs --wait");
+      }
+      exit(await (await import("./revoke/revoke.ts")).revoke(name, flags));
+    });
 }
 
 function addSites(program: Command, exit: Exit): void {

@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
 import { defaultStore, isFolder } from "../../daemon/config/store_path.ts";
+import { withRemedy } from "../../enrol/error.ts";
 import { FileSiteStore } from "../../enrol/file_store.ts";
 import { type Profile, readProfile } from "../../enrol/profile.ts";
 import { type SiteStore, sourceOf, sourceSchema } from "../../enrol/record.ts";
@@ -9,7 +10,7 @@ import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { Settings } from "../../model/settings.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
 import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
-import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
+import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
 import {
   ClusterError,
   type Connection,
@@ -54,7 +55,10 @@ export function withReceiver(
 ): Promise<number> {
   return reportErrors(async (screens) => {
     try {
-      await open(flags, defaults, (receiver) => action(receiver, screens));
+      await open(flags, defaults, async (receiver) => {
+        await action(receiver, screens);
+        await warnOfMissingCopy(receiver.store, screens);
+      });
     } catch (error) {
       if (error instanceof NoClusterError) {
         throw new ArgumentError(error.message, "for a single receiver, pass its --config");
@@ -68,6 +72,14 @@ export function withReceiver(
       throw new SetupError(`cannot use the site records: ${error.message}`, hint);
     }
   });
+}
+
+async function warnOfMissingCopy(store: SiteStore, { err }: Screens): Promise<void> {
+  if (!(store instanceof ClusterSiteStore) || store.copyFailure === undefined) return;
+  const reason = withRemedy(store.copyFailure);
+  await err.write(
+    linesToText([`warning: the change is stored, but its copy is left to the replicas: ${reason}`]),
+  );
 }
 
 /** Returns the source name for a site's name or SPIFFE ID. */

@@ -11,7 +11,7 @@ import type { WaitOptions } from "./wait.ts";
 type StatusFlags = Partial<StatusOptions & WaitOptions & { readonly wait: boolean }>;
 
 /** In milliseconds. */
-const TIMEOUT = { default: 120_000, max: 86_400_000 };
+export const TIMEOUT = { default: 120_000, max: 86_400_000 };
 
 export function addStatusCommand(program: Command, exit: Exit): void {
   const command: Command = program.command("status");
@@ -53,7 +53,7 @@ export function addStatusCommand(program: Command, exit: Exit): void {
   );
 }
 
-function timeoutOf(text: string): number {
+export function timeoutOf(text: string): number {
   const ms = text === "0" ? 0 : parseDuration(text);
   if (ms !== undefined && ms <= TIMEOUT.max) return ms;
   throw new InvalidArgumentError("Expected a duration with a unit, such as 30s or 5m, up to 24h.");

@@ -4,31 +4,22 @@
  * chart upgrade or GitOps sync replaces it.
  */
 import { monotonicClock } from "../../base/clock.ts";
-import { EnrolError } from "../../enrol/error.ts";
 import { type Profile, profileSchema } from "../../enrol/profile.ts";
 import { parseJson, type RecordTexts, type SiteStore, type TextEdit } from "../../enrol/record.ts";
 import type { ApiClient, ApiRequest } from "../../sinks/kubernetes/api/client.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
+import { type ApiObject, LEASE, Resources } from "../../sinks/kubernetes/api/resources.ts";
+import { digestLease, SiteCopies } from "./records/copies.ts";
 import {
-  type ApiObject,
-  LEASE,
-  Resources,
-  type Scope,
-} from "../../sinks/kubernetes/api/resources.ts";
+  LABEL,
+  leaseContent,
+  Objects,
+  SHARED_NAME,
+  textOf,
+  undefinedIfMissing,
+} from "./records/objects.ts";
 
-const LABEL = "pinnace/enrolment";
-const ANNOTATION = "pinnace/record";
-
-/** The name of the Secret, and of the Lease with the receiver's profile. */
-const SHARED_NAME = "pinnace-enrolment";
 const SECRET_KEY = "enrolment-ca.pem";
-
-/** Attempts at a write that conflicts with others. */
-const MAX_ATTEMPTS = 10;
-
-function entryOf({ metadata }: ApiObject): [id: string, text: string] {
-  return [metadata.name, metadata.annotations?.[ANNOTATION] ?? ""];
-}
 
 /** Returns the namespaces in which a receiver has published its profile. */
 export async function receiverNamespaces(
@@ -41,52 +32,70 @@ export async function receiverNamespaces(
 
 export class ClusterSiteStore implements SiteStore {
   readonly place: string;
-  readonly #resources: Resources;
-  readonly #scope: Scope;
-  readonly #leases: string;
+  readonly copies: SiteCopies;
+  /** Why the last edit, which is stored all the same, has not reached its copy. */
+  copyFailure: unknown;
+  readonly #leases: Objects;
   readonly #secrets: string;
   readonly #signal: AbortSignal;
 
   constructor(client: ApiClient, namespace: string, signal: AbortSignal) {
     this.place = `the namespace ${namespace}`;
-    this.#resources = new Resources(client);
-    this.#scope = { kind: LEASE, namespace, labelSelector: `${LABEL}=site` };
-    this.#leases = this.#resources.path(this.#scope);
+    const scope = { kind: LEASE, namespace, labelSelector: `${LABEL}=site` };
+    this.#leases = new Objects(new Resources(client), scope, signal);
+    this.copies = new SiteCopies(this.#leases);
     this.#secrets = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
     this.#signal = signal;
   }
 
   async list(): Promise<RecordTexts> {
-    return new Map((await this.#resources.list(this.#scope, {}, entryOf, this.#signal)).objects);
+    return new Map(await this.#leases.list((lease) => [lease.metadata.name, textOf(lease)]));
   }
 
   async *follow(): AsyncGenerator<RecordTexts> {
+    const { resources, scope } = this.#leases;
+    const read = (lease: ApiObject) => ({ ...digestLease(lease), text: textOf(lease) });
     let texts = new Map<string, string>();
-    const events = this.#resources.follow(this.#scope, entryOf, monotonicClock, this.#signal);
-    for await (const event of events) {
-      if (event.type === "listed") texts = new Map(event.objects);
-      else if (event.type === "deleted") texts.delete(event.object[0]);
-      else texts.set(...event.object);
+    for await (const event of resources.follow(scope, read, monotonicClock, this.#signal)) {
+      this.copies.observe(event);
+      if (event.type === "listed") texts = new Map(event.objects.map(({ id, text }) => [id, text]));
+      else if (event.type === "deleted") texts.delete(event.object.id);
+      else texts.set(event.object.id, event.object.text);
       yield texts;
     }
   }
 
-  edit(id: string, change: TextEdit): Promise<void> {
-    return this.#edit(id, "site", change);
+  async edit(id: string, change: TextEdit): Promise<void> {
+    let isChanged = false;
+    await this.#leases.edit(id, async (found) => {
+      // After a restore, the write conflicts and is repeated with the restored Lease.
+      const lease = found ?? await this.#restored(id);
+      const before = lease && textOf(lease);
+      const text = await change(before);
+      isChanged = text !== before;
+      return isChanged ? leaseContent("site", text) : undefined;
+    });
+    if (!isChanged) return;
+    this.copyFailure = await this.copies.reconcile(id).catch((error) => this.copies.explain(error));
   }
 
   async readProfile(): Promise<Profile | undefined> {
-    const lease = await this.#find<ApiObject>(`${this.#leases}/${SHARED_NAME}`);
-    return lease && parseJson(profileSchema, entryOf(lease)[1]);
+    const lease = await this.#leases.find(SHARED_NAME);
+    return lease && parseJson(profileSchema, textOf(lease));
   }
 
-  writeProfile(profile: Profile): Promise<void> {
-    return this.#edit(SHARED_NAME, "receiver", () => JSON.stringify(profile));
+  async writeProfile(profile: Profile): Promise<void> {
+    const text = JSON.stringify(profile);
+    await this.#leases.edit(
+      SHARED_NAME,
+      (lease) => lease && textOf(lease) === text ? undefined : leaseContent("receiver", text),
+    );
   }
 
   async readAuthority(): Promise<string | undefined> {
     const path = `${this.#secrets}/${SHARED_NAME}`;
-    const secret = await this.#find<{ data?: Record<string, string> }>(path);
+    const secret = await this.#call<{ data?: Record<string, string> }>({ path })
+      .catch(undefinedIfMissing);
     return secret && atob(secret.data?.[SECRET_KEY] ?? "");
   }
 
@@ -102,44 +111,17 @@ export class ClusterSiteStore implements SiteStore {
     }
   }
 
-  /**
-   * The write carries the version that was read, so only one of two racing writers succeeds.
-   * https://kubernetes.io/docs/reference/using-api/api-concepts/#updates-to-existing-resources
-   */
-  async #edit(name: string, role: string, change: TextEdit): Promise<void> {
-    const path = `${this.#leases}/${name}`;
-    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const lease = await this.#find<ApiObject>(path);
-      const before = lease && entryOf(lease)[1];
-      const text = await change(before);
-      if (text === before) return;
-      const metadata = {
-        ...lease?.metadata,
-        name,
-        labels: { ...lease?.metadata.labels, [LABEL]: role },
-        annotations: { ...lease?.metadata.annotations, [ANNOTATION]: text },
-      };
-      const target = lease ? { method: "PUT", path } : { method: "POST", path: this.#leases };
-      try {
-        await this.#call({ ...target, body: { metadata } });
-        return;
-      } catch (error) {
-        if (!hasStatus(error, 409)) throw error;
-      }
-    }
-    throw new EnrolError(`the Lease ${name} in ${this.place} keeps changing`, "try again");
-  }
-
-  async #find<T>(path: string): Promise<T | undefined> {
+  /** A new record must not take the place of a lost one, which may hold a revocation. */
+  async #restored(id: string): Promise<ApiObject | undefined> {
     try {
-      return await this.#call<T>({ path });
+      await this.copies.reconcile(id);
     } catch (error) {
-      if (hasStatus(error, 404)) return undefined;
-      throw error;
+      if (!hasStatus(error, 403)) throw error;
     }
+    return await this.#leases.find(id);
   }
 
   #call<T>(request: ApiRequest): Promise<T> {
-    return this.#resources.client.call<T>(request, this.#signal);
+    return this.#leases.resources.client.call<T>(request, this.#signal);
   }
 }

@@ -31,4 +31,9 @@ export async function keepsNewGrants(): Promise<void> {
 
   const listed = await succeeds("sites", "list", ...config);
   assertStringIncludes(listed, [...host, ...NEW_GRANTS].join(" "));
+
+  await succeeds("revoke", "fra", "--wait", ...config);
+  assertStringIncludes(await bench.check("fra"), "is revoked");
+  await receiver[Symbol.asyncDispose]();
+  await succeeds("revoke", "fra", "--wait", "--timeout", "0", ...config);
 }

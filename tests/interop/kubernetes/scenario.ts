@@ -31,6 +31,12 @@ export const ISTIO_RULE: PolicyRule = {
   verbs: WRITE_VERBS,
 };
 
+export const CONFIG_MAP_RULE: PolicyRule = {
+  apiGroups: [""],
+  resources: ["configmaps"],
+  verbs: ["get", "list", "watch", "create", "update"],
+};
+
 export const LEASE_RULE: PolicyRule = {
   apiGroups: ["coordination.k8s.io"],
   resources: ["leases"],

@@ -122,6 +122,11 @@ export function abandoned(record: TunnelRecord, at: string): TunnelRecord {
   };
 }
 
+/** Returns the instance that {@link abandoned} has named. 0.3.0 stores the same words. */
+export function abandonedBy({ lastError }: TunnelStatus): string | undefined {
+  return /^the replica (.*) has stopped, or cannot reach/.exec(lastError?.message ?? "")?.[1];
+}
+
 function leaseWith(name: string, role: string, content: object, version?: string): LeaseObject {
   return {
     metadata: {

@@ -34,7 +34,7 @@ export interface ApiObject {
 
 /** The objects of one kind in one namespace, or in all if `namespace` is empty. */
 export interface Scope {
-  /** An Istio kind, {@link SERVICE} or {@link LEASE}. */
+  /** An Istio kind, {@link SERVICE}, {@link CONFIG_MAP} or {@link LEASE}. */
   readonly kind: string;
   readonly namespace: string;
   readonly labelSelector?: string;
@@ -47,6 +47,7 @@ export type WatchEvent<T> =
 /** The core kind, of which only the names and selectors are read. */
 export const SERVICE = "Service";
 export const LEASE = "Lease";
+export const CONFIG_MAP = "ConfigMap";
 
 const PAGE_SIZE = 250;
 
@@ -98,7 +99,7 @@ export class Resources {
   }
 
   path({ kind, namespace }: Scope, apiVersion: string = this.apiVersion(kind)): string {
-    const base = `/${kind === SERVICE ? "api" : "apis"}/${apiVersion}`;
+    const base = `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}`;
     return `${base}${namespace && `/namespaces/${encodeURIComponent(namespace)}`}/${
       pluralOf(kind)
     }`;
@@ -241,6 +242,7 @@ export class Resources {
 /** Returns the name of a kind in URLs and RBAC rules. */
 export function pluralOf(kind: string): string {
   if (kind === LEASE) return "leases";
+  if (kind === CONFIG_MAP) return "configmaps";
   return kind === SERVICE ? "services" : kindByName(kind)!.collection.split("/").at(-1)!;
 }
 
@@ -250,7 +252,7 @@ export function resourceNameOf(kind: string): string {
 }
 
 function apiVersions(kind: string): readonly string[] {
-  if (kind === SERVICE) return ["v1"];
+  if (kind === SERVICE || kind === CONFIG_MAP) return ["v1"];
   if (kind === LEASE) return ["coordination.k8s.io/v1"];
   const { group, versions } = kindByName(kind)!;
   return versions.map((version) => `${group}/${version}`);

@@ -130,6 +130,9 @@ TrafficExtension: istio/extensions/v1alpha1/trafficextensions
   resources: [secrets]
   resourceNames: [pinnace-enrolment]
   verbs: [get]
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [get, list, watch, create, update]
 {{- end }}
 {{- if include "receiver.isAmbient" . }}
 - apiGroups: [security.istio.io]

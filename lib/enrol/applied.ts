@@ -1,0 +1,31 @@
+/** The revocations that a receiver has applied, which it publishes for `revoke --wait`. */
+import * as z from "zod";
+import { sha256, type SiteRecord } from "./record.ts";
+
+/** Only recent revocations are waited for. This many take 33 KB. */
+const MAX_APPLIED = 1000;
+
+/** The time of each revocation, by a digest of the site's name. */
+export const appliedSchema = z.record(z.string(), z.int());
+
+export type Applied = z.output<typeof appliedSchema>;
+
+export interface Revocation {
+  readonly source: string;
+  /** In milliseconds since the epoch. It grows with each revocation of the site. */
+  readonly at: number;
+}
+
+function keyOf(source: string): string {
+  return sha256(source).slice(0, 16);
+}
+
+export function appliedOf(records: readonly SiteRecord[]): Applied {
+  const all = records.flatMap(({ source, revoked }) => revoked ? { source, at: revoked.at } : []);
+  const latest = all.sort((a, b) => b.at - a.at).slice(0, MAX_APPLIED);
+  return Object.fromEntries(latest.map(({ source, at }) => [keyOf(source), at]));
+}
+
+export function hasApplied(applied: Applied | undefined, { source, at }: Revocation): boolean {
+  return (applied?.[keyOf(source)] ?? 0) >= at;
+}
