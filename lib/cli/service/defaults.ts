@@ -3,7 +3,11 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { escapeControls } from "../../base/display.ts";
-import { type InstalledService, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
+import {
+  type InstalledService,
+  SERVICE_ENVIRONMENT,
+  SERVICE_STORE,
+} from "../../daemon/config/installed_service.ts";
 import { print } from "../output/terminal.ts";
 import { commandPath } from "../strict_command.ts";
 import { loadServiceEnvironment } from "./environment.ts";
@@ -35,17 +39,22 @@ export async function applyServiceDefaults(
 
   const words = [...Object.values(command.opts()), ...command.args].flat();
   if (!words.some((word) => names(word, service.config))) return;
-  if (existsSync(service.config)) loadServiceEnvironment();
+  if (maySeeConfig()) loadServiceEnvironment();
   else await print("note: reading the service's configuration needs sudo\n", Deno.stderr);
 }
 
 function selectService(command: Command, { config, admin }: InstalledService): void {
-  // The configuration is more current, but only root and the service's group can see it.
-  if (hasOption(command, "--config") && existsSync(config)) {
+  // The configuration is more current than the recorded address.
+  if (hasOption(command, "--config") && maySeeConfig()) {
     command.setOptionValue("config", config);
   } else if (admin !== undefined) {
     command.setOptionValue("admin", admin).setOptionValue("store", SERVICE_STORE);
   }
+}
+
+/** Only root and the service's group can look into its folder. */
+function maySeeConfig(): boolean {
+  return existsSync(SERVICE_ENVIRONMENT);
 }
 
 function hasOption(command: Command, flag: string): boolean {

@@ -11,8 +11,9 @@ import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { settingsSchema } from "../../config/settings/schema.ts";
 import { formsOf, schemasAt, traitsOf } from "../../config/settings/traits.ts";
 import { isFolder } from "../../daemon/config/store_path.ts";
+import { sparePathOf } from "../../enrol/site_files.ts";
 import type { Settings } from "../../model/settings.ts";
-import { hasEnrolledCertificate } from "../../net/tls/enrolled.ts";
+import { mayBeEnrolled } from "../../net/tls/enrolled.ts";
 import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
@@ -141,8 +142,10 @@ export async function renewedFiles({ result, folder }: ReadConfig): Promise<stri
   const paths: string[] = [];
   for (const { tls } of result.settings!.sinks) {
     const found = tls && expandTlsFiles(tls.files, { folder });
-    if (!found?.ok || !await hasEnrolledCertificate(found.files)) continue;
-    paths.push(...Object.values(tlsPaths(found.files)));
+    if (!found?.ok || !await mayBeEnrolled(found.files)) continue;
+    const files = tlsPaths(found.files);
+    paths.push(...Object.values(files));
+    if (files.ca !== undefined) paths.push(sparePathOf(files.ca));
   }
   return paths;
 }
