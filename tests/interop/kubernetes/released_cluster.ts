@@ -49,6 +49,7 @@ export async function startEnrollingReplica(
   s: Scenario,
   sites: Sites,
   launcher?: Launcher,
+  server?: string,
 ): Promise<Instance> {
   const { namespace, receive } = sites;
   const secrets = { apiGroups: [""], resources: ["secrets"], verbs: ["get", "create"] };
@@ -56,7 +57,9 @@ export async function startEnrollingReplica(
   const user = { token: s.kube.credentials.token(s.limitedUser) };
   const kubeconfig = await s.kubeconfig({ user });
   sites.receiverFlags = ["--kubeconfig", kubeconfig, "--receiver-namespace", namespace];
-  const sinks = [await s.limitedSink({ leaseNamespace: namespace })];
+  const sinks = [
+    await s.sink({ user, ...(server && { cluster: { server } }) }, { leaseNamespace: namespace }),
+  ];
   return await startReplica(s, "replica", { sinks, receive }, launcher);
 }
 

@@ -89,7 +89,8 @@ async function restored(s: Scenario): Promise<void> {
 async function besideOldReplica(s: Scenario): Promise<void> {
   const sites = await Sites.create(s.stack, s.name, { receiver: "0.3.0" });
   await s.kube.grant(s.limitedUser, [CONFIG_MAP_RULE], s.name);
-  await startEnrollingReplica(s, sites, releaseLaunch("0.3.0"));
+  const oldProxy = s.stack.use(await ApiProxy.start(s.kube));
+  await startEnrollingReplica(s, sites, releaseLaunch("0.3.0"), oldProxy.url);
   const proxy = s.stack.use(await ApiProxy.start(s.kube));
   const user = { token: s.kube.credentials.token(s.limitedUser) };
   const sinks = [await s.sink({ user, cluster: { server: proxy.url } })];
@@ -104,6 +105,10 @@ async function besideOldReplica(s: Scenario): Promise<void> {
   await until("the profile is back", () => succeeds("sites", "list", ...sites.receiverFlags));
 
   const revoke = ["revoke", "fra", "--wait", ...sites.receiverFlags];
+  const held = oldProxy.delay(({ url }) => url.search.includes("enrolment"));
+  oldProxy.cutWatches();
+  await fails(/STILL BE CONNECTED/, ...revoke, "--timeout", "3s");
+  held.release();
   const reconnect = proxy.fail();
   await fails(/STILL BE CONNECTED.*\n.*replica current has not/, ...revoke, "--timeout", "2s");
   reconnect();

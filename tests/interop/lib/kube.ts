@@ -146,9 +146,10 @@ export class Kube implements AsyncDisposable {
   }
 
   /** Requests a token for an existing service account, as the kubelet does for a pod. */
-  async serviceAccountToken(namespace: string, name: string): Promise<string> {
+  async serviceAccountToken(namespace: string, name: string, pod?: string): Promise<string> {
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}/token`;
-    const answer = await this.request<{ status: { token: string } }>("POST", path, { spec: {} });
+    const spec = { boundObjectRef: pod && { apiVersion: "v1", kind: "Pod", name: pod } };
+    const answer = await this.request<{ status: { token: string } }>("POST", path, { spec });
     return answer.status.token;
   }
 

@@ -203,7 +203,7 @@ async function writeVolumes(kube: Kube, pod: PodObject, root: string): Promise<v
 
 async function filesOf(
   kube: Kube,
-  { metadata: { namespace }, spec }: PodObject,
+  { metadata: { namespace, name: pod }, spec }: PodObject,
   { name, configMap, secret, projected }: Volume,
 ): Promise<Readonly<Record<string, string>>> {
   const read = async (path: string) => {
@@ -216,7 +216,7 @@ async function filesOf(
     return Object.fromEntries(Object.entries(data).map(([file, text]) => [file, atob(text)]));
   }
   if (projected === undefined) throw new Error(`volume ${name} has an unsupported type`);
-  const token = await kube.serviceAccountToken(namespace, spec.serviceAccountName);
+  const token = await kube.serviceAccountToken(namespace, spec.serviceAccountName, pod);
   return { token, namespace, "ca.crt": kube.credentials.ca };
 }
 

@@ -13,6 +13,7 @@ import type { Revocation } from "../../../enrol/applied.ts";
 import { editRecord, isKnownSite } from "../../../enrol/record.ts";
 import { sourcesUnder } from "../../../fleet/dns_names.ts";
 import { listContacts } from "../../../receiver/replica/directory.ts";
+import { hasStatus } from "../../../sinks/kubernetes/api/errors.ts";
 import { linesToText, SetupError } from "../../certs/setup_error.ts";
 import { TIMEOUT } from "../../status/flags.ts";
 import {
@@ -99,12 +100,13 @@ function pendingAt(
   return () => pendingAtSingle(single, revocation);
 }
 
-/** Returns the names under which the site has written to the cluster. */
+/** Returns the names under which the site has written. Finding a DNS name needs `list` on Leases. */
 async function ownersOf(
   source: string,
   { resources, target, signal }: Connection,
 ): Promise<string[]> {
-  const contacts = await listContacts(resources.client, target.leaseNamespace!, signal);
+  const contacts = await listContacts(resources.client, target.leaseNamespace!, signal)
+    .catch((error) => hasStatus(error, 403) ? [] : Promise.reject(error));
   return sourcesUnder(source, contacts);
 }
 
