@@ -121,6 +121,12 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
       "",
       hasConfig ? "Start it:" : "Add your services to that file, under `services`, and start it:",
       `  ${plainCommand("--config", path)}`,
+      ...Deno.build.os === "linux"
+        ? [
+          "Or install it, with this key, as a systemd service:",
+          `  sudo ${plainCommand("service", "install", "--config", path)}`,
+        ]
+        : [],
     ]));
   });
 }
