@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
+import { BACKDATE } from "../../model/certificate_expiry.ts";
 import { ISSUE_HINT } from "../../net/tls/tls_files.ts";
 import { CONFIG_FILE } from "../init/defaults.ts";
 import {
@@ -13,7 +14,7 @@ import {
   readAuthority,
   useCaHint,
 } from "./authority.ts";
-import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "./defaults.ts";
+import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS, DAY } from "./defaults.ts";
 import { casNear, tlsFolderAt } from "./locate.ts";
 import { parseNames } from "./names.ts";
 import { readCertificates } from "./pem_files.ts";
@@ -126,7 +127,6 @@ export function renew(
   now = Date.now(),
 ): Promise<number> {
   return reportErrors(async ({ out }) => {
-    const { days = CERTIFICATE_DAYS } = flags;
     const unique = new Map(folders.map(tlsFolderAt).map((one) => [realPath(one), one]));
     const renewals = [];
     const foundCas = new Set<string>();
@@ -143,6 +143,7 @@ export function renew(
       const ca = authorities.get(found) ??
         await readAuthority(found === undefined ? flags : { ca: found }, now, hints);
       authorities.set(found, ca);
+      const days = flags.days ?? Math.max(CERTIFICATE_DAYS, lifetimeInDays(old!));
       renewals.push(await prepareRenewal(ca, folder, old!, days, now));
     }
     await writeFiles(renewals.flatMap(({ files }) => files));
@@ -152,6 +153,10 @@ export function renew(
       "If the folder is used on another machine, copy tls.crt there. No restart is needed.",
     ]));
   });
+}
+
+function lifetimeInDays({ validFrom, validTo }: X509Certificate): number {
+  return Math.round((Date.parse(validTo) - Date.parse(validFrom) - BACKDATE) / DAY);
 }
 
 /** Returns the folder of a nearby CA that signed `leaf`, the certificate in `folder`. */

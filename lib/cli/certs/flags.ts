@@ -52,10 +52,10 @@ export function addCertsCommands(program: Command, exit: Exit): void {
 
   const renew = withExamples(
     certs.command("renew").description("Renew certificates, keeping their keys and names"),
-    ["Renew two certificates for a year", "certs renew receiver/tls fra/tls"],
+    ["Renew two certificates", "certs renew receiver/tls fra/tls"],
     ["With a CA in another folder", "certs renew tls/edge --ca /secure/ca --days 90"],
   ).argument("<dir...>", "TLS folders, or folders from `init`", allNotEmpty);
-  addCaOptions(renew).addOption(daysOption(CERTIFICATE_DAYS))
+  addCaOptions(renew).addOption(daysOption(`as before, at least ${CERTIFICATE_DAYS}`))
     .action(async (folders: string[], flags: RenewFlags) =>
       exit(await (await import("./certs.ts")).renew(folders, flags))
     );
@@ -90,7 +90,7 @@ function allNotEmpty(text: string, before?: readonly string[]): string[] {
   return collect(notEmpty(text), before);
 }
 
-function daysOption(byDefault: number): Option {
+function daysOption(byDefault: number | string): Option {
   return new Option("--days <number>", `Lifetime in days (default: ${byDefault})`).argParser(
     (text) => {
       const days = /^\d+$/.test(text) ? Number(text) : 0;

@@ -85,6 +85,17 @@ Deno.test("certs: a certificate never outlives its CA", async () => {
   assertEquals([edge.notAfter, edge.issuer], [ca.notAfter, '#a "b", c\\']);
 });
 
+Deno.test("certs: only --days makes a renewal shorten a long lifetime", async () => {
+  await using root = await TempFolder.create();
+  const [folder, ca] = [root.at("tls"), ["--ca", root.at("ca")]];
+  await succeeds("certs", "ca", root.at("ca"));
+  await succeeds("certs", "issue", folder, "a.example.org", "--server", "--days", "3000", ...ca);
+  await succeeds("certs", "renew", folder, ...ca);
+  assertMatch(await succeeds("certs", "show", folder), /in 3,?000 days/);
+  await succeeds("certs", "renew", folder, "--days", "90", ...ca);
+  assertMatch(await succeeds("certs", "show", folder), /in 90 days/);
+});
+
 Deno.test("certs: an expired certificate is reported, and renewed without its key", async () => {
   await using root = await TempFolder.create();
   const then = Date.now() - 400 * DAY;
@@ -206,12 +217,13 @@ Deno.test("certs: the X.509 library is loaded only on use", () => {
   const from = (isTarget: (to: string) => boolean) =>
     all.filter(({ to, typesOnly }) => isTarget(to) && !typesOnly).map((one) => one.from);
   assertEquals(from((to) => to === "@peculiar/x509"), ["lib/net/tls/sign.ts"]);
-  const isOurs = (path: string) => /^lib\/cli\/(certs\/|init\/|sites\/|fleet\/cluster)/.test(path);
+  const isOurs = (path: string) =>
+    /^lib\/cli\/(certs\/|init\/|service\/|sites\/|fleet\/cluster)/.test(path);
   const entries = from((to) => isOurs(to) && !/\/(flags|defaults)\.ts$/.test(to));
   // `fleet` imports its kubeconfig route only when that is used.
   assertEquals(entries.filter((path) => !isOurs(path)), ["lib/cli/fleet/fleet.ts"]);
   for (const { text } of sources("lib").filter(({ path }) => /(certs|init)\/flags/.test(path))) {
-    const local = [...text.matchAll(/^import (?!type).* from "\.\/(.*)";$/gm)];
+    const local = [...text.matchAll(/^import (?!type)[^;]* from "\.\/(.*)";$/gm)];
     assertEquals(local.map(([, name]) => name), ["defaults.ts"]);
   }
 });
