@@ -27,15 +27,36 @@ export async function listenerFlags(
 ): Promise<string[]> {
   const address = reachableAddress(bound);
   if (tls === undefined) return ["--admin", address];
-  const { host } = parseHostPort(address)!;
-  // The files can change at any time. The command then explains which flag it lacks.
-  const verification = await verificationFlags(host, tls, folder).catch(() => []);
-  return ["--admin", `https://${address}`, ...verification];
+  const { ca, serverName } = await verificationOf(address, tls, folder);
+  return [
+    ...["--admin", `https://${address}`],
+    ...ca === undefined ? [] : ["--ca", ca],
+    ...serverName === undefined ? [] : ["--server-name", serverName],
+  ];
 }
 
-async function verificationFlags(host: string, tls: TlsFiles, folder: string): Promise<string[]> {
+interface Verification {
+  readonly ca?: string;
+  readonly serverName?: string;
+}
+
+/** Returns what a client needs to verify the listener at `address`, given the listener's files. */
+export function verificationOf(
+  address: string,
+  tls: TlsFiles,
+  folder: string,
+): Promise<Verification> {
+  // The files can change at any time. The command then explains which flag it lacks.
+  return readVerification(parseHostPort(address)!.host, tls, folder).catch(() => ({}));
+}
+
+async function readVerification(
+  host: string,
+  tls: TlsFiles,
+  folder: string,
+): Promise<Verification> {
   const expanded = expandTlsFiles(tls, { folder });
-  if (!expanded.ok) return [];
+  if (!expanded.ok) return {};
   const { cert, ca } = tlsPaths(expanded.files);
   const chain = await readCertificates(cert);
   const { certificateNames, matchesHostname } = await loadX509();
@@ -43,10 +64,10 @@ async function verificationFlags(host: string, tls: TlsFiles, folder: string): P
   const name = names.dnsNames[0]?.replace("*", "admin") ?? names.addresses[0];
   // `ca` may sign only the certificates of clients.
   const trusted = await findIssuer(chain, [ca, cert, join(dirname(cert!), "ca.crt")]);
-  return [
-    ...trusted === undefined ? [] : ["--ca", trusted],
-    ...name === undefined || matchesHostname(names, host) ? [] : ["--server-name", name],
-  ];
+  return {
+    ...(trusted !== undefined && { ca: trusted }),
+    ...(name !== undefined && !matchesHostname(names, host) && { serverName: name }),
+  };
 }
 
 /** Returns the first file with a certificate that has signed one of the chain. */

@@ -17,6 +17,7 @@ import {
 import type { HttpRoute } from "../../net/http/route.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
+import { verificationOf } from "../../daemon/command_flags.ts";
 import { defaultStore } from "../../daemon/config/store_path.ts";
 import { escapeControls } from "../../base/display.ts";
 import type { Status } from "../../admin/status_schema.ts";
@@ -161,12 +162,15 @@ async function targetOf(options: AdminOptions, path: string): Promise<Target> {
     url,
     ...(choice.proxy && { proxy: choice.proxy }),
     // `ca` may sign only client certificates, while a public CA signs the listener's.
-    ...(secure && { tls: await checkedTls(located), defaultCas: true }),
+    ...(secure && { tls: await checkedTls(located, address), defaultCas: true }),
   };
   return { options: located, address, route, credential };
 }
 
-async function checkedTls({ serverName, ...flags }: AdminTlsFlags): Promise<ClientTlsSettings> {
+async function checkedTls(located: Located, address: string): Promise<ClientTlsSettings> {
+  const { listener, ...given } = located;
+  const derived = listener && await verificationOf(address, listener.tls, listener.folder);
+  const { serverName, ...flags }: AdminTlsFlags = { ...derived, ...given };
   const files = { ...flags, kind: "files" } as const;
   try {
     await readClientFiles(files, AbortSignal.timeout(REQUEST_TIMEOUT_MS));

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { expand } from "../../config/settings/expand.ts";
 import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { defaultStore, folderOf } from "../../daemon/config/store_path.ts";
-import type { Settings } from "../../model/settings.ts";
+import type { Settings, TlsFiles } from "../../model/settings.ts";
 import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { readSnapshotFile, storedFiles } from "../../store/stored_file.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
@@ -23,7 +23,10 @@ export interface AdminOptions extends AdminTlsFlags {
 }
 
 /** Options whose address is settled. */
-export type Located = AdminOptions & WrittenAddress;
+export type Located = AdminOptions & WrittenAddress & {
+  /** Set if `--config` gives the listener's TLS files. They are relative to `folder`. */
+  readonly listener?: { readonly tls: TlsFiles; readonly folder: string };
+};
 
 /**
  * Takes the address from `--admin`, `--config`, `PINNACE_ADMIN` or the default, in that order.
@@ -41,7 +44,10 @@ export function locate(options: AdminOptions | Located): Located {
  * Reads the admin address from the configuration. With TLS, the listener's client CA is also
  * trusted to verify the listener's own certificate.
  */
-function configuredAdmin(config: string, store: string | undefined): Pick<Located, "admin" | "ca"> {
+function configuredAdmin(
+  config: string,
+  store: string | undefined,
+): Pick<Located, "admin" | "ca" | "listener"> {
   const { result, findings } = readConfig(config);
   const settings = result.settings ?? storedSettings(store ?? defaultStore(resolve(config)));
   if (settings === undefined) {
@@ -55,12 +61,17 @@ function configuredAdmin(config: string, store: string | undefined): Pick<Locate
   const expansion = expand(admin);
   if (!expansion.ok) throw new AdminError(`${expansion.message}; ${expansion.hint}`);
   if (adminAccess?.tls === undefined) return { admin: expansion.text };
-  const tls = expandTlsFiles(adminAccess.tls, { folder: folderOf(resolve(config)) });
+  const listener = { tls: adminAccess.tls, folder: folderOf(resolve(config)) };
+  const tls = expandTlsFiles(listener.tls, { folder: listener.folder });
   if (!tls.ok) throw new AdminError(`${tls.message}; ${tls.hint}`);
   const { ca } = tlsPaths(tls.files);
   // Certificates do not list the wildcard address, so connect to localhost.
   const address = expansion.text.replace(/^(?:0\.0\.0\.0|\[::\]):/, "localhost:");
-  return { admin: `https://${address}`, ...(ca !== undefined && existsSync(ca) && { ca }) };
+  return {
+    admin: `https://${address}`,
+    listener,
+    ...(ca !== undefined && existsSync(ca) && { ca }),
+  };
 }
 
 /**
