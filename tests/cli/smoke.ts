@@ -10,7 +10,10 @@ import { dirname, resolve } from "node:path";
 import { VERSION } from "../../lib/base/version.ts";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { Running } from "../daemon/running.ts";
+import { TempFolder } from "../net/tls/certificates.ts";
 import { type Launch } from "../program.ts";
+import { FAILING_PLUGIN } from "./cluster/failing_plugin.ts";
+import { smokeSite } from "./smoke_site.ts";
 
 /** One process cannot signal another on Windows: every signal ends it at once. */
 const HAS_SIGNALS = Deno.build.os !== "windows";
@@ -18,11 +21,16 @@ const HAS_SIGNALS = Deno.build.os !== "windows";
 const service = (name: string, address: string) =>
   `services:\n  - name: ${name}\n    ports: ["443:8443/GRPC"]\n    endpoints: [${address}]\n`;
 
+export async function smoke(launch: Launch): Promise<void> {
+  await serveAndRestart(launch);
+  await smokeSite(launch);
+}
+
 /**
  * Starts Pinnace, changes and then breaks its configuration, stops it, and restarts it with the
  * broken configuration.
  */
-export async function smoke(launch: Launch): Promise<void> {
+async function serveAndRestart(launch: Launch): Promise<void> {
   await using pinnace = await Running.start(launch, service("orders", "192.0.2.1"));
   const peers = await Promise.all(
     Object.values(PEER_PROTOCOLS).map((speech) => Peer.open(pinnace.address, speech)),
@@ -64,6 +72,9 @@ async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Runni
   await expect(["render", "--config", pinnace.config], 0, "ServiceEntry");
   await expect(["status", ...own], 0, "snapshot");
   await expect(own, 1, "is in use by");
+  await using folder = await TempFolder.create();
+  const kubeconfig = await folder.write("kubeconfig", FAILING_PLUGIN.kubeconfig);
+  await expect(["fleet", "--kubeconfig", kubeconfig], 1, FAILING_PLUGIN.message);
 }
 
 async function reloadAndStop(pinnace: Running, peers: readonly Peer[]): Promise<void> {
