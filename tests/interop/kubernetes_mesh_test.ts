@@ -14,6 +14,7 @@ import {
 import { dump, load, loadAll } from "js-yaml";
 import { KINDS } from "../../lib/model/kind.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { initAndInvite } from "./enrolment/init_cluster.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { helm, type Values } from "./lib/chart.ts";
 import { Istiod } from "./lib/istiod.ts";
@@ -31,10 +32,6 @@ import { freePorts } from "./lib/ports.ts";
 import { until } from "./lib/wait.ts";
 
 const EDGE = "spiffe://example.org/edge/fra";
-
-const CHART_PAGE = Deno.readTextFileSync(
-  new URL("../../packaging/helm/pinnace-receiver/README.md", import.meta.url),
-);
 
 const PAGE_TOKEN = "the-token-that-every-pod-accepts";
 
@@ -237,17 +234,6 @@ interopTest(
   },
 );
 
-interopTest(
-  "chart: the README's set-up gives replicas that write to the cluster",
-  ["helm"],
-  async () => {
-    const readme = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
-    assertStringIncludes(CHART_PAGE, readme.match(/^helm install .*/m)![0]);
-    const values = load(CHART_PAGE.match(/# receiver\.yaml\n[^`]*/)![0]) as Values;
-    assertMatch(await helm(["template", "pinnace"], values), /kubernetes:\s+liveness: replica/);
-  },
-);
-
 interopTest("chart: one value turns tunnels on, and the others adjust them", ["helm"], async () => {
   const render = (tunnel: Values) =>
     helm(["template", "a"], { ...REQUIRED, tunnel, extraEnv: [{ name: "OWN", value: "1" }] });
@@ -358,9 +344,10 @@ async function clusterWide(site: Site): Promise<void> {
   };
   const manifests = await helm(["template", release, "--namespace", release], values);
   await kube.kubectl(["apply", "--server-side", "--warnings-as-errors", "-f", "-"], manifests);
+  const everywhere = { ...DEFAULT_RULES, "servicecidrs.networking.k8s.io": "list" };
   await assertPermissions(kube, release, {
-    [release]: { ...DEFAULT_RULES, ...LEASE_RULES },
-    "kube-system": DEFAULT_RULES,
+    [release]: { ...everywhere, ...LEASE_RULES },
+    "kube-system": everywhere,
   });
 
   await kube.kubectl(["create", "service", "clusterip", "wiki", "--namespace=lab", "--tcp=80"]);
@@ -392,8 +379,8 @@ async function installForShop({ kube, receiverTls }: Site, release: string): Pro
     service: { type: "LoadBalancer", port: 443 },
     statusPage: { existingSecret: "receiver-status" },
   });
-  const create = CHART_PAGE.match(/kubectl (.* create secret generic receiver-status .*)/)![1]!;
-  await kube.kubectl(create.split(" "), `${PAGE_TOKEN}\n`);
+  const create = "--namespace pinnace create secret generic receiver-status";
+  await kube.kubectl([...create.split(" "), "--from-file=token=/dev/stdin"], `${PAGE_TOKEN}\n`);
   const [, words, template] = notes.match(/kubectl (.* get secret .*) '(.*)'/)!;
   assertEquals((await kube.kubectl([...words!.split(" "), template!])).trim(), PAGE_TOKEN);
   assertStringIncludes(notes, `port-forward deployment/${release} `);
@@ -498,5 +485,6 @@ interopTest(
     await t.step("with a ClusterRole", () => clusterWide(site));
     await t.step("with a Role per namespace", () => installForShop(site, "pinnace"));
     await t.step("edits, removals and a new pod", () => reachesTheMesh(site, "pinnace"));
+    await t.step("from `init cluster` to an invitation", () => initAndInvite(kube));
   },
 );

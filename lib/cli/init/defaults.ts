@@ -7,6 +7,9 @@ export const TLS_FOLDER = "tls";
 
 export const TRUST_DOMAIN = "pinnace.local";
 
+/** The namespace of the chart's release. */
+export const RECEIVER_NAMESPACE = "pinnace";
+
 export const RECEIVE_PORT = 9901;
 export const XDS_PORT = 15012;
 

@@ -4,17 +4,26 @@ import { addCaOptions, notEmpty } from "../certs/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { collect } from "../flags.ts";
-import { CONFIG_FILE, RECEIVE_PORT, TRUST_DOMAIN, XDS_PORT } from "./defaults.ts";
+import type { InitClusterFlags } from "./cluster/request.ts";
+import {
+  CONFIG_FILE,
+  RECEIVE_PORT,
+  RECEIVER_NAMESPACE,
+  TRUST_DOMAIN,
+  XDS_PORT,
+} from "./defaults.ts";
 import type { EdgeFlags, OutputFlags, ReceiverFlags } from "./plan.ts";
 
 const RECEIVER_EXAMPLE =
   "init receiver --host receiver.example.org --xds-host receiver.istio-system";
+const CLUSTER_EXAMPLE = "init cluster --host rx.example.org --namespace shop --image me/pinnace";
 const EDGE_EXAMPLE = "init edge fra --receiver receiver.example.org";
 
 export function addInitCommands(program: Command, exit: Exit): void {
   const command = withExamples(
     program.command("init").description("Write a configuration to start from"),
     [`Write ./${CONFIG_FILE}, which serves one service on this machine`, "init"],
+    ["Prepare a cluster for the receiver chart", CLUSTER_EXAMPLE],
     ["Write receiver/, with its certificate and a CA", RECEIVER_EXAMPLE],
     ["Write fra/, an edge for that receiver", EDGE_EXAMPLE],
   ).helpCommand(false).allowExcessArguments().enablePositionalOptions()
@@ -25,13 +34,15 @@ export function addInitCommands(program: Command, exit: Exit): void {
       const { nearest } = await import("../../base/nearest.ts");
       const near = nearest(extra, command.commands.map((one) => one.name()));
       return command.error(
-        `error: unknown command '${extra}'; use edge or receiver, or --dir to choose a folder` +
+        `error: unknown command '${extra}'; use cluster, edge or receiver, or --dir to choose a folder` +
           (near === undefined ? "" : `\n(Did you mean ${near}?)`),
       );
     }
     const { init, planStandalone } = await import("./init.ts");
     exit(await init(() => planStandalone(flags), flags));
   });
+
+  addClusterCommand(command, exit);
 
   const edge = withExamples(
     command.command("edge").description("Write an edge's configuration and certificate"),
@@ -65,6 +76,27 @@ export function addInitCommands(program: Command, exit: Exit): void {
     const flags = { ...command.opts(), ...receiver.opts<ReceiverFlags>() };
     const { init, planReceiver } = await import("./init.ts");
     exit(await init(() => planReceiver(name ?? "receiver", flags), flags));
+  });
+}
+
+function addClusterCommand(parent: Command, exit: Exit): void {
+  const command = withExamples(
+    parent.command("cluster").description("Create the chart's CA, namespaces, Secrets and values"),
+    ["Prepare the cluster of the current context", CLUSTER_EXAMPLE],
+    ["Print the manifests instead", `${CLUSTER_EXAMPLE} --stdout`],
+  ).allowExcessArguments(false)
+    .requiredOption("--host <host[:port]>", "Name or IP address that sites dial", notEmpty)
+    .requiredOption("--namespace <name>", "Namespace for the sites' services; repeatable", collect)
+    .requiredOption("--image <name[:tag]>", "Image that you pushed", notEmpty)
+    .option("--service-range <cidr>", "Service IPs; repeatable (default: the cluster's)", collect)
+    .option("--receiver-namespace <name>", `For the receiver (default: ${RECEIVER_NAMESPACE})`)
+    .option("--kubeconfig <file>", "Kubeconfig (default: as for kubectl)", notEmpty)
+    .option("--context <name>", "Context (default: the current one)", notEmpty)
+    .option("--dir <dir>", "Folder for all but the CA (default: the working directory)", notEmpty)
+    .option("--stdout", "Write the files, but print the manifests and contact no cluster");
+  addCaOptions(command).action(async (flags: InitClusterFlags) => {
+    const { initCluster } = await import("./cluster/init_cluster.ts");
+    exit(await initCluster({ ...parent.opts(), ...flags }));
   });
 }
 

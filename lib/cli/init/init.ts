@@ -26,7 +26,7 @@ import { meshConfig } from "./templates.ts";
 export { planEdge, planReceiver, planStandalone } from "./plan.ts";
 
 /** Files that are ready to be written, and the lines that report them. */
-interface Prepared {
+export interface Prepared {
   readonly files: readonly NewFile[];
   readonly report: readonly string[];
 }
@@ -143,7 +143,8 @@ function refuseSecondCa(tls: string, isEdge: boolean, flags: SiteFlags): void {
   ]);
 }
 
-async function prepareCa(
+/** Reads the CA that the flags select, or creates one in memory. */
+export async function prepareCa(
   flags: SiteFlags,
   now: number,
 ): Promise<Prepared & { readonly ca: Authority }> {

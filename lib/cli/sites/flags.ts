@@ -26,10 +26,10 @@ function addInvite(program: Command, exit: Exit): void {
     program.command("invite").description("Print the command with which a site joins"),
     ["For a receiver on this machine", `invite fra --namespace shop ${CONFIG}`],
     ["For a site behind NAT", `invite fra --namespace shop --tunnel ${CONFIG}`],
-    ["For the chart", "invite fra --namespace shop --kubeconfig kc --address rx.example.org"],
+    ["For the chart", "invite fra --namespace shop"],
   ).argument("<name>", "Name of the site");
   addReceiverOptions(addGrantOptions(command))
-    .option("--address <host[:port]>", "Address that the site dials (default: from --config)")
+    .option("--address <host[:port]>", "Address that the site dials (default: from the receiver)")
     .option("--tunnel", "Reach the site's services through its outbound connection")
     .option("--expires <duration>", "How long the token works (default: 24h)")
     .addOption(formatOption("json"))

@@ -16,11 +16,13 @@ import { certificatesOf } from "../../net/tls/tls_files.ts";
 import { trustStore, verifyChain } from "../../net/tls/x509/verify_chain.ts";
 import { DAY } from "../certs/defaults.ts";
 import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts";
+import { RECEIVE_PORT } from "../init/defaults.ts";
 import { folderOf, parseReceiver } from "../init/plan.ts";
-import { safeJson } from "../output/terminal.ts";
+import { safeJson, type Screens } from "../output/terminal.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
 import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
+import { exposedPort } from "./service_port.ts";
 import { recordWithdrawals } from "./withdrawal.ts";
 import { parseCertificate } from "../../net/tls/x509/certificate.ts";
 
@@ -32,6 +34,11 @@ export interface InviteFlags extends ReceiverFlags, GrantFlags {
 }
 
 const MAX_DAYS = 90;
+
+const CLUSTER_NAME = /^[^.:]+$|\.svc(?:\.cluster\.local)?$/;
+
+const ASSUMED_PORT = "warning: cannot see a LoadBalancer or NodePort Service of the receiver; " +
+  `unless sites dial port ${RECEIVE_PORT}, invite again with --address HOST:PORT\n`;
 
 /** Stores an invitation, which replaces any unused one of the site, and prints its token. */
 export function invite(name: string, flags: InviteFlags): Promise<number> {
@@ -45,7 +52,7 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     const profile = await receiver.profile();
     const { tunnel } = flags;
     if (tunnel) requireTunnels(profile, receiver);
-    const address = addressOf(flags, profile, receiver);
+    const address = await addressOf(flags, profile, receiver, err);
     const advice = await adviseOnMeshes(receiver, grants, tunnel === true);
     const secret = randomBytes(32).toString("base64url");
     const token = formatToken({ address, source, ca: pinOf(profile, now), secret, tunnel });
@@ -105,7 +112,12 @@ function lifetimeOf({ expires = "24h" }: InviteFlags): number {
   throw new ArgumentError("--expires is not valid", `use a duration from 1s to ${MAX_DAYS}d`);
 }
 
-function addressOf({ address }: InviteFlags, { chain }: Profile, { listensOn }: Receiver): string {
+async function addressOf(
+  { address }: InviteFlags,
+  { chain }: Profile,
+  { listensOn, cluster }: Receiver,
+  err: Screens["err"],
+): Promise<string> {
   const names = certificateNames(trustStore(chain)[0]!);
   const hosts = hostsInOrder(trustStore(chain)[0]!);
   if (address !== undefined) {
@@ -116,6 +128,12 @@ function addressOf({ address }: InviteFlags, { chain }: Profile, { listensOn }: 
       "use one of these with --address, or reissue the certificate",
     );
   }
+  const external = hosts.find(isExternal) ?? hosts.find((one) => !one.includes("*"));
+  if (cluster !== undefined && external !== undefined) {
+    const port = await exposedPort(cluster);
+    if (port === undefined) await err.write(ASSUMED_PORT);
+    return formatHostPort(external, port ?? RECEIVE_PORT);
+  }
   const bound = listensOn === undefined ? undefined : expandAddress(listensOn);
   if (bound?.ok && bound.port !== 0) {
     const host = hosts.find((one) => isLoopback(one) === isLoopback(bound.host)) ?? hosts[0];
@@ -125,6 +143,10 @@ function addressOf({ address }: InviteFlags, { chain }: Profile, { listensOn }: 
     "--address is required",
     `give the HOST:PORT that the site dials; the certificate is for ${hosts.join(", ")}`,
   );
+}
+
+function isExternal(host: string): boolean {
+  return !isLoopback(host) && !host.includes("*") && !CLUSTER_NAME.test(host);
 }
 
 /** `init receiver` puts the hosts that edges dial before the one that istiod dials. */

@@ -4,6 +4,7 @@
  */
 import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 import type { Cluster } from "./cluster.ts";
+import type { ApiClient } from "./api/client.ts";
 import { hasStatus } from "./api/errors.ts";
 import { OBJECT, pageOf } from "./api/reply_shapes.ts";
 import type { ApiObject } from "./api/resources.ts";
@@ -13,6 +14,12 @@ const REQUEST = { path: "/apis/networking.k8s.io/v1/servicecidrs", shape: pageOf
 
 /** In milliseconds. Ranges change too rarely to be worth the connection of a watch. */
 const READ_INTERVAL = 30_000;
+
+/** Rejects with the status 404 if the cluster does not serve them. */
+export async function readServiceRanges(client: ApiClient, signal: AbortSignal): Promise<string[]> {
+  const { items } = await client.call<{ items?: ApiObject[] | null }>(REQUEST, signal);
+  return (items ?? []).flatMap(({ spec }) => list(spec?.cidrs).map(String));
+}
 
 export const serviceRangesOf = cachedByIdentity((cluster: Cluster) => new ServiceRanges(cluster));
 
@@ -52,8 +59,7 @@ class ServiceRanges {
   async #read(): Promise<readonly string[]> {
     const { resources: { client }, signal } = this.#cluster;
     try {
-      const { items } = await client.call<{ items?: ApiObject[] | null }>(REQUEST, signal);
-      return (items ?? []).flatMap(({ spec }) => list(spec?.cidrs).map(String));
+      return await readServiceRanges(client, signal);
     } catch (error) {
       if (this.#known !== undefined || hasStatus(error, 403, 404)) return this.known;
       throw error;

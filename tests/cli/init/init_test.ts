@@ -146,7 +146,14 @@ Deno.test("init: bad input is explained and writes nothing", async () => {
   for (const [message, role, name, ...flags] of cases) {
     await fails(root.path, [2, message], ...initArgs(root, role, name, ...flags));
   }
-  await fails(root.path, [2, /use edge or receiver/], "init", "reciever", "--dir", root.path);
+  await fails(
+    root.path,
+    [2, /use cluster, edge or receiver/],
+    "init",
+    "reciever",
+    "--dir",
+    root.path,
+  );
   await fails(root.path, [2, /Did you mean receiver/], "init", "reciever", "--host", "x");
   await fails(root.path, [1, /pass --ca \S+\/ca\n/], "init", "edge", "--dir", root.at("e"));
   await fails(root.path, [1, /CA key .* would be copied/], ...initArgs(root, "edge", "ca"));
