@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds or publishes the container image of a release, with Docker.
 #
-#   image.sh build VERSION ARCH        builds from dist/pinnace, tests, and saves to dist/release
+#   image.sh build VERSION ARCH        builds from the source, tests, and saves to dist/release
 #   image.sh push VERSION REPOSITORY   pushes the saved images as REPOSITORY:VERSION
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -12,8 +12,8 @@ const LICENCE_FILE = /^(?:licen[cs]e|copying|notice)/i;
 
 const HEAD = `Pinnace depends on the packages below, and its bundle contains parts of them.
 
-The compiled binary also contains the Deno runtime, which is copyright the Deno authors and under
-the MIT licence. Its source and licence are at https://github.com/denoland/deno.
+The binary and the image also contain the Deno runtime, which is copyright the Deno authors and
+under the MIT licence. Its source and licence are at https://github.com/denoland/deno.
 `;
 
 /** Returns the text of {@link NOTICES}. Throws if a package is not in Deno's cache. */

@@ -12,13 +12,16 @@ import { print, ROOT, runScript } from "./script.ts";
 
 const JSON_FIELD = /(?<=^ {2}"version": ")[^"]+/gm;
 const TARBALL_NAME = /(?<=pinnace-)\d\S*(?=\.tgz)/g;
+const IMAGE_TAG = /(?<=REGISTRY\/pinnace:)\S+/g;
 
 /** What matches the version in each file that has a copy of it. */
 const COPIES: Readonly<Record<string, RegExp>> = {
   "deno.json": JSON_FIELD,
   "package.json": JSON_FIELD,
   "packaging/helm/pinnace-receiver/Chart.yaml": /(?<=^version: |^appVersion: ")[^"\s]+/gm,
-  "README.md": TARBALL_NAME,
+  "packaging/helm/pinnace-receiver/README.md": IMAGE_TAG,
+  "README.md": new RegExp(`${TARBALL_NAME.source}|${IMAGE_TAG.source}`, "g"),
+  "docs/getting-started.md": IMAGE_TAG,
   "docs/install.md": TARBALL_NAME,
 };
 

@@ -14,3 +14,19 @@ Deno.test("docs: the ADR index lists every decision in order, under its number",
     assert(title.startsWith(`# ${number}. `), `${file} has the title ${title}`);
   });
 });
+
+Deno.test("docs: other pages have the README's seven commands, which the cluster test runs", () => {
+  const commandsOf = (page: string): string[] => {
+    const text = Deno.readTextFileSync(`${ROOT}/${page}`);
+    const blocks = [...text.matchAll(/```sh\n(.*?)\n```/gs)].map(([, block]) => block!);
+    const lines = blocks.join("\n").replace(/ *#.*/g, "").split("\n").filter(Boolean);
+    return lines.slice(lines.findIndex((line) => line.startsWith("docker build")));
+  };
+  const path = commandsOf("README.md");
+  assertEquals(path.length, 7);
+  assertEquals(commandsOf("docs/getting-started.md").slice(0, 7), path);
+  assertEquals(
+    commandsOf("packaging/helm/pinnace-receiver/README.md").slice(0, 5),
+    path.slice(0, 5),
+  );
+});

@@ -66,18 +66,22 @@ fullTest("packaging: systemd-analyze accepts the unit and rates its exposure low
 Deno.test("packaging: the container has a numeric user, one volume and needs no shell", () => {
   assertEquals(instruction("USER"), ["65532:65532"]);
   assertEquals(instruction("VOLUME"), ["/var/lib/pinnace"]);
-  assertEquals(instruction("RUN"), []);
-  for (const name of ["ENTRYPOINT", "CMD"]) {
+  for (const name of ["RUN", "ENTRYPOINT", "CMD"]) {
     for (const words of instruction(name)) assert(Array.isArray(JSON.parse(words)), words);
   }
   const [health] = instruction("HEALTHCHECK");
   assertMatch(health!, /CMD \["\/usr\/local\/bin\/pinnace", "healthcheck"\]$/);
-  for (const copied of instruction("COPY")) {
-    const files = copied.split(" ").slice(0, -1).filter((word) => !/^(--|dist\/)/.test(word));
+  for (const copied of instruction("COPY").filter((one) => !one.startsWith("--from="))) {
+    const files = copied.split(" ").slice(0, -1).filter((word) => !word.startsWith("--"));
     for (const file of files) Deno.statSync(`${ROOT}/${file}`);
   }
   const last = instructions.findIndex(([name]) => name === "USER");
   assert(instructions.findIndex(([name]) => name === "ENTRYPOINT") > last);
+});
+
+Deno.test("packaging: the image is built with the pinned Deno", () => {
+  const deno = Deno.readTextFileSync(`${ROOT}/.deno-version`).trim();
+  assertEquals(/^ARG BUILDER=.*:debian-(.*)/m.exec(container)![1], deno);
 });
 
 Deno.test("packaging: tasks, binary and docs/install.md have the same permissions", () => {

@@ -16,6 +16,7 @@ interopTest(
   async () => {
     const workflow = ".github/workflows/release.yml";
     await assertClean("actionlint", "-shellcheck", binary("shellcheck"), workflow);
-    await assertClean("shellcheck", "scripts/image.sh", "tests/interop/requests/isolate.sh");
+    const node = ["isolate", "boot", "cgroups"].map((name) => `tests/interop/requests/${name}.sh`);
+    await assertClean("shellcheck", "scripts/image.sh", ...node);
   },
 );

@@ -43,7 +43,10 @@ const CONDA: readonly CondaPeer[] = [
 
 export const NODE_PEERS = { conda: CONDA, debian: [CONTAINERD, BUILDAH] } as const;
 
-const COMMANDS = ["unshare", "nsenter", "setpriv", "ip", "ss", "nft", "iptables", "conntrack"];
+const COMMANDS = [
+  ...["unshare", "nsenter", "setpriv", "pgrep", "systemctl", "node"],
+  ...["ip", "ss", "nft", "iptables", "conntrack"],
+];
 
 const NAMESPACES = ["--net", "--mount", "--pid", "--uts", "--ipc", "--cgroup"];
 

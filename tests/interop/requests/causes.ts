@@ -13,7 +13,7 @@ import { PRIVATE } from "../tunnel/network.ts";
 import { crowd, knock } from "./direct_clients.ts";
 import { HOSTS } from "./events.ts";
 import { BALANCERS, ctr, kubectl, setDnsRecord } from "./node.ts";
-import { execute } from "./programs.ts";
+import { execute, KUBECONFIG } from "./programs.ts";
 import * as receiver from "./receiver.ts";
 import { sleep } from "./traffic.ts";
 import {
@@ -75,21 +75,21 @@ export async function forgetTunnel({ fra }: World): Promise<void> {
 export async function loseSite({ fra }: World): Promise<void> {
   {
     await using _ = await fra.silence();
-    fra.edge.signal("SIGKILL");
+    await fra.killEdge();
     await sleep(scaled(90, 25));
   }
-  fra.startEdge();
+  await fra.startEdge();
 }
 
 export async function stopEdge({ fra }: World): Promise<void> {
   await fra.stopEdge();
   await sleep(20);
-  fra.startEdge();
+  await fra.startEdge();
 }
 
 export async function restartEdge({ fra }: World): Promise<void> {
   await fra.stopEdge();
-  fra.startEdge();
+  await fra.startEdge();
 }
 
 export async function reload(world: World): Promise<void> {
@@ -180,7 +180,7 @@ export async function pushMany({ ams }: World): Promise<void> {
 
 export async function revoke(world: World): Promise<void> {
   using echo = await Echo.open(viaSidecar(ECHO_PORTS.fra));
-  await succeeds("revoke", "fra", ...world.fra.bench.receiver);
+  await succeeds("revoke", "fra", "--kubeconfig", KUBECONFIG);
   await until("the site's connection ends", () => echo.socket.destroyed, { deadline: 15_000 });
   await withdrawn(world, "fra");
 }

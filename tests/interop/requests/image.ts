@@ -1,92 +1,90 @@
 /**
- * Builds `packaging/Containerfile` without a network. A local base replaces distroless, and a script
- * that runs the bundle with the binary's flags replaces the binary.
+ * Builds `packaging/Containerfile` with the README's commands. There is no network, so the base
+ * images are local, `docker` is Buildah, and a push writes an archive.
  *
  * @module
  */
 import { globSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
-import { VERSION } from "../../../lib/base/version.ts";
-import { ENTRY, PERMISSIONS, V8_FLAGS } from "../../../scripts/compile.ts";
-import { NOTICES } from "../../../scripts/notices.ts";
 import { ROOT } from "../../../scripts/script.ts";
-import { sharedBundle } from "../../program.ts";
 import { unpacked } from "../lib/debian.ts";
 import { BUILDAH } from "../lib/node_peers.ts";
-import { execute, HOME, write } from "./programs.ts";
+import { run } from "../lib/run_command.ts";
+import { documented, REGISTRY } from "./manual.ts";
+import { COMMANDS, execute, HOME, shell, write, writeScript } from "./programs.ts";
 
-export const REPOSITORY = "images.test/pinnace";
-export const PAUSE_IMAGE = "images.test/pause:1";
+export const PAUSE_IMAGE = `${REGISTRY}/pause:1`;
 
 const BASE = `${HOME}/base`;
-const CONTEXT = `${HOME}/context`;
 
 const BASE_FILE = `FROM scratch
 COPY . /
-ENV PATH=/usr/local/bin:/bin DENO_NO_UPDATE_CHECK=1
+ENV PATH=/usr/local/bin:/usr/bin:/bin
 CMD ["/bin/sleep", "inf"]`;
 
-const FLAGS = ["--quiet", "--no-config", "--no-lock", "--no-prompt", V8_FLAGS, ...PERMISSIONS];
-
-const LAUNCHER = `#!/bin/sh
-exec /opt/deno run ${FLAGS.join(" ")} /opt/bundle/${ENTRY} "$@"`;
+const DOCKER = `export STORAGE_DRIVER=vfs
+case $1 in
+  build) shift; exec buildah build --pull-never --format=docker --isolation=chroot \\
+    --build-arg=BASE=localhost/base --build-arg=BUILDER=localhost/builder "$@" ;;
+  push) exec buildah push "$2" "docker-archive:${HOME}/image-$$.tar:$2" ;;
+  *) exit 2 ;;
+esac`;
 
 /** Returns the archives of Pinnace's image and of the pause image. */
 export async function buildImages(): Promise<string[]> {
+  await installDocker();
+  await add(unpacked(BUILDAH, "/bin/busybox"), "/bin/sleep");
+  await buildBase(PAUSE_IMAGE);
+  await execute("docker", "push", PAUSE_IMAGE);
+  await addLibraries();
+  await buildBase("base");
+  await addBuildTools();
+  await buildBase("builder");
+  for (const start of ["docker build", "docker push"]) {
+    await execute("env", `--chdir=${ROOT}`, "sh", "-c", documented(start));
+  }
+  return globSync(`${HOME}/image-*.tar`);
+}
+
+async function installDocker(): Promise<void> {
   await write("/etc/containers/policy.json", { default: [{ type: "insecureAcceptAnything" }] });
-  const baseFile = await write(`${HOME}/Basefile`, BASE_FILE);
-  for (const path of ["/bin/sh", "/bin/sleep"]) {
-    await addToBase(unpacked(BUILDAH, "/bin/busybox"), path);
-  }
-  await build("pause", baseFile, BASE);
-
-  await addRuntime();
-  await build("base", baseFile, BASE);
-
-  await writeContext();
-  await build(
-    "pinnace",
-    join(ROOT, "packaging/Containerfile"),
-    "--build-arg=BASE=localhost/base",
-    CONTEXT,
-  );
-  return [await save("pause", PAUSE_IMAGE), await save("pinnace", `${REPOSITORY}:${VERSION}`)];
+  // For a RUN, Buildah starts itself without LD_LIBRARY_PATH. The change to /etc stays in memory.
+  await execute("ldconfig", "-X", ...globSync(unpacked(BUILDAH, "/{usr/lib,lib}/*-linux-gnu")));
+  await writeScript(`${COMMANDS}/docker`, DOCKER);
 }
 
-async function addRuntime(): Promise<void> {
+/** Adds what distroless has. */
+async function addLibraries(): Promise<void> {
   const libraries = (await execute("ldd", Deno.execPath())).match(/\/\S+/g)!;
-  for (const library of libraries) await addToBase(library, library);
-  await addToBase(Deno.execPath(), "/opt/deno");
-  await addToBase(sharedBundle()!, "/opt/bundle");
+  for (const library of libraries) await add(library);
   await write(`${BASE}/etc/passwd`, "nonroot:x:65532:65532::/home/nonroot:/sbin/nologin");
+}
+
+/** Adds what Deno's image has, and the packages that the build would download. */
+async function addBuildTools(): Promise<void> {
+  await add(Deno.execPath(), "/usr/bin/deno");
+  await add("/bin/sh");
+  await add("/usr/share/doc/dash/copyright");
+  await write(`${BASE}/etc/passwd`, "root:x:0:0::/root:/bin/sh");
+  const { denoDir } = JSON.parse(await run(Deno.execPath(), "info", "--json"));
+  await shell(`mkdir -p ${BASE}/tmp ${BASE}/root/.cache/deno`);
+  await execute("cp", "-r", `${denoDir}/npm`, `${denoDir}/dl`, `${BASE}/root/.cache/deno`);
+}
+
+function add(source: string, path = source): Promise<void> {
+  return cp(source, join(BASE, path), { dereference: true });
+}
+
+async function buildBase(tag: string): Promise<void> {
   await execute("chmod", "-R", "a+rX", BASE);
-}
-
-async function writeContext(): Promise<void> {
-  await write(`${CONTEXT}/dist/pinnace`, LAUNCHER);
-  await write(`${CONTEXT}/dist/${NOTICES}`, "This image is for tests only.");
-  for (const path of ["LICENSE", "packaging/store"]) {
-    await cp(join(ROOT, path), join(CONTEXT, path), { recursive: true });
-  }
-}
-
-function addToBase(source: string, path: string): Promise<void> {
-  return cp(source, join(BASE, path), { recursive: true, dereference: true });
-}
-
-async function build(tag: string, file: string, ...args: readonly string[]): Promise<void> {
-  const flags = ["--pull-never", "--format=docker", "--isolation=chroot"];
-  await buildah("build", ...flags, `--tag=${tag}`, `--file=${file}`, ...args);
-}
-
-async function save(tag: string, name: string): Promise<string> {
-  const archive = `${HOME}/${tag}.tar`;
-  await buildah("push", tag, `docker-archive:${archive}:${name}`);
-  return archive;
-}
-
-function buildah(...args: readonly string[]): Promise<string> {
-  const libraries = globSync(unpacked(BUILDAH, "/{usr/lib,lib}/*-linux-gnu")).join(":");
-  return execute("env", `LD_LIBRARY_PATH=${libraries}`, "buildah", "--storage-driver=vfs", ...args);
+  await execute(
+    "docker",
+    "build",
+    "-t",
+    tag,
+    "-f",
+    await write(`${HOME}/Basefile`, BASE_FILE),
+    BASE,
+  );
 }

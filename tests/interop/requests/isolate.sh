@@ -5,31 +5,8 @@
 # and /var/cache stay in memory. The root mount, /sys and every sysctl outside net/ are read-only.
 # When COMMAND exits, or on SIGTERM, all its processes, mounts and cgroups end.
 set -euo pipefail
-
-# Prints "FOLDER CONTROLLERS PATH" for each cgroup v1 hierarchy, and for the v2 one beside them.
-hierarchies() {
-  local controllers path folder
-  while IFS=: read -r _ controllers path; do
-    folder=${controllers#name=}
-    echo "/sys/fs/cgroup/${folder:-unified} ${controllers:-v2} $path"
-  done < /proc/self/cgroup
-}
-
-mount_cgroups() {
-  # runc would find the inherited mounts in mountinfo.
-  umount --recursive /sys/fs/cgroup
-  mount -t sysfs -o ro sysfs /sys
-  mount -t tmpfs -o mode=755 tmpfs /sys/fs/cgroup
-  while read -r folder controllers _; do
-    mkdir "$folder"
-    case $controllers in
-      v2) mount -t cgroup2 cgroup2 "$folder" ;;
-      name=*) mount -t cgroup -o "none,$controllers" cgroup "$folder" ;;
-      *) mount -t cgroup -o "$controllers" cgroup "$folder" ;;
-    esac
-  done < <(hierarchies)
-  mount -o remount,ro /sys/fs/cgroup
-}
+# shellcheck source-path=SCRIPTDIR
+source "$(dirname "$0")/cgroups.sh"
 
 protect_sysctls() {
   for folder in /proc/sys/*; do
@@ -62,20 +39,6 @@ run_inside() {
   TMPDIR=/var/lib/tmp "$@"
 }
 
-create_cgroups() {
-  while read -r folder controllers path; do
-    [[ -d $folder ]] || continue
-    group=$folder${path%/}/pinnace-node-$$
-    mkdir "$group"
-    groups+=("$group")
-    case ,$controllers, in
-      *,cpuset,*) for file in cpuset.{cpus,mems}; do cat "$group/../$file" > "$group/$file"; done ;;
-      # By default, the node's 20 processes together would get the CPU share of one.
-      *,cpu,*) echo 8192 > "$group/cpu.shares" ;;
-    esac
-  done < <(hierarchies)
-}
-
 clean_up() {
   trap '' TERM INT
   for child in $(jobs -pr); do kill -KILL "$child" || true; done
@@ -91,12 +54,11 @@ clean_up() {
 if [[ $$ == 1 && $1 == --inside ]]; then
   run_inside "${@:2}"
 else
-  groups=()
   trap clean_up EXIT
   trap 'exit 143' TERM INT
   create_cgroups
   (
-    for group in "${groups[@]}"; do echo 0 > "$group/cgroup.procs"; done
+    enter_cgroups
     exec unshare --net --mount --pid --uts --ipc --cgroup --kill-child --mount-proc "$0" --inside "$@"
   ) &
   wait $!

@@ -18,9 +18,12 @@ export const LOGS = "/var/log";
 
 export const KUBECONFIG = `${HOME}/super-admin.conf`;
 
+/** This folder comes first on the PATH. */
+export const COMMANDS = `${HOME}/bin`;
+
 function environment(): string[] {
   const runtime = ["/usr/bin", "/usr/sbin"].map((folder) => unpacked(CONTAINERD, folder));
-  const path = [binary("."), ...runtime, Deno.env.get("PATH")].join(":");
+  const path = [COMMANDS, binary("."), ...runtime, Deno.env.get("PATH")].join(":");
   return [
     `PATH=${path}`,
     `HOME=${HOME}`,
@@ -32,6 +35,11 @@ function environment(): string[] {
 /** Runs a command and returns its standard output. Throws if it fails, or takes five minutes. */
 export function execute(...command: readonly string[]): Promise<string> {
   return step(HOME, "timeout", ["300", "env", ...environment(), ...command]);
+}
+
+/** Like {@link execute}, for a command line. */
+export function shell(line: string): Promise<string> {
+  return execute("sh", "-ec", line);
 }
 
 /** Starts a command that appends its output to `NAME.log` in {@link LOGS}. */
@@ -59,4 +67,8 @@ export async function write(path: string, content: string | object): Promise<str
   await Deno.writeTextFile(`${path}.new`, `${text}\n`);
   await Deno.rename(`${path}.new`, path);
   return path;
+}
+
+export async function writeScript(path: string, text: string): Promise<void> {
+  await Deno.chmod(await write(path, `#!/bin/sh\n${text}`), 0o755);
 }

@@ -3,13 +3,16 @@
  *
  * @module
  */
+import { assert } from "@std/assert";
 import { existsSync, globSync } from "node:fs";
-import { succeeds } from "../enrolment/bench.ts";
+import { shellWords } from "../../../lib/base/shell.ts";
+import { processLaunch } from "../../program.ts";
+import { ROOT } from "../../source_files.ts";
 import { CHART } from "../lib/chart.ts";
 import { until } from "../lib/wait.ts";
-import { REPOSITORY } from "./image.ts";
+import { commandIn, documented } from "./manual.ts";
 import { BALANCERS, ctr, kubectl, PATIENTLY, setDnsRecord } from "./node.ts";
-import { execute, HOME, LOGS, write } from "./programs.ts";
+import { COMMANDS, execute, HOME, LOGS, shell, write, writeScript } from "./programs.ts";
 
 export const RECEIVER_HOST = "receiver.example.org";
 
@@ -21,17 +24,6 @@ const REPLICAS = 2;
 
 /** The chart's default, in bytes. */
 export const MEMORY_LIMIT = 2 ** 30;
-
-const VALUES = {
-  image: { repository: REPOSITORY },
-  tls: { existingSecret: "receiver-tls" },
-  service: { type: "LoadBalancer" },
-  namespaces: ["shop"],
-  liveness: "replica",
-  enrol: { enabled: true },
-  receive: { merge: "endpoints" },
-  tunnel: { enabled: true },
-};
 
 export interface Pod {
   readonly metadata: { readonly name: string; readonly deletionTimestamp?: string };
@@ -47,12 +39,30 @@ export interface Pod {
 export async function install(): Promise<void> {
   setInterval(keepPodLogs, 1000);
   await setDnsRecord(RECEIVER_HOST, BALANCERS[0]!);
-  await kubectl("create", "namespace", RELEASE);
+  await prepareWorkstation();
+  const printed = commandIn(await shell(documented("pinnace init cluster")), "helm ");
+  assert(printed.startsWith(`${documented("helm ")} --kube-context `), printed);
   await kubectl("label", "namespace", RELEASE, "pod-security.kubernetes.io/enforce=restricted");
-  await succeeds("certs", "ca", `${HOME}/ca`);
-  await succeeds("certs", "issue", `${HOME}/tls`, RECEIVER_HOST, "--server", "--ca", `${HOME}/ca`);
-  await kubectl(NAMESPACE, "create", "secret", "generic", "receiver-tls", "--from-file=tls");
-  await helm("install", CHART, "--values", await write(`${HOME}/values.json`, VALUES));
+  await enableTunnelAndMerging();
+  await Promise.all([shell(printed), assignBalancer()]);
+  await settle();
+}
+
+async function prepareWorkstation(): Promise<void> {
+  const { command, args } = processLaunch();
+  await writeScript(`${COMMANDS}/pinnace`, `exec ${shellWords([command, ...args])} "$@"`);
+  await Deno.symlink(`${ROOT}/packaging`, `${HOME}/packaging`);
+}
+
+async function enableTunnelAndMerging(): Promise<void> {
+  const path = `${HOME}/receiver.yaml`;
+  const written = await Deno.readTextFile(path);
+  const edited = written.replace("tunnel: { enabled: false }", "tunnel: { enabled: true }");
+  await write(path, `${edited}receive: { merge: endpoints }`);
+}
+
+async function assignBalancer(): Promise<void> {
+  await until("the Service exists", () => kubectl(NAMESPACE, "get", "service", RELEASE), PATIENTLY);
   const status = { loadBalancer: { ingress: BALANCERS.map((ip) => ({ ip })) } };
   await kubectl(
     NAMESPACE,
@@ -63,7 +73,6 @@ export async function install(): Promise<void> {
     "-p",
     JSON.stringify({ status }),
   );
-  await settle();
 }
 
 /** Replaces every pod, and waits until the old ones are gone. */
@@ -105,13 +114,17 @@ export function containerOf({ status }: Pod): string {
   return status.containerStatuses![0]!.containerID.replace("containerd://", "");
 }
 
+export async function pidOf(pod: Pod): Promise<string> {
+  return /^\d+/m.exec(await ctr("tasks", "ps", containerOf(pod)))![0];
+}
+
 /**
  * Returns the bytes in the process and sockets of the pod at an address. cgroup v2 would kill the pod
  * for their sum, but v1 leaves out the sockets.
  */
 export async function memoryAt(address: string): Promise<number> {
   const pod = (await pods()).find(({ status }) => status.podIP === address)!;
-  const [pid] = /^\d+/m.exec(await ctr("tasks", "ps", containerOf(pod)))!;
+  const pid = await pidOf(pod);
   const [, kibibytes] = /RssAnon:\s+(\d+)/.exec(await Deno.readTextFile(`/proc/${pid}/status`))!;
   const sockets = await execute("nsenter", `--target=${pid}`, "--net", "ss", "-Htnm");
   const queues = sockets.matchAll(/[(,][rw](\d+)/g).map(([, bytes]) => Number(bytes));

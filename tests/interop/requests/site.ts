@@ -4,51 +4,65 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { processLaunch } from "../../program.ts";
-import type { Bench } from "../enrolment/bench.ts";
 import type { ServiceConfig } from "../lib/pinnace.ts";
 import type { Process } from "../lib/process.ts";
 import { PRIVATE, type SiteNetwork } from "../tunnel/network.ts";
 import { hostOf } from "../tunnel/site.ts";
-import { execute, launch } from "./programs.ts";
-import { RECEIVER_HOST } from "./receiver.ts";
+import type { Machine } from "./machine.ts";
+import { commandIn, documented } from "./manual.ts";
+import { shell } from "./programs.ts";
+
+/** The file to edit after `service install`. */
+const INSTALLED_CONFIG = "/etc/pinnace/pinnace.yaml";
 
 const DROP_ALL =
   "table ip stall { chain forward { type filter hook forward priority -1; policy drop; }; }";
 
 export class Site {
-  edge!: Process;
-
   constructor(
     readonly name: string,
     readonly services: readonly ServiceConfig[],
     readonly network: SiteNetwork,
-    readonly bench: Bench,
+    readonly machine: Machine,
   ) {}
 
-  /** Joins with `invite --tunnel`, changes only the services in the written file, and starts. */
+  /** Follows the README, with the site's name, its services, and grants for a tunnel and its hosts. */
   async join(): Promise<void> {
-    const { bench, name } = this;
-    const grants = this.services.flatMap((service) => ["--host", hostOf(`${service.name}`)]);
-    const token = await bench.invite(name, "--tunnel", "--address", RECEIVER_HOST, ...grants);
-    await execute(...this.#pinnace(bench.joinArguments(token, name)));
-    await this.publish([]);
-    this.startEdge();
+    const { machine, name } = this;
+    const command = (start: string): string => documented(start).replace(/\bfra\b/, name);
+    const grants = this.services.map((service) => `--host ${hostOf(`${service.name}`)}`);
+    const invited = await shell([command("pinnace invite"), "--tunnel", ...grants].join(" "));
+    const token = commandIn(invited, "pinnace join").split(" ")[2]!;
+    await machine.shell(command("pinnace join").replace("TOKEN", token));
+    await this.publish([], `/root/${name}/pinnace.yaml`);
+    await machine.shell(command("sudo pinnace service install"));
   }
 
   /** Writes the site's usual services, and these as well. */
-  async publish(more: readonly ServiceConfig[]): Promise<void> {
-    const text = `services: ${JSON.stringify([...this.services, ...more])}\n`;
-    await this.bench.edit(`${this.name}/pinnace.yaml`, /^services:.*/ms, text);
+  async publish(more: readonly ServiceConfig[], file = INSTALLED_CONFIG): Promise<void> {
+    const path = this.machine.root + file;
+    const services = `services: ${JSON.stringify([...this.services, ...more])}\n`;
+    const before = await Deno.readTextFile(path);
+    await Deno.writeTextFile(path, before.replace(/^services:.*/ms, services));
   }
 
-  startEdge(): void {
-    this.edge = launch(`edge-${this.name}`, ...this.#pinnace(this.bench.config(this.name)));
+  async startEdge(): Promise<void> {
+    await this.machine.shell("systemctl start pinnace");
   }
 
   async stopEdge(): Promise<void> {
-    this.edge.signal("SIGTERM");
-    await this.edge.end(60_000);
+    await this.machine.shell("systemctl stop pinnace");
+  }
+
+  /** The stop cancels systemd's restart. */
+  async killEdge(): Promise<void> {
+    await this.machine.shell("systemctl kill --signal=KILL pinnace; systemctl stop pinnace");
+  }
+
+  /** Whether the edge has exited since the test last started it. */
+  async hasEdgeExited(): Promise<boolean> {
+    const state = await this.machine.shell("systemctl show --property=SubState,NRestarts pinnace");
+    return !state.includes("SubState=running") || !state.includes("NRestarts=0");
   }
 
   /** Starts an HTTP server that answers with `name`. */
@@ -75,10 +89,5 @@ export class Site {
     const script = fileURLToPath(new URL(path, import.meta.url));
     const deno = [Deno.execPath(), "run", "--allow-all", "--no-check"];
     return this.network.machine.start("backend", ...deno, script, ...args);
-  }
-
-  #pinnace(words: readonly string[]): string[] {
-    const { command, args } = processLaunch();
-    return [...this.network.machine.prefix, command, ...args, ...words];
   }
 }

@@ -67,7 +67,7 @@ export class Trial {
         this.#problems.push(`the quiet connection to ${site} ended`)
       );
     }
-    this.#checkProcesses(scenario, restartCount() - restartsBefore);
+    await this.#checkProcesses(scenario, restartCount() - restartsBefore);
     return this.#report(scenario, start);
   }
 
@@ -125,13 +125,13 @@ export class Trial {
     await until("the requests end", () => due.every(({ ended }) => ended !== undefined), PATIENTLY);
   }
 
-  #checkProcesses(scenario: Scenario, restarts: number): void {
+  async #checkProcesses(scenario: Scenario, restarts: number): Promise<void> {
     const allowed = scenario.reduce((sum, event) => sum + (event.restarts ?? 0), 0);
     if (restarts !== allowed) {
       this.#problems.push(`${restarts} containers restarted, not ${allowed}`);
     }
     for (const site of SITES) {
-      if (this.#world[site].edge.ended !== undefined) {
+      if (await this.#world[site].hasEdgeExited()) {
         this.#problems.push(`the edge of ${site} exited`);
       }
     }

@@ -5,8 +5,6 @@
  */
 import { assert } from "@std/assert";
 import { loadAll } from "js-yaml";
-import { TempFolder } from "../../net/tls/certificates.ts";
-import { Bench } from "../enrolment/bench.ts";
 import { binary } from "../lib/binaries.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
@@ -21,7 +19,9 @@ import { openSiteNetwork, PRIVATE } from "../tunnel/network.ts";
 import { hostOf } from "../tunnel/site.ts";
 import { service } from "../tunnel/world.ts";
 import type { SiteName } from "./events.ts";
+import { Machine } from "./machine.ts";
 import { type ApiServer, kubectl, startNode } from "./node.ts";
+import { checkNewPods } from "./pod_checks.ts";
 import { HOME, KUBECONFIG, LOGS, write } from "./programs.ts";
 import { install, type Pod, pods } from "./receiver.ts";
 import { Site } from "./site.ts";
@@ -67,19 +67,23 @@ const KINDS = ["ServiceEntry", "WorkloadEntry", "VirtualService", "DestinationRu
 export async function startWorld(): Promise<World> {
   const api = await startNode();
   await prepareCluster();
-  const bench = new Bench(await TempFolder.create(), ["--kubeconfig", KUBECONFIG]);
-  // The networks end with the namespaces of isolate.sh.
-  const networks = new AsyncDisposableStack();
-  const fra = new Site("fra", FRA, await openSiteNetwork(networks, 1), bench);
-  const ams = new Site("ams", AMS, await openSiteNetwork(networks, 2), bench);
+  const fra = await openSite("fra", FRA, 1);
+  const ams = await openSite("ams", AMS, 2);
   const primary = fra.startBackend("primary", BACKENDS.primary);
   for (const site of [fra, ams]) {
     site.startBackend(site.name, BACKENDS.own);
     site.startTcpBackends();
   }
   await install();
-  for (const site of [fra, ams]) await site.join();
+  await checkNewPods();
+  await Promise.all([fra.join(), ams.join()]);
   return { api, envoy: await startMesh(), fra, ams, primary };
+}
+
+async function openSite(name: SiteName, services: Site["services"], number: number): Promise<Site> {
+  // The network ends with the namespaces of isolate.sh.
+  const network = await openSiteNetwork(new AsyncDisposableStack(), number);
+  return new Site(name, services, network, await Machine.boot(name, network.machine));
 }
 
 /** Returns the addresses that the sidecar has for a service, the preferred ones first. */
@@ -111,7 +115,7 @@ async function prepareCluster(): Promise<void> {
   const items = crds.filter(({ spec }) => KINDS.includes(spec.names.kind));
   const file = await write(`${HOME}/crds.json`, { apiVersion: "v1", kind: "List", items });
   await kubectl("create", "--validate=false", "--filename", file);
-  for (const name of ["shop", "istio-system"]) await kubectl("create", "namespace", name);
+  await kubectl("create", "namespace", "istio-system");
 }
 
 async function startMesh(): Promise<Envoy> {
