@@ -1,4 +1,5 @@
 /** Gives the TCP services of confined sources their virtual IPs. */
+import { Buffer } from "node:buffer";
 import { isIPv6 } from "node:net";
 import {
   allocateAddress,
@@ -10,9 +11,12 @@ import type { Resource } from "../model/resource.ts";
 import type { Resolution } from "../model/service.ts";
 import { editEntry } from "../snapshot/endpoints.ts";
 import type { Claims } from "../snapshot/grants/claims.ts";
+import { unknownPathOf } from "../snapshot/grants/fields/restricted_values.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { hasStandIn, isMarked } from "../tunnel/marks.ts";
-import { decodeEntry } from "../wire/decode_entry.ts";
+import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
+import { encodeResource } from "../wire/encode_resource.ts";
+import { mcpResourceCodec, serviceEntryCodec } from "../wire/messages.ts";
 
 /**
  * Adds the address of `defaults.addresses: auto`, so that the service captures no port.
@@ -24,7 +28,7 @@ import { decodeEntry } from "../wire/decode_entry.ts";
  */
 export function withVirtualIps(
   resource: Resource,
-  { sharedListener, isAllocated, namespace }: Claims,
+  { sharedListener, isAllocated, namespace, restricted }: Claims,
   isIpv6Mesh: boolean,
 ): Resource {
   const decoded = sharedListener === "tcp" || isAllocated ? decodeEntry(resource) : undefined;
@@ -35,7 +39,25 @@ export function withVirtualIps(
   const isCalledOverIpv6 = isIpv6Mesh ||
     (endpoints.some(({ address }) => isIPv6(address)) && !isTunnelled(resource));
   const addresses = isCalledOverIpv6 ? [ipv4, ipv6FormOf(ipv4)] : [ipv4];
-  return addresses.length > sent.length ? editEntry(resource, decoded, { addresses }) : resource;
+  if (addresses.length <= sent.length) return resource;
+  const hasUnknown = restricted?.().some(({ field }) => field === unknownPathOf(SERVICE_ENTRY));
+  if (hasUnknown) return appendAddresses(resource, decoded, addresses.slice(sent.length));
+  return editEntry(resource, decoded, { addresses });
+}
+
+/**
+ * Keeps the unknown fields, which encoding the entry again would drop. A decoder merges the two
+ * parts: https://protobuf.dev/programming-guides/encoding/#last-one-wins
+ */
+function appendAddresses(
+  resource: Resource,
+  { labels, annotations, createTime }: DecodedEntry,
+  addresses: readonly string[],
+): Resource {
+  const [namespace, name] = resource.name.split("/") as [string, string];
+  const body = mcpResourceCodec.decode(resource.bytes).body!;
+  const value = Buffer.concat([body.value, serviceEntryCodec.encode({ addresses })]);
+  return encodeResource({ namespace, name, labels, annotations }, { ...body, value }, createTime);
 }
 
 function isTunnelled(entry: Resource): boolean {

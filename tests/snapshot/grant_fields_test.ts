@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { load } from "js-yaml";
 import protobuf from "protobufjs/light.js";
+import { withVirtualIps } from "../../lib/ingest/virtual_ips.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
 import { liveClaims } from "../../lib/sinks/kubernetes/confinement.ts";
 import { manifestOf, summarizeLive } from "../../lib/sinks/kubernetes/objects.ts";
@@ -235,6 +236,18 @@ Deno.test("fields: a served unknown field stays, but cannot change", () => {
   const withValue = (value) => entry({}, { extra: [0x78, value] });
   assertEquals(refusalOf(withValue(1), CONFINED, withValue(1)), undefined);
   assertMatch(refusalOf(withValue(2), CONFINED, withValue(1)).reason, /does not know/);
+});
+
+Deno.test("fields: an entry that gets a virtual IP keeps its unknown fields", () => {
+  const spec = { resolution: "STATIC", ports: [{ name: "db", number: 5432, protocol: "TCP" }] };
+  const [known, unknown] = [[], [0x78, 1]].map((extra) => {
+    const sent = entry(spec, { extra });
+    return claimsOfResource(sent.kind, withVirtualIps(sent.resource, sent, true), DOMAIN);
+  });
+  assertEquals(known.addresses.length, 2);
+  assertEquals({ ...unknown, restricted: undefined }, known);
+  assertMatch(refusalOf(unknown).reason, /does not know/);
+  assertEquals(refusalOf(unknown, { ...CONFINED, fields: ["ServiceEntry.unknown"] }), undefined);
 });
 
 Deno.test("fields: a refused entry passes on its endpoints, unless they are the cause", () => {

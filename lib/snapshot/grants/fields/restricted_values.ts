@@ -79,11 +79,15 @@ export function restrictedValuesOfJson(
   return restrictedValues(object, codec.decode(codec.encode(message)), domain);
 }
 
+export function unknownPathOf(kind: string): string {
+  return `${kind}.unknown`;
+}
+
 /** `fields` has the number and content of each one that the protos lack. istiod may know them. */
 export function unknownValues(kind: string, fields: ReadonlySet<string>): RestrictedValue[] {
   if (fields.size === 0 || !isInTable(kind)) return [];
   return [{
-    field: `${kind}.unknown`,
+    field: unknownPathOf(kind),
     reason: "it has a field that the receiver does not know",
     identity: contentHash([...fields].sort()),
   }];
