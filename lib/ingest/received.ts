@@ -108,6 +108,8 @@ export interface SourceState {
   readonly leaving?: boolean;
   /** See `EmptyStart.sender`. Earlier releases ignore it. */
   readonly sender?: string;
+  /** See `rememberHosts`. Earlier releases ignore it. */
+  readonly grantedHosts?: readonly string[];
   /** The site that the source is a member of. */
   readonly site?: string;
 }

@@ -15,7 +15,9 @@ import { JudgementInputs } from "./judgement_inputs.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { describeGrants } from "../model/grants.ts";
-import { admitPushes, prepareAdmission } from "./source_admission.ts";
+import { withEarlierHosts } from "../snapshot/grants/earlier_hosts.ts";
+import { admitPushes, frozenBetween, prepareAdmission } from "./source_admission.ts";
+import type { Collections } from "../publish/source_states.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
 import { maxBytesOf } from "../snapshot/grants/admission.ts";
 import { SourceResources } from "./source_resources.ts";
@@ -115,6 +117,7 @@ export class KnownSource extends SourceResources {
     if (!isRestricted(grants)) this.#record.setTolerated([]);
     if (canonicalJson(grants) !== canonicalJson(this.#grants)) this.#context.outdated(this);
     this.#grants = grants;
+    this.recordGrantedHosts(grants.hosts);
     this.#context.allowed(this.name, rankingNamespaces(grants), grants.confined);
     if (keep !== this.#keep) {
       this.#keep = keep;
@@ -215,6 +218,17 @@ export class KnownSource extends SourceResources {
     this.#context.changed(this);
   }
 
+  protected override findFrozen(before: Collections, after: Collections): ReadonlySet<string> {
+    const others = isRestricted(this.#grants) ? this.#conflicts() : undefined;
+    if (others === undefined) return new Set();
+    return frozenBetween(before, after, this.#grantsWithHistory, others, this.hosts);
+  }
+
+  get #grantsWithHistory(): SourceGrants {
+    const ofSite = this.#context.siteOf(this)?.grantedHosts ?? [];
+    return withEarlierHosts(this.#grants, [...this.grantedHosts, ...ofSite]);
+  }
+
   async #take(
     stream: ActiveStream,
     pushes: readonly AcceptedPush[],
@@ -298,7 +312,7 @@ export class KnownSource extends SourceResources {
     const { tolerated, ...applied } = admitPushes({
       set: this.set,
       blocked: this.blocked,
-      grants: this.#grants,
+      grants: this.#grantsWithHistory,
       conflicts: inputs,
       hosts: this.hosts,
       served: (site ?? this).accepted,

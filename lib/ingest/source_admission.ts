@@ -2,7 +2,7 @@
 import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
-import type { JudgementInputs } from "./judgement_inputs.ts";
+import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { HostCompletion } from "./host_completion.ts";
@@ -79,6 +79,31 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
   conflicts.finish(applied.blocked.objects);
   return { ...applied, tolerated };
+}
+
+/**
+ * Returns the keys of the served objects that may only lose endpoints while the guard holds a
+ * change. The change was admitted as a whole, but the guard would serve a part of it.
+ */
+export function frozenBetween(
+  served: Collections,
+  wanted: Collections,
+  grants: SourceGrants,
+  others: OtherSources,
+  { domain = SERVICE_DOMAIN }: HostCompletion,
+): ReadonlySet<string> {
+  const candidates: Candidate[] = [];
+  for (const [kind, collection] of served) {
+    for (const before of collection) {
+      const sent = wanted.get(kind)?.get(before.name);
+      const after = sent?.version === before.version ? before : sent;
+      candidates.push({
+        served: claimsOfResource(kind, before, domain),
+        wanted: after && claimsOfResource(kind, after, domain),
+      });
+    }
+  }
+  return admit(candidates, grants, others.existingHosts(domain, new Set())).frozen;
 }
 
 function restrictionOf(

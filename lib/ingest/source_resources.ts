@@ -8,12 +8,13 @@ import { type Collections, GuardedSet } from "../publish/source_states.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import { isAuthenticated } from "./source_rules.ts";
 import { SetSaver } from "./store/set_saver.ts";
-import { addMissing, withCollections } from "./source_set.ts";
+import { addMissing, byteLengthOf, withCollections } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
 import { withoutMarked } from "./tunnelled.ts";
 import { EmptyStart } from "../publish/empty_start.ts";
 import type { ActiveStream } from "./active_stream.ts";
 import { Collection } from "../snapshot/collection.ts";
+import { rememberHosts } from "../snapshot/grants/earlier_hosts.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 
 type ResourcesContext = Pick<
@@ -34,6 +35,7 @@ export abstract class SourceResources {
   /** The accepted and the held set as they are served: with complete hosts. */
   readonly #guarded: GuardedSet;
   #namedBy: string | undefined;
+  #grantedHosts: readonly string[];
   #set: SourceSet;
   /** Differs from `#set` during a hold. */
   #accepted: SourceSet;
@@ -51,6 +53,7 @@ export abstract class SourceResources {
     this.#context = context;
     this.firstSeen = stored.firstSeen;
     this.#namedBy = stored.namedBy;
+    this.#grantedHosts = stored.grantedHosts ?? [];
     this.#accepted = stored.set;
     this.#set = stored.held ?? stored.set;
     this.#held = stored.held !== undefined;
@@ -207,6 +210,21 @@ export abstract class SourceResources {
   /** Called when a new set has been offered. */
   protected abstract onAdopted(): void;
 
+  /** See `OfferOptions.findFrozen`. */
+  protected abstract findFrozen(before: Collections, after: Collections): ReadonlySet<string>;
+
+  protected get grantedHosts(): readonly string[] {
+    return this.#grantedHosts;
+  }
+
+  protected recordGrantedHosts(hosts: readonly string[] | undefined): void {
+    const all = rememberHosts(this.#grantedHosts, hosts);
+    if (all.join() === this.#grantedHosts.join()) return;
+    this.#grantedHosts = all;
+    // A source gets its file with its first push.
+    if (byteLengthOf(this.#accepted) > 0) void this.save();
+  }
+
   protected get isHeld(): boolean {
     return this.#held;
   }
@@ -287,7 +305,14 @@ export abstract class SourceResources {
     const { clock, guardLimit, tunnels } = this.#context;
     tunnels?.()?.offered(this.name, collections);
     if (options === "unguarded") this.#guarded.force(collections);
-    else this.#guarded.offer(collections, { ...options, limit: guardLimit(), now: clock.now() });
+    else {
+      this.#guarded.offer(collections, {
+        ...options,
+        limit: guardLimit(),
+        now: clock.now(),
+        findFrozen: (before, after) => this.findFrozen(before, after),
+      });
+    }
     this.#publish(causes);
   }
 
@@ -303,6 +328,7 @@ export abstract class SourceResources {
       ...(this.#held && { held: this.#set }),
       ...(this.#leaving && { leaving: true }),
       ...(sender !== undefined && { sender }),
+      ...(this.#grantedHosts.length > 0 && { grantedHosts: this.#grantedHosts }),
       ...(this.#site !== undefined && { site: this.#site }),
     };
   }

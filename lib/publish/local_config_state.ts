@@ -180,6 +180,8 @@ function withoutLosses(inEffect: Snapshot, held: Snapshot): Snapshot {
     new Difference(inEffect, held, (key) => keys.has(key));
   // A service is reverted together with all the objects that it generates.
   const withGenerated = (keys: ReadonlySet<string>) => new Set(differenceOf(keys).keys);
-  const { blocks } = holdLosses(inEffect.collections, held.collections, cause, withGenerated);
+  const { blocks } = holdLosses(inEffect.collections, held.collections, cause, {
+    widen: withGenerated,
+  });
   return differenceOf(new Set(blocks.map(keyOf))).revertIn(held);
 }

@@ -35,6 +35,11 @@ interface HeldUpdate extends HeldCandidate {
   readonly blocks: readonly BlockedObject[];
 }
 
+export interface OfferOptions extends GuardOptions {
+  /** Returns the keys of the objects that may only lose endpoints while this change is held. */
+  readonly findFrozen?: (before: Collections, after: Collections) => ReadonlySet<string>;
+}
+
 const NONE: Collections = new Map();
 
 /** The resources of one source that its guard has passed, and the update that it holds. */
@@ -71,7 +76,7 @@ export class GuardedSet {
    * Serves an update, or removes the source, unless the guard holds that. Only the changes that
    * cause a loss wait, with what depends on them.
    */
-  offer(collections: Collections | undefined, options: GuardOptions): void {
+  offer(collections: Collections | undefined, options: OfferOptions): void {
     const name = this.#name;
     const earlier = this.#held;
     const before = this.#served ?? NONE;
@@ -93,7 +98,8 @@ export class GuardedSet {
       : { id: collectionsId(name, after), since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${subject} ${describeHold(verdict, startedEmpty ? STARTED_EMPTY : undefined)}`;
-    const { served, blocks } = holdLosses(before, after, heldCause({ id, message }));
+    const frozen = options.findFrozen?.(before, after);
+    const { served, blocks } = holdLosses(before, after, heldCause({ id, message }), { frozen });
     this.#served = served;
     this.#held = { id, verdict, since, message, collections, firstRemoved, startedEmpty, blocks };
     if (!isSameHold) this.#onEvent({ kind: "held", id, part: name, verdict });

@@ -72,13 +72,18 @@ export interface Isolation {
   readonly blocks: readonly BlockedObject[];
 }
 
-/** Applies the changes between two sets, except those whose key is in `blocked`. */
+/**
+ * Applies the changes between two sets, except those whose key is in `blocked` or `frozen`. A frozen
+ * entry also gets no new endpoint.
+ */
 export function isolateSet(
   delivered: Collections,
   desired: Collections,
   blocked: ReadonlySet<string>,
   cause: BlockCause,
+  frozen: ReadonlySet<string> = new Set(),
 ): Isolation {
+  const waiting = frozen.size === 0 ? blocked : blocked.union(frozen);
   const changes = [...new Set([...delivered.keys(), ...desired.keys()])].flatMap((kind) => {
     const from = delivered.get(kind) ?? EMPTY;
     const to = desired.get(kind) ?? EMPTY;
@@ -88,7 +93,8 @@ export function isolateSet(
       name,
       delivered: from.get(name),
       desired: to.get(name),
-      cause: blocked.has(keyOf({ kind, name })) ? cause : undefined,
+      cause: waiting.has(keyOf({ kind, name })) ? cause : undefined,
+      hasRefusedEndpoints: frozen.has(keyOf({ kind, name })),
     }));
   });
   const isolated = isolate(changes);

@@ -29,21 +29,25 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
   return new Map(listLosses(before, after).entries().map(([kind, { length }]) => [kind, length]));
 }
 
-/**
- * Applies the changes between two sets, except those that cause a loss and their dependents. A
- * caller that reverts more than the blocked objects passes `widen`, which adds the others' keys.
- */
+export interface HoldOptions {
+  /** For a caller that reverts more than the blocked objects: adds the others' keys. */
+  readonly widen?: (blocked: ReadonlySet<string>) => ReadonlySet<string>;
+  /** The keys of objects that wait too, and may only lose endpoints meanwhile. */
+  readonly frozen?: ReadonlySet<string> | undefined;
+}
+
+/** Applies the changes between two sets, except those that cause a loss and their dependents. */
 export function holdLosses(
   before: Collections,
   after: Collections,
   cause: BlockCause,
-  widen: (blocked: ReadonlySet<string>) => ReadonlySet<string> = (blocked) => blocked,
+  { widen = (blocked) => blocked, frozen }: HoldOptions = {},
 ): Isolation {
   const held = changesBetween(before, after).changesToHold((keys) => {
-    const { blocks } = isolateSet(before, after, keys, cause);
+    const { blocks } = isolateSet(before, after, keys, cause, frozen);
     return widen(new Set(blocks.map(keyOf)));
   });
-  return isolateSet(before, after, held, cause);
+  return isolateSet(before, after, held, cause, frozen);
 }
 
 /** The result is valid until the next call, which moves the shared indexes. */

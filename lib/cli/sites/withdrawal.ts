@@ -2,18 +2,11 @@
 import { matchesAny } from "../../base/pattern.ts";
 import { shellWord } from "../../base/shell.ts";
 import type { SiteGrants } from "../../enrol/record.ts";
+import { rememberHosts } from "../../snapshot/grants/earlier_hosts.ts";
 
-/** The oldest are forgotten first. */
-const MAX_RECORDED = 200;
-
-/**
- * Only the record tells a withdrawn host under the cluster's domain from one that 0.3.0 has served
- * without a grant, and that keeps getting endpoints.
- */
 export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGrants): SiteGrants {
-  const all = new Set([...before?.withdrawnHosts ?? [], ...before?.hosts ?? []]);
-  const withdrawnHosts = [...all].filter((host) => /\*|\.svc\b/.test(host))
-    .filter((host) => !matchesAny(after.hosts ?? [], host)).slice(-MAX_RECORDED);
+  const withdrawnHosts = rememberHosts(before?.withdrawnHosts, before?.hosts)
+    .filter((host) => !matchesAny(after.hosts ?? [], host));
   return withdrawnHosts.length === 0 ? after : { ...after, withdrawnHosts };
 }
 

@@ -63,6 +63,7 @@ interface Summary {
   readonly site?: string;
   readonly leaving?: boolean;
   readonly sender?: string;
+  readonly grantedHosts?: readonly string[];
   /** Whether `kinds` includes a held set, which may be empty. */
   readonly held?: boolean;
   readonly kinds: readonly (readonly [kind: string, summary: KindSummary])[];
@@ -109,7 +110,9 @@ function summarise(source: StoredSource, runs: number): Summary {
 
 type Metadata = Omit<StoredSource, "set" | "held">;
 
-function metadataOf({ name, firstSeen, namedBy, site, leaving, sender }: Metadata): Metadata {
+function metadataOf(
+  { name, firstSeen, namedBy, site, leaving, sender, grantedHosts }: Metadata,
+): Metadata {
   return {
     name,
     firstSeen,
@@ -117,6 +120,7 @@ function metadataOf({ name, firstSeen, namedBy, site, leaving, sender }: Metadat
     ...(site !== undefined && { site }),
     ...(leaving && { leaving }),
     ...(typeof sender === "string" && { sender }),
+    ...(Array.isArray(grantedHosts) && { grantedHosts }),
   };
 }
 

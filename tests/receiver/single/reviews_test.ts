@@ -5,6 +5,7 @@ import { Sources } from "../../../lib/ingest/sources.ts";
 import { MergeController } from "../../../lib/publish/merge/merge_controller.ts";
 import { LOCAL_PART } from "../../../lib/publish/source_states.ts";
 import { UnionConflicts } from "../../../lib/receiver/single/union_conflicts.ts";
+import { addressesOf } from "../../../lib/tunnel/marks.ts";
 import { FakeClock, settle } from "../../base/fake_clock.ts";
 import { Disk, RECEIVE, SIGNAL } from "../../ingest/sources_bench.ts";
 import { runs } from "../../scale.ts";
@@ -62,6 +63,10 @@ class Receiver implements AsyncDisposable {
       },
       takeChanges: () => conflicts.takeChanges(),
     });
+    this.configure(from, merge);
+  }
+
+  configure(from, merge = "refuse") {
     const receive = { ...RECEIVE, from, merge, mergeSameName: true };
     this.#merge.configure({ ...SETTINGS, receive });
     this.sources.configure({ receive, pull: [] });
@@ -116,6 +121,10 @@ class Receiver implements AsyncDisposable {
     await change();
     await this.finishReviews();
     return [...this.judged].sort();
+  }
+
+  endpointsOf(name) {
+    return addressesOf("ServiceEntry", this.#merger.collections.get("ServiceEntry").get(name));
   }
 
   blocksOf(source) {
@@ -257,4 +266,28 @@ Deno.test("reviews: judging all sources changes nothing that the selective revie
     }),
     runs(200),
   );
+});
+
+Deno.test("a withdrawn host gets no endpoint while the guard holds the change that gives it up", async () => {
+  const others = Object.fromEntries(
+    Array.from({ length: 20 }, (_, n) => [`shop/s${n}`, anEntry([hostOf(`s${n}`)])]),
+  );
+  const endpoints = [{ address: "10.0.0.1" }, { address: "10.6.6.6" }];
+  const moved = { ...anEntry([hostOf("pos")]), endpoints };
+  for (const [host, site] of [[SHARED], [SHARED, "pair"], [hostOf("ledger.bank")]]) {
+    for (const isWithdrawn of [true, false]) {
+      const rule = { ...CONFINED, source: "fra", site, hosts: [host] };
+      await using receiver = new Receiver([rule]);
+      await receiver.send("fra", { ServiceEntry: { ...others, "shop/pos": anEntry([host]) } });
+      receiver.disconnect("fra");
+      if (isWithdrawn) receiver.configure([{ ...rule, hosts: undefined }]);
+      await receiver.send("fra", { ServiceEntry: { "shop/pos": moved } });
+      await receiver.finishReviews();
+      assertEquals(receiver.sources.holds().length, 1);
+      const all = endpoints.map(({ address }) => address);
+      assertEquals(receiver.endpointsOf("shop/pos"), isWithdrawn ? ["10.0.0.1"] : all);
+      receiver.confirmAll();
+      assertEquals(receiver.endpointsOf("shop/pos"), all);
+    }
+  }
 });

@@ -1,0 +1,25 @@
+/**
+ * Remembers grants of hosts with several labels before their namespace. Nothing else tells such a
+ * host whose grant was withdrawn from one that 0.3.0 has served without a grant, and that keeps
+ * getting endpoints.
+ */
+import type { SourceGrants } from "./rights.ts";
+
+/** The oldest are forgotten first. */
+const MAX_REMEMBERED = 200;
+
+const CAN_MATCH_DOTTED_HOST = /\*|\.[^.]+\.[^.]+\.svc\b/;
+
+export function rememberHosts(
+  earlier: readonly string[] = [],
+  granted: readonly string[] = [],
+): string[] {
+  const added = granted.filter((host) => CAN_MATCH_DOTTED_HOST.test(host));
+  return [...earlier.filter((host) => !added.includes(host)), ...added].slice(-MAX_REMEMBERED);
+}
+
+/** The hosts that are still granted make no difference. */
+export function withEarlierHosts(grants: SourceGrants, hosts: readonly string[]): SourceGrants {
+  if (hosts.length === 0) return grants;
+  return { ...grants, withdrawnHosts: [...grants.withdrawnHosts ?? [], ...hosts] };
+}
