@@ -2,6 +2,7 @@
 import { createEnrolmentCa } from "../../enrol/issuer.ts";
 import { editRecord, type SiteGrants } from "../../enrol/record.ts";
 import { linesToText, SetupError } from "../certs/setup_error.ts";
+import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { type ReceiverFlags, requireStore, sourceNamed, withReceiver } from "./receiver.ts";
 import { describeWithdrawals, recordWithdrawals } from "./withdrawal.ts";
@@ -10,7 +11,7 @@ export function grant(
   name: string,
   flags: ReceiverFlags & GrantFlags & { readonly replace?: boolean },
 ): Promise<number> {
-  return withReceiver(flags, async (receiver, { out }) => {
+  return withReceiver(flags, async (receiver, { out, err }) => {
     if (receiver.cluster === undefined) requireStore(flags);
     const source = sourceNamed(name, receiver);
     const change = (old: SiteGrants): SiteGrants =>
@@ -32,6 +33,7 @@ export function grant(
     });
     const summary = `${source} has: ${describeGrants(grants ?? invitation!.grants)}`;
     await out.write(linesToText([summary, ...withdrawals]));
+    await err.write(await grantWarnings(flags, receiver));
   }, { isDestructive: flags.replace === true });
 }
 

@@ -1,4 +1,4 @@
-/** Records and explains the hosts that new grants of a site withdraw. */
+/** Records and explains what new grants of a site withdraw. */
 import { matchesAny } from "../../base/pattern.ts";
 import { shellWord } from "../../base/shell.ts";
 import type { SiteGrants } from "../../enrol/record.ts";
@@ -10,8 +10,26 @@ export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGra
   return withdrawnHosts.length === 0 ? after : { ...after, withdrawnHosts };
 }
 
-/** Returns no lines if no host was withdrawn. `name` is the site as the user has named it. */
+/** `name` is the site as the user has named it. */
 export function describeWithdrawals(name: string, before: SiteGrants, after: SiteGrants): string[] {
+  const lines = describeHosts(name, before, after);
+  const callers = (before.callers ?? [])
+    .filter((one) => !after.callers?.includes(one) && !after.namespaces.includes(one));
+  if (callers.length > 0) {
+    lines.push(
+      `Withdrew --caller ${
+        callers.join(", ")
+      }. That applies once the receiver has written the site's`,
+      "AuthorizationPolicy; its log and status have an error while it cannot.",
+    );
+  }
+  if (before.endpointRanges !== undefined && after.endpointRanges === undefined) {
+    lines.push(`Its endpoints are no longer limited to ${before.endpointRanges.join(", ")}.`);
+  }
+  return lines;
+}
+
+function describeHosts(name: string, before: SiteGrants, after: SiteGrants): string[] {
   const hosts = (before.hosts ?? []).filter((host) => !after.hosts?.includes(host));
   if (hosts.length === 0) return [];
   const site = shellWord(name);

@@ -51,6 +51,12 @@ function nodesOf(type: protobuf.Type, parentPath: string): FieldNode[] {
   });
 }
 
+/** Returns every path of a kind that a grant can name. */
+export function fieldPathsOf(kind: string): string[] {
+  const pathsOf = ({ path, children }: FieldNode): string[] => [path, ...children.flatMap(pathsOf)];
+  return treeOf(kind).flatMap(pathsOf);
+}
+
 type Visitor = (verdict: Verdict, found: FieldValue) => void;
 
 /** Visits at least each value that is set, and that is limited or a reference. */
