@@ -26,6 +26,7 @@ import { VERSION } from "../base/version.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import { withSites } from "../admin/status_sites.ts";
 import type { Fleet } from "../model/fleet.ts";
+import { findSite } from "../fleet/query.ts";
 
 /** Serves status, metrics and health. Disposing it closes the admin listener. */
 export class AdminService implements AsyncDisposable {
@@ -156,7 +157,7 @@ export class AdminService implements AsyncDisposable {
           rollout: this.#rolloutControl(),
           confirm: (id) => this.#sources.holds().confirm(id),
           forget: async (name) => {
-            const outcome = await this.#sources.forget(name);
+            const outcome = await this.#sources.forget(this.#fullName(name));
             await publisher().flushed();
             return outcome;
           },
@@ -176,6 +177,12 @@ export class AdminService implements AsyncDisposable {
     const { config, store } = this.#sources;
     const instance = this.#listenerFlags ?? ["--config", config];
     return shellWords([...instance, ...store.durable ? ["--store", store.place] : []]);
+  }
+
+  /** Accepts the short names that the fleet shows. */
+  #fullName(name: string): string {
+    const fleet = this.#sources.fleet?.();
+    return (fleet && findSite(fleet, name)?.source) ?? name;
   }
 
   #rolloutControl(): RolloutControl {

@@ -22,7 +22,7 @@ import type { Logger } from "../log/log.ts";
 import type { Alert } from "../model/alerts.ts";
 import { clusterOf } from "../receiver/backends.ts";
 import type { EnrolSettings, Settings, SourceRule } from "../model/settings.ts";
-import type { ClientVerdict, PortEnrolment } from "../net/tls/enrolled.ts";
+import type { ClientVerdict, PortEnrolment, RefusedClient } from "../net/tls/enrolled.ts";
 import { TUNNEL_PROTOCOL } from "../net/listen/listen_options.ts";
 import { peerChain } from "../net/tls/runtime_handle.ts";
 import { StoreError } from "../store/store.ts";
@@ -31,6 +31,11 @@ import { sourcesUnder } from "../fleet/dns_names.ts";
 import type { SiteContact } from "../model/fleet.ts";
 import type { ReplicaRecords } from "../receiver/replica/records/replica_records.ts";
 import { shortName } from "../fleet/fleet.ts";
+import { unmapAddress } from "../base/host_port.ts";
+import { isGenuine } from "../enrol/refused_client.ts";
+import type { RefusedDial } from "../fleet/refusals.ts";
+import { certificateNames } from "../net/tls/identity.ts";
+import { nameInCertificate } from "../receiver/stream/source_name.ts";
 
 export interface EnrolmentOptions {
   /** The base of relative paths. */
@@ -39,6 +44,7 @@ export interface EnrolmentOptions {
   readonly log: Logger;
   readonly sources: Pick<Sources, "has" | "forget">;
   readonly contacts: (settings: Settings) => readonly SiteContact[];
+  readonly onRefused: (dial: RefusedDial) => void;
   readonly onRulesChanged: () => void;
 }
 
@@ -142,6 +148,18 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
 
   judge(leaf: Uint8Array, secured: TLSSocket): ClientVerdict {
     return this.#judge(presentedBy(leaf, this.#enrol.trustDomain), secured);
+  }
+
+  refused(client: RefusedClient): void {
+    const claimed = nameInCertificate(certificateNames(client.chain[0]!));
+    if (claimed === undefined || !("name" in claimed)) return;
+    if (!isGenuine(client, this.#roster.find(claimed.name), Date.now())) return;
+    this.#options.onRefused({
+      source: claimed.name,
+      cause: "certificate",
+      reason: `its certificate ${client.fault}`,
+      address: unmapAddress(client.address),
+    });
   }
 
   track(secured: TLSSocket, raw: Socket): void {

@@ -291,6 +291,7 @@ export class SourceManager implements AsyncDisposable {
       ...this.#sites,
       sources: this.sources,
       contacts: ({ receive }) => receive ? this.backend.contacts(receive).contacts : [],
+      onRefused: (dial) => this.backend.refused?.(dial),
       onRulesChanged: () => {
         if (this.#settings === undefined) return;
         this.configureAccess(this.#settings);

@@ -165,7 +165,7 @@ export const DAMAGED_HINT = "restore it from a backup, or revoke the site and in
 
 /** Returns the entry of `receive.from` that a record stands for, once its site has joined. */
 export function ruleOf({ source, grants }: SiteRecord): SourceRule | undefined {
-  return grants && { source, ...grants, confined: true } as SourceRule;
+  return grants && { source, ...grants, confined: true, isInvited: true } as SourceRule;
 }
 
 /** Whether the record shows that a site has, or had, its name. */

@@ -3,6 +3,7 @@ import { expiryWarning } from "../model/certificate_expiry.ts";
 import {
   type Fleet,
   type FleetSite,
+  type ListedGrants,
   type SharedHost,
   SITE_STATES,
   type SiteContact,
@@ -15,11 +16,14 @@ import { DROPPED_RENEWAL, hasDroppedRenewal } from "./dropped_renewal.ts";
 import { errorsFirst } from "./report.ts";
 import { SharedHostIndex } from "./shared_hosts.ts";
 import { sourcesUnder } from "./dns_names.ts";
+import { refusalProblems } from "./refusals.ts";
+import { reportedAndObserved, withOwnRemedies } from "./remedies.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
 export interface EnrolledSite {
   readonly source: string;
-  readonly invitation?: { readonly expires: number } | undefined;
+  readonly grants?: ListedGrants | undefined;
+  readonly invitation?: { readonly expires: number; readonly grants?: ListedGrants } | undefined;
   readonly credential?: { readonly issued: number; readonly expires: number } | undefined;
   readonly revoked?: { readonly at: number; readonly isUnknown?: boolean | undefined } | undefined;
 }
@@ -53,11 +57,17 @@ export function buildFleet(
   };
   const hosts = new SharedHostIndex(shared, nameOf);
   const sites = sources.map((source): FleetSite => {
-    const contact = contactOf.get(source) ?? { source, isConnected: false };
+    const contact = withOwnRemedies(contactOf.get(source) ?? { source, isConnected: false });
+    const record = recordOf.get(source);
     const withdrawals = hosts.problemsOf(contact);
-    const site = assess(withoutUnusedTunnel(contact), recordOf.get(source), withdrawals, now);
+    const site = assess(withoutUnusedTunnel(contact), record, withdrawals, now);
     const sharedHosts = hosts.partsOf(contact);
-    return { name: nameOf(source), ...site, ...(sharedHosts && { sharedHosts }) };
+    return {
+      name: nameOf(source),
+      ...site,
+      ...accessOf(record, now),
+      ...(sharedHosts && { sharedHosts }),
+    };
   });
   return {
     sites: sites.sort(compareSites),
@@ -72,6 +82,21 @@ export function shortName(source: string): string {
   return source.slice(source.lastIndexOf("/") + 1) || source;
 }
 
+/** Copies single fields, because a record also has the hash of the token's secret. */
+function accessOf(
+  record: EnrolledSite | undefined,
+  now: number,
+): Pick<FleetSite, "grants" | "invitation"> {
+  const { grants, credential, invitation } = record ?? {};
+  const granted = credential && grants && { grants };
+  if (invitation === undefined || invitation.expires <= now) return { ...granted };
+  const expires = new Date(invitation.expires).toISOString();
+  return {
+    ...granted,
+    invitation: { expires, ...(invitation.grants && { grants: invitation.grants }) },
+  };
+}
+
 function assess(
   contact: SiteContact,
   record: EnrolledSite | undefined,
@@ -83,8 +108,14 @@ function assess(
   const hasConnected = contact.isConnected || contact.lastContact !== undefined;
   if (credential === undefined && (revoked || (invitation && !hasConnected))) {
     const { certificateExpires: _expires, observed: _observed, ...rest } = contact;
-    if (invitation === undefined) return { ...rest, state: "revoked", problems: [] };
-    return { ...rest, state: "invited", problems: invitationProblems(invitation.expires, now) };
+    // Such a site is meant to be refused.
+    const refused = refusalProblems(contact).map((one) => ({
+      ...one,
+      severity: "warning" as const,
+    }));
+    if (invitation === undefined) return { ...rest, state: "revoked", problems: refused };
+    const problems = [...refused, ...invitationProblems(invitation.expires, now)];
+    return { ...rest, state: "invited", problems };
   }
   // A stream outlasts the certificate that opened it. The edge knows which one it will use next.
   const isDropped = credential !== undefined && hasDroppedRenewal(contact, credential, now);
@@ -94,12 +125,13 @@ function assess(
   const expires = presented && (contact.report?.certificateExpires ?? presented);
   const lifetime = credential && credential.expires - credential.issued;
   const problems = errorsFirst([
+    ...refusalProblems(contact),
     ...withdrawals,
-    ...contact.report?.problems ?? [],
-    ...contact.observed ?? [],
+    ...reportedAndObserved(contact),
     ...tunnelProblems(contact),
     ...isDropped ? [DROPPED_RENEWAL] : [],
     ...expires ? certificateProblems(expires, lifetime, now) : [],
+    ...credential && invitation ? takeoverProblems(invitation.expires, now) : [],
   ]);
   const { observed: _, ...rest } = contact;
   return {
@@ -146,6 +178,18 @@ function invitationProblems(expires: number, now: number): SiteProblem[] {
     severity: "warning",
     message: `the invitation expired on ${new Date(expires).toISOString()}`,
     remedy: "create another with `pinnace invite`",
+  }];
+}
+
+function takeoverProblems(expires: number, now: number): SiteProblem[] {
+  if (expires <= now) return [];
+  return [{
+    kind: "alert",
+    severity: "warning",
+    message: `an open invitation can replace the site's key until ${
+      new Date(expires).toISOString()
+    }`,
+    remedy: "if it is not needed, end it by inviting the site again with `--expires 1s`",
   }];
 }
 

@@ -4,6 +4,7 @@ import { listFirst } from "../base/text.ts";
 import {
   type Fleet,
   type FleetSite,
+  type ListedGrants,
   SITE_STATES,
   type SiteProblem,
   type SiteState,
@@ -14,11 +15,14 @@ import type { TunnelStatus } from "../model/tunnel.ts";
 /** The version of a site that has sent no report, in filters, counts and metrics. */
 export const UNKNOWN_VERSION = "unknown";
 
+/** The JSON has all values of a grant. */
+const MAX_GRANTED = 20;
+
 /** A site must match every field that is set. */
 export interface FleetFilter {
   readonly states?: readonly SiteState[] | undefined;
   readonly version?: string | undefined;
-  /** Text in the source's name, HA site, version or problems, in any case. */
+  /** Text in the source's name, address, HA site, version or problems, in any case. */
   readonly search?: string | undefined;
   /** Selects the sites that are disconnected or have a problem. */
   readonly problems?: boolean | undefined;
@@ -40,6 +44,7 @@ function matches(site: FleetSite, { states, version, search, problems }: FleetFi
   if (!search) return true;
   const texts = [
     site.source,
+    site.address,
     site.memberOf,
     site.report?.version,
     ...site.problems.map(problemText),
@@ -101,4 +106,14 @@ export function summarizeProblems({ problems, report }: FleetSite): string {
 /** Returns undefined for a site that uses no tunnel. One that has never been open is down. */
 export function tunnelStateOf({ tunnel, report }: FleetSite): TunnelStatus["state"] | undefined {
   return tunnel?.state ?? (report?.usesTunnel ? "down" : undefined);
+}
+
+/** Returns one `key: values` for each grant that is set. */
+export function grantLines(grants: ListedGrants = {}): string[] {
+  return Object.entries(grants).flatMap(([key, value = []]) => {
+    const items = Array.isArray(value)
+      ? value
+      : Object.entries(value).map(([unit, limit]) => `${limit} ${unit}`);
+    return items.length === 0 ? [] : [`${key}: ${listFirst(items, MAX_GRANTED)}`];
+  });
 }

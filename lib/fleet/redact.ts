@@ -1,4 +1,5 @@
 /** Removes possible secrets from the messages that leave an edge. */
+import type { Finding } from "../model/finding.ts";
 
 const MASK = "…";
 
@@ -49,6 +50,36 @@ export function withoutExcerpts(message: string): string {
     /`[^`]*`|(?<!\w)'[^']*'/g,
     (quoted) => /\w{3}/.test(quoted) ? MASK : quoted,
   );
+}
+
+/** Has the form of a setting's name. */
+const PLAIN_KEY = /^(?=.{1,32}$)[a-z]+(?:[A-Z_-][a-z]+)*$/;
+
+/** Masks an unknown key that may hold a value, as `{pass:VALUE}` without a space does. */
+export function withoutOddKey(message: string): string {
+  return message.replace(
+    /(?<=unknown (?:key|field) `).*(?=`)/s,
+    (key) => PLAIN_KEY.test(key) ? key : MASK,
+  );
+}
+
+/** Masks the names in a finding's message, if a key on its path may be part of a value. */
+export function withoutStrayKeys({ message, path = [], hint = "" }: Finding): string {
+  const keys = path.filter((part) => typeof part === "string");
+  // In braces, the text after a comma in an unquoted value becomes a key without a value.
+  const hasNoValue = /is empty|has no value|not nothing|\bnull\b/.test(message);
+  // The message about a manifest's unknown field does not tell whether it has a value.
+  const isStray = hasNoValue ||
+    (message.includes("has no field") && !hint.includes("did you mean"));
+  const suspects = keys.filter((key) => !PLAIN_KEY.test(key) || (isStray && key === path.at(-1)));
+  if (suspects.length === 0) return withoutOddKey(message);
+  // Messages shorten and escape names, and a key may itself have a backtick.
+  let text = message.replace(/`.*`/s, `\`${MASK}\``);
+  for (const key of suspects.filter(Boolean)) {
+    const start = RegExp.escape(key.slice(0, MAX_INPUT));
+    text = text.replace(new RegExp(`(?<!\\w)${start}(?!\\w)`, "g"), MASK);
+  }
+  return text;
 }
 
 const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [

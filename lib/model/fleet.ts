@@ -12,7 +12,7 @@ export const PROBLEM_KINDS = [
   "alert",
 ] as const;
 
-/** One problem of a site. All of its text comes from the site, and must be shown as text. */
+/** One problem of a site. Its text may quote the site, and must be shown as text. */
 export interface SiteProblem {
   readonly kind: typeof PROBLEM_KINDS[number];
   readonly severity: "error" | "warning";
@@ -23,7 +23,23 @@ export interface SiteProblem {
   readonly line?: number | undefined;
   readonly column?: number | undefined;
   readonly remedy?: string | undefined;
+  /** Set in the fleet if the message is the site's own. The remedy is always the receiver's. */
+  readonly isReported?: true | undefined;
 }
+
+/** The last attempt to connect under a site's name that the receiver turned away. */
+export interface SiteRefusal {
+  /** `rival` is a second box with the identity of one that is connected. */
+  readonly cause: "rival" | "certificate" | "access";
+  readonly reason: string;
+  readonly address: string;
+  readonly at: string;
+}
+
+/** The grants of an invited site, with the keys of `receive.from`. */
+export type ListedGrants = Readonly<
+  Record<string, readonly string[] | Readonly<Record<string, number | undefined>> | undefined>
+>;
 
 /** Either end may notice it first. */
 export const TUNNEL_DOWN: SiteProblem = {
@@ -63,6 +79,9 @@ export interface SiteContact {
   readonly connectedAt?: string | undefined;
   readonly lastContact?: string | undefined;
   readonly certificateExpires?: string | undefined;
+  /** The IP address of its last stream, which may be that of a proxy or load balancer. */
+  readonly address?: string | undefined;
+  readonly refusal?: SiteRefusal | undefined;
   /** The `instance` of the replica that has the stream. */
   readonly replica?: string | undefined;
   /** The HA site of which the source is a member. */
@@ -137,6 +156,10 @@ export interface FleetSite extends SiteContact {
   /** The shortest unambiguous name: `fra` for `spiffe://example.org/edge/fra`. */
   readonly name: string;
   readonly state: SiteState;
+  /** Set while an invited site has a key. */
+  readonly grants?: ListedGrants | undefined;
+  /** A token that can still be used. */
+  readonly invitation?: { readonly expires: string; readonly grants?: ListedGrants } | undefined;
   /** The problems of the report and those that the receiver sees, the most severe first. */
   readonly problems: readonly SiteProblem[];
   /** Absent if the site shares no host. A member of an HA site has those of its site. */

@@ -5,6 +5,8 @@ export interface Grants {
   readonly exceptNamespaces?: readonly string[];
   /** Whether the source may use only default host names, and nothing else that is not granted. */
   readonly confined?: boolean;
+  /** Set if a site record has these grants, which `receive.from` then cannot change. */
+  readonly isInvited?: true;
   /** Patterns of hosts. */
   readonly hosts?: readonly string[];
   /** Patterns that an invited site once had in `hosts`. */

@@ -117,3 +117,6 @@ export const NOT_OFFERED = {
   remedy: "set `receive.tunnel` on every replica of the receiver, upgrading it if need be, and " +
     "connect with a client certificate; or remove `tunnel` from the sink",
 } as const;
+
+export const LOCAL_ADDRESS_REMEDY =
+  "register another address, or set `tunnel: { allowLocal: true }` on the sink";

@@ -14,6 +14,7 @@ import type { SourceConflicts, SourceServices } from "../ingest/source_context.t
 import type { ReceiveSettings, SinkSettings } from "../model/settings.ts";
 import type { Sink } from "../plugin/sink.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
+import type { RefusedDial } from "../fleet/refusals.ts";
 
 /** A source that has opened a stream. */
 export interface Claimant {
@@ -24,6 +25,12 @@ export interface Claimant {
   readonly label: StreamLabel | undefined;
   /** The expiry of its client certificate, in RFC 3339. */
   readonly certificateExpires?: string | undefined;
+  readonly address?: string | undefined;
+}
+
+export interface StreamRefusal extends EndStatus {
+  /** Set if another process is connected under the same name. */
+  readonly isRival?: true;
 }
 
 /** The resources of one source. */
@@ -63,6 +70,8 @@ export interface Contacts {
 
 /** Decides which stream may speak for a source. */
 export interface Admission {
+  /** Records a refusal for the fleet. The client must have proved its name, as far as it has to. */
+  refused?(dial: RefusedDial): void;
   /** Returns the process that has the source's tunnel here, and whose stream no other may replace. */
   tunnelProcessOf?(source: string): string | undefined;
   /**
@@ -70,7 +79,7 @@ export interface Admission {
    * resources must be requested afterwards: only then are they newer than any earlier replica's.
    * Absent if the newest stream always has that right, and a push is delivered once it is saved.
    */
-  claim?(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus>;
+  claim?(claimant: Claimant, signal: AbortSignal): Promise<Delivery | StreamRefusal>;
   /**
    * Returns the status that a claim would get for a reason other than another stream of the source.
    * Changes nothing, and never rejects.

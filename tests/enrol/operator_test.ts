@@ -43,6 +43,7 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
   await t.step("a remedy names the site, and a grant causes no warning", async () => {
     await bench.addService("fra", { name: "pay", hosts: ["pay.example.org"] });
     await shows(/pinnace grant fra --host 'pay.example.org'/);
+    assertNotMatch(await fleet("fra"), /receive\.from/);
     for (const flags of [["--host", "pay.example.org"], ["--namespace", "lab"]]) {
       const from = edge.stderr.length;
       await succeeds("grant", "fra", ...flags, ...config);
@@ -60,6 +61,13 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
     await shows(/cannot change where that host leads/);
     await succeeds("grant", "fra", "--host", "pay.example.org", ...config);
     await shows(/State: +ok/);
+  });
+
+  await t.step("the fleet has the address, the grants and an open invitation", async () => {
+    await bench.invite("fra", "--namespace", "lab");
+    await shows(/Address: +127.0.0.1.*hosts: pay.example.org.*shop, lab.*open invitation/s);
+    assertMatch(await succeeds("sites", "list", ...config), /open invitation.*--namespace lab/);
+    await fails(/edge\/fra is connected/, "sources", "forget", "fra", ...config);
   });
 
   await t.step("a mistyped revocation never looks like a success", async () => {
@@ -128,6 +136,8 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
     );
     await logged(edge, /WARN.*receiver refused this edge: .* is revoked.*invite.*join --force/);
     assertMatch(await bench.check("fra"), /is revoked.*`pinnace invite` at the receiver/);
-    await shows(/State: +revoked/);
+    await shows(
+      /State: +revoked.*dials from 127.0.0.1 and is refused: its certificate is revoked/s,
+    );
   });
 });

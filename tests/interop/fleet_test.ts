@@ -125,6 +125,21 @@ async function replicasAgree(s: Scenario): Promise<void> {
   await notified(/fra configInvalid resolved/);
   await notified(/fra certificateExpiring resolved/);
   assertEquals(notices.filter((notice) => !notice.startsWith("fra ")), []);
+
+  // The first clone meets the site's replica, and the second another.
+  await ams.start();
+  await agree("new invited", "gone revoked", "ams ok", "fra ok", "old ok");
+  await Promise.all([
+    s.start({ ...await dialling("fra", two.sink), instance: "fra-clone" }),
+    s.start({ ...await dialling("ams", one.sink), instance: "ams-clone" }),
+    s.start(await dialling("gone", one.sink)),
+  ]);
+  const refused = ["gone revoked certificate", "new invited", "old ok"];
+  await agree("ams error alert", "fra error alert", ...refused);
+  assertMatch(
+    await succeeds("fleet", "fra", ...cluster),
+    /Address: +127.0.0.1.*fra-clone is turned/s,
+  );
 }
 
 async function replicasShowSharedHosts(s: Scenario): Promise<void> {

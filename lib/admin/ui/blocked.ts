@@ -1,6 +1,6 @@
 /** The table of blocked objects, for the overview and the page of a service. */
 import { PAGE_SIZE, type PageInput } from "./page.ts";
-import { age, type Content, note, section, table } from "./markup.ts";
+import { age, type Content, note, prose, section, table } from "./markup.ts";
 import { listBlocked, placeOfBlock } from "../blocked.ts";
 import { explainBlock, keyOf } from "../../model/blocks.ts";
 
@@ -11,7 +11,7 @@ export function blockedSection({ sources, now }: PageInput, name?: string): Cont
     placeOfBlock(one),
     one.code,
     age(one.since, now),
-    explainBlock(one),
+    prose(explainBlock(one)),
   ]);
   return count > 0 && section(
     "Blocked objects",

@@ -14,6 +14,7 @@ import {
   html,
   type Markup,
   note,
+  prose,
   table,
 } from "./markup.ts";
 import { configCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
@@ -51,7 +52,7 @@ export function findingTable(findings: readonly Finding[], status: Status): Mark
   const rows = findings.map((one) => [
     badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
     [one.file === undefined ? "at run time" : code(locationOf(one, status)), detail(one.subject)],
-    [one.message, detail(one.hint)],
+    [prose(one.message), detail(prose(one.hint))],
     code(one.rule),
   ]);
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);

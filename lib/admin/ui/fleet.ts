@@ -19,6 +19,7 @@ import {
   link,
   type Markup,
   note,
+  prose,
   section,
   table,
 } from "./markup.ts";
@@ -176,7 +177,7 @@ function problemCell({ problems: [first, ...others], report }: FleetSite): Conte
   const more = others.length + (report?.omitted ?? 0);
   return [
     first.severity === "warning" && [html`<b class="verb warn">Warning:</b>`, " "],
-    truncate(problemText(first), MAX_PROBLEM_LENGTH),
+    prose(truncate(problemText(first), MAX_PROBLEM_LENGTH)),
     detail(more > 0 && `and ${count(more, "more problem")}`),
   ];
 }

@@ -26,6 +26,8 @@ export type Tone = "good" | "warn" | "bad" | "idle";
 export interface State {
   readonly tone: Tone;
   readonly label: string;
+  /** Draws the badge in inverse colours, for a state that an operator has imposed. */
+  readonly isImposed?: boolean;
 }
 
 const URGENCY: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, idle: 2, good: 3 };
@@ -35,8 +37,8 @@ export function byUrgency(a: Pick<State, "tone">, b: Pick<State, "tone">): numbe
   return URGENCY[a.tone] - URGENCY[b.tone];
 }
 
-export function badge({ tone, label }: State): Markup {
-  return html`<span class="badge ${tone}">${label}</span>`;
+export function badge({ tone, label, isImposed }: State): Markup {
+  return html`<span class="badge ${tone}${isImposed && " imposed"}">${label}</span>`;
 }
 
 /** A relative URL, so that the pages also work behind a proxy that adds a path prefix. */
@@ -67,6 +69,16 @@ const MAX_MESSAGE_LENGTH = 500;
 
 export function brief(message = ""): string {
   return truncate(message.trim(), MAX_MESSAGE_LENGTH);
+}
+
+const TIMESTAMP = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
+
+/** Formats a message that was written for a terminal: its backticks and its timestamps. */
+export function prose(message = ""): Content {
+  if (message === "") return "";
+  const readable = (time: string): string => Date.parse(time) >= 0 ? utc(Date.parse(time)) : time;
+  return message.split(/`([^`]+)(?:`|(?<=…)$)/)
+    .map((part, at) => at % 2 === 1 ? code(part) : part.replace(TIMESTAMP, readable));
 }
 
 export function note(text: Content): Markup {

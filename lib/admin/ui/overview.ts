@@ -23,6 +23,7 @@ import {
   link,
   type Markup,
   note,
+  prose,
   section,
   table,
   type Tone,
@@ -78,7 +79,7 @@ function alertCard(problem: Problem, input: PageInput): Markup {
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
     Sites: sites && commas(sites.slice(0, 5).map(siteLink), 5, sites.length),
-    Why: brief(reason),
+    Why: prose(brief(reason)),
     "Out of date": consumers && lacking(consumers),
     ...(consumers && relatedChange(consumers, since, input)),
     Next: problem.advice,

@@ -15,6 +15,7 @@ import {
   detail,
   html,
   note,
+  prose,
   section,
   table,
 } from "./markup.ts";
@@ -135,7 +136,7 @@ function sinkRow({ name, address, links }: Sink, state: Condition, { now }: Page
     badge(state),
     lag,
     connections,
-    brief(state.reason),
+    prose(brief(state.reason)),
   ];
 }
 
@@ -160,7 +161,7 @@ function sourceRow(
     [badge(state), detail(state.since && ["for ", age(state.since, now)])],
     lastPushAt && [age(lastPushAt, now), " ago"],
     commas(kinds.map(([kind, number]) => `${kind} ${number}`), 3),
-    [brief(state.reason), forget],
+    [prose(brief(state.reason)), forget],
   ];
 }
 
@@ -178,7 +179,7 @@ function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
     oldestUnackedMs !== undefined && duration(oldestUnackedMs),
     subscriptionsCell(peer),
     nacks.map(({ type, lastNack, lastNackAt, nacks }) => [
-      html`<div>${brief(lastNack)}</div>`,
+      html`<div>${prose(brief(lastNack))}</div>`,
       detail([
         `${shortTypeName(type)}, ${count(nacks, "NACK")}`,
         lastNackAt && [", ", age(lastNackAt, now), " ago"],

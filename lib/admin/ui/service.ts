@@ -18,6 +18,7 @@ import {
   html,
   link,
   note,
+  prose,
   section,
   table,
 } from "./markup.ts";
@@ -122,7 +123,7 @@ function* holders(
     link(href("peers", { q: one.name }), one.name),
     one.kind,
     badge(one),
-    one.reason,
+    prose(one.reason),
   ]);
   return [table("Sinks and peers", ["Name", "Type", "State", "Detail"], rows), pager];
 }

@@ -1,6 +1,6 @@
 /** The page of one site: its problems, its shared hosts, its connection and its last report. */
 import { duration } from "../../base/display.ts";
-import { explainMissingSite, findSite } from "../../fleet/query.ts";
+import { explainMissingSite, findSite, grantLines } from "../../fleet/query.ts";
 import type { FleetSite, SiteProblem, SiteState } from "../../model/fleet.ts";
 import { describeHosts, describeOwner, describeRole } from "../shared_host_text.ts";
 import { fleetPage } from "./fleet.ts";
@@ -18,6 +18,7 @@ import {
   link,
   type Markup,
   note,
+  prose,
   section,
   table,
   utc,
@@ -68,6 +69,7 @@ export function sitePage(input: PageInput): Page | Promise<Page> {
   const panels = [
     connectionSection(site, input),
     reportSection(site),
+    accessSection(site, input.now),
     tunnelSection(site, input.now),
   ];
   return {
@@ -92,14 +94,13 @@ function problemSection({ problems, report }: FleetSite): Content {
   );
 }
 
-/** The remedy is the site's text, so it is not offered as a command to copy. */
 function problemCard(problem: SiteProblem): Markup {
   const { kind, severity, message, subject, file, line, column, remedy } = problem;
   const details = facts({
     File: file && code([file, line, column].filter(Boolean).join(":")),
     Subject: subject,
-    Problem: message,
-    Remedy: remedy,
+    [problem.isReported ? "Site reports" : "Problem"]: prose(message),
+    Remedy: prose(remedy),
   });
   return html`
     <article class="alert ${severity === "error" ? "bad" : "warn"}">
@@ -131,12 +132,27 @@ function connectionSection(site: FleetSite, { status, now }: PageInput): Markup 
     "Connection",
     facts({
       Identity: source,
+      Address: site.address,
       "Member of": memberOf && link(href("fleet", { q: memberOf }), memberOf),
       "Last contact": lastContactOf(site, now),
       "Connected for": isConnected && connectedAt && age(connectedAt, now),
       Replica: isConnected && replica,
       Certificate: certificateExpires && describeExpiry(Date.parse(certificateExpires), now),
       Delivery: isLocal && link(href("peers", { q: source }), "Resources and last push"),
+    }),
+  );
+}
+
+function accessSection({ grants, invitation }: FleetSite, now: number): Content {
+  if (grants === undefined && invitation === undefined) return undefined;
+  const list = (granted: FleetSite["grants"]): Content =>
+    granted && grantLines(granted).map((line) => html`<div>${line}</div>`);
+  return section(
+    "Access",
+    facts({
+      Grants: list(grants),
+      "Open invitation": invitation && describeExpiry(Date.parse(invitation.expires), now),
+      "It would grant": list(invitation?.grants),
     }),
   );
 }

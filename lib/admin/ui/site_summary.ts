@@ -1,14 +1,14 @@
 /** The parts of a site's description that several pages show. */
 import type { FleetSite, SiteState } from "../../model/fleet.ts";
 import { truncate } from "../../base/text.ts";
-import { age, type Content, href, html, link, type Markup, type State } from "./markup.ts";
+import { age, type Content, href, html, link, type Markup, prose, type State } from "./markup.ts";
 import type { PageInput } from "./page.ts";
 
 export const SITE_BADGES: Readonly<Record<SiteState, State>> = {
   error: { tone: "bad", label: "Error" },
   disconnected: { tone: "warn", label: "Disconnected" },
   invited: { tone: "idle", label: "Invited" },
-  revoked: { tone: "idle", label: "Revoked" },
+  revoked: { tone: "idle", label: "Revoked", isImposed: true },
   ok: { tone: "good", label: "OK" },
 };
 
@@ -43,5 +43,5 @@ export const INCOMPLETE = "The list of sites is incomplete";
 
 export function incompleteNotice({ fleet }: PageInput): Content {
   return fleet?.incomplete !== undefined &&
-    html`<p class="alert warn"><b>${INCOMPLETE}:</b> ${fleet.incomplete}</p>`;
+    html`<p class="alert warn"><b>${INCOMPLETE}:</b> ${prose(fleet.incomplete)}</p>`;
 }

@@ -16,6 +16,7 @@ import {
   detail,
   facts,
   html,
+  prose,
   section,
   type State,
 } from "./markup.ts";
@@ -61,5 +62,5 @@ function stateOf({ state, since }: TunnelStatus, now: number): Content {
 }
 
 function lastErrorOf({ lastError }: TunnelStatus, now: number): Content {
-  return lastError && [brief(lastError.message), detail([age(lastError.at, now), " ago"])];
+  return lastError && [prose(brief(lastError.message)), detail([age(lastError.at, now), " ago"])];
 }

@@ -1,7 +1,13 @@
 /** The text output of `pinnace fleet`. */
 import { duration } from "../../base/display.ts";
 import { plural } from "../../base/text.ts";
-import { countFleet, problemText, summarizeProblems, tunnelStateOf } from "../../fleet/query.ts";
+import {
+  countFleet,
+  grantLines,
+  problemText,
+  summarizeProblems,
+  tunnelStateOf,
+} from "../../fleet/query.ts";
 import type { Fleet, FleetSite, SiteProblem, SiteReport, SiteState } from "../../model/fleet.ts";
 import type { Style } from "../output/terminal.ts";
 import {
@@ -24,7 +30,7 @@ const STYLES: Readonly<Record<SiteState, Style>> = {
   error: "bad",
   disconnected: "warn",
   invited: "dim",
-  revoked: "dim",
+  revoked: "bold",
   ok: "good",
 };
 
@@ -78,10 +84,14 @@ export function siteLines(site: FleetSite, { colours, now }: FleetLayout): strin
     "Member of": site.memberOf,
     "State": stateCell(site),
     "Version": versionCell(site),
+    "Address": site.address,
     "Replica": site.replica,
     "Connected": time(site.connectedAt),
     "Last contact": time(site.lastContact) ?? "none recorded",
     "Certificate expires": time(site.certificateExpires),
+    "Grants": grantLines(site.grants).join("; "),
+    "Invitation expires": time(site.invitation?.expires),
+    "Invitation grants": grantLines(site.invitation?.grants).join("; "),
     "Last report": report && describeCounts(report),
     "Tunnel": tunnel ? `${tunnel.state} since ${time(tunnel.since)}` : tunnelStateOf(site),
     "Tunnel connections": tunnel && describeConnections(tunnel),
@@ -117,6 +127,7 @@ function problemLines(problem: SiteProblem): Cell[][] {
   const first = [
     cell(`${severity}: `, severity === "error" ? "bad" : "warn"),
     problemText(problem),
+    cell(problem.isReported ? " (reported by the site)" : "", "dim"),
   ];
   return remedy === undefined ? [first] : [first, [`  ${remedy}`]];
 }

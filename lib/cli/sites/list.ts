@@ -22,6 +22,8 @@ interface Site {
   /** Whether a joined site has confirmed that it trusts the receiver's present CAs. */
   readonly hasCurrentCas: boolean | undefined;
   readonly grants: SiteGrants | undefined;
+  /** A token that can still be used. */
+  readonly invitation?: { readonly expires: string; readonly grants: SiteGrants };
 }
 
 export function list(flags: ReceiverFlags & { readonly format?: string }): Promise<number> {
@@ -49,10 +51,17 @@ function summarize(record: SiteRecord, cas: string): Site {
     expires: dated && new Date(dated.expires).toISOString(),
     hasCurrentCas: credential && credential.trusts === cas,
     grants: credential ? grants : invitation?.grants,
+    ...(invitation && invitation.expires > Date.now() && {
+      invitation: {
+        expires: new Date(invitation.expires).toISOString(),
+        grants: invitation.grants,
+      },
+    }),
   };
 }
 
-function describe({ source, state, isUnknown, expires, hasCurrentCas, grants }: Site): string[] {
+function describe(site: Site): string[] {
+  const { source, state, isUnknown, expires, hasCurrentCas, grants, invitation } = site;
   const facts = [
     state,
     isUnknown && "but no known site had this name",
@@ -60,5 +69,8 @@ function describe({ source, state, isUnknown, expires, hasCurrentCas, grants }: 
     hasCurrentCas === false && "has not confirmed the current CAs",
   ];
   const heading = `${source}: ${facts.filter(Boolean).join(", ")}`;
-  return grants ? [heading, `  ${describeGrants(grants)}`] : [heading];
+  const lines = grants ? [heading, `  ${describeGrants(grants)}`] : [heading];
+  if (state !== "joined" || invitation === undefined) return lines;
+  const open = `an open invitation can replace its key until ${invitation.expires}`;
+  return [...lines, `  ${open}, with ${describeGrants(invitation.grants)}`];
 }

@@ -17,12 +17,17 @@ export const BLOCKED_COLUMNS: readonly Column[] = [
 
 /** `now` is in milliseconds since the epoch. */
 export function blockedRows({ count, objects }: BlockedList, now: number): Cell[][] {
-  const rows = objects.map((one) => [
+  const details = objects.map(explainBlock);
+  const detailAt = (at: number): Cell => {
+    const first = details.indexOf(details[at]!);
+    return first === at ? details[at]! : cell(`as for ${keyOf(objects[first]!)}`, "dim");
+  };
+  const rows = objects.map((one, at) => [
     keyOf(one),
     placeOfBlock(one),
     cell(one.code, one.waitsFor === undefined ? "bad" : "warn"),
     duration(now - Date.parse(one.since)),
-    explainBlock(one),
+    detailAt(at),
   ]);
   if (count > rows.length) {
     rows.push([`and ${count - rows.length} more`, "", "", "", "see /api/v1/blocked"]);

@@ -45,7 +45,11 @@ export function mapping<Shape extends z.ZodRawShape>(
   const schema = z.looseObject(shape).superRefine((value, context) => {
     for (const key of Object.keys(value)) {
       if (Object.hasOwn(shape, key)) continue;
-      context.addIssue({ code: "custom", path: [key], ...unknownKey(key, known, options) });
+      context.addIssue({
+        code: "custom",
+        path: [key],
+        ...unknownKey(key, value[key], known, options),
+      });
     }
   }, { when: ({ value }) => isMapping(value) }); // runs even if other keys are invalid
   // The object is loose only so that the check above sees every key.
@@ -54,6 +58,7 @@ export function mapping<Shape extends z.ZodRawShape>(
 
 function unknownKey(
   key: string,
+  value: unknown,
   known: readonly string[],
   options: MappingOptions,
 ): { message: string; params: IssueDetail } {
@@ -65,8 +70,10 @@ function unknownKey(
     };
   }
   const closest = nearest(key, known);
+  // Reports mask such a key, which may be the end of an unquoted secret with a comma.
+  const isStray = value === null && closest === undefined;
   return {
-    message: `unknown key \`${key}\``,
+    message: `unknown key \`${key}\`${isStray ? ", which has no value" : ""}`,
     params: {
       rule: "config/unknown-key",
       isTypo: closest !== undefined,

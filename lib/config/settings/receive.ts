@@ -32,6 +32,7 @@ import { checkTlsFiles, serverTls } from "./tls.ts";
 import { grantKeys, range } from "./grants.ts";
 import { describeGrants } from "../../model/grants.ts";
 import { checkReceiveTunnel, receiveTunnel, trustDomainName } from "./tunnel.ts";
+import { advised } from "./traits.ts";
 
 const sourcePattern = z.string().regex(
   /^\S{1,512}$/,
@@ -51,7 +52,7 @@ const longSourceRule = mapping({
   site: z.string().regex(/^[\w.-]{1,63}$/, "must be 1 to 63 letters, digits, '-', '_' or '.'")
     .describe("Groups the sources into a site (an HA pair). A connected member is served.")
     .optional(),
-}).transform(toModel<Omit<SourceRule, "withdrawnHosts">>());
+}).transform(toModel<Omit<SourceRule, "withdrawnHosts" | "isInvited">>());
 
 const sourceRule = shorthand(
   sourcePattern.describe("Pattern for the names of sources that may write to every namespace."),
@@ -65,7 +66,7 @@ const from = rules(sourceRule).min(1, EMPTY_FROM).describe(
     "jwt:SUBJECT, its instance or its address. Default: all sources.",
 );
 
-const enrol = mapping({
+const enrolKeys = mapping({
   trustDomain: trustDomainName
     .describe("Sites are named spiffe://DOMAIN/edge/NAME.").default("pinnace.local"),
   lifetime: duration("How long a site's certificate is valid.", "10s", "3650d").prefault("90d"),
@@ -74,7 +75,10 @@ const enrol = mapping({
   serverCa: filePath(
     "PEM file with the CAs that sites trust for the receiver. Default: the CA file of `tls`.",
   ).optional(),
-}).describe("Lets sites join with a token, renew and be revoked. Default: disabled.")
+});
+
+const enrol = advised(enrolKeys, () => "write `enrol: {}` to enable it, or remove `enrol`")
+  .describe("Lets sites join with a token, renew and be revoked. Default: disabled.")
   .transform(toModel<EnrolSettings>());
 
 const longReceive = mapping({

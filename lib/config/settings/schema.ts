@@ -108,7 +108,15 @@ const NO_VERSION = { version: "remove it; the format has no versions" };
 export const configFileSchema = withExtensionKeys(mapping({
   ...settingsSchema.shape,
   services: z.array(z.unknown()).optional(),
-}, { elsewhere: { ...NO_VERSION, exclude: 'write "!PATTERN" in `include`' }, otherwise: ANCHORS }));
+}, {
+  elsewhere: {
+    ...NO_VERSION,
+    exclude: 'write "!PATTERN" in `include`',
+    tunnel:
+      "on an edge, set `tunnel: true` in its entry of `sinks`; on a receiver, use `receive.tunnel`",
+  },
+  otherwise: ANCHORS,
+}));
 
 const ONLY_SERVICES =
   "an included file may contain only `services`; move settings to the --config file";

@@ -1,8 +1,9 @@
 /** Describes configuration errors for readers outside the edge: a receiver, or a webhook. */
 import { basename, isAbsolute, relative } from "node:path";
-import { redact, withoutExcerpts } from "../../fleet/redact.ts";
+import { redact, withoutExcerpts, withoutStrayKeys } from "../../fleet/redact.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ReportAudience, SiteProblem } from "../../model/fleet.ts";
+import { FILTERED_REMEDY, REMEDIES } from "../../fleet/remedies.ts";
 
 /** Errors in these sections may name other sinks, servers and clients. */
 const PRIVATE_SECTIONS: readonly unknown[] = [
@@ -53,7 +54,7 @@ export class ConfigProblems {
       message: `the configuration has an error [${rule}]`,
       ...(isSent && { subject }),
       ...(showsPlace && { file, line, column }),
-      remedy: "run `pinnace validate` on the site's files; a filtered sink gets no details",
+      remedy: FILTERED_REMEDY,
     };
   }
 
@@ -70,7 +71,7 @@ export class ConfigProblems {
       file: position && this.#relative(position.file),
       line: position?.line,
       column: position?.column,
-      remedy: isSuggestion ? hint : "run `pinnace validate` on the site's files",
+      remedy: isSuggestion ? hint : REMEDIES.config,
     };
   }
 
@@ -80,9 +81,10 @@ export class ConfigProblems {
   }
 }
 
-function messageOf({ rule, message, path }: Finding): string {
+function messageOf(finding: Finding): string {
+  const { rule, message, path } = finding;
   if (rule === "config/syntax") return withoutExcerpts(message);
   const section = path?.[0];
   const isPrivate = PRIVATE_SECTIONS.includes(section) && !NAMES_ONLY.includes(rule);
-  return isPrivate ? `a setting under \`${section}\` is invalid` : message;
+  return isPrivate ? `a setting under \`${section}\` is invalid` : withoutStrayKeys(finding);
 }

@@ -10,10 +10,11 @@ import { VERSION } from "../../base/version.ts";
 import { classifyFailure, redact } from "../../fleet/redact.ts";
 import { boundReport } from "../../fleet/report.ts";
 import { type Alert, type AlertKind, ALERTS } from "../../model/alerts.ts";
-import { type Block, BLOCK_CODES, keyOf } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ReportAudience, SiteProblem, SiteReport } from "../../model/fleet.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
+import { blockProblem } from "../../fleet/blocked.ts";
+import { REMEDIES } from "../../fleet/remedies.ts";
 
 /** An entry of `include` whose server is unreachable. */
 export interface Outage {
@@ -43,14 +44,14 @@ const UNUSABLE_TLS: SiteProblem = {
   kind: "alert",
   severity: "warning",
   message: "the site's TLS files are unusable, so it may fail to reconnect",
-  remedy: "run `pinnace check` at the site",
+  remedy: REMEDIES.alert,
 };
 
 const UNSAVED_RENEWAL: SiteProblem = {
   kind: "certificate",
   severity: "warning",
   message: "the site cannot save its renewal, and uses it from memory",
-  remedy: "free disk space at the site, or make its TLS folder writable",
+  remedy: REMEDIES.certificate,
 };
 
 export function buildReport(state: EdgeState, audience: ReportAudience): SiteReport {
@@ -123,25 +124,13 @@ function expiryToReport(
   return notAfter === undefined || isKnown ? undefined : new Date(notAfter).toISOString();
 }
 
-/** The texts came from the receiver. They return to it so that its other replicas have them too. */
-function blockProblem(block: Block): SiteProblem {
-  const { code, reason, remedy, waitsFor } = block;
-  return {
-    kind: "blocked",
-    severity: BLOCK_CODES[code].isRefusal ? "error" : "warning",
-    subject: keyOf(block),
-    message: waitsFor === undefined ? `blocked (${code}): ${reason}` : `waits for ${waitsFor}`,
-    remedy,
-  };
-}
-
 function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience): SiteProblem {
   return {
     kind: "registry",
     severity: "error",
     subject: isFiltered ? undefined : redact(name, {}),
     message: `a registry is unreachable${causeOf(error)}, so its services may be out of date`,
-    remedy: "check the registry, and the site's address and credentials for it",
+    remedy: REMEDIES.registry,
   };
 }
 
@@ -162,7 +151,7 @@ function healthProblem(
     severity: isFailingOpen ? "error" : "warning",
     subject: name,
     message: parts.filter(Boolean).join(""),
-    remedy: "repair the endpoints or the check",
+    remedy: REMEDIES.health,
   };
 }
 

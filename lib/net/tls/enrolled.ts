@@ -1,4 +1,5 @@
 /** The link between TLS and enrolment, whose own modules load only where it is used. */
+import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { readSmallFile } from "../../base/small_file.ts";
@@ -16,6 +17,16 @@ export interface ClientVerdict {
   readonly ca?: string;
 }
 
+export interface RefusedClient {
+  /** DER certificates, the leaf first. The client has proved that it has the leaf's key. */
+  readonly chain: readonly Buffer[];
+  /** The port's own CAs, as PEM. */
+  readonly ca: string;
+  /** Continues "the certificate". It may quote the chain. */
+  readonly fault: string;
+  readonly address: string;
+}
+
 /** Adds enrolment and revocation to a TLS port. No method throws. */
 export interface PortEnrolment {
   /** The ALPN name of the connections that go to {@link serve}, and nowhere else. */
@@ -23,6 +34,8 @@ export interface PortEnrolment {
   serve(secured: TLSSocket, address: string): void;
   /** Decides on a DER certificate before its chain is verified. */
   judge(leaf: Uint8Array, secured: TLSSocket): ClientVerdict;
+  /** Takes note of a client whose certificate was refused. It may claim any name. */
+  refused(client: RefusedClient): void;
   /** Closes an admitted connection as soon as its certificate is refused. */
   track(secured: TLSSocket, raw: Socket): void;
 }

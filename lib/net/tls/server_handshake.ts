@@ -177,6 +177,12 @@ async function verifyClient(
     const fault = refusal.kind === "untrusted"
       ? `is not signed by a trusted CA ${refusal.detail}`
       : refusal.detail;
+    policy.enrolment?.refused({
+      chain,
+      ca,
+      fault,
+      address: rawSocketOf(secured).remoteAddress ?? "",
+    });
     const message = `the client's certificate (${clientName}) ${fault}`;
     return { reason: "handshake", message, clientMessage: `your certificate ${fault}` };
   }

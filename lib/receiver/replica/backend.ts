@@ -12,6 +12,7 @@ import type { TunnelHub } from "../../tunnel/transport/hub.ts";
 import type { Backend, Claimant, Contacts, Delivery } from "../backend.ts";
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
+import type { RefusedDial } from "../../fleet/refusals.ts";
 
 export interface ReplicaBackendOptions {
   readonly log: Log;
@@ -56,6 +57,10 @@ export class ReplicaBackend implements Backend, ReplicaHost {
   async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
     if (this.#connected === undefined) return this.#unavailable();
     return await this.#connected.refusal(claimant, signal);
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#connected?.refused(dial);
   }
 
   /** Withdraws what this process has published as a single receiver. */

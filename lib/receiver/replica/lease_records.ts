@@ -1,8 +1,7 @@
 /** Summarizes the Leases of one namespace, and derives the state of each source. No I/O. */
 import { parseReport, readTime } from "../../fleet/report.ts";
-import { readRival, type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { readRefusals, type Refusals, withRefusals } from "../../fleet/refusals.ts";
 import { readTolerated } from "../../fleet/tolerated.ts";
-import { parseLabel } from "../../server/session/duplicate_streams.ts";
 import { parseMapping } from "../../sinks/kubernetes/placement.ts";
 import type { SiteContact, SiteProblem, SiteReport } from "../../model/fleet.ts";
 import type { SitePresence } from "../../model/shared_hosts.ts";
@@ -35,7 +34,7 @@ export interface LeaseRecord {
   readonly resourceVersion: string;
   /** In milliseconds since the epoch. */
   readonly createdAt: number;
-  /** `other` is the Lease of a tunnel or a port, or one that no replica would use. */
+  /** `other` is the Lease of a tunnel, a port or the refusals, or one that no replica would use. */
   readonly role: "owner" | "member" | "replica" | "other";
   /** As stored. */
   readonly spec: LeaseSpec;
@@ -51,8 +50,10 @@ export interface LeaseRecord {
   readonly certificateExpires: string | undefined;
   readonly reportText: string | undefined;
   readonly report: SiteReport | undefined;
-  readonly rival: Rival | undefined;
-  readonly tolerated: readonly SiteProblem[];
+  readonly address: string | undefined;
+  /** Set for the Lease of refusals. */
+  readonly refusals: Refusals | undefined;
+  readonly observed: readonly SiteProblem[];
   /** The namespaces that the owner's objects were written to. */
   readonly writtenTo: readonly string[];
   readonly tunnel: TunnelRecord | undefined;
@@ -87,12 +88,19 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     certificateExpires: readTime(current?.[ANNOTATIONS.certificateExpires]),
     reportText,
     report: reportText === known?.reportText ? known?.report : parse(),
-    rival: readRival(parseMapping(annotations[ANNOTATIONS.rival] ?? "{}")),
-    tolerated: readTolerated(parseMapping(current?.[ANNOTATIONS.tolerated] ?? "{}")),
+    address: current?.[ANNOTATIONS.address],
+    refusals: refusalsIn(lease),
+    observed: [ANNOTATIONS.blocked, ANNOTATIONS.tolerated]
+      .flatMap((key) => readTolerated(parseMapping(current?.[key] ?? "{}"))),
     writtenTo: annotations[ANNOTATIONS.namespaces]?.split(",").filter(Boolean) ?? [],
     tunnel: readTunnel(lease),
     port: readPort(lease),
   };
+}
+
+export function refusalsIn(lease: LeaseObject | undefined): Refusals | undefined {
+  const text = lease?.metadata.annotations?.[ANNOTATIONS.refusals];
+  return text === undefined ? undefined : readRefusals(parseMapping(text));
 }
 
 export function recordsByName(records: readonly LeaseRecord[]): Map<string, LeaseRecord> {
@@ -121,13 +129,9 @@ export function presenceOf(records: LeaseRecords, now: number): SitePresence[] {
 export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
   const contacts = new Map<string, SiteContact>();
   for (const record of records.values().filter(({ isContact }) => isContact)) {
-    const { source, owner, spec, certificateExpires, report } = record;
+    const { source, owner, spec, certificateExpires, report, address, observed } = record;
     const { holder, renewedAt } = stateOf(record, records, now);
     const tunnel = liveTunnel(records, source, now)?.status;
-    const observed = [
-      ...rivalProblems(record.rival, parseLabel(record.stream)?.process, now),
-      ...record.tolerated,
-    ];
     const contact = {
       source,
       isConnected: holder !== undefined,
@@ -137,13 +141,15 @@ export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
       replica: holder && instanceOf(holder),
       memberOf: owner === source ? undefined : owner.slice(siteSourceName("").length),
       report,
+      ...(address && { address }),
       ...(tunnel && { tunnel }),
       ...(observed.length > 0 && { observed }),
     };
     const other = contacts.get(source);
     if (other === undefined || isMoreRecent(contact, other)) contacts.set(source, contact);
   }
-  return [...contacts.values()];
+  const refusals = new Map(records.values().flatMap((record) => record.refusals ?? []));
+  return withRefusals([...contacts.values()], refusals, now);
 }
 
 /** Returns a source's tunnel. It has a holder only if that replica renews its Lease. */

@@ -1,7 +1,7 @@
 /** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
 import { isAuthenticated } from "../../ingest/source_rules.ts";
 import type { EndStatus } from "../../net/grpc/push_stream.ts";
-import type { Claimant } from "../backend.ts";
+import type { Claimant, StreamRefusal } from "../backend.ts";
 import {
   formatLabel,
   parseLabel,
@@ -49,8 +49,8 @@ export const ANNOTATIONS = {
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */
   confirm: "pinnace/confirm",
-  /** The last other box that was turned away, as JSON. */
-  rival: "pinnace/rival",
+  /** On the Lease of refusals: the last one of each source, as JSON. */
+  refusals: "pinnace/refusals",
   /** On a member's own Lease: the owner name of its site. */
   memberOf: "pinnace/member-of",
   /** The last `leaseTransitions` of a release that keeps the roles of ports, and {@link roleEpoch}. */
@@ -64,12 +64,16 @@ export const ANNOTATIONS = {
   report: "pinnace/report",
   /** The served objects that exceed the source's grants, as JSON. */
   tolerated: "pinnace/tolerated",
+  /** The first objects that the receiver refuses, as JSON. */
+  blocked: "pinnace/blocked",
+  /** The IP address of the stream. */
+  address: "pinnace/address",
   certificateExpires: "pinnace/certificate-expires",
 } as const;
 
 export type Annotations = NonNullable<LeaseObject["metadata"]["annotations"]>;
 
-/** A label: `replica`, `member`, `tunnel` or `port`. An owner's Lease has the owner label instead. */
+/** A label: `replica`, `member`, `tunnel`, `port` or `refusals`. An owner's Lease has none. */
 export const ROLE_KEY = "pinnace/lease";
 
 /** The time without renewal after which a Lease is free. */
@@ -184,7 +188,7 @@ export function decide(
   lease: LeaseObject | undefined,
   claim: Claim,
   now: number,
-): "take" | "standby" | EndStatus {
+): "take" | "standby" | StreamRefusal {
   const { annotations = {} } = lease?.metadata ?? {};
   const isSameSource = annotations[ANNOTATIONS.source] === claim.name;
   const denial = denialOf(lease, claim);
@@ -200,7 +204,8 @@ export function decide(
   if (relation.kind === "replacement" || holder.startsWith(`${claim.replica}/`)) return "take";
   const message = `${claim.name} is connected to the replica ${instanceOf(holder)}, or was ` +
     `until less than ${LEASE_SECONDS} s ago; if this persists, two sources share the name`;
-  return { code: "UNAVAILABLE", message };
+  // Without a label, the claim may be that of the same process, whose replica has died.
+  return { code: "UNAVAILABLE", message, ...(claim.label && { isRival: true }) };
 }
 
 /** Returns the Lease as held by the claim. */
@@ -232,12 +237,13 @@ export function taken(
         [ANNOTATIONS.synced]: undefined,
         [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
         [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
-        [ANNOTATIONS.rival]: isSameProcess ? before[ANNOTATIONS.rival] : undefined,
         [ANNOTATIONS.memberOf]: memberOf,
         [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
         [ANNOTATIONS.term]: `${term}`,
         [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
         [ANNOTATIONS.tolerated]: before[ANNOTATIONS.tolerated],
+        [ANNOTATIONS.blocked]: before[ANNOTATIONS.blocked],
+        [ANNOTATIONS.address]: claim.address,
         [ANNOTATIONS.certificateExpires]: claim.certificateExpires,
       },
     },

@@ -9,6 +9,7 @@ import type { Problems } from "../../plugin/problem_report.ts";
 import { describeEnd, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import type { Claim, LeaseObject } from "./lease_rules.ts";
+import { formatRefused } from "../../fleet/blocked.ts";
 
 export class MemberDelivery implements RunningDelivery {
   readonly lost: Promise<string>;
@@ -38,6 +39,7 @@ export class MemberDelivery implements RunningDelivery {
   update(state: DeliveryState, report: Reporter): void {
     this.#site.update(state, (blocked, tolerated = []) => {
       this.#keeper.annotate("tolerated", formatTolerated(tolerated));
+      this.#keeper.annotate("blocked", formatRefused(blocked));
       report(blocked, tolerated);
     });
   }

@@ -25,6 +25,8 @@ import { SharedHosts } from "./shared_hosts.ts";
 import { RULES } from "../../sinks/kubernetes/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
 import type { ConnectedReplica, ReplicaHost } from "./host.ts";
+import { type RefusedDial, RIVAL_REFUSAL } from "../../fleet/refusals.ts";
+import { SharedRefusals } from "./shared_refusals.ts";
 
 /** Milliseconds. */
 const MAINTENANCE_INTERVAL = 2500;
@@ -69,6 +71,7 @@ export async function runReplica(
   const tunnels = { holder, ownLeases: own, isAfterOutage };
   await cluster.monitor(() => replica.startTunnels(tunnels), MAINTENANCE_INTERVAL);
   cluster.repeat(() => replica.maintain(), MAINTENANCE_INTERVAL);
+  cluster.repeat(() => replica.shareRefusals(), MAINTENANCE_INTERVAL);
   using _ = host.attach(replica);
   context.connected(client.access.server);
   await whenAborted(cluster.signal);
@@ -104,6 +107,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   readonly #declines = new Throttle({ period: 60_000 });
   readonly #sweepFailures = new Throttle({ period: 60_000 });
   readonly #sharedHosts: SharedHosts;
+  readonly #refusals: SharedRefusals;
   #tunnels: ReplicaTunnels | undefined;
   #claims = 0;
   /** The missing permissions, as of the last report. */
@@ -124,6 +128,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
       onProblems: () => this.#report(),
     };
     this.#identity = identity;
+    this.#refusals = new SharedRefusals(parts.leases);
     this.#sharedHosts = new SharedHosts(this.#context);
     this.#report();
   }
@@ -152,6 +157,19 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     } catch (error) {
       return leaseFailure(error);
     }
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#refusals.add(dial, this.#context.leases.client.serverTime);
+  }
+
+  async shareRefusals(): Promise<void> {
+    const { cluster: { signal }, leases, log } = this.#context;
+    await this.#refusals.flush(leases.client.serverTime, signal).catch((error) => {
+      if (signal.aborted) return;
+      const fields = { reason: errorMessage(error) };
+      this.#sweepFailures.run("refusals", () => log.warn("cannot record refused sites", fields));
+    });
   }
 
   contacts(): ReturnType<LeaseDirectory["contacts"]> {
@@ -216,8 +234,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     const member = memberClaimOf(claim);
     const duplicate = this.#knownDuplicate(member ?? claim);
     if (duplicate !== undefined) return duplicate;
-    const refusal = await this.#tunnels?.refuseRival(member ?? claim, signal);
-    if (refusal !== undefined) return refusal;
+    if (this.#tunnels?.isRival(claim)) return RIVAL_REFUSAL;
     if (member === undefined) return await this.#takeOwner(claim, signal);
     // A member's own Lease has one source, so no claim stands by for it.
     const lease = await leases.take(member, signal, liveness.seconds) as LeaseObject | EndStatus;

@@ -33,6 +33,7 @@ import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
 import { sitePlanner } from "./sharing/site_plan.ts";
 import { EmptyStart } from "../../publish/empty_start.ts";
+import { formatRefused } from "../../fleet/blocked.ts";
 
 interface State extends DeliveryState {
   /** Whether the source has objects, but the `peers` rule or validation has left none. */
@@ -74,7 +75,9 @@ export class SourceDelivery implements RunningDelivery {
         const { id, message: reason, alternative } = this.#toHold(hold);
         const remedy =
           `if the removal is intended, run \`${plainCommand("snapshots", "confirm", id)}\` ` +
-          `on the replica ${instanceOf(claim.holder)}, or: ${alternative}`;
+          `on the replica ${
+            instanceOf(claim.holder)
+          } with its --config and --store, or: ${alternative}`;
         return { code: "held", reason, remedy };
       },
       sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
@@ -87,6 +90,7 @@ export class SourceDelivery implements RunningDelivery {
       onOutcome: (state, outcome, tolerated) => {
         this.#setProblems(outcome);
         this.#keeper.annotate("tolerated", formatTolerated(tolerated));
+        this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
         state.report(outcome.blocked, tolerated);
       },
     });

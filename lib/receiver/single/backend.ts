@@ -13,11 +13,12 @@ import type { ReceiverListener } from "../stream/listener.ts";
 import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
 import type { SingleContacts, SingleContactsOptions } from "./contacts.ts";
 import type { LocalRoutes } from "./tunnel/local_routes.ts";
+import type { RefusedDial } from "../../fleet/refusals.ts";
 
 export interface SingleBackendOptions
   extends Pick<Backend, "offer">, Pick<SingleContactsOptions, "file" | "streams"> {
   readonly sources: () => Sources;
-  readonly listener: () => Pick<ReceiverListener, "boxOf" | "rivalOf">;
+  readonly listener: () => Pick<ReceiverListener, "boxOf">;
   /** Returns the decisions of the union. */
   readonly conflictsOf: (source: string) => SourceConflicts;
   readonly sharedEntries: () => Iterable<SharedEntry>;
@@ -49,13 +50,12 @@ export class SingleBackend implements Backend, AsyncDisposable {
   async startContacts(): Promise<void> {
     const { SingleContacts } = await import("./contacts.ts");
     if (this.#contacts !== undefined || this.#isDisposed) return;
-    const { file, streams, sources, listener, tunnels } = this.#options;
+    const { file, streams, sources, tunnels } = this.#options;
     this.#contacts = new SingleContacts({
       file,
       streams,
       sources: sources(),
       tunnels: () => tunnels()?.hub?.statuses(),
-      rivalOf: (source) => listener().rivalOf(source),
     });
     await this.#contacts.book.start();
   }
@@ -63,6 +63,10 @@ export class SingleBackend implements Backend, AsyncDisposable {
   /** Records the last contact of a stream that has ended. */
   closed(stream: ReceivedStreamInfo): void {
     this.#contacts?.book.closed(stream);
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#contacts?.refused(dial);
   }
 
   leftAt(source: string): number | undefined {

@@ -8,7 +8,8 @@ import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
 import type { StateFile } from "../../store/state_file.ts";
 
 interface Entry
-  extends Pick<SiteContact, "source" | "lastContact" | "certificateExpires" | "report"> {
+  extends
+    Pick<SiteContact, "source" | "lastContact" | "certificateExpires" | "report" | "address"> {
   /** Absent while the source is connected, after a crash, and in the files of 0.3.0. */
   readonly disconnectedAt?: string | undefined;
 }
@@ -49,6 +50,7 @@ export class ContactBook implements AsyncDisposable {
         lastContact: readTime(stored["lastContact"]),
         disconnectedAt: readTime(stored["disconnectedAt"]),
         certificateExpires: readTime(stored["certificateExpires"]),
+        ...(typeof stored["address"] === "string" && { address: stored["address"] }),
         report: parseReport(JSON.stringify(stored["report"] ?? null)),
       });
     }
@@ -95,14 +97,21 @@ export class ContactBook implements AsyncDisposable {
 
   #record({ source, contact }: ReceivedStreamInfo, disconnectedAt?: string): void {
     if (contact === undefined) return;
-    const { lastReceived, certificateExpires, sendsReports } = contact;
+    const { lastReceived, certificateExpires, sendsReports, address } = contact;
     const before = this.#entries.get(source);
     // A site with an error must not look healthy between a reconnect and its first report.
     const report = sendsReports ? contact.report ?? before?.report : undefined;
     this.#isChanged ||= before === undefined || report !== before.report ||
       disconnectedAt !== before.disconnectedAt;
     const lastContact = timestampOf(lastReceived);
-    this.#entries.set(source, { source, lastContact, disconnectedAt, certificateExpires, report });
+    this.#entries.set(source, {
+      source,
+      lastContact,
+      disconnectedAt,
+      certificateExpires,
+      report,
+      ...(address && { address }),
+    });
   }
 
   async #keepSaved(): Promise<void> {

@@ -4,13 +4,14 @@ import { escapeControls } from "../../base/display.ts";
 import { timestampOf } from "../../base/monotonic_time.ts";
 import { truncate } from "../../base/text.ts";
 import { MAX_MESSAGE } from "../../fleet/report.ts";
-import { type Rival, rivalProblems } from "../../fleet/rival.ts";
+import { refusedProblems } from "../../fleet/blocked.ts";
+import { addRefusal, type RefusedDial, withRefusals } from "../../fleet/refusals.ts";
 import { toleratedProblems } from "../../fleet/tolerated.ts";
 import { expectedSources } from "../../ingest/expected_sources.ts";
 import type { SourceStatus } from "../../ingest/source_events.ts";
 import { siteSourceName } from "../../ingest/source_rules.ts";
 import type { Sources } from "../../ingest/sources.ts";
-import type { SiteContact, SiteProblem } from "../../model/fleet.ts";
+import type { SiteContact, SiteProblem, SiteRefusal } from "../../model/fleet.ts";
 import type { ReceiveSettings } from "../../model/settings.ts";
 import type { TunnelStatus } from "../../model/tunnel.ts";
 import { ContactBook, type ContactBookOptions } from "./contact_book.ts";
@@ -18,13 +19,12 @@ import { ContactBook, type ContactBookOptions } from "./contact_book.ts";
 export interface SingleContactsOptions extends Pick<ContactBookOptions, "file" | "streams"> {
   readonly sources: Sources;
   readonly tunnels: () => ReadonlyMap<string, TunnelStatus> | undefined;
-  /** Returns the last other box that was turned away. */
-  readonly rivalOf: (source: string) => Rival | undefined;
 }
 
 export class SingleContacts {
   readonly book: ContactBook;
   readonly #options: SingleContactsOptions;
+  readonly #refusals = new Map<string, SiteRefusal>();
 
   constructor(options: SingleContactsOptions) {
     const { file, streams, sources } = this.#options = options;
@@ -33,7 +33,12 @@ export class SingleContacts {
   }
 
   list(receive: ReceiveSettings): SiteContact[] {
-    return [...this.#neverSeen(receive), ...this.#ownContacts()];
+    const contacts = [...this.#neverSeen(receive), ...this.#ownContacts()];
+    return withRefusals(contacts, this.#refusals, Date.now());
+  }
+
+  refused(dial: RefusedDial): void {
+    addRefusal(this.#refusals, dial, Date.now());
   }
 
   #ownContacts(): SiteContact[] {
@@ -45,7 +50,6 @@ export class SingleContacts {
     return inbound.map((status) => {
       const { disconnectedAt: _, ...entry } = entries.get(status.name) ?? { source: status.name };
       const stream = streams.get(status.name);
-      const rival = this.#options.rivalOf(status.name);
       return {
         ...entry,
         source: status.name,
@@ -54,8 +58,9 @@ export class SingleContacts {
         memberOf: status.site,
         ...(tunnels?.has(status.name) && { tunnel: tunnels.get(status.name) }),
         observed: [
-          ...entry?.report ? [] : observedProblems(status),
-          ...rivalProblems(rival, entry?.report?.box?.process, monotonicClock.now()),
+          ...entry?.report
+            ? refusedProblems(status.blocks?.listed ?? [])
+            : observedProblems(status),
           ...toleratedProblems(status.tolerated?.listed ?? []),
         ],
       };

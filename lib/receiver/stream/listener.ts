@@ -27,7 +27,6 @@ import { SourceAccess, type SourceAccessOptions } from "./source_access.ts";
 import type { PortEnrolment } from "../../net/tls/enrolled.ts";
 import type { PeerIdentity } from "../../net/http2/filter.ts";
 import type { TunnelHub, TunnelVerdict } from "../../tunnel/transport/hub.ts";
-import type { Rival } from "../../fleet/rival.ts";
 import type { Box } from "../../model/tunnel.ts";
 import { nameTunnel } from "./source_name.ts";
 
@@ -112,10 +111,6 @@ export class ReceiverListener implements AsyncDisposable {
   /** Returns the box that has the open stream of a source. */
   boxOf(source: string): Box | undefined {
     return this.#open?.receiver.boxOf(source);
-  }
-
-  rivalOf(source: string): Rival | undefined {
-    return this.#open?.receiver.rivalOf(source);
   }
 
   /** Makes every source reconnect. */

@@ -8,11 +8,11 @@ import {
 import { respond } from "../../net/grpc/one_request.ts";
 import { FEATURES_WITH_TUNNEL, hasFeature, INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { scopeKey } from "../../model/access.ts";
-import { formatHostPort } from "../../base/host_port.ts";
+import { formatHostPort, unmapAddress } from "../../base/host_port.ts";
 import { kindByCollection } from "../../model/kind.ts";
 import type { PushValidator } from "../../ingest/received.ts";
 import type { Clock } from "../../base/clock.ts";
-import type { Admission, Delivery } from "../backend.ts";
+import type { Admission, Delivery, StreamRefusal } from "../backend.ts";
 import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
@@ -21,11 +21,16 @@ import { PushBatches } from "./push_batches.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
 import type { PushServer } from "../../net/grpc/server.ts";
-import { nameSource, type NamingOptions, type SourceNaming } from "./source_name.ts";
+import {
+  nameInCertificate,
+  nameSource,
+  type NamingOptions,
+  type SourceNaming,
+} from "./source_name.ts";
 import { announceSlowClaim } from "./slow_claim.ts";
 import { SourceHistory } from "./source_history.ts";
 import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
-import { type Rival, RIVAL_REFUSAL } from "../../fleet/rival.ts";
+import { type RefusedDial, RIVAL_REFUSAL } from "../../fleet/refusals.ts";
 import type { Box } from "../../model/tunnel.ts";
 import { isAuthenticated } from "../../ingest/source_rules.ts";
 
@@ -108,16 +113,14 @@ export class Receiver implements AsyncDisposable {
     return label && { process: label.process, digest: report?.box?.digest };
   }
 
-  rivalOf(source: string): Rival | undefined {
-    return this.#histories.get(source)?.rival;
-  }
-
   /** Accepts a stream that a source opened, or closes it with the reason for the rejection. */
   open(stream: PushStream): void {
     const naming = this.#authorize(stream);
     if ("code" in naming) return this.#refuse(stream, naming);
     const history = this.#histories.get(naming.name) ?? new SourceHistory();
-    if (this.#refuseRival(stream, naming, history)) return;
+    if (this.#isRival(stream, naming, history)) {
+      return this.#refuseRival(stream, naming, RIVAL_REFUSAL);
+    }
     if (!this.#claim(stream, naming, history)) return;
     const backend = this.#options.backend?.();
     if (backend?.claim === undefined) return this.#accept(stream, naming, history);
@@ -176,10 +179,19 @@ export class Receiver implements AsyncDisposable {
   ): Promise<void> {
     const { name, by: namedBy, instance } = naming;
     const certificateExpires = stream.peer.identity?.expires;
-    const claimant = { name, namedBy, instance, label: labelOf(stream), certificateExpires };
+    const address = unmapAddress(stream.peer.address);
+    const claimant = {
+      name,
+      namedBy,
+      instance,
+      label: labelOf(stream),
+      certificateExpires,
+      address,
+    };
     const headers = this.#mayTunnel(namedBy) ? FEATURES_WITH_TUNNEL : {};
     using _ = announceSlowClaim(stream, headers, this.#options.clock);
     const result = await claim(claimant, stream.signal);
+    if ("code" in result && result.isRival) return this.#refuseRival(stream, naming, result);
     if ("code" in result) return this.#refuse(stream, result);
     if (this.#disposed || stream.signal.aborted) {
       result[Symbol.dispose]();
@@ -203,6 +215,7 @@ export class Receiver implements AsyncDisposable {
     }
     this.#storeHistory(name, history);
     history.authenticated ||= isAuthenticated(by);
+    history.accepted(labelOf(stream)?.process);
     history.opened(addressOf(stream), this.#options.clock.now());
     this.#permissions.set(stream, scopeKey(naming));
     if (this.#mayTunnel(by)) stream.sendHeaders?.(FEATURES_WITH_TUNNEL);
@@ -244,28 +257,41 @@ export class Receiver implements AsyncDisposable {
   #refuse(stream: PushStream, { code, message }: EndStatus): void {
     if (code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED") {
       this.#options.observer.denied(addressOf(stream), message);
+      const certified = stream.peer.identity && nameInCertificate(stream.peer.identity);
+      if (certified !== undefined && "name" in certified) {
+        this.#record(stream, { source: certified.name, cause: "access", reason: message });
+      }
     }
     stream.end({ code, message });
   }
 
-  /** Closes the stream, and returns true, while another process has the source's tunnel. */
   #refuseRival(
     stream: PushStream,
     { name, instance }: NamedSource,
-    history: SourceHistory,
-  ): boolean {
-    const { backend, clock, observer } = this.#options;
-    const served = backend?.().tunnelProcessOf?.(name);
+    { code, message }: StreamRefusal,
+  ): void {
+    const reason = `${instance === undefined ? "it" : `the instance ${instance}`} is turned away`;
+    this.#record(stream, { source: name, cause: "rival", reason });
+    const named = message.includes(name) ? message : `source ${name}: ${message}`;
+    this.#options.observer.denied(addressOf(stream), named);
+    stream.end({ code, message });
+  }
+
+  #record({ peer }: PushStream, dial: Omit<RefusedDial, "address">): void {
+    this.#options.backend?.().refused?.({ ...dial, address: unmapAddress(peer.address) });
+  }
+
+  /** Whether another process has the source's tunnel, or has taken its stream back. */
+  #isRival(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
     const process = labelOf(stream)?.process;
-    if (served === undefined || served === process) return false;
-    history.rival = { process, instance, at: clock.now() };
-    observer.denied(addressOf(stream), `source ${name}: ${RIVAL_REFUSAL.message}`);
-    stream.end(RIVAL_REFUSAL);
-    return true;
+    const withTunnel = this.#options.backend?.().tunnelProcessOf?.(name);
+    if (withTunnel !== undefined) return withTunnel !== process;
+    return history.isRival(process, this.boxOf(name)?.process);
   }
 
   /** Returns whether the stream may use its name. Closes the stream if not. */
-  #claim(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
+  #claim(stream: PushStream, naming: NamedSource, history: SourceHistory): boolean {
+    const { name } = naming;
     const live = this.#bySource.get(name);
     if (live === undefined) return true;
     const relation = relationOf(stream, live);
@@ -279,7 +305,7 @@ export class Receiver implements AsyncDisposable {
       `source ${name} is already connected from ${addressOf(live)}, and the two keep ` +
       `replacing each other; give each its own name by ${NAMING_METHODS}; ` +
       "if it is one edge that dials two addresses of this receiver, upgrade it";
-    this.#refuse(stream, denial(message));
+    this.#refuseRival(stream, naming, denial(message));
     return false;
   }
 

@@ -10,6 +10,8 @@ export interface StreamContact {
   /** The time of the last message, on the receiver's monotonic clock. */
   readonly lastReceived: number;
   readonly certificateExpires: string | undefined;
+  /** The remote IP address. */
+  readonly address?: string;
   readonly sendsReports: boolean;
   readonly report: SiteReport | undefined;
 }

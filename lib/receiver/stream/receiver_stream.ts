@@ -1,7 +1,7 @@
 /** Handles one inbound ResourceSink stream. Each push is validated and saved before its ACK. */
 import { hasFeature, RETAINS_HEADER, WITHHELD_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
-import { formatHostPort } from "../../base/host_port.ts";
+import { formatHostPort, unmapAddress } from "../../base/host_port.ts";
 import type { McpSinkMachine } from "../../protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../protocol/mcp/sink_watch.ts";
 import type {
@@ -159,6 +159,7 @@ export class ReceiverStream implements ReceivedStreamInfo {
     return {
       lastReceived: this.#lastReceived,
       certificateExpires: this.#context.stream.peer.identity?.expires,
+      address: unmapAddress(this.#context.stream.peer.address),
       sendsReports: this.#siteReports !== undefined,
       report: this.#siteReports?.latest,
     };

@@ -4,7 +4,6 @@
  */
 import { DIAL_BACKOFF } from "../../base/backoff.ts";
 import { RetryBackoff } from "../../base/pace.ts";
-import type { Rival } from "../../fleet/rival.ts";
 
 /** A collection is skipped after this many consecutive streams ended on it. */
 const MAX_FAILED_STREAMS = 3;
@@ -14,6 +13,9 @@ const MAX_FAILED_STREAMS = 3;
  * Some takeovers are normal after a network failure.
  */
 const MAX_TAKEOVERS = 5;
+
+/** The number of boxes with one key that can be told apart. */
+const MAX_PROCESSES = 16;
 
 /** The period over which takeovers are counted, in milliseconds. */
 const TAKEOVER_WINDOW = 60_000;
@@ -38,8 +40,8 @@ export class SourceHistory {
   readonly unsaved: RetryBackoff = new RetryBackoff(DIAL_BACKOFF);
   /** Whether the name was ever authenticated. */
   authenticated = false;
-  /** The last other box that was turned away. */
-  rival: Rival | undefined;
+  /** The last processes that were accepted, in the order of their first streams. */
+  #processes: readonly string[] = [];
   #address: string | undefined;
   /** The collection on which the latest streams ended, and the number of those streams. */
   #suspect: { readonly collection: string; readonly times: number } | undefined;
@@ -90,6 +92,20 @@ export class SourceHistory {
     if (suspect === undefined || (!same && suspect.times < MAX_FAILED_STREAMS)) return;
     this.#suspect = undefined;
     this.#skipCollection(suspect.collection, now, same ? MAX_SKIP : MIN_SKIP);
+  }
+
+  accepted(process: string | undefined): void {
+    if (process === undefined || this.#processes.includes(process)) return;
+    this.#processes = [...this.#processes, process].slice(-MAX_PROCESSES);
+  }
+
+  /**
+   * Whether `process` must yield to the one that has the open stream. A new process may be a
+   * restart, so it is accepted once. If the earlier one then returns, both run, and that one stays.
+   */
+  isRival(process: string | undefined, served: string | undefined): boolean {
+    if (process === undefined || served === undefined) return false;
+    return this.#processes.indexOf(process) > this.#processes.indexOf(served);
   }
 
   /**

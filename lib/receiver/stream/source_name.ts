@@ -107,7 +107,7 @@ function authenticatedName(
   return denied("UNAUTHENTICATED", "unknown token");
 }
 
-function nameInCertificate({ uris, dnsNames }: PeerIdentity): Name | Denied | undefined {
+export function nameInCertificate({ uris, dnsNames }: PeerIdentity): Name | Denied | undefined {
   const uri = uris.find((one) => one.startsWith("spiffe://"));
   if (uri !== undefined) return certificateName(uri, "uri");
   return dnsNames[0] === undefined ? undefined : certificateName(dnsNames[0], "dns");

@@ -91,7 +91,8 @@ function permissionsStep(
     return failed(
       "permissions",
       `${source} may not write to ${listFirst(forbidden, MAX_LISTED)}, only to ${allowed}`,
-      "on the receiver, add them to `namespaces` of this source's entry in `receive.from`; or " +
+      "on the receiver, use `pinnace grant` with --namespace if this site was invited, and " +
+        "otherwise add them to `namespaces` of this source's entry in `receive.from`; or " +
         "move those resources, or exclude them with `peers`",
     );
   }
@@ -100,7 +101,8 @@ function permissionsStep(
       "permissions",
       `the receiver does not accept ${unrequested.map(({ kind }) => kind).join(", ")}`,
       "on the receiver, extend `receive.collections` or `kinds` of this source's entry in " +
-        "`receive.from`; if it is intended, list the accepted ones in the sink's `collections`",
+        "`receive.from` (for an invited site, `pinnace grant` with --kind); " +
+        "if it is intended, list the accepted ones in the sink's `collections`",
     );
   }
   const tooLarge = pushed.find(({ resources }) => resources.byteLength > maxMessage);

@@ -32,15 +32,15 @@ export function refusalFor(
   const site = INVITED_SITE.exec(grants.source ?? "")?.[1];
   const command = `\`pinnace grant ${site} ${
     FLAGS[key]
-  } ${argument}\`, with the --config or --kubeconfig of its invitation, or else `;
+  } ${argument}\`, with the --config or --kubeconfig of its invitation`;
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {
     code: "rejected",
     ...(isHostLost && { isHostLost }),
     reason: `${reason} [receive/grant]`,
     remedy: `change or remove it, or ${release}have it granted at the receiver: ${
-      grants.confined && site ? command : ""
-    }${setting}`,
+      grants.isInvited && site ? command : setting
+    }`,
   };
 }
 

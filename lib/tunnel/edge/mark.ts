@@ -33,6 +33,7 @@ import { isIP } from "node:net";
 import { isLoopback } from "../../base/loopback.ts";
 import { isMarked } from "../marks.ts";
 import { isLocalAddress } from "../transport/backend.ts";
+import { LOCAL_ADDRESS_REMEDY } from "../../model/tunnel.ts";
 
 export const UNSUPPORTED_RULE = "tunnel/unsupported";
 export const LOCAL_ADDRESS_RULE = "tunnel/local-address";
@@ -160,7 +161,7 @@ function localAddressFinding(subject: string, target: TunnelTarget): Finding {
     subject,
     message: `the tunnel leaves out ${target}, a loopback or link-local endpoint that is not ` +
       "from the edge's files",
-    hint: "register another address, or set `tunnel: { allowLocal: true }` on the sink",
+    hint: LOCAL_ADDRESS_REMEDY,
   };
 }
 

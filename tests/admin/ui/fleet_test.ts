@@ -38,6 +38,17 @@ Deno.test("site page: has the remedy, and explains a missing report or site", as
   assertMatch(await read(undefined, "site?name=fra", 404), /not a receiver/);
 });
 
+Deno.test("site page: has the grants, and formats the commands and times in messages", async () => {
+  const site = contact("fra", { address: "192.0.2.7" });
+  const expires = Date.parse("2099-01-02T03:04:05.678Z");
+  const grants = { namespaces: ["shop"], quota: { objects: 5 } };
+  const credential = { issued: Date.now(), expires };
+  const record = { source: site.source, grants, credential, invitation: { expires, grants } };
+  const text = await read(buildFleet([site], [record], Date.now()), "site?name=fra");
+  assertMatch(text, /until 2099-01-02 03:04:05 UTC.*192.0.2.7.*namespaces: shop quota: 5 objects/);
+  assertNotMatch(text, /`/);
+});
+
 Deno.test("replica: the page and the status report a site that is down, not one that moved", async () => {
   const fleet = buildFleet(
     [contact("fra"), contact("muc", { isConnected: false })],

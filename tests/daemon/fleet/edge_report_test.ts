@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { readConfig } from "../../../lib/cli/read_config.ts";
 import { ConfigProblems } from "../../../lib/daemon/fleet/config_problems.ts";
 import { buildReport, type EdgeState } from "../../../lib/daemon/fleet/edge_report.ts";
@@ -28,6 +28,9 @@ Deno.test("edge report: errors in real files reveal no secret and no other sink"
   await using folder = await TempFolder.create();
   const service = (fields: string) =>
     `services: [{ name: a, hosts: [a.example], ports: [80/HTTP], ${fields} }]`;
+  const manifest = (fields: string) =>
+    `{ apiVersion: networking.istio.io/v1, kind: DestinationRule, ${fields} }`;
+  const leaks: string[] = [];
   const files = [
     "password: *hunter",
     "password: !hunter",
@@ -46,6 +49,18 @@ Deno.test("edge report: errors in real files reveal no secret and no other sink"
     service("endpoints: ['a${hunter!}']"),
     service("endpoints: [10.0.0.1], namespace: '${REPORT_TEST}'"),
     service("endpoints: [10.0.0.1], resolution: hunter"),
+    ...["pass:hunter", "pass hunter", "pass=hunter", "pass: a,hunter", "Hunter2: 1", "a`hunter`b:c"]
+      .flatMap((typo) => [
+        `{ services: [], ${typo} }`,
+        `sinks: [{ address: 'localhost:1', ${typo} }]`,
+        service(`endpoints: [10.0.0.1], ${typo}`),
+        service(`endpoints: [10.0.0.1], labels: { ${typo} }, bogus: 1`),
+        service(`endpoints: [10.0.0.1], healthCheck: { http: /, headers: { ${typo} } }, bogus: 1`),
+        service(`endpoints: [10.0.0.1], trafficPolicy: { ${typo} }`),
+        manifest(`metadata: { name: a }, spec: { host: a.example, ${typo} }`),
+        manifest(`metadata: { name: a, ${typo} }, spec: { host: a.example }`),
+        manifest(`metadata: { name: a, annotations: { ${typo} } }, spec: { bogus: 1 }`),
+      ]),
   ];
   Deno.env.set("REPORT_TEST", "Hunter two!");
   try {
@@ -53,8 +68,11 @@ Deno.test("edge report: errors in real files reveal no secret and no other sink"
       const { findings } = readConfig(await folder.write("pinnace.yaml", `${text}\n`));
       const { problems } = reportOf({ findings });
       assertEquals(problems[0]?.file, "pinnace.yaml", text);
-      assert(!/hunter/i.test(JSON.stringify(problems)), JSON.stringify(problems));
+      leaks.push(
+        ...problems.map((one) => JSON.stringify(one)).filter((one) => /hunter/i.test(one)),
+      );
     }
+    assertEquals(leaks, []);
   } finally {
     Deno.env.delete("REPORT_TEST");
   }

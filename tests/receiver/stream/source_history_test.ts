@@ -77,3 +77,15 @@ Deno.test("source history: allows occasional takeovers", () => {
   const history = new SourceHistory();
   for (let at = 0; at < 1_000_000; at += 13_000) assertEquals(history.tryTakeover(at), true);
 });
+
+Deno.test("source history: of two running processes, the earlier one stays", () => {
+  const history = new SourceHistory();
+  history.accepted("first");
+  assertEquals(history.isRival("clone", "first"), false, "it may be a restart");
+  history.accepted("clone");
+  assertEquals(history.isRival("first", "clone"), false);
+  history.accepted("first");
+  assertEquals(history.isRival("clone", "first"), true);
+  assertEquals(history.isRival("first", "first"), false);
+  assertEquals(history.isRival("clone", undefined), false);
+});

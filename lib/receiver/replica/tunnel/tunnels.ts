@@ -20,9 +20,8 @@ import { ReplicaLease } from "../replica_lease.ts";
 import type { BlockCause } from "../../../model/blocks.ts";
 import type { Finding } from "../../../model/finding.ts";
 import type { DeliveryState } from "../../backend.ts";
-import type { EndStatus } from "../../../net/grpc/push_stream.ts";
 import type { Claim } from "../lease_rules.ts";
-import { refuseRival } from "./served_box.ts";
+import { isRival } from "./served_box.ts";
 import { Throttle } from "../../../log/throttle.ts";
 import { errorMessage } from "../../../base/error_message.ts";
 import type { TunnelSettings } from "../../../model/tunnel.ts";
@@ -166,8 +165,8 @@ export class ReplicaTunnels {
     return ports;
   }
 
-  refuseRival(claim: Claim, signal: AbortSignal): Promise<EndStatus | undefined> {
-    return refuseRival(this.#context, claim, signal);
+  isRival(claim: Claim): boolean {
+    return isRival(this.#context.directory.records, claim);
   }
 
   /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */

@@ -1,0 +1,21 @@
+/** Decides whether a refused certificate is really a site's, so that strangers cannot mark sites. */
+import type { RefusedClient } from "../net/tls/enrolled.ts";
+import { parseCertificate } from "../net/tls/x509/certificate.ts";
+import { verifyChain } from "../net/tls/x509/verify_chain.ts";
+import { sha256, type SiteRecord } from "./record.ts";
+
+/** `record` is that of the name which the certificate claims. Its dates do not matter. */
+export function isGenuine(
+  { chain, ca }: Pick<RefusedClient, "chain" | "ca">,
+  record: SiteRecord | undefined,
+  now: number,
+): boolean {
+  const leaf = parseCertificate(chain[0]!);
+  if (typeof leaf === "string") return false;
+  if (record?.revoked?.keys.includes(sha256(leaf.publicKeyDer))) return true;
+  const { notBefore, notAfter } = leaf.fields.validity;
+  const lastSecond = Number(notAfter.getTime()) - 1000;
+  const validAt = Math.max(Number(notBefore.getTime()), Math.min(now, lastSecond));
+  const issuers = [ca, record?.credential?.issuer ?? ""].join("\n");
+  return verifyChain(chain, { ca: issuers, role: "client", now: validAt }) === undefined;
+}
