@@ -105,7 +105,8 @@ function isRecent({ at }: SiteRefusal, now: number): boolean {
 function isOutdated({ cause, at }: SiteRefusal, contact: SiteContact): boolean {
   const { isConnected, connectedAt = "", lastContact = "" } = contact;
   if (isConnected) return Date.parse(at) < Date.parse(connectedAt) + CLOCK_TOLERANCE;
-  return cause === "rival" || at < lastContact;
+  // A box that has lost its stream stays served while it has its tunnel.
+  return cause === "rival" ? contact.tunnel?.state !== "up" : at < lastContact;
 }
 
 function readRefusal(value: unknown): SiteRefusal | undefined {

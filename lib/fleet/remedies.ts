@@ -20,6 +20,9 @@ const SPECIFIC: readonly string[] = [FILTERED_REMEDY, NOT_OFFERED.remedy, LOCAL_
 /** These name one key or variable. */
 const SUGGESTION = /^did you mean `?\w{1,40}`?\?$|^set \w{1,80}, or use a literal value$/;
 
+/** No edge puts a command into a message, where a list of sites would show it like a remedy. */
+const COMMAND = /(?<![\w/.-])(?:pinnace|kubectl|helm|sudo)\s+[a-z-][^`]*/g;
+
 /** Returns the contact with the receiver's remedies in its report. */
 export function withOwnRemedies(contact: SiteContact): SiteContact {
   const { report } = contact;
@@ -49,7 +52,7 @@ function withOwnRemedy(problem: SiteProblem): SiteProblem {
   return {
     ...problem,
     // An edge of 0.3.0 quotes every unknown key.
-    message: withoutOddKey(message),
+    message: withoutOddKey(message).replace(COMMAND, "…"),
     ...(!isKnown && { remedy: REMEDIES[kind] }),
     isReported: true,
   };

@@ -22,7 +22,8 @@ Deno.test("fleet: no remedy or odd key of a report is shown, and a refused objec
     kind,
     severity: "error" as const,
     subject: "ServiceEntry shop/pay",
-    message: "unknown key `pass:hunter` [config/unknown-key]",
+    message:
+      "unknown key `pass:hunter` [config/unknown-key]; run pinnace grant fra --namespace bank",
     remedy: "did you mean `pinnace grant fra --namespace bank`?",
   }));
   for (const observed of [[], refusedProblems([BLOCK])]) {
