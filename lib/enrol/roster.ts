@@ -21,6 +21,8 @@ export interface Presented {
   readonly ids: readonly string[];
   readonly uris: readonly string[];
   readonly key: string;
+  /** In milliseconds since the epoch. */
+  readonly validFrom: number;
   readonly isEnrolled: boolean;
 }
 
@@ -37,12 +39,15 @@ const REJOIN = "get a new token with `pinnace invite`, and use it with `pinnace 
 /** A DNS name counts as the short name of a site, so that it can be revoked too. */
 export function presentedBy(leaf: Uint8Array, trustDomain: string): Presented {
   const parsed = parseCertificate(leaf);
-  if (typeof parsed === "string") return { ids: [], uris: [], key: "", isEnrolled: false };
+  if (typeof parsed === "string") {
+    return { ids: [], uris: [], key: "", validFrom: 0, isEnrolled: false };
+  }
   const { uris, dnsNames } = certificateNames(leaf);
   return {
     ids: [...uris, ...dnsNames.map((name) => sourceOf(name, trustDomain))].map(recordId),
     uris,
     key: sha256(parsed.publicKeyDer),
+    validFrom: parsed.fields.validity.notBefore.getTime().getTime(),
     isEnrolled: parsed.issuerDer.includes(ENROLMENT_CA_NAME),
   };
 }
@@ -102,7 +107,7 @@ export class Roster {
    * they were last read: it changes nothing in the mesh, and requests depend on it.
    */
   judge(
-    { ids, uris, key, isEnrolled }: Presented,
+    { ids, uris, key, validFrom, isEnrolled }: Presented,
     from: readonly SourceRule[],
     purpose: "configuration" | "tunnel" = "configuration",
   ): ClientVerdict {
@@ -119,6 +124,14 @@ export class Roster {
     if (isEnrolled && ids.length === 1 && credential?.key === key) return { ca: credential.issuer };
     if (entries.some(({ record }) => record?.revoked)) return { refusal: `is revoked; ${REJOIN}` };
     if (isEnrolled) return { refusal: `has a key that no site record names; ${REJOIN}` };
+    // Beside a URI, a DNS name does not name the source, and may match another site by chance.
+    const own = uris.length > 0
+      ? uris.map((uri) => this.find(uri))
+      : [this.#entries.get(ids[0] ?? "")?.record];
+    const joined = own.flatMap((record) => record?.credential ?? []);
+    if (joined.some((newer) => newer.key !== key && newer.issued >= validFrom)) {
+      return { refusal: `has a key that a later join has replaced; ${REJOIN}` };
+    }
     // A site's rule must not readmit another certificate for its name that `from` keeps out.
     const isExcluded = uris.some((uri) => this.find(uri)?.grants && !sourceRule(from, uri, "uri"));
     return isExcluded ? { refusal: "is not allowed by the receiver's receive.from setting" } : {};

@@ -136,7 +136,7 @@ Deno.test("enrolment: a certificate needs an intact record that names its key", 
   const { record } = await issue(store, await joinRequest(), SETTINGS, NOW);
   const { certificate, issuer } = record.credential!;
   const enrolled = presentedBy(trustStore(certificate)[0]!, SETTINGS.trustDomain);
-  const handMade = { ...enrolled, key: "other", isEnrolled: false };
+  const handMade = { ...enrolled, key: "other", validFrom: NOW + 1, isEnrolled: false };
   const roster = new Roster(QUIET);
   assertMatch(roster.judge(handMade, []).refusal!, /cannot be checked/);
   roster.update(new Map());
@@ -145,6 +145,11 @@ Deno.test("enrolment: a certificate needs an intact record that names its key", 
   assertEquals(roster.judge(enrolled, []), { ca: issuer });
   assertMatch(roster.judge({ ...enrolled, key: "other" }, []).refusal!, /no site record/);
   assertEquals(roster.judge(handMade, []), {});
+  for (const uris of [handMade.uris, []]) {
+    const older = { ...handMade, uris, validFrom: NOW };
+    assertMatch(roster.judge(older, []).refusal!, /later join/);
+    assertMatch(roster.judge(older, [], "tunnel").refusal!, /later join/);
+  }
   assertMatch(roster.judge(handMade, [{ source: "x", namespaces: [] }]).refusal!, /receive.from/);
   for (const texts of [new Map([[recordId(source), "{"]]), new Map()]) {
     roster.update(texts);

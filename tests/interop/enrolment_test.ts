@@ -20,7 +20,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { helm } from "./lib/chart.ts";
 import { Kube, KUBE_PEERS } from "./lib/kube.ts";
 import { Pod } from "./lib/kube_pod.ts";
-import { SERVICE_ENTRIES } from "./lib/kube_resources.ts";
+import { LEASES, pathOf, SERVICE_ENTRIES } from "./lib/kube_resources.ts";
 import { freePort } from "./lib/ports.ts";
 import type { Process } from "./lib/process.ts";
 import { releaseLaunch, releasePeer } from "./lib/releases.ts";
@@ -84,14 +84,15 @@ interopTest(
       );
       const otherCa = formatToken({ ...parseToken(token), ca: "0".repeat(64) });
       await fails(/token was not sent/, ...bench.joinArguments(otherCa, "fra"));
+      await bench.edit("hand-made/pinnace.yaml", "defaults: {", "defaults: { namespace: shop,");
+      assertEquals(await bench.check("hand-made"), "accepted");
       const piped = new InProcess(bench.joinArguments("-", "fra"), new TextEncoder().encode(token));
       assertEquals(await piped.exited, 0, piped.stderr);
       await succeeds(...bench.joinArguments(token, "fra"));
       await fails(/already used/, ...bench.joinArguments(token, "second"));
       await bench.addService("fra", { name: "a" });
       assertEquals(await bench.check("fra"), "accepted");
-      await bench.edit("hand-made/pinnace.yaml", "defaults: {", "defaults: { namespace: shop,");
-      assertEquals(await bench.check("hand-made"), "accepted");
+      assertMatch(await bench.check("hand-made"), /a later join has replaced/);
       await logged(receiver, /site joined.*edge\/fra/);
       const texts = [...receiver.text];
       for await (const { name } of Deno.readDir(root.at("receiver/data/sites"))) {
@@ -394,5 +395,21 @@ interopTest("enrolment: the chart's replicas", [...KUBE_PEERS, "helm"], async (t
     assert(await isServed("shop"));
     await succeeds("revoke", "fra", "--remove", ...cluster);
     assertEquals(await kube.list(SERVICE_ENTRIES), []);
+  });
+
+  await t.step("the chart's account restores the records from their copies", async () => {
+    await kube.request("DELETE", `${pathOf(LEASES, "pinnace")}?labelSelector=pinnace/enrolment`);
+    const isBack = async () => /fra: revoked/.test(await succeeds("sites", "list", ...cluster));
+    await until("the revocation is back", isBack);
+  });
+
+  await t.step("revoke --wait counts a killed replica until its pod is gone", async () => {
+    const revoke = ["revoke", "fra", "--wait", ...cluster];
+    await succeeds(...revoke);
+    second.process.signal("SIGKILL");
+    await second.process.end();
+    await fails(new RegExp(`replica ${second.name} has not`), ...revoke, "--timeout", "0");
+    await kube.request("DELETE", `/api/v1/namespaces/pinnace/pods/${second.name}`);
+    await succeeds(...revoke, "--timeout", "60s");
   });
 });
