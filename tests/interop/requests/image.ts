@@ -23,7 +23,7 @@ COPY . /
 ENV PATH=/usr/local/bin:/usr/bin:/bin
 CMD ["/bin/sleep", "inf"]`;
 
-const DOCKER = `export STORAGE_DRIVER=vfs
+const DOCKER = `export STORAGE_DRIVER=overlay
 case $1 in
   build) shift; exec buildah build --pull-never --format=docker --isolation=chroot \\
     --build-arg=BASE=localhost/base --build-arg=BUILDER=localhost/builder "$@" ;;

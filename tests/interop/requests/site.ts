@@ -3,13 +3,16 @@
  *
  * @module
  */
+import { assertMatch, assertNotMatch } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import type { ServiceConfig } from "../lib/pinnace.ts";
 import type { Process } from "../lib/process.ts";
+import { until } from "../lib/wait.ts";
 import { PRIVATE, type SiteNetwork } from "../tunnel/network.ts";
 import { hostOf } from "../tunnel/site.ts";
 import type { Machine } from "./machine.ts";
 import { commandIn, documented } from "./manual.ts";
+import { PATIENTLY } from "./node.ts";
 import { shell } from "./programs.ts";
 
 /** The file to edit after `service install`. */
@@ -36,6 +39,18 @@ export class Site {
     await machine.shell(command("pinnace join").replace("TOKEN", token));
     await this.publish([], `/root/${name}/pinnace.yaml`);
     await machine.shell(command("sudo pinnace service install"));
+  }
+
+  /** Repeats the installation. Then `status` must need no flags, and the journal have priorities. */
+  async checkService(): Promise<void> {
+    const { machine, name } = this;
+    await machine.shell(`sudo pinnace service install --config ${name}/pinnace.yaml`);
+    assertMatch(await machine.shell("sudo pinnace status"), /snapshot/);
+    await this.publish([{ name: "broken", ports: ["80/HTPT"] }]);
+    const warnings = () => machine.shell("journalctl --unit=pinnace --priority=warning");
+    await until("the error is logged", async () => (await warnings()).includes("HTPT"), PATIENTLY);
+    assertNotMatch(await warnings(), /\bINFO\b/);
+    await this.publish([]);
   }
 
   /** Writes the site's usual services, and these as well. */

@@ -77,7 +77,8 @@ export async function startWorld(): Promise<World> {
   await install();
   await checkNewPods();
   await Promise.all([fra.join(), ams.join()]);
-  return { api, envoy: await startMesh(), fra, ams, primary };
+  const [envoy] = await Promise.all([startMesh(), ams.checkService()]);
+  return { api, envoy, fra, ams, primary };
 }
 
 async function openSite(name: SiteName, services: Site["services"], number: number): Promise<Site> {

@@ -3,9 +3,15 @@ import { join } from "node:path";
 import { plainCommand, shellWords } from "../../../base/shell.ts";
 import { hasStatus } from "../../../sinks/kubernetes/api/errors.ts";
 import { readServiceRanges } from "../../../sinks/kubernetes/service_ranges.ts";
-import { linesToText, reportErrors, SetupError } from "../../certs/setup_error.ts";
+import { ArgumentError, linesToText, reportErrors, SetupError } from "../../certs/setup_error.ts";
 import { exists, writeFiles } from "../../certs/write_files.ts";
-import { ClusterError, type Connection, targetOf, withCluster } from "../../cluster/connection.ts";
+import {
+  ClusterError,
+  type Connection,
+  NoClusterError,
+  targetOf,
+  withCluster,
+} from "../../cluster/connection.ts";
 import { dumpYaml } from "../../output/dump_yaml.ts";
 import type { Screens } from "../../output/terminal.ts";
 import type { Prepared } from "../init.ts";
@@ -41,6 +47,7 @@ export function initCluster(flags: InitClusterFlags): Promise<number> {
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       const hint = "correct that and run this again, or print the manifests with --stdout";
+      if (error instanceof NoClusterError) throw new ArgumentError(error.message, hint);
       throw new SetupError(error.message, hint);
     }
   });
