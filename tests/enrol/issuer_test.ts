@@ -159,6 +159,7 @@ Deno.test("enrolment: a certificate needs an intact record that names its key", 
       namespaces: ["shop"],
       kinds: ["ServiceEntry"],
       confined: true,
+      isInvited: true,
     }]);
   }
 
