@@ -9,7 +9,7 @@ export interface Grants {
   readonly isInvited?: true;
   /** Patterns of hosts. */
   readonly hosts?: readonly string[];
-  /** Patterns that an invited site once had in `hosts`. */
+  /** Patterns that the source once had in `hosts`. */
   readonly withdrawnHosts?: readonly string[];
   /** CIDR ranges. */
   readonly addresses?: readonly string[];

@@ -26,8 +26,13 @@ import {
 } from "./lease_rules.ts";
 import type { Hold } from "../../publish/types.ts";
 import { plainCommand } from "../../base/shell.ts";
-import { isRestricted, rankingNamespaces } from "../../snapshot/grants/rights.ts";
+import {
+  isRestricted,
+  rankingNamespaces,
+  type SourceGrants,
+} from "../../snapshot/grants/rights.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
+import { rememberHosts, withEarlierHosts } from "../../snapshot/grants/earlier_hosts.ts";
 import { formatTolerated } from "../../fleet/tolerated.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
@@ -86,7 +91,11 @@ export class SourceDelivery implements RunningDelivery {
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
       log: context.log.with({ source: claim.name }),
       review: (plan, state) => this.#review(plan, state),
-      grantsIn: ({ grants }) => grants && isRestricted(grants) ? () => grants : undefined,
+      grantsIn: ({ grants }) => {
+        if (grants === undefined || !isRestricted(grants)) return undefined;
+        const withHistory = withEarlierHosts(grants, this.#recordGrantedHosts(grants));
+        return () => withHistory;
+      },
       onOutcome: (state, outcome, tolerated) => {
         this.#setProblems(outcome);
         this.#keeper.annotate("tolerated", formatTolerated(tolerated));
@@ -152,6 +161,12 @@ export class SourceDelivery implements RunningDelivery {
     this.#hasPassed ||= hold === undefined;
     if (this.#hasPassed) this.#keeper.annotate("instance", instance);
     return { hold, removable: plan.orphans, problems: [] };
+  }
+
+  #recordGrantedHosts({ hosts }: SourceGrants): readonly string[] {
+    const all = rememberHosts(this.#keeper.lease.annotation("grantedHosts")?.split(","), hosts);
+    if (all.length > 0) this.#keeper.annotate("grantedHosts", all.join());
+    return all;
   }
 
   #markSynced(): void {

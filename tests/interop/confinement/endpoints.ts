@@ -33,9 +33,11 @@ export async function confinesEndpoints(s, sinks, merge) {
   await s.kube.grant(s.name, [READ_RANGES]);
   const receive = { warmup: "0s", merge, ...(!hasCluster && { serviceRanges: ["10.96.0.0/16"] }) };
   const receiver = await s.receiver(`${s.name}-hq`, { sinks, receive });
-  const confine = async (grants, reason) => {
+  const confinedTo = (grants) => {
     const from = [{ source: "*", namespaces: [s.name], confined: true, ...grants }];
-    await receiver.edit({ receive: { ...receive, address: receiver.sink.address, from } });
+    return { receive: { ...receive, address: receiver.sink.address, from } };
+  };
+  const alerts = async (reason) => {
     const isNamed = async () =>
       (await receiver.status()).alerts.some(({ message }) => reason.test(message));
     await receiver.expect(`an alert matches ${reason}`, isNamed);
@@ -46,7 +48,8 @@ export async function confinesEndpoints(s, sinks, merge) {
   const site = await s.start({ sinks: [receiver.sink], ...pay([A, LOOPBACK]) });
   await site.synced();
 
-  await confine({ hosts: [s.host("pay")] }, /loopback.*allowEndpoints/);
+  await receiver.edit(confinedTo({ hosts: [s.host("pay")] }));
+  await alerts(/loopback.*allowEndpoints/);
   await site.edit(pay([B, LOOPBACK]));
   await site.synced();
   await serves(B, LOOPBACK);
@@ -57,7 +60,8 @@ export async function confinesEndpoints(s, sinks, merge) {
 
   await site.edit(pay([A, C]));
   await site.synced();
-  await confine({}, /not a default host/);
+  await receiver.edit(confinedTo({}));
+  await alerts(/not a default host/);
   await site.edit(pay([A, B]));
   await site.behind(/cannot change where/);
   await serves(A);
@@ -67,6 +71,20 @@ export async function confinesEndpoints(s, sinks, merge) {
   await site.edit(pay([B], { hosts: undefined }));
   await site.synced();
   await serves(B);
+
+  // Only the store or the Lease tells this host from one that was served without a grant.
+  const dotted = { hosts: [`ledger.bank.${s.name}.svc.cluster.local`] };
+  await receiver.edit(confinedTo(dotted));
+  await site.edit(pay([A, C], dotted));
+  await site.synced();
+  await serves(A, C);
+  await receiver.stop();
+  await receiver.write(confinedTo({}));
+  await receiver.start();
+  await alerts(/more than one label/);
+  await site.edit(pay([A, B], dotted));
+  await site.behind(/cannot change where/);
+  await serves(A);
 }
 
 /** With the permissions of an earlier chart, only the Services that it may read are protected. */
