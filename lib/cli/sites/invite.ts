@@ -19,6 +19,7 @@ import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts"
 import { RECEIVE_PORT } from "../init/defaults.ts";
 import { folderOf, parseReceiver } from "../init/plan.ts";
 import { safeJson, type Screens } from "../output/terminal.ts";
+import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
 import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
@@ -72,6 +73,7 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     }
     const printed = advice.filter(({ status }) => flags.format !== "json" || status === "warning");
     await err.write(printed.map(describeAdvice).join(""));
+    await err.write(await grantWarnings(flags, receiver));
     const command = plainCommand("join", token, "--dir", name);
     const json = {
       source,
