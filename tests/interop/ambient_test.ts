@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { tunnelLeaseName } from "../../lib/receiver/replica/tunnel/records.ts";
+import { pinnace } from "../cli/command.ts";
 import { clusterOf, Sidecar } from "./ambient/sidecar.ts";
 import {
   hostOf,
@@ -271,6 +272,36 @@ async function requestsDuringOutage({ kube, pod, hosts: { bank } }: Fleet): Prom
   for (let round = 0; round < 3; round++) assertEquals(await answers(request), ["till"]);
 }
 
+async function withdrawCaller(fleet: Fleet): Promise<void> {
+  const { kube, bench } = fleet;
+  const roles = JSON.parse(await kube.kubectl(["get", "-n", RELEASE, "roles", "-o=json"])).items;
+  const isOfPolicies = ({ resources }) => resources.includes("authorizationpolicies");
+  const { metadata, rules } = roles.find((role) => role.rules.some(isOfPolicies));
+  const path = `/apis/rbac.authorization.k8s.io/v1/namespaces/${RELEASE}/roles/${metadata.name}`;
+  const readOnly = rules.map((one) =>
+    isOfPolicies(one) ? { ...one, verbs: ["list", "watch"] } : one
+  );
+  await kube.request("PATCH", path, { rules: readOnly });
+
+  const grants = ["--namespace", "shop", "--host", hostOf("mixed"), "--caller", "typo"];
+  const { stdout, stderr } = await pinnace(
+    "grant",
+    "fra",
+    "--replace",
+    ...grants,
+    ...bench.receiver,
+  );
+  assertStringIncludes(stdout, "Withdrew --caller bank");
+  assertStringIncludes(stderr, "--caller typo names no namespace");
+  const isNamed = async () =>
+    (await succeeds("fleet", "fra", ...bench.receiver)).includes("its callers stay as they are");
+  await eventually("the fleet names the outdated policy", isNamed, true);
+
+  await kube.request("PATCH", path, { rules });
+  await assertCallers(fleet, "shop", "typo");
+  await eventually("the fleet's error ends", isNamed, false);
+}
+
 async function losePolicy({ kube, pod, hosts }: Fleet): Promise<void> {
   const listeners = () => hosts.after.run("ss", "-Hltn", "sport >= 21000 and sport <= 21999");
   assertMatch(await listeners(), /LISTEN/);
@@ -293,6 +324,7 @@ const STEPS: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   "a dead backend loses its endpoint until it returns": failover,
   "a grant adds a caller": grantCaller,
   ...(ZTUNNEL && { "an outage of the API server fails no request": requestsDuringOutage }),
+  "the fleet shows an error until a withdrawn caller is out of the policy": withdrawCaller,
   "the ports close without the chart's policy": losePolicy,
 };
 

@@ -20,7 +20,7 @@ export function describeWithdrawals(name: string, before: SiteGrants, after: Sit
       `Withdrew --caller ${
         callers.join(", ")
       }. That applies once the receiver has written the site's`,
-      "AuthorizationPolicy; its log and status have an error while it cannot.",
+      "AuthorizationPolicy; the fleet shows an error while it cannot.",
     );
   }
   if (before.endpointRanges !== undefined && after.endpointRanges === undefined) {

@@ -129,9 +129,11 @@ export function presenceOf(records: LeaseRecords, now: number): SitePresence[] {
 export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
   const contacts = new Map<string, SiteContact>();
   for (const record of records.values().filter(({ isContact }) => isContact)) {
-    const { source, owner, spec, certificateExpires, report, address, observed } = record;
+    const { source, owner, spec, certificateExpires, report, address } = record;
     const { holder, renewedAt } = stateOf(record, records, now);
-    const tunnel = liveTunnel(records, source, now)?.status;
+    const { status: tunnel, meshFault } = liveTunnel(records, source, now) ?? {};
+    const faults = meshFault && tunnel?.state === "up" ? [meshFault] : [];
+    const observed = [...record.observed, ...faults];
     const contact = {
       source,
       isConnected: holder !== undefined,

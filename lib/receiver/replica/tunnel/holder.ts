@@ -17,6 +17,7 @@ import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
 import { servedBox } from "./served_box.ts";
+import { asSiteProblem, closedPorts } from "./mesh/findings.ts";
 import { Protection } from "./mesh/protection.ts";
 import type { Site, SitePolicies } from "./mesh/site_policies.ts";
 
@@ -191,6 +192,7 @@ export class TunnelHolder implements TunnelKeeper {
       status?.state,
       status?.lastError?.at,
       status?.deadBackends?.map(({ target }) => target).join(),
+      this.#meshFaultOf(held)?.message,
       ...this.#allowed(held, ports),
     ];
   }
@@ -204,6 +206,14 @@ export class TunnelHolder implements TunnelKeeper {
       (policies.isExclusive(leaseName, port) && !this.#connection!.policies?.isPropagating(port)) ||
       listeners?.listening.includes(port)
     );
+  }
+
+  #meshFaultOf(site: Site): TunnelRecord["meshFault"] {
+    const state = this.protection?.state;
+    const finding = state?.is === "unprotected"
+      ? closedPorts(state.reason, state.remedy)
+      : this.#connection!.policies?.findingOf(site);
+    return finding && asSiteProblem(finding);
   }
 
   get #whyClosed(): string | undefined {
@@ -310,7 +320,8 @@ export class TunnelHolder implements TunnelKeeper {
     if (stored !== undefined) held.recordedTunnel = tunnel;
   }
 
-  #describe({ source, status, listeners }: HeldTunnel, isOver: boolean): TunnelRecord {
+  #describe(held: HeldTunnel, isOver: boolean): TunnelRecord {
+    const { source, status, listeners } = held;
     const { leases, listening, taken, error } = listeners!;
     const deadTargets = new Set(status.deadBackends?.map(({ target }) => target));
     const dead = leases.filter(({ target }) => deadTargets.has(target)).map(({ port }) => port);
@@ -324,6 +335,7 @@ export class TunnelHolder implements TunnelKeeper {
       listening,
       taken,
       dead: this.protection && dead,
+      meshFault: this.#meshFaultOf(held),
       status: { ...status, lastError: error ?? status.lastError },
     };
     return this.#isLeaving ? abandoned(record, new Date().toISOString()) : record;

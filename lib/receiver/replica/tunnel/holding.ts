@@ -32,7 +32,7 @@ export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding
   if (differs((one) => [one.process, one.identity])) return true;
   if (sinceWrite < WRITE_INTERVAL.backends) return false;
   if (differs(({ status }) => status.deadBackends?.map(({ target }) => target))) return true;
-  if (differs(({ dead }) => dead)) return true;
+  if (differs(({ dead, meshFault }) => [dead, meshFault?.message])) return true;
   if (sinceWrite < WRITE_INTERVAL.error) return false;
   if (differs(({ status }) => status.lastError?.at)) return true;
   return sinceWrite >= WRITE_INTERVAL.counters && differs(({ status }) => countersOf(status));

@@ -1,6 +1,7 @@
 /** The Leases of tunnels: one for each source, and one for each port. Does no I/O. */
 import { isMapping } from "../../../base/is_mapping.ts";
-import { MAX_MESSAGE, readText, readTime } from "../../../fleet/report.ts";
+import { MAX_MESSAGE, readProblem, readText, readTime } from "../../../fleet/report.ts";
+import type { SiteProblem } from "../../../model/fleet.ts";
 import {
   type DeadBackend,
   MAX_DEAD_BACKENDS,
@@ -31,6 +32,8 @@ export interface TunnelRecord {
   readonly taken: readonly number[];
   /** The ports whose backend is dead. Only a replica in the mesh lists them. */
   readonly dead?: readonly number[] | undefined;
+  /** Why the mesh does not admit exactly the granted callers. */
+  readonly meshFault?: SiteProblem | undefined;
   readonly status: TunnelStatus;
 }
 
@@ -56,7 +59,8 @@ export function portLease({ port, ...content }: PortLease, version?: string): Le
 /** Returns undefined for any other Lease, and for a damaged one. */
 export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
   if (lease.metadata.labels?.[ROLE_KEY] !== "tunnel") return undefined;
-  const { source, address, identity, process, listening, taken, dead, status } = contentOf(lease);
+  const { source, address, identity, process, listening, taken, dead, meshFault, status } =
+    contentOf(lease);
   if (typeof source !== "string" || typeof address !== "string") return undefined;
   if (lease.metadata.name !== tunnelLeaseName(source) || !isMapping(status)) return undefined;
   return {
@@ -68,6 +72,7 @@ export function readTunnel(lease: LeaseObject): TunnelRecord | undefined {
     listening: list(listening).map(readNumber),
     taken: list(taken).map(readNumber),
     ...(dead !== undefined && { dead: list(dead).map(readNumber) }),
+    ...(meshFault !== undefined && { meshFault: readProblem(meshFault) }),
     status: withDeadBackends(readStatus(status), readDeadBackends(status.deadBackends)),
   };
 }

@@ -1,6 +1,8 @@
 /** The findings about tunnels in an ambient mesh. Does no I/O. */
 import { isMapping } from "../../../../base/is_mapping.ts";
 import { listFirst } from "../../../../base/text.ts";
+import { readProblem } from "../../../../fleet/report.ts";
+import type { SiteProblem } from "../../../../model/fleet.ts";
 import type { Finding } from "../../../../model/finding.ts";
 import { RULES } from "../../../../sinks/kubernetes/findings.ts";
 import type { LiveObject } from "../../../../sinks/kubernetes/objects.ts";
@@ -8,6 +10,11 @@ import { mappings } from "../../../../sinks/kubernetes/spec_summary.ts";
 import { WORKLOAD_ENTRY } from "../../../../snapshot/instances.ts";
 
 const TLS_MODE = "security.istio.io/tlsMode";
+
+/** Returns a finding for the fleet, shortened as it is when it is read from a Lease. */
+export function asSiteProblem({ severity, message, hint }: Finding): SiteProblem | undefined {
+  return readProblem({ kind: "alert", severity, message, remedy: hint });
+}
 
 export function closedPorts(reason: string, hint: string): Finding {
   return error(`the tunnel ports stay closed, because ${reason}`, hint);

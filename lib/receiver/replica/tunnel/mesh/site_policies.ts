@@ -68,6 +68,10 @@ export class SitePolicies {
     return [...own, ...this.#pruneFailures];
   }
 
+  findingOf(site: Site): Finding | undefined {
+    return this.#attempts.get(site)?.finding;
+  }
+
   /** Whether a site's policy has been updated since its tunnel arrived, or that was refused. */
   isReady(site: Site): boolean {
     return this.#now >= (this.#attempts.get(site)?.readyAt ?? Infinity);
