@@ -70,6 +70,20 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
     await fails(/edge\/fra is connected/, "sources", "forget", "fra", ...config);
   });
 
+  await t.step(
+    "`invite` refuses the receiver's name, and says what --kind leaves out",
+    async () => {
+      const flags = ["--namespace", "shop", ...config];
+      const [, own] = /^instance: "?([\w.-]+)/m.exec(await bench.read("receiver/pinnace.yaml"))!;
+      await fails(/the receiver's own name/, "invite", own!, ...flags);
+      const { stderr } = await pinnace("invite", "oslo", "--kind", "ServiceEntry", ...flags);
+      assertMatch(
+        stderr,
+        /replaces the default kinds.*--kind VirtualService --kind DestinationRule/,
+      );
+    },
+  );
+
   await t.step("a mistyped revocation never looks like a success", async () => {
     for (const flags of [[], ["--remove"]]) {
       const { code, stdout, stderr } = await pinnace("revoke", "far", ...flags, ...config);

@@ -16,7 +16,7 @@ import { certificatesOf } from "../../net/tls/tls_files.ts";
 import { trustStore, verifyChain } from "../../net/tls/x509/verify_chain.ts";
 import { DAY } from "../certs/defaults.ts";
 import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts";
-import { RECEIVE_PORT } from "../init/defaults.ts";
+import { EDGE_KINDS, RECEIVE_PORT } from "../init/defaults.ts";
 import { folderOf, parseReceiver } from "../init/plan.ts";
 import { safeJson, type Screens } from "../output/terminal.ts";
 import { grantWarnings } from "./grant_warnings.ts";
@@ -51,6 +51,7 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     const expires = now + lifetimeOf(flags);
     await checkGrantable(flags, receiver);
     const profile = await receiver.profile();
+    refuseOwnName(name, source, profile, receiver);
     const { tunnel } = flags;
     if (tunnel) requireTunnels(profile, receiver);
     const address = await addressOf(flags, profile, receiver, err);
@@ -71,6 +72,7 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
           `(${describeGrants(record.grants!)})\n`,
       );
     }
+    await err.write(describeMissingKinds(grants.kinds));
     const printed = advice.filter(({ status }) => flags.format !== "json" || status === "warning");
     await err.write(printed.map(describeAdvice).join(""));
     await err.write(await grantWarnings(flags, receiver));
@@ -96,6 +98,25 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
       ]),
     );
   });
+}
+
+/** `join` makes the name the site's `instance`, and a receiver refuses a source with its own. */
+function refuseOwnName(
+  name: string,
+  source: string,
+  { chain }: Profile,
+  { instance }: Receiver,
+): void {
+  const { uris } = certificateNames(trustStore(chain)[0]!);
+  if (name !== instance && !uris.includes(source)) return;
+  throw new ArgumentError(`${name} is the receiver's own name`, "choose another for the site");
+}
+
+function describeMissingKinds(kinds: readonly string[]): string {
+  const flags = EDGE_KINDS.filter((kind) => !kinds.includes(kind)).map((kind) => `--kind ${kind}`);
+  if (flags.length === 0) return "";
+  return "warning: --kind replaces the default kinds, which `services` may need; " +
+    `to keep them, invite again and add ${flags.join(" ")}\n`;
 }
 
 function requireTunnels({ tunnel }: Profile, { cluster }: Receiver): void {

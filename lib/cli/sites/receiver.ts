@@ -39,6 +39,8 @@ export interface Receiver {
   readonly profile: () => Promise<Profile>;
   /** `receive.address` of a single receiver. */
   readonly listensOn?: string;
+  /** The `instance` of a single receiver. */
+  readonly instance?: string;
   /** The clusters to which a single receiver writes. */
   readonly sinks?: readonly Target[];
   /** Set for replicas. */
@@ -121,6 +123,7 @@ async function open(
     store: new FileSiteStore(storeOf(flags), new AbortController().signal),
     trustDomain: settings.receive!.enrol!.trustDomain,
     profile: () => readProfile(settings, folder),
+    instance: settings.instance,
     listensOn: settings.receive!.address,
     sinks: kubernetesSinks(settings).map(({ kubernetes }) => ({ ...kubernetes, folder })),
   });

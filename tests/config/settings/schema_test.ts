@@ -1,4 +1,4 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { check } from "../../../lib/config/check.ts";
 import {
   configFileSchema,
@@ -173,4 +173,14 @@ Deno.test("schema: the whole-file schema for editors also validates services", (
   assertEquals(wrong(wholeFileSchema, "{ services: [{ name: a }] }"), [
     "services.0: `ports` is required",
   ]);
+});
+
+Deno.test("schema: `enrol: true` and a top-level `tunnel` get the form to write", () => {
+  const hintFor = (file: object): string => {
+    const checked = check(configFileSchema, { services: [], ...file });
+    assert(!checked.ok);
+    return checked.problems[0]!.hint!;
+  };
+  assertMatch(hintFor({ receive: { address: "127.0.0.1:1", enrol: true } }), /`enrol: \{\}`/);
+  assertMatch(hintFor({ tunnel: true }), /entry of `sinks`/);
 });
