@@ -80,6 +80,7 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
       allow_env: [],
       allow_net: [],
       allow_read: [],
+      allow_run: [],
       allow_write: [],
       allow_sys: ["hostname"],
     });
