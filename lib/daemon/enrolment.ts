@@ -32,9 +32,8 @@ import type { SiteContact } from "../model/fleet.ts";
 import type { ReplicaRecords } from "../receiver/replica/records/replica_records.ts";
 import { shortName } from "../fleet/fleet.ts";
 import { unmapAddress } from "../base/host_port.ts";
-import { isGenuine } from "../enrol/refused_client.ts";
+import { claimedNames, isGenuine } from "../enrol/refused_client.ts";
 import type { RefusedDial } from "../fleet/refusals.ts";
-import { certificateNames } from "../net/tls/identity.ts";
 import { nameInCertificate } from "../receiver/stream/source_name.ts";
 
 export interface EnrolmentOptions {
@@ -151,7 +150,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   }
 
   refused(client: RefusedClient): void {
-    const claimed = nameInCertificate(certificateNames(client.chain[0]!));
+    const claimed = nameInCertificate(claimedNames(client));
     if (claimed === undefined || !("name" in claimed)) return;
     if (!isGenuine(client, this.#roster.find(claimed.name), Date.now())) return;
     this.#options.onRefused({

@@ -1,4 +1,5 @@
 /** Decides whether a refused certificate is really a site's, so that strangers cannot mark sites. */
+import { type CertificateNames, certificateNames } from "../net/tls/identity.ts";
 import type { RefusedClient } from "../net/tls/enrolled.ts";
 import { parseCertificate } from "../net/tls/x509/certificate.ts";
 import { verifyChain } from "../net/tls/x509/verify_chain.ts";
@@ -18,4 +19,9 @@ export function isGenuine(
   const validAt = Math.max(Number(notBefore.getTime()), Math.min(now, lastSecond));
   const issuers = [ca, record?.credential?.issuer ?? ""].join("\n");
   return verifyChain(chain, { ca: issuers, role: "client", now: validAt }) === undefined;
+}
+
+/** Returns the names in the client's certificate. Anyone can claim them; see {@link isGenuine}. */
+export function claimedNames({ chain }: RefusedClient): CertificateNames {
+  return certificateNames(chain[0]!);
 }

@@ -5,7 +5,13 @@
  */
 import type { Grants } from "../model/grants.ts";
 
-const PACKED_KEYS = ["fields", "callers", "endpointRanges", "allowEndpoints", "withdrawnHosts"] as const;
+const PACKED_KEYS = [
+  "fields",
+  "callers",
+  "endpointRanges",
+  "allowEndpoints",
+  "withdrawnHosts",
+] as const;
 
 type PackedKey = typeof PACKED_KEYS[number];
 type Lists = { -readonly [Key in PackedKey | "metadata"]?: Grants[Key] | undefined };
