@@ -12,15 +12,17 @@ import { mayBeEnrolled } from "../net/tls/enrolled.ts";
 import { certificateNames } from "../net/tls/identity.ts";
 import { whyUnsaved } from "../net/tls/renewed_files.ts";
 import { createRequest } from "../net/tls/sign.ts";
+import { sparePathOf } from "../net/tls/spare_files.ts";
 import { certificatesOf, privateKeyOf, tlsPaths } from "../net/tls/tls_files.ts";
 import { requestCertificate } from "./client.ts";
 import { EnrolError, withRemedy } from "./error.ts";
+import type { Issued } from "./messages.ts";
 import { sha256, sourceSchema } from "./record.ts";
 import {
   certificatesIn,
+  orSpare,
   readSiteFile,
   type SiteFile,
-  sparePathOf,
   updateSiteFile,
 } from "./site_files.ts";
 
@@ -34,7 +36,7 @@ export interface RenewalContext {
   readonly onChanged: () => void;
 }
 
-type SiteFiles = Readonly<Record<"cert" | "key" | "ca" | "spareCa", SiteFile>>;
+type SiteFiles = Readonly<Record<"cert" | "key" | "ca" | "spareCert" | "spareCa", SiteFile>>;
 
 interface Renewal {
   /** The longest wait until the next request, in milliseconds. */
@@ -93,15 +95,15 @@ async function renew(
   { log, onChanged }: RenewalContext,
   signal: AbortSignal,
 ): Promise<Renewal> {
-  const { files, serverName } = target.tls!;
+  const { files } = target.tls!;
   const before = await readSiteFiles(files);
-  const ca = intactCas(before);
-  const key = privateKeyOf(before.key.inUse ?? "", before.key.path);
-  const csr = await createRequest(key);
-  // CAs that are only in memory stay unconfirmed, because a restart would lose them.
-  const trusts = sha256(before.ca.onDisk ?? "");
-  const request = { type: "renew", source: sourceIn(before.cert), csr, trusts } as const;
-  const issued = await requestCertificate({ ...target, serverName }, { ca, key }, request, signal);
+  // The files come first, because the damage may be in a spare.
+  const issued = await ask(target, before, before, signal).catch((error) => {
+    const cert = orSpare(before.cert, before.spareCert);
+    const ca = orSpare(before.ca, before.spareCa);
+    if (cert === before.cert && ca === before.ca) throw error;
+    return ask(target, before, { cert, ca }, signal);
+  });
 
   // `pinnace join --force` may have replaced the files meanwhile.
   if (JSON.stringify(await readSiteFiles(files)) !== JSON.stringify(before)) {
@@ -109,6 +111,7 @@ async function renew(
   }
   await updateSiteFile(before.cert, issued.certificate);
   await updateSiteFile(before.ca, issued.cas);
+  await updateSiteFile(before.spareCert, issued.certificate);
   await updateSiteFile(before.spareCa, issued.cas);
 
   const { raw, validFrom, validTo } = certificatesOf(issued.certificate, before.cert.path)[0]!;
@@ -138,14 +141,28 @@ async function readSiteFiles(files: TlsFiles): Promise<SiteFiles> {
     cert: await readSiteFile(cert!),
     key: await readSiteFile(key!),
     ca: await readSiteFile(ca),
+    spareCert: await readSiteFile(sparePathOf(cert!)),
     spareCa: await readSiteFile(sparePathOf(ca)),
   };
 }
 
-function intactCas({ ca, spareCa }: SiteFiles): string {
-  const intact = [ca, spareCa].find((file) => certificatesIn(file).length > 0);
-  if (intact !== undefined) return intact.inUse!;
-  throw new EnrolError(`${ca.path} is missing or damaged`, "copy the receiver's ca.crt there");
+/** `ca` verifies the receiver. `cert` names the site, which a receiver of 0.3.0 requires. */
+async function ask(
+  target: DialTarget,
+  files: SiteFiles,
+  { cert, ca }: Pick<SiteFiles, "cert" | "ca">,
+  signal: AbortSignal,
+): Promise<Issued> {
+  if (certificatesIn(ca).length === 0) {
+    throw new EnrolError(`${ca.path} is missing or damaged`, "copy the receiver's ca.crt there");
+  }
+  const key = privateKeyOf(files.key.inUse ?? "", files.key.path);
+  const csr = await createRequest(key);
+  // CAs that are only in memory stay unconfirmed, because a restart would lose them.
+  const trusts = sha256(files.ca.onDisk ?? "");
+  const request = { type: "renew", source: sourceIn(cert), csr, trusts } as const;
+  const route = { ...target, serverName: target.tls!.serverName };
+  return await requestCertificate(route, { ca: ca.inUse!, key }, request, signal);
 }
 
 /** Returns undefined if the certificate is too damaged to name the site. */

@@ -1,9 +1,9 @@
 /** Reads and repairs the TLS files of an enrolled edge. Only the key needs to be intact. */
 import type { X509Certificate } from "node:crypto";
-import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../base/error_message.ts";
 import { readSmallFile } from "../base/small_file.ts";
 import { announceRenewed, textInUse } from "../net/tls/renewed_files.ts";
+import { isDamagedCopy } from "../net/tls/spare_files.ts";
 import { certificatesOf, MAX_FILE_SIZE } from "../net/tls/tls_files.ts";
 import { replaceFile } from "./replace_file.ts";
 
@@ -12,11 +12,6 @@ export interface SiteFile {
   readonly path: string;
   readonly onDisk: string | undefined;
   readonly inUse: string | undefined;
-}
-
-/** Without its CAs an edge cannot verify the receiver to ask for them, so it keeps a copy. */
-export function sparePathOf(caPath: string): string {
-  return join(dirname(caPath), `.${basename(caPath)}.spare`);
 }
 
 export async function readSiteFile(path: string): Promise<SiteFile> {
@@ -32,6 +27,13 @@ export function certificatesIn({ path, inUse = "" }: SiteFile): readonly X509Cer
   } catch {
     return [];
   }
+}
+
+/** Returns the spare if the file looks damaged. A file that was replaced on purpose stays in use. */
+export function orSpare(file: SiteFile, spare: SiteFile): SiteFile {
+  if (certificatesIn(spare).length === 0) return file;
+  const isDamaged = certificatesIn(file).length === 0 || isDamagedCopy(file.inUse!, spare.inUse!);
+  return isDamaged ? spare : file;
 }
 
 /** Puts the text to use, from memory if it cannot be written. Never rejects. */

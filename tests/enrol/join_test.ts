@@ -1,5 +1,6 @@
 /** The parts of `pinnace join` that need no receiver. */
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import { stepsAfterJoin } from "../../lib/cli/sites/after_join.ts";
 import { EnrolError, RefusalError, type Setback, TransientError } from "../../lib/enrol/error.ts";
 import { sha256 } from "../../lib/enrol/record.ts";
 import { withRetries } from "../../lib/enrol/retries.ts";
@@ -27,6 +28,14 @@ Deno.test("join: takes a token as it is pasted, but not two, nor a part of one",
     assertThrows(() => parseToken(`"${text.slice(0, -1)}"`), EnrolError, "incomplete");
     assertThrows(() => parseToken(`${text}\n${formatToken(tokenFor("x"))}`), EnrolError, "several");
   }
+});
+
+Deno.test("join: says how an installed service gets the new key", () => {
+  const service = { config: "/installed/pinnace.yaml", source: "/fra", admin: undefined };
+  const steps = (config: string) => stepsAfterJoin(config, { isNew: false }, service).join("\n");
+  assertMatch(steps("/fra/pinnace.yaml"), /^.*now refused.*\n.*service install --config \/fra$/);
+  assertMatch(steps(service.config), /^Restart the service/);
+  assertMatch(steps("/lis/pinnace.yaml"), /^Start it/);
 });
 
 Deno.test("join: waits long for a busy receiver, briefly for none, and not after a refusal", async () => {

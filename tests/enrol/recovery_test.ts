@@ -1,11 +1,13 @@
 /** A site that has its key gets its stream and its tunnel back, and `join` never loses that key. */
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
 import { recordId } from "../../lib/enrol/record.ts";
 import { replaceFile } from "../../lib/enrol/replace_file.ts";
 import { formatToken, parseToken } from "../../lib/enrol/token.ts";
 import type { FleetSite } from "../../lib/model/fleet.ts";
+import { certificatesToPem } from "../../lib/net/tls/pem.ts";
 import { InProcess } from "../cli/in_process.ts";
 import { Bench, fails, succeeds } from "../interop/enrolment/bench.ts";
 import { freePort } from "../interop/lib/ports.ts";
@@ -60,6 +62,14 @@ function failWritesIn(folder: string): Disposable {
   return { [Symbol.dispose]: () => void (Deno.rename = rename) };
 }
 
+/** Changes the names of the CA and of the site, so that the certificate still parses. */
+async function corruptNames(path: string): Promise<void> {
+  const { raw } = new X509Certificate(await Deno.readTextFile(path));
+  const changed = raw.toString("latin1").replaceAll("innace", "innabe");
+  const certificate = new X509Certificate(Buffer.from(changed, "latin1"));
+  await Deno.writeTextFile(path, certificatesToPem([certificate]));
+}
+
 fullTest("enrolment: a good key is never locked out", async (t) => {
   await using stack = new AsyncDisposableStack();
   const root = stack.use(await TempFolder.create());
@@ -86,12 +96,13 @@ fullTest("enrolment: a good key is never locked out", async (t) => {
     const read = () => Promise.all([CERT, CA].map((file) => bench.read(file).catch(() => "")));
     const intact = await read();
     const damages = [
+      corruptNames,
       (path: string) => Deno.truncate(path),
       (path: string) => Deno.remove(path),
       (path: string) => Deno.writeFile(path, new Uint8Array(600).fill(0xff)),
       (path: string) => Deno.truncate(path, 300),
     ];
-    for (const damage of damages.slice(0, scaled(4, 2))) {
+    for (const damage of damages.slice(0, scaled(5, 3))) {
       for (const file of [CERT, CA]) await damage(root.at(file));
       await using edge = new InProcess(bench.config("fra"));
       await isBack(edge);

@@ -11,7 +11,7 @@ import { expandTlsFiles } from "../../config/settings/expand_files.ts";
 import { settingsSchema } from "../../config/settings/schema.ts";
 import { formsOf, schemasAt, traitsOf } from "../../config/settings/traits.ts";
 import { isFolder } from "../../daemon/config/store_path.ts";
-import { sparePathOf } from "../../enrol/site_files.ts";
+import { sparePathOf } from "../../net/tls/spare_files.ts";
 import type { Settings } from "../../model/settings.ts";
 import { mayBeEnrolled } from "../../net/tls/enrolled.ts";
 import { tlsPaths } from "../../net/tls/tls_files.ts";
@@ -144,7 +144,7 @@ export async function renewedFiles({ result, folder }: ReadConfig): Promise<stri
     const found = tls && expandTlsFiles(tls.files, { folder });
     if (!found?.ok || !await mayBeEnrolled(found.files)) continue;
     const files = tlsPaths(found.files);
-    paths.push(...Object.values(files));
+    paths.push(...Object.values(files), sparePathOf(files.cert!));
     if (files.ca !== undefined) paths.push(sparePathOf(files.ca));
   }
   return paths;

@@ -2,20 +2,21 @@
 import type { KeyObject } from "node:crypto";
 import { dirname, join } from "node:path";
 import { systemClock } from "../../base/clock.ts";
-import { plainCommand } from "../../base/shell.ts";
 import { readSmallFile } from "../../base/small_file.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandProxy } from "../../config/settings/proxy.ts";
+import { installedService } from "../../daemon/config/installed_service.ts";
 import { fetchCa, requestCertificate, type Route } from "../../enrol/client.ts";
 import { RefusalError } from "../../enrol/error.ts";
 import type { CertificateRequest, Issued } from "../../enrol/messages.ts";
 import { sha256 } from "../../enrol/record.ts";
 import { withRetries } from "../../enrol/retries.ts";
-import { readSiteFile, sparePathOf } from "../../enrol/site_files.ts";
+import { readSiteFile } from "../../enrol/site_files.ts";
 import { parseToken, type Token } from "../../enrol/token.ts";
 import { keyToPem } from "../../net/tls/pem.ts";
 import { createRequest, generateKey } from "../../net/tls/sign.ts";
+import { sparePathOf } from "../../net/tls/spare_files.ts";
 import { disk } from "../../store/file_system.ts";
 import { readKey } from "../certs/pem_files.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
@@ -28,6 +29,7 @@ import { adminNotes, edgeSiteOf, folderOf } from "../init/plan.ts";
 import { edgeConfig } from "../init/templates.ts";
 import { readPipe } from "../input/read_pipe.ts";
 import { proxyOf } from "../../net/dial/targets.ts";
+import { stepsAfterJoin } from "./after_join.ts";
 import { protectExistingKey } from "./existing_key.ts";
 
 export interface JoinFlags {
@@ -91,6 +93,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
       { path: sparePathOf(caPath), text: cas, replace: true },
       { path: keyPath, text: keyToPem(key), secret: true, replace: true },
       { path: certPath, text: certificate, replace: true },
+      { path: sparePathOf(certPath), text: certificate, replace: true },
       ...hasConfig ? [] : [{ path, text: edgeConfig(site, address, joined) }],
     ]);
     await disk.syncFolder(tls);
@@ -119,14 +122,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
           ...proxy === flags.proxy ? [] : [`Set ${PASSWORD_VARIABLE} to the proxy's password.`],
         ],
       "",
-      hasConfig ? "Start it:" : "Add your services to that file, under `services`, and start it:",
-      `  ${plainCommand("--config", path)}`,
-      ...Deno.build.os === "linux"
-        ? [
-          "Or install it, with this key, as a systemd service:",
-          `  sudo ${plainCommand("service", "install", "--config", path)}`,
-        ]
-        : [],
+      ...stepsAfterJoin(path, { isNew: !hasConfig }, installedService()),
     ]));
   });
 }

@@ -5,6 +5,7 @@ import type { TLSSocket } from "node:tls";
 import { readSmallFile } from "../../base/small_file.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { pemBlocks } from "./pem.ts";
+import { isDamagedCopy, sparePathOf } from "./spare_files.ts";
 import { certificatesOf, MAX_FILE_SIZE, readTlsFiles, tlsPaths } from "./tls_files.ts";
 
 /** Starts the common name of every enrolment CA. */
@@ -53,8 +54,11 @@ export async function mayBeEnrolled(files: TlsFiles): Promise<boolean> {
   if (cert === undefined || key === undefined) return false;
   if (!(await readSmallFile(key, MAX_FILE_SIZE)).ok) return false;
   const read = await readSmallFile(cert, MAX_FILE_SIZE);
+  if (!read.ok) return true;
+  const spare = await readSmallFile(sparePathOf(cert), MAX_FILE_SIZE);
+  if (spare.ok && isDamagedCopy(read.text, spare.text)) return true;
   try {
-    return !read.ok || certificatesOf(read.text, cert)[0]!.raw.includes(ENROLMENT_CA_NAME);
+    return certificatesOf(read.text, cert)[0]!.raw.includes(ENROLMENT_CA_NAME);
   } catch {
     return true;
   }
