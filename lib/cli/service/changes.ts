@@ -59,16 +59,17 @@ export function planChanges({ copies, config }: Layout, before: Originals): Chan
 }
 
 function compare(
-  { kind, from, to, content }: Copy,
+  copy: Copy,
   lastHash: string | undefined,
   hasMain: boolean,
 ): Verdict {
+  const { kind, from, to, content } = copy;
   const isUnchanged = hashOf(content) === lastHash;
   // Deleting a part of the configuration is an edit too.
   if (!exists(to)) return kind !== "credential" && hasMain && isUnchanged ? "keep" : "write";
   const installed = Deno.readFileSync(to);
   if (content.equals(installed)) return "same";
-  if (from === to) return "write";
+  if (from === to || repairsKey(copy)) return "write";
   if (isUnchanged || Deno.statSync(from).mtime! < Deno.statSync(to).mtime!) return "keep";
   return hashOf(installed) === lastHash ? "write" : "conflict";
 }
@@ -82,23 +83,37 @@ function followCertificate(
   if (copy.kind !== "credential" || verdicts.get(copy) === "same") return;
   const offered = parsed(() => new X509Certificate(copy.content));
   const installed = parsed(() => new X509Certificate(Deno.readFileSync(copy.to)));
-  if (offered === undefined || installed === undefined) return;
+  if (offered === undefined) return;
   const credentials = [...verdicts.keys()].filter(({ kind }) => kind === "credential");
   const keys = credentials.filter(({ content }) =>
     parsed(() => offered.checkPrivateKey(createPrivateKey(content)))
   );
   if (keys.length === 0) return;
-  const isNewer = hashOf(copy.content) !== lastHash &&
-    Date.parse(offered.validFrom) >= Date.parse(installed.validFrom);
+  // Without an installed certificate to compare with, the key decides.
+  const isNewer = installed === undefined
+    ? keys.every((key) => ["write", "same"].includes(verdicts.get(key)!))
+    : hashOf(copy.content) !== lastHash &&
+      Date.parse(offered.validFrom) >= Date.parse(installed.validFrom);
+  if (installed === undefined && !isNewer) return;
+  const needsPair = keys.some((key) =>
+    repairsKey(key) && !installed?.checkPrivateKey(createPrivateKey(key.content))
+  );
+  const verdict = isNewer || needsPair ? "write" : "keep";
   // A renewal also updates the CAs.
   const cas = credentials.filter((one) =>
     verdicts.get(one) === "conflict" && dirname(one.to) === dirname(copy.to) &&
     parsed(() => new X509Certificate(one.content).ca)
   );
   for (const one of [copy, ...keys, ...cas]) {
-    if (verdicts.get(one) === "same" || !exists(one.to)) continue;
-    verdicts.set(one, isNewer ? "write" : "keep");
+    if (verdicts.get(one) === "same" || !exists(one.to) || repairsKey(one)) continue;
+    verdicts.set(one, verdict);
   }
+}
+
+/** Whether the original is a private key, and the installed file no longer is. */
+function repairsKey({ kind, to, content }: Copy): boolean {
+  return kind === "credential" && parsed(() => createPrivateKey(content)) !== undefined &&
+    parsed(() => createPrivateKey(Deno.readTextFileSync(to))) === undefined;
 }
 
 function parsed<T>(parse: () => T): T | undefined {

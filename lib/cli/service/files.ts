@@ -9,7 +9,7 @@ import type { Changes, Originals } from "./changes.ts";
 import type { Layout } from "./layout.ts";
 
 /** Names with a leading dot are not read as configuration. */
-const HISTORY = `${SERVICE_FOLDER}/.installed`;
+export const HISTORY = `${SERVICE_FOLDER}/.installed`;
 const BACKUPS = `${SERVICE_FOLDER}/.replaced`;
 
 /** What the last installation did. It outlasts `uninstall`, as the files do. */

@@ -14,22 +14,31 @@ import { print } from "../output/terminal.ts";
 import { describeFindings, type ReadConfig } from "../read_config.ts";
 import type { StoreFlags } from "../run/store_choice.ts";
 import { fileFindings } from "../validate/file_findings.ts";
+import { checkpoint, type Restore } from "./checkpoint.ts";
 import { readServiceEnvironment, withVariables } from "./environment.ts";
 import {
   applyChanges,
   backUp,
   grantReading,
   grantRenewal,
+  HISTORY,
   putFile,
   writeHistory,
 } from "./files.ts";
 import { listenersOf, PROXY_VARIABLES, referencesOf, renewedFiles, variablesOf } from "./needs.ts";
 import { type Plan, planInstallation, readValidConfig } from "./plan.ts";
-import { activateProgram, type Program, runningProgram, stageProgram } from "./program.ts";
+import {
+  activateProgram,
+  dropPreviousProgram,
+  type Program,
+  restoreProgram,
+  runningProgram,
+  stageProgram,
+} from "./program.ts";
 import { requireFreePorts, startService } from "./start.ts";
 import { adoptStore, copyStore } from "./store.ts";
 import { changeSystem, runTool, type Say } from "./system.ts";
-import { UNIT, UNIT_HASH, unitProperty, writeUnit } from "./unit.ts";
+import { DROP_IN, UNIT, UNIT_FILE, UNIT_HASH, unitProperty, writeUnit } from "./unit.ts";
 
 export function install(flags: StoreFlags): Promise<number> {
   return changeSystem(async (say) => {
@@ -42,6 +51,7 @@ export function install(flags: StoreFlags): Promise<number> {
     await stageProgram(program);
 
     const wasRunning = !["inactive", "failed"].includes(await unitProperty("ActiveState"));
+    const restoreFiles = checkpoint(filesChangedBy(plan));
     if (wasRunning) await runTool("systemctl", "stop", UNIT);
     try {
       await say(...await copyStore(plan.store));
@@ -49,9 +59,10 @@ export function install(flags: StoreFlags): Promise<number> {
       await installVariables(plan, say);
       await installUnit(plan, program, say);
     } catch (error) {
-      if (wasRunning) await runTool("systemctl", "start", UNIT);
+      if (wasRunning) await rollBack(plan, restoreFiles, say);
       throw error;
     }
+    dropPreviousProgram();
 
     const { source, layout: { config } } = plan;
     await say(
@@ -63,6 +74,25 @@ export function install(flags: StoreFlags): Promise<number> {
       "  sudo journalctl -u pinnace",
     );
   });
+}
+
+function filesChangedBy({ changes: { write, remove } }: Plan): string[] {
+  const own = [HISTORY, SERVICE_ENVIRONMENT, SERVICE_RECORD, UNIT_FILE, DROP_IN];
+  return [...write.map(({ to }) => to), ...remove, ...own];
+}
+
+/** Starts the service again even if the files cannot be put back, as on a full disk. */
+async function rollBack({ history }: Plan, restoreFiles: Restore, say: Say): Promise<void> {
+  await runTool("systemctl", "stop", UNIT);
+  try {
+    restoreProgram();
+    restoreFiles();
+    if (history !== undefined) await adoptStore(history.config);
+    await runTool("systemctl", "daemon-reload");
+  } finally {
+    await runTool("systemctl", "start", UNIT);
+  }
+  await say("Undid the changes, and restarted the service. Check it with: sudo pinnace status");
 }
 
 async function installFiles(plan: Plan, say: Say): Promise<void> {

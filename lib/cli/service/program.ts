@@ -12,6 +12,7 @@ import { runTool, SYSTEM_PATH } from "./system.ts";
 const COMMAND = "/usr/local/bin/pinnace";
 const CURRENT = `${SERVICE_PROGRAM}/current`;
 const STAGED = `${SERVICE_PROGRAM}/staged`;
+const PREVIOUS = `${SERVICE_PROGRAM}/previous`;
 const LAUNCHER = `${CURRENT}/pinnace`;
 
 /** A test checks that these match the binary's. */
@@ -46,6 +47,7 @@ export function runningProgram(): Program {
 /** Does the copying, which a running service does not notice. */
 export async function stageProgram(program: Program): Promise<void> {
   await runTool("install", "-d", "-m", "755", SERVICE_PROGRAM);
+  dropPreviousProgram();
   const executable = Deno.execPath();
   if (program.kind === "binary") {
     if (executable !== COMMAND) putFile(COMMAND, Deno.readFileSync(executable), 0o755);
@@ -70,12 +72,23 @@ export async function stageProgram(program: Program): Promise<void> {
 
 /** Returns the path to run. The service must be stopped, because it loads its chunks on demand. */
 export function activateProgram({ kind }: Program): string {
-  rmSync(CURRENT, { recursive: true, force: true });
+  if (exists(CURRENT)) Deno.renameSync(CURRENT, PREVIOUS);
   if (kind === "binary") return COMMAND;
   Deno.renameSync(STAGED, CURRENT);
   const isOnPath = SYSTEM_PATH.split(":").some((folder) => exists(`${folder}/pinnace`));
   if (!isOnPath) Deno.symlinkSync(LAUNCHER, COMMAND);
   return LAUNCHER;
+}
+
+/** Reverts {@link activateProgram}, if that has replaced a bundle. */
+export function restoreProgram(): void {
+  if (!exists(PREVIOUS)) return;
+  rmSync(CURRENT, { recursive: true, force: true });
+  Deno.renameSync(PREVIOUS, CURRENT);
+}
+
+export function dropPreviousProgram(): void {
+  rmSync(PREVIOUS, { recursive: true, force: true });
 }
 
 /** A binary stays, because it may be the only copy. */

@@ -37,7 +37,7 @@ export async function startService([listener]: readonly HostPort[]): Promise<voi
   }
   const log = await runTool("journalctl", "-u", UNIT, "--since", since, "-o", "cat");
   const lines = log.split("\n").slice(-8).map((line) => `journal: ${line}`);
-  throw new SetupError("the service is installed, but does not start", [...lines, RETRY_HINT]);
+  throw new SetupError("the service does not start", [...lines, RETRY_HINT]);
 }
 
 async function isListening({ host, port }: HostPort): Promise<boolean> {

@@ -4,6 +4,7 @@ import { dirname, join, relative } from "node:path";
 import { SetupError } from "../../../lib/cli/certs/setup_error.ts";
 import { canRead } from "../../../lib/cli/service/account.ts";
 import { type Originals, planChanges } from "../../../lib/cli/service/changes.ts";
+import { checkpoint } from "../../../lib/cli/service/checkpoint.ts";
 import { parseEnvironment, withVariables } from "../../../lib/cli/service/environment.ts";
 import { planLayout } from "../../../lib/cli/service/layout.ts";
 import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
@@ -158,6 +159,40 @@ Deno.test("service: the later certificate wins with its key, whichever file is n
   assertEquals(machine.install(), ["fra/pinnace.yaml"]);
   machine.write({ ...await identity("fra", 2022), ...renewed });
   assertEquals(machine.install(), ["fra/tls/tls.crt", "fra/tls/tls.key"]);
+});
+
+Deno.test("service: a repeat repairs a damaged key or certificate, and keeps a newer key", async () => {
+  using machine = new Machine();
+  const pair = ["fra/tls/tls.crt", "fra/tls/tls.key"];
+  machine.write({ ...await identity("fra", 2020), "fra/pinnace.yaml": EDGE });
+  machine.install();
+  machine.write({ "etc/pinnace/tls/tls.key": "" });
+  assertEquals(machine.install(), ["fra/tls/tls.key"]);
+  machine.write({ "etc/pinnace/tls/tls.crt": "", ...await identity("fra", 2021) });
+  assertEquals(machine.install(), pair);
+  machine.write({ ...await identity("etc/pinnace", 2022), "etc/pinnace/tls/tls.crt": "" });
+  assertEquals(machine.install(), []);
+  machine.write({ ...await identity("etc/pinnace", 2022), "etc/pinnace/tls/tls.key": "" });
+  assertEquals(machine.install(), pair);
+});
+
+Deno.test("service: a checkpoint undoes changed, removed and added files", () => {
+  using machine = new Machine();
+  const at = (name: string) => join(machine.root, name);
+  const state = () =>
+    [...Deno.readDirSync(machine.root)].map(({ name, isSymlink }) => {
+      const { mode, mtime } = Deno.statSync(at(name));
+      return [name, isSymlink, mode, mtime, Deno.readTextFileSync(at(name))];
+    }).sort();
+  machine.write({ changed: "a", removed: "b" });
+  Deno.chmodSync(at("removed"), 0o640);
+  Deno.symlinkSync("changed", at("link"));
+  const before = state();
+  const restore = checkpoint(["changed", "removed", "added", "link"].map(at));
+  for (const name of ["removed", "link"]) Deno.removeSync(at(name));
+  machine.write({ changed: "c", added: "d", link: "e" });
+  restore();
+  assertEquals(state(), before);
 });
 
 Deno.test("service: names a missing file, and how to pass a variable through sudo", () => {
