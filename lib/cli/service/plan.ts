@@ -44,7 +44,10 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
   const read = readValidConfig(config);
   const history = readHistory();
   const isInPlace = isInside(config, SERVICE_FOLDER);
-  if (!isInPlace && config !== history?.source) refuseOtherInstance(read);
+  if (!isInPlace && config !== history?.source) {
+    refuseOtherInstance(read);
+    if (history !== undefined) refuseLosingServices(config, history.config);
+  }
   const store = await findStore(flags, warnings);
 
   for (const name of unsetVariables(config, read)) {
@@ -112,6 +115,16 @@ function refuseOtherInstance({ result }: ReadConfig): void {
     "to replace it, run `sudo pinnace service uninstall`, " +
       `and move ${SERVICE_FOLDER} and ${SERVICE_STORE} away`,
   );
+}
+
+/** Joining again in another folder gives the new key a configuration that lists no services. */
+export function refuseLosingServices(config: string, installed: string): void {
+  const hasServices = (path: string) => exists(path) && readConfig(path).services.length > 0;
+  if (hasServices(config) || !hasServices(installed)) return;
+  throw new SetupError(`${config} lists no services, and would replace those of ${installed}`, [
+    `to keep them, copy them to ${config}, and run this command again`,
+    `to drop them, move ${installed} away first`,
+  ]);
 }
 
 /** A copy under another name would silently take the place of an edited configuration. */

@@ -8,7 +8,7 @@ import { checkpoint } from "../../../lib/cli/service/checkpoint.ts";
 import { parseEnvironment, withVariables } from "../../../lib/cli/service/environment.ts";
 import { planLayout } from "../../../lib/cli/service/layout.ts";
 import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
-import { readValidConfig } from "../../../lib/cli/service/plan.ts";
+import { readValidConfig, refuseLosingServices } from "../../../lib/cli/service/plan.ts";
 import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
 import { dropIn } from "../../../lib/cli/service/unit.ts";
 import { certificatesToPem, keyToPem } from "../../../lib/net/tls/pem.ts";
@@ -174,6 +174,17 @@ Deno.test("service: a repeat repairs a damaged key or certificate, and keeps a n
   assertEquals(machine.install(), []);
   machine.write({ ...await identity("etc/pinnace", 2022), "etc/pinnace/tls/tls.key": "" });
   assertEquals(machine.install(), pair);
+});
+
+Deno.test("service: a newly joined folder does not replace the services with none", () => {
+  using machine = new Machine();
+  const replace = (from: string, to: string) =>
+    refuseLosingServices(`${machine.root}/${from}.yaml`, `${machine.root}/${to}.yaml`);
+  machine.write({ "blank.yaml": "services: []", "a.yaml": service("a"), "b.yaml": service("b") });
+  assertThrows(() => replace("blank", "a"), SetupError, "lists no services");
+  replace("b", "a");
+  replace("blank", "blank");
+  replace("blank", "missing");
 });
 
 Deno.test("service: a checkpoint undoes changed, removed and added files", () => {
