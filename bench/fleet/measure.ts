@@ -2,6 +2,7 @@
  * Measures a fleet of invited sites beside one of a tenth of its size, on replicas that write to
  * Kubernetes and on single receivers. `FLEET_EDGES` sets another size, for a trial with `--runs 1`.
  */
+import { print } from "../../scripts/script.ts";
 import { KUBERNETES } from "../../tests/interop/lib/build.ts";
 import { type Figures, median } from "../figures.ts";
 import type { BenchContext } from "../pinnace_server.ts";
@@ -50,6 +51,7 @@ export async function measureFleet(context: BenchContext): Promise<Figures> {
   const single = await measureSingle(context, sites);
   await using cluster = await FleetCluster.start(sites.all);
   const current = await measureReplicas(context, cluster, sites);
+  print(`fleet, before the earlier releases run: ${JSON.stringify({ ...single, ...current })}`);
   await cluster.deleteLeases();
   const released = await measureReleasedFailover(v030, cluster, sites.all);
   const idleWritesReleased = await measureReleasedWrites(v020, cluster, sites.all);
