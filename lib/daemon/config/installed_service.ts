@@ -18,10 +18,10 @@ export interface InstalledService {
   readonly admin: string | undefined;
 }
 
-/** Returns undefined if no service is installed. */
+/** Returns undefined if no service is installed, or if this process may not read its record. */
 export function installedService(): InstalledService | undefined {
-  if (!existsSync(SERVICE_RECORD)) return undefined;
   try {
+    if (!existsSync(SERVICE_RECORD)) return undefined;
     return JSON.parse(Deno.readTextFileSync(SERVICE_RECORD));
   } catch {
     return undefined; // Commands then ask for their flags, and installing again repairs it.
