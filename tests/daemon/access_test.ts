@@ -173,8 +173,9 @@ async function commands(daemon: SecuredDaemon): Promise<void> {
     ...certFlags,
   );
   assertEquals(diff.code, 0, diff.stderr);
-  const status = () =>
-    pinnace("status", "-c", config, "--token-file", `${folder}/all.token`, "--format", "json");
+  const flags = ["-c", config, "--token-file", `${folder}/all.token`, "--format", "json"];
+  assertEquals((await pinnace("status", ...flags)).code, 0, "--config gives the server's name");
+  const status = () => pinnace("status", ...flags, "--server-name", "127.0.0.1");
   assertEquals((await status()).code, 1, "the certificate does not name 127.0.0.1");
   const renewed = await authority.issue({ names: "DNS:localhost, IP:127.0.0.1" });
   await daemon.file("tls.key", renewed.key);
