@@ -44,6 +44,7 @@ function copyHas(s: Scenario, name: string, text: string): Promise<boolean> {
   return until(`the copy of ${name} has ${text}`, has);
 }
 
+/** Scenarios share a cluster, in which sites of one name would own each other's objects. */
 async function restored(s: Scenario): Promise<void> {
   const sites = await Sites.create(s.stack, s.name);
   const replica = await startEnrollingReplica(s, sites);
@@ -52,15 +53,15 @@ async function restored(s: Scenario): Promise<void> {
   const lacksRights = async () =>
     /update on configmaps/.test(JSON.stringify(await replica.status()));
   await replica.eventually("it names the missing rights", lacksRights, true);
-  for (const name of ["fra", "rom", "gone"]) await sites.join(name);
+  for (const name of ["osl", "rom", "gone"]) await sites.join(name);
   assertMatch((await pinnace("revoke", "rom", ...flags)).stderr, /update on configmaps/);
   const token = await bench.invite("lis", "--address", `127.0.0.1:${sites.port}`);
   await s.kube.grant(s.limitedUser, [CONFIG_MAP_RULE], s.name);
-  for (const name of ["fra", "rom", "gone", "lis"]) await copyHas(s, name, `edge/${name}`);
+  for (const name of ["osl", "rom", "gone", "lis"]) await copyHas(s, name, `edge/${name}`);
   await replica.eventually("the alert ends", lacksRights, false);
   await kubectl(s, "delete", "lease", idOf("gone"));
   await copyHas(s, "gone", '"removed"');
-  const read = () => Promise.all(["fra", "rom", "gone"].map((name) => recordOf(s, name)));
+  const read = () => Promise.all(["osl", "rom", "gone"].map((name) => recordOf(s, name)));
   const before = await read();
 
   await documented(s, "get");
@@ -70,16 +71,16 @@ async function restored(s: Scenario): Promise<void> {
   await documented(s, "create");
   await ready(await replica.start());
   await replica.eventually("the records are back", read, before);
-  await sites.start("fra", [sites.service("fra", "127.0.77.3:8080")]);
+  await sites.start("osl", [sites.service("osl", "127.0.77.3:8080")]);
   await fails(/token is unknown/, ...bench.joinArguments(token, "thief"));
 
-  await succeeds("revoke", "fra", "--wait", ...flags);
+  await succeeds("revoke", "osl", "--wait", ...flags);
   const revoked = await read();
   await replica.stop();
   await kubectl(s, "delete", "configmaps,secrets", "--all");
   await documented(s, "create");
   await ready(await replica.start());
-  await copyHas(s, "fra", "revoked");
+  await copyHas(s, "osl", "revoked");
   assertEquals(await read(), revoked, "a stale copy changes no Lease");
 
   await kubectl(s, "delete", "leases", "--selector", "pinnace/enrolment", "--wait=false");
@@ -97,14 +98,14 @@ async function besideOldReplica(s: Scenario): Promise<void> {
   const tunnel = { address: sites.tunnelAddress.replace("127.78", "127.79"), ports: "21000-21019" };
   const receive = { ...sites.receive, address: `127.0.0.1:${freePort()}`, tunnel };
   await startReplica(s, "current", { sinks, receive });
-  await sites.join("fra");
-  await copyHas(s, "fra", "credential");
+  await sites.join("hel");
+  await copyHas(s, "hel", "credential");
   await kubectl(s, "delete", "leases", "--selector", "pinnace/enrolment", "--wait=false");
-  await until("the record is restored", () => recordOf(s, "fra"));
-  await sites.start("fra", [sites.service("fra", "127.0.77.3:8080")]);
+  await until("the record is restored", () => recordOf(s, "hel"));
+  await sites.start("hel", [sites.service("hel", "127.0.77.3:8080")]);
   await until("the profile is back", () => succeeds("sites", "list", ...sites.receiverFlags));
 
-  const revoke = ["revoke", "fra", "--wait", ...sites.receiverFlags];
+  const revoke = ["revoke", "hel", "--wait", ...sites.receiverFlags];
   const held = oldProxy.delay(({ url }) => url.search.includes("enrolment"));
   oldProxy.cutWatches();
   await fails(/STILL BE CONNECTED/, ...revoke, "--timeout", "3s");
@@ -113,7 +114,7 @@ async function besideOldReplica(s: Scenario): Promise<void> {
   await fails(/STILL BE CONNECTED.*\n.*replica current has not/, ...revoke, "--timeout", "2s");
   reconnect();
   await succeeds(...revoke);
-  const fleet = JSON.parse(await succeeds("fleet", "fra", "-o", "json", ...sites.receiverFlags));
+  const fleet = JSON.parse(await succeeds("fleet", "hel", "-o", "json", ...sites.receiverFlags));
   assertEquals(fleet.isConnected, false);
   assertNotEquals(fleet.tunnel?.state, "up");
 }
