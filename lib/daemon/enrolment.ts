@@ -76,7 +76,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #store: SiteStore | undefined;
   #replica: ReplicaRecords | undefined;
   #applied: Applied = {};
-  /** What a single receiver has last confirmed, as JSON. */
+  /** The revocations that a single receiver has last confirmed, as JSON. */
   #confirmed = "{}";
 
   /** `settings` must have `receive.enrol`. */

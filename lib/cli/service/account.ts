@@ -12,7 +12,7 @@ export interface Account {
   readonly groups: readonly number[];
 }
 
-/** What `ProtectHome` and `PrivateTmp` hide from the service. */
+/** The folders that `ProtectHome` and `PrivateTmp` hide from the service. */
 const HIDDEN = ["/home", "/root", "/run/user", "/tmp", "/var/tmp"];
 
 const READ = 4;

@@ -6,7 +6,7 @@ import { SetupError } from "../certs/setup_error.ts";
 import { exists } from "../certs/write_files.ts";
 import type { Copy, Layout } from "./layout.ts";
 
-/** What the last installation read, by installed path. */
+/** The files that the last installation read, by installed path. */
 export type Originals = Readonly<
   Record<string, { readonly kind: Copy["kind"]; readonly hash: string }>
 >;
@@ -74,7 +74,7 @@ function compare(
   return hashOf(installed) === lastHash ? "write" : "conflict";
 }
 
-/** Of two certificates, the one issued later wins with its key, whatever the files' times are. */
+/** The certificate that was issued later wins with its key, whatever the files' times are. */
 function followCertificate(
   copy: Copy,
   verdicts: Map<Copy, Verdict>,

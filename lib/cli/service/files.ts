@@ -12,7 +12,7 @@ import type { Layout } from "./layout.ts";
 export const HISTORY = `${SERVICE_FOLDER}/.installed`;
 const BACKUPS = `${SERVICE_FOLDER}/.replaced`;
 
-/** What the last installation did. It outlasts `uninstall`, as the files do. */
+/** The record of the last installation. It outlasts `uninstall`, as the files do. */
 export interface History {
   readonly source: string;
   readonly config: string;
@@ -93,7 +93,7 @@ export function grantRenewal(paths: readonly string[], { uid, gid }: Account): v
   }
 }
 
-/** What a link leads to belongs to someone else. */
+/** The target of a link belongs to someone else. */
 function isManaged(path: string): boolean {
   const direct = path.replace(SERVICE_FOLDER, realPath(SERVICE_FOLDER));
   return isWithin(SERVICE_FOLDER, path) && exists(path) && realPath(path) === direct;

@@ -1,4 +1,4 @@
-/** Where `pinnace service install` puts things, and what it records for other commands. */
+/** The paths of `pinnace service install`, and its record for other commands. */
 import { existsSync } from "node:fs";
 
 export const SERVICE_FOLDER = "/etc/pinnace";

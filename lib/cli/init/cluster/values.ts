@@ -7,7 +7,7 @@ import { RECEIVE_PORT } from "../defaults.ts";
 import type { ClusterRequest } from "./request.ts";
 import { readExisting, STATUS_SECRET, TLS_SECRET } from "./secrets.ts";
 
-/** Where the chart mounts {@link TLS_SECRET}. */
+/** The folder at which the chart mounts {@link TLS_SECRET}. */
 const TLS_MOUNT = "/var/run/secrets/pinnace/tls";
 
 /** Strings are quoted, because Helm reads YAML 1.1, in which `no` and `1.10` are not strings. */
