@@ -298,9 +298,10 @@ export class KnownSource extends SourceResources {
   ): Generator<void, AcceptedPush[]> {
     const guard = isRestricted(this.#grants) ? this.#context.tunnels?.() : undefined;
     const isIpv6Mesh = this.#context.isIpv6Mesh?.() ?? false;
+    const screen = { stream: stream.tunnel, guard, grants: this.#grants };
     const prepared: AcceptedPush[] = [];
     for (const push of pushes) {
-      const screened = yield* screenPush(push, { stream: stream.tunnel, guard });
+      const screened = yield* screenPush(push, screen);
       prepared.push(yield* prepareAdmission(screened, this.#grants, this.hosts, isIpv6Mesh));
     }
     return prepared;

@@ -1,5 +1,5 @@
 /** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
-import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
+import { type Admission, admit, type Candidate, findFrozen } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
@@ -103,7 +103,7 @@ export function frozenBetween(
       });
     }
   }
-  return admit(candidates, grants, others.existingHosts(domain, new Set())).frozen;
+  return findFrozen(candidates, grants, others.existingHosts(domain, new Set()));
 }
 
 function restrictionOf(

@@ -5,6 +5,8 @@ import { hasStandIn, isMarked, TUNNEL_KINDS, TUNNELS_OFF } from "../tunnel/marks
 import type { AcceptedPush, ReceivedResource, RefusedResource, SourceSet } from "./received.ts";
 import { applyPush, initialVersions } from "./source_set.ts";
 import { kindByCollection } from "../model/kind.ts";
+import type { SourceGrants } from "../snapshot/grants/rights.ts";
+import { refuseUnknownFields } from "./unknown_fields.ts";
 
 /** The receiver's tunnels, as the registry of sources sees them. */
 export interface SourceTunnels {
@@ -30,6 +32,7 @@ export interface TunnelScreen {
   readonly stream: TunnelStream | undefined;
   /** Set for a restricted source. */
   readonly guard: Pick<SourceTunnels, "refusal"> | undefined;
+  readonly grants: SourceGrants;
 }
 
 const RESERVED: BlockCause = {
@@ -41,7 +44,7 @@ const RESERVED: BlockCause = {
 /** Converts the marked objects of a push, and refuses each object that must not be served. */
 export function* screenPush(
   push: AcceptedPush,
-  { stream, guard }: TunnelScreen,
+  { stream, guard, grants }: TunnelScreen,
 ): Generator<void, AcceptedPush> {
   const { kindName: kind = "" } = push;
   if (!TUNNEL_KINDS.includes(kind)) return push;
@@ -64,7 +67,13 @@ export function* screenPush(
       // A received resource is a view of its whole push, which must not stay in memory.
       const resource = { ...one.resource, bytes: new Uint8Array(one.resource.bytes) };
       refused.push({ resource, cause: result, hasRefusedEndpoints: true });
-    } else resources.push(result === one.resource ? one : { ...one, resource: result });
+    } else if (result === one.resource) {
+      resources.push(one);
+    } else {
+      const cause = refuseUnknownFields(kind, one.resource, grants);
+      if (cause === undefined) resources.push({ ...one, resource: result });
+      else refused.push({ resource: result, cause, hasRefusedEndpoints: false });
+    }
     yield;
   }
   return { ...push, resources, ...(refused.length > 0 && { refused }) };

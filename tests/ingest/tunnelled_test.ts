@@ -7,10 +7,12 @@ import type { Resource } from "../../lib/model/resource.ts";
 import { TUNNELS_OFF } from "../../lib/tunnel/marks.ts";
 import { refuseOwnPorts } from "../../lib/tunnel/own_ports.ts";
 import { standInFor } from "../../lib/receiver/single/tunnel/stand_ins.ts";
-import { entry } from "../tunnel/objects.ts";
+import { encodeResource } from "../../lib/wire/encode_resource.ts";
+import { mcpResourceCodec } from "../../lib/wire/messages.ts";
+import { entry, MARK } from "../tunnel/objects.ts";
 import { bench, RECEIVE, SIGNAL } from "./sources_bench.ts";
 
-const OFF = { stream: undefined, guard: undefined };
+const OFF = { stream: undefined, guard: undefined, grants: { namespaces: [] } };
 const plain = (address: string, http = 80) =>
   entry({ endpoints: [{ address, ports: { http } }] }, { name: "plain", annotations: {} });
 
@@ -34,6 +36,27 @@ Deno.test("without a tunnel, a marked object is refused alone, with its endpoint
     runToCompletion(screenPush({ ...pushOf(), refused: invalid }, OFF)).refused,
     refused,
   );
+});
+
+Deno.test("a tunnel does not hide a confined source's unknown field", () => {
+  const { body } = mcpResourceCodec.decode(entry().bytes);
+  const metadata = { namespace: "shop", name: "web", labels: {}, annotations: MARK };
+  const unknown = encodeResource(metadata, {
+    ...body,
+    value: Uint8Array.of(...body.value, 0x78, 1),
+  });
+  const converted = plain(standInFor("fra", "192.168.1.10"));
+  const refusedOf = (sent, grants) => {
+    const screen = { stream: { convert: () => converted }, grants };
+    return runToCompletion(screenPush(pushOf(sent), screen)).refused;
+  };
+  const confined = { namespaces: ["shop"], confined: true };
+  const [{ resource, cause, hasRefusedEndpoints }] = refusedOf(unknown, confined);
+  assertStringIncludes(cause.remedy, "ServiceEntry.unknown");
+  assertEquals([resource, hasRefusedEndpoints], [converted, false]);
+  assertEquals(refusedOf(entry(), confined), undefined);
+  assertEquals(refusedOf(unknown, { ...confined, fields: ["ServiceEntry.unknown"] }), undefined);
+  assertEquals(refusedOf(unknown, { namespaces: ["shop"] }), undefined);
 });
 
 Deno.test("a source cannot publish a stand-in", () => {

@@ -49,6 +49,18 @@ export function admit(
   return judgeAll(candidates, grants, existing, new Disagreements(candidates, grants, false));
 }
 
+/** Returns the `frozen` of {@link admit}, without its other checks. */
+export function findFrozen(
+  candidates: readonly Candidate[],
+  grants: SourceGrants,
+  existing: ExistingHosts,
+): ReadonlySet<string> {
+  const withdrawn = new WithdrawnHosts(new Rights(grants, existing), candidates);
+  const endpoints = new EndpointChanges(grants, existing, withdrawn);
+  for (const candidate of candidates) endpoints.judge(candidate);
+  return endpoints.frozen;
+}
+
 function judgeAll(
   candidates: readonly Candidate[],
   grants: SourceGrants,
