@@ -1,4 +1,5 @@
 /** The part of a ServiceEntry on which the sites that serve it must agree. */
+import { intern } from "../base/intern.ts";
 import { formatNames } from "../convert/rules/names.ts";
 import { contentHash } from "../wire/hash.ts";
 
@@ -36,10 +37,10 @@ export const DEFINITION_ID_PREFIX = "shared-";
 export function define(fields: DefinitionFields): Definition {
   const { resolution, location } = fields;
   const hosts = fields.hosts.toSorted();
-  const ports = fields.ports.map(describePort).sort();
+  const ports = fields.ports.map(describePort).map(intern).sort();
   const hash = contentHash([JSON.stringify([hosts, ports, resolution, location])]);
   return {
-    id: DEFINITION_ID_PREFIX + hash,
+    id: intern(DEFINITION_ID_PREFIX + hash),
     hosts,
     ports,
     resolution: `${resolution}`,

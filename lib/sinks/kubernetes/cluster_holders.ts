@@ -1,4 +1,6 @@
 /** Keeps an index of a cluster's Services and ServiceEntries, from its first use. */
+import { compact } from "../../base/compact.ts";
+import { intern } from "../../base/intern.ts";
 import { type Holder, Holders, keysOfHolder } from "../../snapshot/grants/holders.ts";
 import { parseRange, type Range } from "../../snapshot/grants/ranges.ts";
 import { SERVICE } from "./api/resources.ts";
@@ -69,10 +71,10 @@ export class ClusterHolders {
 function holderOf(live: LiveObject, domain: string): Holder {
   const { kind, name } = live;
   const isService = kind === SERVICE;
-  const namespace = namespaceOf(name);
+  const namespace = intern(namespaceOf(name));
   const hosts = isService
     ? [`${name.slice(namespace.length + 1)}.${namespace}.${SERVICE_DOMAIN}`]
     : live.hosts.map((host) => canonicalHost(host, domain));
   const addresses = (live.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
-  return { name, namespace, hosts, addresses, isService };
+  return { name, namespace, hosts, addresses: compact(addresses), isService };
 }

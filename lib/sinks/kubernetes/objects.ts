@@ -1,5 +1,6 @@
 /** Ownership labels, and the summaries by which desired and live objects are compared. */
 import { errorMessage } from "../../base/error_message.ts";
+import { intern, internValues } from "../../base/intern.ts";
 import { type RenderedObject, renderResource } from "../../convert/render.ts";
 import type { Resource } from "../../model/resource.ts";
 import { contentHash } from "../../wire/hash.ts";
@@ -91,7 +92,9 @@ export function ownerNameOf({ owner, annotations }: LiveObject): string | undefi
 
 export function summarizeLive(kind: string, object: ApiObject): LiveObject {
   const { metadata } = object;
-  const { labels = NONE, annotations = NONE, managedFields = [] } = metadata;
+  const { managedFields = [] } = metadata;
+  const labels = internValues(metadata.labels ?? NONE);
+  const annotations = internValues(metadata.annotations ?? NONE);
   const isWritten = managedFields.some(({ manager }) => manager === FIELD_MANAGER);
   const named = isWritten ? annotations[OWNER_KEY] : undefined; // survives removal of the label
   const owner = kind === SERVICE ? undefined : labels[OWNER_KEY] ?? (named && ownerLabel(named));
@@ -103,22 +106,22 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
   });
   return {
     kind,
-    name: `${metadata.namespace}/${metadata.name}`,
+    name: intern(`${metadata.namespace}/${metadata.name}`),
     spec: JSON.stringify(owner === undefined ? {} : spec),
-    ...(tunnel && { tunnel }),
-    ...(addedNames && { addedNames }),
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
     generation: metadata.generation ?? 0,
-    createdAt: metadata.creationTimestamp ?? "",
+    createdAt: intern(metadata.creationTimestamp ?? ""),
     owner,
     isWritten,
     isShared: !isWritten || managedFields.some(sharesSpec),
     isTerminating: metadata.deletionTimestamp !== undefined,
     finalizers: metadata.finalizers ?? NO_NAMES,
-    ...summarizeSpec(kind, spec),
     labels: owner === undefined ? NONE : planned,
     annotations: owner === undefined ? NONE : annotations,
+    ...summarizeSpec(kind, spec),
+    ...(tunnel && { tunnel }),
+    ...(addedNames && { addedNames }),
   };
 }
 
@@ -168,7 +171,12 @@ export function summarizeDesired(resource: Resource): DesiredObject {
       resource,
     );
     const invalid = findInvalidMetadata(resource.name, labels, annotations);
-    summary = { ...summarizeSpec(kind, spec), labels, annotations, invalid };
+    summary = {
+      labels: internValues(labels),
+      annotations: internValues(annotations),
+      invalid,
+      ...summarizeSpec(kind, spec),
+    };
   } catch (error) {
     const problem = errorMessage(error);
     summary = { ...summarizeSpec("", {}), labels: NONE, annotations: NONE, problem };

@@ -7,6 +7,7 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { isOpaque } from "../../model/opaque_protocol.ts";
 import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { isMapping } from "../../base/is_mapping.ts";
+import { intern, internValues } from "../../base/intern.ts";
 import { bareHost } from "../../model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../model/shared_hosts.ts";
 
@@ -53,7 +54,7 @@ type Spec = NonNullable<ApiObject["spec"]>;
 const NO_HOSTS: readonly string[] = [];
 
 export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
-  const digest = kind === SERVICE ? "" : contentHash([canonicalJson(spec)]);
+  const digest = kind === SERVICE ? "" : intern(contentHash([canonicalJson(spec)]));
   if (kind === SERVICE_ENTRY) return summarizeEntry(spec, digest);
   const plain = { digest, hosts: NO_HOSTS, hasEndpoints: false };
   if (kind === SERVICE) {
@@ -63,7 +64,7 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
     const labels = isMapping(spec.labels) ? spec.labels : {};
     const selectedAs = labels[SELECTOR_KEY];
     if (typeof selectedAs !== "string") return { ...plain, workloadLabels: labels as StringMap };
-    return { ...plain, selectedAs, isUnhealthy: UNHEALTHY_LABEL in labels };
+    return { ...plain, selectedAs: intern(selectedAs), isUnhealthy: UNHEALTHY_LABEL in labels };
   }
   if (kind !== "DestinationRule") return plain;
   return { ...plain, rule: summarizeRule(spec) };
@@ -78,10 +79,10 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
   );
   return {
     digest,
-    hosts: list(hosts).map((host) => bareHost(String(host))),
+    hosts: list(hosts).map((host) => intern(bareHost(String(host)))),
     hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
     ...(canSelectWorkloads(resolution) && hasSharedAddress(endpoints) && { sharesAddress: true }),
-    ...(addresses !== undefined && { addresses: list(addresses).map(String) }),
+    ...(addresses !== undefined && { addresses: list(addresses).map(String).map(intern) }),
     ...(listeners.length > 0 && { listeners }),
     ...(isMapping(workloadSelector) &&
       { hasSelector: true, ...selectorOf(workloadSelector.labels) }),
@@ -89,7 +90,7 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
 }
 
 function selectorOf(labels: unknown): Pick<SpecSummary, "selector"> {
-  return isMapping(labels) ? { selector: labels as StringMap } : {};
+  return isMapping(labels) ? { selector: internValues(labels) as StringMap } : {};
 }
 
 function summarizeRule(spec: Spec): RuleSummary {

@@ -1,4 +1,5 @@
 /** Sends the requests of one owner, and remembers their results for the next plans. */
+import { compact } from "../../base/compact.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { createsFurtherPort, MAX_SLOW, type Progress, type Step } from "./steps.ts";
 import { attemptKey, Retries } from "./retries.ts";
@@ -112,7 +113,7 @@ export class StepRunner implements Progress {
 
 function withGainedHosts(stored: LiveObject, before: LiveObject | undefined): StoredObject {
   const gainedHosts = stored.hosts.filter((host) => !before?.hosts.includes(host));
-  return gainedHosts.length === 0 ? stored : { ...stored, gainedHosts };
+  return gainedHosts.length === 0 ? stored : { ...stored, gainedHosts: compact(gainedHosts) };
 }
 
 function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {

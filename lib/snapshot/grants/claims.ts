@@ -1,4 +1,5 @@
 /** Lists everything by which an object can affect traffic or controllers beyond its own. */
+import { compact } from "../../base/compact.ts";
 import { type Backend, backendsOf, targetPortOf } from "./backends.ts";
 import { parseRange, type Range } from "./ranges.ts";
 import type { StringMap } from "../../wire/messages/common.ts";
@@ -69,6 +70,8 @@ export interface Claims extends ObjectName {
 /** The labels of an endpoint that steer more than its own locality, name and TLS mode. */
 export const STEERING_LABEL = /^(?:(?:ambient|gateway|networking)\.)?istio\.io\//;
 
+const EVERYWHERE: readonly string[] = ["*"];
+
 export function claimsOf(
   { kind, name }: ObjectName,
   spec: ClaimingSpec,
@@ -90,6 +93,8 @@ export function claimsOf(
   const qualified = (host: string) => isShortHost(host) ? `${host}.${namespace}.${domain}` : host;
   const subnets = matches.flatMap(({ destinationSubnets = [] }) => destinationSubnets);
   const gateways = [...spec.gateways ?? [], ...matches.flatMap(({ gateways = [] }) => gateways)];
+  const ranges = [...addresses, ...subnets, ...hosts].map(parseRange);
+  const attached = gateways.filter((one) => one !== "mesh");
   const keys = new Set(metadataKeys);
   for (const { labels } of endpoints) {
     for (const key in labels) if (STEERING_LABEL.test(key)) keys.add(key);
@@ -99,16 +104,16 @@ export function claimsOf(
     name,
     namespace,
     hosts: [...new Set(hosts.map((host) => canonicalHost(host, domain)))],
-    addresses: [...addresses, ...subnets, ...hosts].map(parseRange).filter((one) =>
-      one !== undefined
-    ),
+    addresses: compact(ranges.filter((one) => one !== undefined)),
     isAllocated: hasAllocatedAddress({ namespace, hosts: written, addresses }),
-    gateways: gateways.filter((one) => one !== "mesh").map((one) => gatewayName(one, namespace)),
-    metadataKeys: [...keys],
-    exportTo: exportTo.length === 0 ? ["*"] : exportTo.map((to) => to === "." ? namespace : to),
+    gateways: compact(attached.map((one) => gatewayName(one, namespace))),
+    metadataKeys: compact([...keys]),
+    exportTo: exportTo.every((to) => to === "*")
+      ? EVERYWHERE
+      : exportTo.map((to) => to === "." ? namespace : to),
     ports: ports.map(({ number }) => number),
     sharedListener: addresses.length > 0 ? undefined : listenerOf(ports),
-    hostSettings: hostSettingsOf(kind, spec, isEntry ? written : written.map(qualified)),
+    hostSettings: compact(hostSettingsOf(kind, spec, isEntry ? written : written.map(qualified))),
     hasTcpRoutes: tcp.length > 0,
     hasSelector: spec.workloadSelector !== undefined && (isEntry || kind === "DestinationRule"),
     endpoints: kind === "WorkloadEntry" ? 1 : endpoints.length,

@@ -72,11 +72,11 @@ export class WorkloadGenerator {
     const key = `${parent.name} ${parent.id}`;
     const input = JSON.stringify([inline.name, inline.version, parent]);
     const known = this.#previous.get(key);
-    const generated = known?.input === input
-      ? known.generated
-      : generate(inline, parent, known?.generated);
-    this.#current.set(key, { input, generated });
-    return generated;
+    const cached = known?.input === input
+      ? known
+      : { input, generated: generate(inline, parent, known?.generated) };
+    this.#current.set(key, cached);
+    return cached.generated;
   }
 }
 
