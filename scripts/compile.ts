@@ -36,7 +36,7 @@ export const PERMISSIONS = [
  * Limits memory use. On a large machine V8 otherwise gives each thread a young generation of tens
  * of megabytes and lets a heap grow fourfold between collections.
  */
-export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=40";
+export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25";
 
 /** The bundle's entry point. */
 export const ENTRY = "main.js";

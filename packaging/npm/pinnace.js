@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 
 /** A test checks that these match the binary's. */
 const RUNTIME_FLAGS = [
-  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=40",
+  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25",
   "--no-prompt",
   "--allow-net",
   "--allow-read",

@@ -17,7 +17,7 @@ const LAUNCHER = `${CURRENT}/pinnace`;
 
 /** A test checks that these match the binary's. */
 export const RUNTIME_FLAGS: readonly string[] = [
-  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=40",
+  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25",
   "--no-prompt",
   "--allow-net",
   "--allow-read",
