@@ -31,7 +31,7 @@ export class SimulatedFleet implements AsyncDisposable {
     return this.edges.reduce((sum, { dials }) => sum + dials, 0);
   }
 
-  /** The dials that have timed out. A tunnel reports consecutive ones of equal length once. */
+  /** The dials that have timed out. A tunnel reports consecutive ones once. */
   get timeouts(): number {
     return this.edges.reduce((sum, { timeouts }) => sum + timeouts, this.#tunnelTimeouts);
   }

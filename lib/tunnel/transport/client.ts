@@ -7,11 +7,12 @@ import { TimeoutError } from "../../net/connect_error.ts";
 import type { DialTarget } from "../../net/dial/dial_target.ts";
 import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_limiter.ts";
 import { BackendConnector, type BackendOptions } from "./backend_connector.ts";
-import { dialLink, readTunnelTls, refusedBecause, timedOut } from "./dial.ts";
+import { dialLink, readTunnelTls, refusedBecause } from "./dial.ts";
 import { type EdgeLink, EdgeLinks, type Need, OVERLAP } from "./edge_links.ts";
 import { type Link, RefusedError } from "./link.ts";
 import { decodeAdvice, encodeBox, encodeGreeting, NO_ADVICE } from "./notices.ts";
-import { type DialResult, Redial } from "./redial.ts";
+import { type Dial, OverlappingDials, SUPERSEDED } from "./overlapping_dials.ts";
+import { Redial } from "./redial.ts";
 import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
 
 /** The callbacks must not throw. */
@@ -110,12 +111,15 @@ export class TunnelClient implements AsyncDisposable {
   }
 
   async #run(stopping: AbortSignal): Promise<void> {
+    const dials = new OverlappingDials(this.#clock);
     while (!stopping.aborted) {
       const { host, timeout } = this.#redial.next(this.#options.hosts?.() ?? []);
-      this.#redial.record(await this.#dial(host, timeout, stopping));
-      if (this.#redial.hasReturned) this.#options.onReturn?.(host);
+      const dial: Dial = (signal, onGreeting) =>
+        this.#dial(host, AbortSignal.any([stopping, signal]), onGreeting);
+      if (!await dials.run(dial, timeout)) this.#redial.record("timedOut");
       await this.#untilDue(stopping);
     }
+    await dials.settled();
   }
 
   /** Waits until another tunnel is needed, and then for the backoff. */
@@ -144,25 +148,19 @@ export class TunnelClient implements AsyncDisposable {
 
   async #dial(
     host: string | undefined,
-    timeout: number,
-    stopping: AbortSignal,
-  ): Promise<DialResult> {
-    const attempt = new AbortController();
-    const timer = new AbortController();
-    void this.#clock.sleep(timeout, timer.signal).then(() => {
-      if (!timer.signal.aborted) attempt.abort(timedOut(timeout));
-    });
+    signal: AbortSignal,
+    onGreeting: () => void,
+  ): Promise<void> {
     try {
-      // The receiver may move traffic to a tunnel as soon as it is greeted, so the timeout ends there.
-      await this.#open(host, AbortSignal.any([stopping, attempt.signal]), () => timer.abort());
-      return "opened";
+      await this.#open(host, signal, onGreeting);
+      this.#redial.record("opened");
     } catch (error) {
+      if (signal.reason === SUPERSEDED) return;
       this.#review(errorMessage(error));
-      if (error instanceof RefusedError) return "refused";
-      return error instanceof TimeoutError ? "timedOut" : "failed";
-    } finally {
-      timer.abort();
+      if (error instanceof TimeoutError) return; // It was recorded when the next dial became due.
+      this.#redial.record(error instanceof RefusedError ? "refused" : "failed");
     }
+    if (this.#redial.hasReturned) this.#options.onReturn?.(host);
   }
 
   async #open(

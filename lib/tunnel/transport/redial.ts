@@ -8,12 +8,12 @@ const DELAYS: Readonly<Record<Exclude<Need, "none">, Backoff>> = {
   urgent: { initial: 200, max: 4000 },
   spare: { initial: 200, max: 15_000 },
 };
-/** The first timeout is short, to get past a dead replica. Later ones suit a slow link. */
+/** The wait for an answer before another dial starts. The first is short, to get past a dead replica. */
 const TIMEOUTS: Backoff = { initial: 3000, max: 10_000 };
 /** The part of a backoff step that a refusal counts for, as the next dial may reach another replica. */
 const REFUSAL_STEP = 1 / 2;
 
-export type DialResult = "opened" | "refused" | "timedOut" | "failed";
+type DialResult = "opened" | "refused" | "timedOut" | "failed";
 
 function isAnswer(result: DialResult): boolean {
   return result === "opened" || result === "refused";
