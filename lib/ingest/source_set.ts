@@ -2,6 +2,7 @@
 import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";
+import { shareClaims } from "../snapshot/grants/claims.ts";
 import type { AcceptedPush, PushHead, ReceivedResource, SourceSet } from "./received.ts";
 import { UpstreamVersions } from "./upstream_versions.ts";
 
@@ -118,7 +119,9 @@ function copyChanged(current: Collection, resources: readonly ReceivedResource[]
     let at = 0;
     for (const resource of changed.slice(from, to)) {
       block.set(resource.bytes, at);
-      out.push({ ...resource, bytes: block.subarray(at, at += resource.bytes.length) });
+      const copy = { ...resource, bytes: block.subarray(at, at += resource.bytes.length) };
+      shareClaims(resource, copy);
+      out.push(copy);
     }
     from = to;
   }

@@ -88,7 +88,8 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     if (this.#pending !== this.#attempt?.job) this.#pending?.settle(promise);
     this.#pending = { value, settle: resolve };
     this.#last = promise;
-    this.#wake.abort();
+    // The default reason has a stack trace, which would retain the callers' data, such as a push.
+    this.#wake.abort(null);
     if (!this.#looping) this.#loop = this.#run();
     return promise;
   }

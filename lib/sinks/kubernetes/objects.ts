@@ -73,9 +73,16 @@ export interface LiveObject extends Content {
 const NONE: StringMap = {};
 const NO_NAMES: readonly string[] = [];
 
+/** A plan asks for the same owner several times for each object. */
+let lastOwner: { readonly name: string; readonly label: string } | undefined;
+
 /** Returns the owner's name if that is a valid label value, and otherwise a unique substitute. */
 export function ownerLabel(owner: string): string {
-  return /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/.test(owner) ? owner : ownerSlug(owner);
+  if (lastOwner?.name !== owner) {
+    const isValid = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/.test(owner);
+    lastOwner = { name: owner, label: isValid ? owner : ownerSlug(owner) };
+  }
+  return lastOwner.label;
 }
 
 /** Returns a unique DNS label for an owner. It keeps the end of the name, which differs most. */
@@ -207,17 +214,9 @@ export function isAsStored(live: LiveObject, stored: LiveObject): boolean {
 function metadataOf(resource: Resource, owner: string): Pick<Content, "labels" | "annotations"> {
   const { labels, annotations } = summarizeDesired(resource);
   return {
-    labels: { ...MANAGED_BY, ...labels, [OWNER_KEY]: cachedOwnerLabel(owner) },
+    labels: { ...MANAGED_BY, ...labels, [OWNER_KEY]: ownerLabel(owner) },
     annotations: { ...annotations, [OWNER_KEY]: owner, [VERSION_KEY]: resource.version },
   };
-}
-
-let lastOwner = { name: "", label: "" };
-
-/** A plan asks for the same owner once per object. */
-function cachedOwnerLabel(name: string): string {
-  if (lastOwner.name !== name) lastOwner = { name, label: ownerLabel(name) };
-  return lastOwner.label;
 }
 
 function contains(all: StringMap, part: StringMap): boolean {

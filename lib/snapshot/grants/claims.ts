@@ -154,3 +154,9 @@ export function claimsOfResource(kind: string, resource: Resource, domain: strin
   known.set(resource, claims);
   return claims;
 }
+
+/** Saves reading the claims again for a copy of a resource. */
+export function shareClaims(original: Resource, copy: Resource): void {
+  const claims = known.get(original);
+  if (claims !== undefined) known.set(copy, claims);
+}
