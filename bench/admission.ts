@@ -48,6 +48,7 @@ export async function measureAdmission(context: BenchContext): Promise<Figures> 
     return (usageOf(receiver.process).cpu - before) / count;
   };
   const singleEditCpu = await cpuPerChange(EDITS, false);
+  await cpuPerChange(1, true); // starts the validation worker, which has ended during the edits
   const fullChangeCpu = await cpuPerChange(FULL_CHANGES, true);
   return { singleEditCpu, fullChangeCpu };
 }
