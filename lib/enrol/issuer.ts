@@ -9,7 +9,7 @@ import { createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sig
 import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
 import { EnrolError, RefusalError } from "./error.ts";
 import type { CertificateRequest } from "./messages.ts";
-import { editRecord, sha256, type SiteRecord, type SiteStore } from "./record.ts";
+import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
 import { BACKDATE } from "../model/certificate_expiry.ts";
 
 /** In milliseconds. The CA alone admits nobody, so an early expiry would protect nothing. */
@@ -137,7 +137,7 @@ function invitationFor(
 
 function credentialFor(
   request: CertificateRequest,
-  { credential, source }: SiteRecord,
+  { credential, invitation, source }: SiteRecord,
   key: string,
 ): Credential {
   if (request.type === "renew") {
@@ -145,6 +145,12 @@ function credentialFor(
     throw new RefusalError(`no record of ${source} names this key`, INVITE_AGAIN);
   }
   if (credential?.secretHash !== sha256(request.secret)) {
+    if (invitation?.secretHash === ENDED_BY_RESTORE) {
+      throw new RefusalError(
+        "the invitation expired when the receiver was restored from a backup",
+        "get a new token with `pinnace invite`",
+      );
+    }
     throw new RefusalError(
       "the token is unknown, revoked or replaced by a newer one",
       "get a new one with `pinnace invite`, using the same --store as the receiver",

@@ -9,7 +9,7 @@ import * as z from "zod";
 import { monotonicClock } from "../../../base/clock.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { EnrolError } from "../../../enrol/error.ts";
-import { parseJson, sha256 } from "../../../enrol/record.ts";
+import { ENDED_BY_RESTORE, parseJson, sha256 } from "../../../enrol/record.ts";
 import { hasStatus } from "../../../sinks/kubernetes/api/errors.ts";
 import {
   type ApiObject,
@@ -172,6 +172,6 @@ function withoutToken(text: string): string {
   const record = parseJson(invitedSchema, text);
   if (record === undefined) return text;
   const expires = Math.min(record.invitation.expires, Date.now());
-  const invitation = { ...record.invitation, secretHash: "0".repeat(64), expires };
+  const invitation = { ...record.invitation, secretHash: ENDED_BY_RESTORE, expires };
   return JSON.stringify({ ...record, invitation });
 }
