@@ -20,13 +20,15 @@ const DENIED = "is not readable by this user";
 export interface ReadOptions {
   /** Also accepts a pipe such as `/dev/stdin`. For commands only, as it waits for the writer. */
   readonly pipes?: boolean;
+  /** Converts the content to UTF-8. */
+  readonly transcode?: (bytes: Uint8Array) => Uint8Array;
 }
 
 /** Reads a file of at most `maxBytes`. Never rejects, and the reason never quotes the content. */
 export async function readSmallFile(
   path: string,
   maxBytes: number,
-  { pipes = false }: ReadOptions = {},
+  { pipes = false, transcode = (bytes) => bytes }: ReadOptions = {},
 ): Promise<SmallFile> {
   try {
     const { size, isFile, isDirectory } = await Deno.stat(path);
@@ -34,7 +36,7 @@ export async function readSmallFile(
     if (size > maxBytes) return failed(`is larger than ${maxBytes} bytes`);
     const bytes = await readUpTo(path, size, maxBytes);
     if (bytes === undefined) return failed(`is larger than ${maxBytes} bytes`);
-    return { ok: true, text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };
+    return { ok: true, text: new TextDecoder("utf-8", { fatal: true }).decode(transcode(bytes)) };
   } catch (error) {
     return error instanceof Deno.errors.PermissionDenied ? await denial(path) : readFailure(error);
   }

@@ -32,7 +32,7 @@ Deno.test("revoke: a tunnel on a silent replica of 0.3.0 counts until that must 
   };
   const contact = { source, isConnected: false, tunnel: abandoned(record, since).status };
   assertMatch(whyConnected({ ...contact, tunnel: status }, new Set(), 0)!, /still up/);
-  assertMatch(whyConnected(contact, new Set(), 69_000)!, /replica old had its tunnel/);
-  assertEquals(whyConnected(contact, new Set(), 70_000), undefined);
+  assertMatch(whyConnected(contact, new Set(), 189_000)!, /replica old had its tunnel.* in 1 s/);
+  assertEquals(whyConnected(contact, new Set(), 190_000), undefined);
   assertEquals(whyConnected(contact, new Set(["old"]), 0), undefined);
 });

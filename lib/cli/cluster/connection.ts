@@ -1,4 +1,6 @@
 /** Finds the cluster that the flags select, and connects to it. */
+import { delimiter } from "node:path";
+import { shellWord, shellWords } from "../../base/shell.ts";
 import { listFirst } from "../../base/text.ts";
 import { TokenFileError } from "../../base/token_file.ts";
 import { kubernetesSinks } from "../../model/kubernetes_sinks.ts";
@@ -9,6 +11,7 @@ import {
   type ClusterAccess,
   expandKubeconfig,
   KubeconfigError,
+  listedFiles,
   readAccess,
   readKubeconfig,
 } from "../../sinks/kubernetes/api/kubeconfig.ts";
@@ -162,6 +165,20 @@ export async function runClusterCommand(
     await screens.err.write(errorText(error));
     return error instanceof NoClusterError ? EXIT.usage : EXIT.failure;
   }
+}
+
+/** Returns a kubectl command for this cluster, whichever context is the current one. */
+export function kubectlCommand({ target, resources }: Connection, ...args: string[]): string {
+  const { kubeconfig, chosenBy, folder } = target;
+  const context = resources.client.access.context ?? target.context;
+  const words = shellWords(context ? ["--context", context, ...args] : args);
+  if (kubeconfig === undefined || chosenBy === "default") return `kubectl ${words}`;
+  const { found } = listedFiles(expandKubeconfig(kubeconfig), folder);
+  const paths = shellWord(found.join(delimiter));
+  // kubectl's flag takes no list of files.
+  return found.length > 1
+    ? `KUBECONFIG=${paths} kubectl ${words}`
+    : `kubectl --kubeconfig ${paths} ${words}`;
 }
 
 /** Prints each warning on a line of standard error. */

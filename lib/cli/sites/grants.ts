@@ -5,6 +5,7 @@ import type { Profile } from "../../enrol/profile.ts";
 import { grantsSchema, type SiteGrants } from "../../enrol/record.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
 import { ArgumentError, SetupError } from "../certs/setup_error.ts";
+import { kubectlCommand } from "../cluster/connection.ts";
 import { optionName } from "../flags.ts";
 import { EDGE_KINDS, SYSTEM_NAMESPACES } from "../init/defaults.ts";
 import type { Receiver } from "./receiver.ts";
@@ -100,7 +101,7 @@ async function checkNamespace(
   } catch (error) {
     if (hasStatus(error, 403)) return; // Inviting needs no right to read namespaces.
     if (!hasStatus(error, 404)) throw error;
-    const hint = `create it: kubectl create namespace ${name}`;
+    const hint = `create it: ${kubectlCommand(cluster!, "create", "namespace", name)}`;
     throw new SetupError(`the namespace ${name} does not exist`, hint);
   }
 }

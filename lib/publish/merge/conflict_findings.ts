@@ -82,7 +82,7 @@ function nameFinding(kind: string, name: string, lost: readonly LostClaim[]): Fi
 }
 
 const NAME_HINT =
-  "rename one of the resources, or allow only one source to write to the namespace (receive.from: namespaces)";
+  "rename one of the resources, or allow only one source to write to the namespace (`pinnace grant`, or receive.from: namespaces)";
 
 const REGISTRY_HINT =
   "change the other entry or the registry's `host`, or leave the service out with its `services`";
@@ -122,7 +122,7 @@ const HOST_HINTS: Readonly<Record<MergeObstacle["is"], string>> = {
   differs: "remove the difference, or change the host of one entry",
   full: "put the endpoints in fewer entries, or change the host of some entries",
   limited:
-    "change the host, or allow the source to write to that namespace (receive.from: namespaces)",
+    "change the host, or allow the source to write to that namespace (`pinnace grant`, or receive.from: namespaces)",
 };
 
 function ruleFinding({ kind, resource, source, host, owner }: BlockedRule): Finding {

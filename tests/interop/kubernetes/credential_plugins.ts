@@ -1,5 +1,6 @@
 /** Scenarios in which commands and kubectl run the same credential plugins. */
 import { assertEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { targetOf, withCluster } from "../../../lib/cli/cluster/connection.ts";
 import { pinnace, spawnPinnace } from "../../cli/command.ts";
 import { binary } from "../lib/binaries.ts";
@@ -95,6 +96,18 @@ export const CREDENTIAL_PLUGINS: Scenarios = {
       assertEquals(code, kubectl.code, `${what}: ${stderr}`);
       assertEquals(await Deno.readTextFile(s.folder.at("given")), given, what);
     }
+  },
+
+  async "a credential plugin runs from a kubeconfig in UTF-16, as with kubectl"(s) {
+    await install(s);
+    const path = await prepare(s, {});
+    await Deno.writeFile(path, Buffer.from(`\ufeff${await Deno.readTextFile(path)}`, "utf16le"));
+    const flags = ["--kubeconfig", path, "--namespace", s.name];
+    const args = [...flags, "get", "--raw=/api"];
+    const kubectl = new Deno.Command(binary("kubectl"), { args, env: { KUBERC: "off" } });
+    assertEquals((await kubectl.output()).code, 0);
+    const { code, stderr } = await pinnace("cluster", "list", ...flags);
+    assertEquals(code, 0, stderr);
   },
 
   async "a credential plugin's next certificate replaces the open connections"(s) {

@@ -72,7 +72,7 @@ async function restored(s: Scenario): Promise<void> {
   await ready(await replica.start());
   await replica.eventually("the records are back", read, before);
   await sites.start("osl", [sites.service("osl", "127.0.77.3:8080")]);
-  await fails(/token is unknown/, ...bench.joinArguments(token, "thief"));
+  await fails(/expired when the receiver was restored/, ...bench.joinArguments(token, "thief"));
 
   await succeeds("revoke", "osl", "--wait", ...flags);
   const revoked = await read();
@@ -111,7 +111,9 @@ async function besideOldReplica(s: Scenario): Promise<void> {
   await fails(/STILL BE CONNECTED/, ...revoke, "--timeout", "3s");
   held.release();
   const reconnect = proxy.fail();
-  await fails(/STILL BE CONNECTED.*\n.*replica current has not/, ...revoke, "--timeout", "2s");
+  const hint =
+    /STILL BE CONNECTED.*\n.*replica current has not.*kubectl --kubeconfig \S+ --context /;
+  await fails(hint, ...revoke, "--timeout", "2s");
   reconnect();
   await succeeds(...revoke);
   const fleet = JSON.parse(await succeeds("fleet", "hel", "-o", "json", ...sites.receiverFlags));

@@ -12,7 +12,7 @@ Deno.test("union: a limited source loses a host to a later entry outside its nam
   assertEquals(formattedFindings(union), [
     'error: b/x: b/x from source "edge" is not served: its host "h" belongs to shop/y from ' +
     'source "hub", and source "edge" may not write to namespace shop; change the host, or allow ' +
-    "the source to write to that namespace (receive.from: namespaces) [receive/contested-host]",
+    "the source to write to that namespace (`pinnace grant`, or receive.from: namespaces) [receive/contested-host]",
   ]);
   union.set("edge", entries(entry("b/x", { hosts: ["h"] }), entry("b/z")));
   union.set("edge", entries(entry("b-1/x", { hosts: ["h"] })));

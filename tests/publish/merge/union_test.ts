@@ -86,7 +86,7 @@ Deno.test("union: a name conflict finding gives the winner, the losers and a rem
   assertEquals(formattedFindings(union), [
     'warning: n/x: ServiceEntry n/x is served from source "a", which claimed it first; the same ' +
     'name from sources "b", "c" is ignored; rename one of the resources, or allow only one ' +
-    "source to write to the namespace (receive.from: namespaces) [receive/contested-name]",
+    "source to write to the namespace (`pinnace grant`, or receive.from: namespaces) [receive/contested-name]",
   ]);
   union.set("b", undefined);
   union.set("c", entries());

@@ -7,13 +7,16 @@ import { type Receipt, Receipts } from "../../../receiver/replica/records/receip
 import { abandonedBy } from "../../../receiver/replica/tunnel/records.ts";
 import { hasStatus } from "../../../sinks/kubernetes/api/errors.ts";
 import type { ApiObject } from "../../../sinks/kubernetes/api/resources.ts";
-import type { Connection } from "../../cluster/connection.ts";
+import { type Connection, kubectlCommand } from "../../cluster/connection.ts";
 
 /**
- * A replica that is cut off has closed all but its tunnels by then, and one of 0.3.0 those too: its
- * watch times out after 30 s, and two lists after 15 s each. In milliseconds.
+ * A replica that is cut off ends its streams once a request has failed. That is retried for 60 s if
+ * the API server throttles it, and may then go unanswered for 15 s. In milliseconds.
  */
-const CLOSES_WITHIN = 70_000;
+const STREAMS_END_WITHIN = 90_000;
+
+/** One of 0.3.0 also closes its tunnels, after its watch of 30 s and two such requests. */
+const OLD_TUNNELS_END_WITHIN = 190_000;
 
 interface Pod extends ApiObject {
   readonly status?: { readonly phase?: string };
@@ -35,11 +38,11 @@ export async function pendingAtReplicas(
       confirmed.add(receipt.instance);
     } else if (receipt?.runsIn && await hasEnded(cluster, receipt.runsIn)) {
       await receipts.delete(name).catch((error) => hasStatus(error, 403) || Promise.reject(error));
-    } else if (receipt?.hasTunnels !== false || elapsed < CLOSES_WITHIN) {
+    } else if (receipt?.hasTunnels !== false || elapsed < STREAMS_END_WITHIN) {
       pending.push(
         `the replica ${receipt?.instance ?? name} has not confirmed it, and may be cut off from ` +
           "the API server; reconnect or stop it. If it no longer runs: " +
-          `kubectl --namespace ${namespace} delete lease ${name}`,
+          kubectlCommand(cluster, "--namespace", namespace, "delete", "lease", name),
       );
     }
   }
@@ -61,8 +64,9 @@ export function whyConnected(
   if (tunnel.state === "up") return "its tunnel is still up; see `pinnace fleet`";
   const silent = abandonedBy(tunnel);
   if (silent === undefined || confirmed.has(silent)) return undefined;
-  if (now - Date.parse(tunnel.since) >= CLOSES_WITHIN) return undefined;
-  return `the replica ${silent} had its tunnel and has gone silent; try again in a minute`;
+  const seconds = Math.ceil((Date.parse(tunnel.since) + OLD_TUNNELS_END_WITHIN - now) / 1000);
+  if (seconds <= 0) return undefined;
+  return `the replica ${silent} had its tunnel and has gone silent; try again in ${seconds} s`;
 }
 
 /** Returns false if the user may not read pods. */

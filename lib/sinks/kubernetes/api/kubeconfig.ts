@@ -9,6 +9,7 @@ import { type ReadOptions, readSmallFile } from "../../../base/small_file.ts";
 import { listFirst } from "../../../base/text.ts";
 import { urlAddress } from "../../../base/url_address.ts";
 import { type Environment, expand, processEnvironment } from "../../../config/settings/expand.ts";
+import { toUtf8 } from "../../../config/yaml/encoding.ts";
 import type { KubernetesSettings } from "../../../model/settings.ts";
 
 /** Certificates and keys are PEM. */
@@ -127,7 +128,9 @@ export async function readKubeconfig(
   const files: Section[] = [];
   const { found, missing } = listedFiles(paths, folder);
   for (const file of found) {
-    const text = await readText(file, "the kubeconfig", { pipes: chooser === "user" });
+    // Windows PowerShell redirects output as UTF-16, which kubectl reads too.
+    const options = { pipes: chooser === "user", transcode: toUtf8 };
+    const text = await readText(file, "the kubeconfig", options);
     files.push({ file, fields: parse(text, file) });
   }
   try {
@@ -143,7 +146,7 @@ export async function readKubeconfig(
  * name missing files, and the first file that defines something wins.
  * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files
  */
-function listedFiles(text: string, folder: string): Record<"found" | "missing", string[]> {
+export function listedFiles(text: string, folder: string): Record<"found" | "missing", string[]> {
   const parts = text.split(delimiter).filter((part) => part !== "");
   if (parts.length === 0) {
     throw new KubeconfigError(
