@@ -1,7 +1,7 @@
 /** Parses the command line and runs the command. */
 import { type Command, CommanderError } from "commander";
 import { VERSION } from "../base/version.ts";
-import { installedService } from "../daemon/config/installed_service.ts";
+import { readServiceRecord } from "../daemon/config/installed_service.ts";
 import { COMMANDS } from "./commands.ts";
 import { withExamples } from "./examples.ts";
 import { EXIT, type Exit } from "./exit.ts";
@@ -54,10 +54,7 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
     .exitOverride()
     .hook("preAction", async (_, command) => {
       refusePipedConfig(command);
-      const service = installedService();
-      if (service !== undefined) {
-        await (await import("./service/defaults.ts")).applyServiceDefaults(command, service);
-      }
+      await useInstalledService(command);
       for (const warning of (command as StrictCommand).overridden.values()) {
         await print(`${escapeControls(warning)}\n`, Deno.stderr);
       }
@@ -83,4 +80,15 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
     ["In another terminal, see who is connected", "status --config pinnace.yaml"],
     ["Show the options and examples of a command", "help validate"],
   );
+}
+
+async function useInstalledService(command: Command): Promise<void> {
+  const [, name = "run"] = commandPath(command).split(" ");
+  // A server reads no input until it has given up the right to run programs.
+  if (name === "run" || name === "service") return;
+  const record = readServiceRecord();
+  if (record.kind === "none") return;
+  const { applyServiceDefaults, reportDamagedRecord } = await import("./service/defaults.ts");
+  if (record.kind === "installed") await applyServiceDefaults(command, record.service);
+  else await reportDamagedRecord(command, record.problem);
 }

@@ -43,7 +43,7 @@ export async function chooseStore(
   files: FileSystem,
   warn: (message: string) => void,
 ): Promise<ChosenStore> {
-  const place = resolve(store ?? defaultStore(config));
+  const place = resolve(store ?? defaultStore(config, warn));
   const record = await readConfigRecord(place, files).catch((error) => {
     warn(`ignoring ${CONFIG_RECORD} in ${place}: ${errorMessage(error)}`);
     return undefined;

@@ -21,12 +21,8 @@ export async function applyServiceDefaults(
   command: Command,
   service: InstalledService,
 ): Promise<void> {
-  const [, name = "run"] = commandPath(command).split(" ");
-  if (name === "service" || name === "run") return;
   const flags = command.opts();
-  const hasTarget = TARGETS.some((flag) => flags[flag] !== undefined) ||
-    Deno.env.get("PINNACE_ADMIN")?.trim();
-  if (ADMIN_COMMANDS.includes(name) && !hasTarget) selectService(command, service);
+  if (usesDefaultAdmin(command)) selectService(command, service);
 
   // A revocation in the store of the original would have no effect.
   const usesSiteRecords = hasOption(command, "--receiver-namespace") && !flags["store"];
@@ -41,6 +37,24 @@ export async function applyServiceDefaults(
   if (!words.some((word) => names(word, service.config))) return;
   if (maySeeConfig()) loadServiceEnvironment();
   else await print("note: reading the service's configuration needs sudo\n", Deno.stderr);
+}
+
+/** Ends a command whose store or instance the record would have selected. Warns in any other. */
+export async function reportDamagedRecord(command: Command, problem: string): Promise<void> {
+  const { config, store } = command.opts();
+  const usesDefaultStore = hasOption(command, "--store") && config && !store;
+  if (usesDefaultStore || usesDefaultAdmin(command)) {
+    const flag = usesDefaultStore ? `--store (the service's is ${SERVICE_STORE})` : "--admin";
+    command.error(`error: ${problem}\nUntil then, this command needs ${flag}.`);
+  }
+  await print(`warning: ${problem}\n`, Deno.stderr);
+}
+
+function usesDefaultAdmin(command: Command): boolean {
+  const [, name] = commandPath(command).split(" ");
+  const hasTarget = TARGETS.some((flag) => command.opts()[flag] !== undefined) ||
+    Deno.env.get("PINNACE_ADMIN")?.trim();
+  return ADMIN_COMMANDS.includes(name!) && !hasTarget;
 }
 
 function selectService(command: Command, { config, admin }: InstalledService): void {

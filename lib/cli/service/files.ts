@@ -37,7 +37,7 @@ export function writeHistory(history: History): void {
 export function putFile(path: string, content: string | Uint8Array, mode: number): void {
   const temporary = join(dirname(path), `.${crypto.randomUUID()}.tmp`);
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
-  Deno.mkdirSync(dirname(path), { recursive: true });
+  makeFolder(dirname(path));
   try {
     using file = Deno.openSync(temporary, { write: true, createNew: true, mode });
     for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
@@ -47,6 +47,14 @@ export function putFile(path: string, content: string | Uint8Array, mode: number
   } finally {
     if (exists(temporary)) Deno.removeSync(temporary);
   }
+}
+
+/** Creates the missing folders, which all may read and only root may change, whatever the umask is. */
+export function makeFolder(path: string): void {
+  if (exists(path)) return;
+  makeFolder(dirname(path));
+  Deno.mkdirSync(path, { mode: 0o755 });
+  Deno.chmodSync(path, 0o755);
 }
 
 /** Saves those of the files that exist, for root only. Returns a line that says where, if any do. */

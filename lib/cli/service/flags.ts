@@ -1,6 +1,6 @@
 /** Subcommands and flags of `pinnace service`. */
 import type { Command } from "commander";
-import { installedService } from "../../daemon/config/installed_service.ts";
+import { readServiceRecord } from "../../daemon/config/installed_service.ts";
 import { requiredConfig, withConfig } from "../config_flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
@@ -20,9 +20,9 @@ export function addServiceCommands(program: Command, exit: Exit): void {
     .description("Copy a configuration to /etc/pinnace, and run it under systemd")
     .option("--store <dir>", "Existing store to copy (default: data/ next to the configuration)")
     .action(async (flags: { readonly config?: string; readonly store?: string }) => {
-      const installed = flags.config === undefined ? installedService()?.config : undefined;
-      const config = requiredConfig(install, installed);
-      exit(await (await import("./install.ts")).install({ ...flags, config }));
+      const isRepeat = flags.config === undefined && readServiceRecord().kind !== "none";
+      const config = isRepeat ? undefined : requiredConfig(install);
+      exit(await (await import("./install.ts")).install(config, flags));
     });
   withExamples(install, INSTALL, ["Upgrade the service to this version", "service install"]);
 

@@ -4,6 +4,7 @@ import { plural } from "../../base/text.ts";
 import { findRoot } from "../../config/files/files.ts";
 import {
   type InstalledService,
+  readServiceRecord,
   SERVICE_ENVIRONMENT,
   SERVICE_FOLDER,
   SERVICE_RECORD,
@@ -23,6 +24,7 @@ import {
   grantRenewal,
   HISTORY,
   putFile,
+  readHistory,
   writeHistory,
 } from "./files.ts";
 import { listenersOf, PROXY_VARIABLES, referencesOf, renewedFiles, variablesOf } from "./needs.ts";
@@ -40,13 +42,17 @@ import { adoptStore, copyStore } from "./store.ts";
 import { changeSystem, runTool, type Say } from "./system.ts";
 import { DROP_IN, UNIT, UNIT_FILE, UNIT_HASH, unitProperty, writeUnit } from "./unit.ts";
 
-export function install(flags: StoreFlags): Promise<number> {
+/** Without `given`, it repeats the last installation. */
+export function install(
+  given: string | undefined,
+  flags: Pick<StoreFlags, "store">,
+): Promise<number> {
   return changeSystem(async (say) => {
     const program = runningProgram();
     if (await unitProperty("LoadState") === "masked") {
       throw new SetupError(`${UNIT} is masked`, "run `sudo systemctl unmask pinnace` first");
     }
-    const plan = await planInstallation({ ...flags, config: resolve(flags.config) });
+    const plan = await planInstallation({ ...flags, config: resolve(given ?? installedConfig()) });
     await print(linesToText(plan.warnings.map((text) => `warning: ${text}`)), Deno.stderr);
     await stageProgram(program);
 
@@ -74,6 +80,14 @@ export function install(flags: StoreFlags): Promise<number> {
       "  sudo journalctl -u pinnace",
     );
   });
+}
+
+function installedConfig(): string {
+  const record = readServiceRecord();
+  const config = record.kind === "installed" ? record.service.config : readHistory()?.config;
+  if (config !== undefined) return config;
+  const hint = `pass the --config that \`systemctl cat ${UNIT}\` shows last`;
+  throw new SetupError(`${SERVICE_RECORD} is damaged`, hint);
 }
 
 function filesChangedBy({ changes: { write, remove } }: Plan): string[] {

@@ -6,7 +6,7 @@ import { shellWords } from "../../base/shell.ts";
 import { SERVICE_PROGRAM } from "../../daemon/config/installed_service.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { exists, realPath } from "../certs/write_files.ts";
-import { putFile } from "./files.ts";
+import { makeFolder, putFile } from "./files.ts";
 import { runTool, SYSTEM_PATH } from "./system.ts";
 
 const COMMAND = "/usr/local/bin/pinnace";
@@ -76,7 +76,10 @@ export function activateProgram({ kind }: Program): string {
   if (kind === "binary") return COMMAND;
   Deno.renameSync(STAGED, CURRENT);
   const isOnPath = SYSTEM_PATH.split(":").some((folder) => exists(`${folder}/pinnace`));
-  if (!isOnPath) Deno.symlinkSync(LAUNCHER, COMMAND);
+  if (!isOnPath) {
+    makeFolder(dirname(COMMAND));
+    Deno.symlinkSync(LAUNCHER, COMMAND);
+  }
   return LAUNCHER;
 }
 

@@ -6,7 +6,8 @@ import { readSmallFile } from "../../base/small_file.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandProxy } from "../../config/settings/proxy.ts";
-import { installedService } from "../../daemon/config/installed_service.ts";
+import { toUtf8 } from "../../config/yaml/encoding.ts";
+import { readServiceRecord } from "../../daemon/config/installed_service.ts";
 import { fetchCa, requestCertificate, type Route } from "../../enrol/client.ts";
 import { RefusalError } from "../../enrol/error.ts";
 import type { CertificateRequest, Issued } from "../../enrol/messages.ts";
@@ -98,6 +99,8 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     ]);
     await disk.syncFolder(tls);
     if (flags.force && exists(pendingPath)) await Deno.remove(pendingPath);
+    const record = readServiceRecord();
+    const service = record.kind === "installed" ? record.service : undefined;
     await out.write(linesToText([
       `Joined as ${source}.`,
       `Wrote ${tls}. Keep it writable: the edge renews its certificate there.`,
@@ -122,7 +125,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
           ...proxy === flags.proxy ? [] : [`Set ${PASSWORD_VARIABLE} to the proxy's password.`],
         ],
       "",
-      ...stepsAfterJoin(path, { isNew: !hasConfig }, installedService()),
+      ...stepsAfterJoin(path, { isNew: !hasConfig }, service),
     ]));
   });
 }
@@ -190,7 +193,7 @@ async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags)
     throw new SetupError("standard input is empty or unreadable", hint);
   }
   if (argument !== undefined) return argument;
-  const read = await readSmallFile(tokenFile!, MAX_TOKEN_FILE, { pipes: true });
+  const read = await readSmallFile(tokenFile!, MAX_TOKEN_FILE, { pipes: true, transcode: toUtf8 });
   if (read.ok) return read.text;
   // The path is not quoted, because it may be the token by mistake.
   throw new SetupError(

@@ -1,5 +1,6 @@
 /** The paths of `pinnace service install`, and its record for other commands. */
-import { existsSync } from "node:fs";
+import { errorMessage } from "../../base/error_message.ts";
+import { isMapping } from "../../base/is_mapping.ts";
 
 export const SERVICE_FOLDER = "/etc/pinnace";
 export const SERVICE_ENVIRONMENT = `${SERVICE_FOLDER}/environment`;
@@ -18,12 +19,33 @@ export interface InstalledService {
   readonly admin: string | undefined;
 }
 
-/** Returns undefined if no service is installed, or if this process may not read its record. */
-export function installedService(): InstalledService | undefined {
+export type ServiceRecord =
+  | { readonly kind: "none" }
+  | { readonly kind: "installed"; readonly service: InstalledService }
+  /** `problem` includes the remedy. */
+  | { readonly kind: "damaged"; readonly problem: string };
+
+export function readServiceRecord(): ServiceRecord {
   try {
-    if (!existsSync(SERVICE_RECORD)) return undefined;
-    return JSON.parse(Deno.readTextFileSync(SERVICE_RECORD));
-  } catch {
-    return undefined; // Commands then ask for their flags, and installing again repairs it.
+    const service: unknown = JSON.parse(Deno.readTextFileSync(SERVICE_RECORD));
+    return isService(service) ? { kind: "installed", service } : damaged("is damaged");
+  } catch (error) {
+    if (error instanceof SyntaxError) return damaged("is damaged");
+    // A process that Deno confines to other paths has no part in the service.
+    const absences = [Deno.errors.NotFound, Deno.errors.NotADirectory, Deno.errors.NotCapable];
+    if (absences.some((type) => error instanceof type)) return { kind: "none" };
+    return damaged(`cannot be read (${errorMessage(error).replace(/ \(os error.*/s, "")})`);
   }
+}
+
+function isService(value: unknown): value is InstalledService {
+  if (!isMapping(value)) return false;
+  const { config, source, admin = "" } = value;
+  const isPath = (path: unknown): boolean => typeof path === "string" && path.startsWith("/");
+  return isPath(config) && isPath(source) && typeof admin === "string";
+}
+
+function damaged(fault: string): ServiceRecord {
+  const problem = `${SERVICE_RECORD} ${fault}; to repair it, run: sudo pinnace service install`;
+  return { kind: "damaged", problem };
 }

@@ -1,13 +1,19 @@
 /** Locates the configuration folder and the default store, which `--store` overrides. */
 import { basename, dirname, join } from "node:path";
-import { installedService, SERVICE_STORE } from "./installed_service.ts";
+import { isWithin } from "../../config/files/paths.ts";
+import { readServiceRecord, SERVICE_FOLDER, SERVICE_STORE } from "./installed_service.ts";
 
 /**
  * Returns `data/` in the configuration folder, or the {@link separateStore} if that exists.
  * The installed service has its own store. `config` is absolute.
  */
-export function defaultStore(config: string): string {
-  if (config === installedService()?.config) return SERVICE_STORE;
+export function defaultStore(config: string, warn?: (message: string) => void): string {
+  const record = readServiceRecord();
+  if (record.kind === "installed" && config === record.service.config) return SERVICE_STORE;
+  if (record.kind === "damaged") {
+    warn?.(record.problem);
+    if (isWithin(SERVICE_FOLDER, config)) return SERVICE_STORE;
+  }
   const separate = separateStore(config);
   return isFolder(separate) ? separate : dirname(separate);
 }

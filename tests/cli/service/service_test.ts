@@ -14,6 +14,7 @@ import { dropIn } from "../../../lib/cli/service/unit.ts";
 import { certificatesToPem, keyToPem } from "../../../lib/net/tls/pem.ts";
 import { createRoot } from "../../../lib/net/tls/sign.ts";
 import { PERMISSIONS, V8_FLAGS } from "../../../scripts/compile.ts";
+import { fullTest } from "../../scale.ts";
 
 /** Installs from `fra/` into `etc/pinnace/`. The service can read only `public/`. */
 class Machine implements Disposable {
@@ -241,4 +242,23 @@ Deno.test("service: the drop-in quotes its paths, and has a capability only for 
 
 Deno.test("service: the copied bundle runs with the binary's flags", () => {
   assertEquals(RUNTIME_FLAGS.toSorted(), [V8_FLAGS, "--no-prompt", ...PERMISSIONS].sort());
+});
+
+fullTest("service: the modes of its files and folders do not depend on the umask", async () => {
+  using machine = new Machine();
+  // It runs in another process, because all tests share the umask.
+  const script = `
+    import { putFile } from "${import.meta.resolve("../../../lib/cli/service/files.ts")}";
+    for (const mask of ["000", "077"]) {
+      Deno.umask(parseInt(mask, 8));
+      putFile(Deno.args[0] + "/" + mask + "/unit.d/a.conf", "", 0o644);
+    }`;
+  const args = ["eval", script, machine.root];
+  const { code, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+  assertEquals(code, 0, new TextDecoder().decode(stderr));
+  for (const mask of ["000", "077"]) {
+    const modes = [".", "unit.d", "unit.d/a.conf"]
+      .map((name) => Deno.statSync(join(machine.root, mask, name)).mode! & 0o777);
+    assertEquals(modes, [0o755, 0o755, 0o644], mask);
+  }
 });
