@@ -21,6 +21,7 @@ import type { Backend } from "../receiver/backend.ts";
 
 export interface DeliveryOptions {
   readonly store: SnapshotStore;
+  readonly storeFolder: string;
   /** Stores the snapshot that each wave is served. */
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
@@ -97,6 +98,7 @@ export class Delivery {
         sessions,
         dial: shared.dial,
         resolve: resolveHost,
+        storeFolder: options.storeFolder,
         limiter: shared.limiter,
         collections,
         pulledFrom: hooks.pulledFrom,

@@ -137,6 +137,10 @@ async function exchange(
 
 function remedyFor(error: unknown): string {
   if (error instanceof ProxyError) return "check the proxy, then try again";
+  if (error instanceof ConnectError && error.code === "unknownCa") {
+    return "check that the address leads to the receiver; if its root CA was replaced, " +
+      'see "Rotate a CA" in docs/security.md';
+  }
   if (!(error instanceof ConnectError) || error.code !== "invalidCertificate") {
     return CHECK_RECEIVER;
   }

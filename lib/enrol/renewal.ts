@@ -4,6 +4,8 @@
  */
 import { type Backoff, backoffDelay } from "../base/backoff.ts";
 import type { Clock } from "../base/clock.ts";
+import { errorMessage } from "../base/error_message.ts";
+import { untilAborted } from "../base/until_aborted.ts";
 import type { Logger } from "../log/log.ts";
 import { BACKDATE } from "../model/certificate_expiry.ts";
 import type { TlsFiles } from "../model/settings.ts";
@@ -25,11 +27,13 @@ import {
   type SiteFile,
   updateSiteFile,
 } from "./site_files.ts";
+import { readStoredCas, storeCas } from "./stored_cas.ts";
 
 export interface RenewalContext {
   readonly log: Pick<Logger, "info" | "warn">;
   /** The wall clock. */
   readonly clock: Clock;
+  readonly storeFolder: string;
   /** Whether a stream or a tunnel is down because the receiver has refused the certificate. */
   readonly isRefused: () => boolean;
   /** Called when connections have a new certificate or new CAs to try. */
@@ -43,12 +47,15 @@ interface Renewal {
   readonly interval: number;
   /** The content of each file afterwards, by path. */
   readonly expected: ReadonlyMap<string, string>;
+  /** Why it is only in memory, if it is. */
+  readonly unsaved?: string | undefined;
 }
 
 /** In milliseconds. */
 const MAX_INTERVAL = 3_600_000;
 const MIN_INTERVAL = 1000;
 const WAKE_INTERVAL = 5000;
+const STORE_TIMEOUT = 10_000;
 const RETRY: Backoff = { initial: 2000, max: 60_000 };
 
 const CHECKS_PER_LIFETIME = 10;
@@ -68,8 +75,9 @@ export async function keepRenewed(
   };
   while (!signal.aborted && await mayBeEnrolled(target.tls!.files)) {
     try {
+      await restoreCas(target.tls!.files, context);
       const renewal = await renew(target, context, signal);
-      const unsaved = renewal.expected.keys().map(whyUnsaved).find(Boolean);
+      const { unsaved } = renewal;
       if (unsaved === undefined) reported = undefined;
       else warn("cannot save the renewal; using it from memory, and retrying", unsaved);
       // The backoff limits the requests if renewing does not end the trouble.
@@ -89,10 +97,45 @@ export async function keepRenewed(
   }
 }
 
+/** Puts the CAs to use that an earlier run could not write to `ca.crt`. */
+async function restoreCas(
+  paths: TlsFiles,
+  { log, storeFolder, onChanged }: RenewalContext,
+): Promise<void> {
+  const files = await readSiteFiles(paths);
+  if (whyUnsaved(files.ca.path) !== undefined) return; // Those in memory are at least as new.
+  const cas = await withStoreTimeout(readStoredCas(storeFolder, files)).catch(() => undefined);
+  if (cas === undefined || cas === files.ca.inUse) return;
+  await updateSiteFile(files.ca, cas);
+  log.info("restored the receiver's CAs from the store", { file: files.ca.path });
+  onChanged();
+}
+
+/** Returns why it failed, if the CAs are then only in memory. */
+async function backUpCas(
+  { key, ca }: SiteFiles,
+  cas: string,
+  storeFolder: string,
+): Promise<string | undefined> {
+  const isSaved = whyUnsaved(ca.path) === undefined;
+  const files = { key, ca: isSaved ? { ...ca, onDisk: cas } : ca };
+  try {
+    await withStoreTimeout(storeCas(storeFolder, files, cas));
+    return undefined;
+  } catch (error) {
+    return isSaved ? undefined : `a restart would lose the CAs: ${errorMessage(error)}`;
+  }
+}
+
+/** A store that hangs has its own alert, and must not stop the renewals. */
+function withStoreTimeout<T>(access: Promise<T>): Promise<T> {
+  return untilAborted(access, AbortSignal.timeout(STORE_TIMEOUT));
+}
+
 /** Asks the receiver once, and puts its answer to use. */
 async function renew(
   target: DialTarget,
-  { log, onChanged }: RenewalContext,
+  { log, storeFolder, onChanged }: RenewalContext,
   signal: AbortSignal,
 ): Promise<Renewal> {
   const { files } = target.tls!;
@@ -125,11 +168,15 @@ async function renew(
   if (hasNewCertificate || hasNewCas) onChanged();
 
   const expected = new Map([[before.cert.path, issued.certificate], [before.ca.path, issued.cas]]);
+  const unwritten = expected.keys().map(whyUnsaved).find(Boolean);
+  const unstored = await backUpCas(before, issued.cas, storeFolder);
+  const unsaved = unstored === undefined ? unwritten : `${unwritten}; ${unstored}`;
   const hasSavedCas = issued.cas !== before.ca.onDisk && whyUnsaved(before.ca.path) === undefined;
-  if (hasSavedCas) return { interval: MIN_INTERVAL, expected }; // The next request confirms them.
+  // The next request confirms them.
+  if (hasSavedCas) return { interval: MIN_INTERVAL, expected, unsaved };
   const lifetime = Date.parse(validTo) - Date.parse(validFrom) - BACKDATE;
   const interval = Math.max(MIN_INTERVAL, Math.min(MAX_INTERVAL, lifetime / CHECKS_PER_LIFETIME));
-  return { interval, expected };
+  return { interval, expected, unsaved };
 }
 
 async function readSiteFiles(files: TlsFiles): Promise<SiteFiles> {
@@ -158,7 +205,7 @@ async function ask(
   }
   const key = privateKeyOf(files.key.inUse ?? "", files.key.path);
   const csr = await createRequest(key);
-  // CAs that are only in memory stay unconfirmed, because a restart would lose them.
+  // Only the CAs in the file are confirmed, because a store may not outlast a restart either.
   const trusts = sha256(files.ca.onDisk ?? "");
   const request = { type: "renew", source: sourceIn(cert), csr, trusts } as const;
   const route = { ...target, serverName: target.tls!.serverName };

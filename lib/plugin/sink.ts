@@ -58,6 +58,8 @@ export interface SinkStreams {
   readonly sessions: Sessions;
   readonly dial: Dial;
   readonly resolve: Resolve;
+  /** An enrolled edge keeps a copy of its receiver's CAs there. */
+  readonly storeFolder: string;
   /** The connection limit of the process, which tunnelled connections count against. */
   readonly limiter?: ConnectionLimiter;
   /** Maps MCP collections to kinds, under the current settings. */

@@ -1,5 +1,5 @@
 /** A site that has its key gets its stream and its tunnel back, and `join` never loses that key. */
-import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotEquals, assertNotMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
@@ -8,11 +8,14 @@ import { replaceFile } from "../../lib/enrol/replace_file.ts";
 import { formatToken, parseToken } from "../../lib/enrol/token.ts";
 import type { FleetSite } from "../../lib/model/fleet.ts";
 import { certificatesToPem } from "../../lib/net/tls/pem.ts";
+import { announceRenewed } from "../../lib/net/tls/renewed_files.ts";
+import { sparePathOf } from "../../lib/net/tls/spare_files.ts";
 import { InProcess } from "../cli/in_process.ts";
 import { Bench, fails, succeeds } from "../interop/enrolment/bench.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { fullTest, scaled } from "../scale.ts";
+import { stub } from "../stub.ts";
 
 const CERT = "fra/tls/tls.crt";
 const KEY = "fra/tls/tls.key";
@@ -60,6 +63,16 @@ function failWritesIn(folder: string): Disposable {
       ? Promise.reject(new Error("No space left on device"))
       : rename(from, to);
   return { [Symbol.dispose]: () => void (Deno.rename = rename) };
+}
+
+/** On a full disk, the blocks that a file already has can still be written. */
+function limitStoredCas(disk: "full" | "read-only"): Disposable {
+  const { open } = Deno;
+  return stub(Deno, "open", (path: string | URL, options?: Deno.OpenOptions) => {
+    if (!String(path).endsWith(".cas") || !options?.write) return open(path, options);
+    if (disk === "read-only" || options.truncate) return Promise.reject(new Error(disk));
+    return open(path, { ...options, create: false });
+  });
 }
 
 /** Changes the names of the CA and of the site, so that the certificate still parses. */
@@ -164,6 +177,12 @@ fullTest("enrolment: a good key is never locked out", async (t) => {
     assertEquals(await Deno.readTextFile(join(kept[1]!, "tls.key")), key);
   });
 
+  await t.step("a token file may be UTF-16, as Windows PowerShell writes it", async () => {
+    const file = root.at("token.txt");
+    await Deno.writeFile(file, Buffer.from(`\ufeff${await bench.invite("osl")}\r\n`, "utf16le"));
+    assertMatch(await succeeds("join", "--token-file", file, "--dir", root.at("osl")), /Joined/);
+  });
+
   await t.step("more joins at once than one address may send all succeed", async () => {
     const joins: string[][] = [];
     for (let site = 0; site < scaled(200, 20); site++) {
@@ -171,5 +190,102 @@ fullTest("enrolment: a good key is never locked out", async (t) => {
     }
     await Promise.all(joins.map((args) => succeeds(...args)));
     assertEquals(receiver.stderr.match(/site joined.*shop/g)?.length, joins.length);
+  });
+});
+
+fullTest("enrolment: a site that cannot save a new root CA needs no visit", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const root = stack.use(await TempFolder.create());
+  const roots = { old: "ca", new: "new-ca" };
+  for (const [name, ca] of Object.entries(roots)) {
+    await succeeds("certs", "ca", root.at(ca));
+    await succeeds("certs", "issue", root.at(name), "127.0.0.1", "--server", "--ca", root.at(ca));
+  }
+  const bench = await prepareReceiver(root, "hq");
+  let receiver = await startReceiver(stack, bench);
+  await succeeds(...bench.joinArguments(await bench.invite("fra", "--tunnel"), "fra"));
+  const serve = async (certificate: string, trusted: readonly string[]): Promise<void> => {
+    await receiver[Symbol.asyncDispose]();
+    for (const file of ["tls.crt", "tls.key"]) {
+      await Deno.copyFile(root.at(`${certificate}/${file}`), root.at(`hq/tls/${file}`));
+    }
+    const cas = await Promise.all(trusted.map((name) => bench.read(`${name}/ca.crt`)));
+    await Deno.writeTextFile(root.at("hq/tls/ca.crt"), cas.join(""));
+    receiver = await startReceiver(stack, bench);
+  };
+  const isNamed = async (): Promise<boolean> =>
+    /fra: .*has not confirmed/.test(await succeeds("sites", "list", ...bench.receiver));
+  const startEdge = (): InProcess => {
+    // A new process would have nothing in memory.
+    for (const path of [root.at(CERT), root.at(CA)]) {
+      announceRenewed(path);
+      announceRenewed(sparePathOf(path));
+    }
+    return new InProcess(bench.config("fra"));
+  };
+  const runUntil = async (...lines: RegExp[]): Promise<string> => {
+    await using edge = startEdge();
+    await edge.expect(
+      `it logs ${lines}`,
+      () => lines.every((one) => one.test(edge.stderr)),
+      PATIENCE,
+    );
+    return edge.stderr;
+  };
+  const connected = /sink connected/;
+  const distrusts = async (): Promise<void> =>
+    assertNotMatch(await runUntil(/cannot renew.*root CA was replaced/), connected);
+  const storedFile = (): string | undefined =>
+    [...Deno.readDirSync(root.at("fra/data"))].map(({ name }) => root.at(`fra/data/${name}`))
+      .find((path) => path.endsWith(".cas") && Deno.statSync(path).size > 0);
+  const first = stack.use(startEdge());
+  const stored = await first.expect("it reserves space", storedFile, PATIENCE);
+  await first[Symbol.asyncDispose]();
+  const reserved = Deno.statSync(stored).size;
+  using folder = failWritesIn(root.at("fra/tls"));
+
+  await t.step(
+    "if it can save nothing, it is named, and the old certificate brings it back",
+    async () => {
+      using _ = limitStoredCas("read-only");
+      await serve("old", ["old", "new"]);
+      const edge = stack.use(startEdge());
+      await edge.expect("it warns", () => /restart would lose/.test(edge.stderr), PATIENCE);
+      // This makes it ask again while it has the CAs in memory.
+      await succeeds("sites", "rotate-ca", ...bench.receiver);
+      await edge.expect("it renews", () => /renewed the certificate/.test(edge.stderr), PATIENCE);
+      assert(await isNamed());
+      await edge[Symbol.asyncDispose]();
+      await serve("new", ["old", "new"]);
+      await distrusts();
+      await serve("old", ["old", "new"]);
+      await runUntil(connected, /restart would lose/);
+      assert(await isNamed());
+    },
+  );
+
+  await t.step("on a full disk, the CAs outlast a restart in the store", async () => {
+    using _ = limitStoredCas("full");
+    assertNotMatch(await runUntil(/cannot save the renewal/), /restart would lose/);
+    assertEquals(Deno.statSync(stored).size, reserved);
+    await serve("new", ["new"]);
+    await runUntil(connected, /cannot save the renewal/);
+    assertEquals(await bench.read(CA), await bench.read("old/ca.crt"));
+  });
+
+  await t.step("they do not count if they are damaged, or if ca.crt was edited", async () => {
+    for (const path of [stored, root.at(CA)]) {
+      const intact = await Deno.readTextFile(path);
+      await Deno.writeTextFile(path, intact.replace("MII", " MII"));
+      await distrusts();
+      await Deno.writeTextFile(path, intact);
+    }
+  });
+
+  await t.step("they are saved and confirmed once the folder is writable", async () => {
+    folder[Symbol.dispose]();
+    await using edge = startEdge();
+    await edge.expect("it confirms them", async () => !await isNamed(), PATIENCE);
+    assertEquals(await bench.read(CA), await bench.read("new/ca.crt"));
   });
 });

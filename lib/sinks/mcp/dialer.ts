@@ -54,7 +54,7 @@ export async function run(
 async function renewIfEnrolled(
   target: SinkTarget,
   dialer: SinkDialer,
-  { log }: SinkContext,
+  { log, streams: { storeFolder } }: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
   while (target.tls !== undefined && !signal.aborted) {
@@ -63,6 +63,7 @@ async function renewIfEnrolled(
       await keepRenewed(target, {
         log: log.with({ sink: target.name }),
         clock: systemClock,
+        storeFolder,
         isRefused: () => dialer.failures().some(blamesCertificate),
         onChanged: () => dialer.retryNow(),
       }, signal);
