@@ -178,6 +178,8 @@ export class HeldLease implements NamespaceRecord {
   readonly #signal: AbortSignal;
   readonly #updating = new Semaphore(1);
   #lease: LeaseObject;
+  /** Milliseconds. */
+  #lastFenceDuration = 0;
 
   constructor(leases: Leases, claim: Claim, lease: LeaseObject, clock: Clock, signal: AbortSignal) {
     this.#leases = leases;
@@ -229,14 +231,27 @@ export class HeldLease implements NamespaceRecord {
    * repeated because a create has no version to compare.
    */
   fence(): () => Promise<void> {
-    let last: { readonly at: number; readonly done: Promise<unknown> } | undefined;
-    const isFresh = () => last !== undefined && this.#clock.now() - last.at < FENCE_LIFETIME;
+    let validUntil = -Infinity;
+    let pending: Promise<number> | undefined;
     return async () => {
-      do {
-        if (!isFresh()) last = { at: this.#clock.now(), done: this.#verify(this.#signal) };
-        await last!.done;
-      } while (!isFresh());
+      while (this.#clock.now() >= validUntil) {
+        pending ??= this.#verifyForFence().finally(() => pending = undefined);
+        validUntil = await pending;
+      }
     };
+  }
+
+  /**
+   * Resolves with the time until which the check holds. One late answer may be due to a pause of
+   * this process, and is stale. Two in a row show the server's latency, which no retry can beat.
+   */
+  async #verifyForFence(): Promise<number> {
+    const start = this.#clock.now();
+    await this.#verify(this.#signal);
+    const duration = this.#clock.now() - start;
+    const latency = Math.min(duration, this.#lastFenceDuration);
+    this.#lastFenceDuration = duration;
+    return start + latency + FENCE_LIFETIME;
   }
 
   async #verify(signal: AbortSignal): Promise<LeaseObject> {

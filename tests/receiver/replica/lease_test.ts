@@ -150,3 +150,21 @@ Deno.test("lease: a takeover reads the holder's own Lease only if its life matte
   const restarted = claimOf("r2", { label: undefined });
   assertEquals(await requestsOf(restarted), ["GET source", "GET replica"]);
 });
+
+Deno.test("lease: the fence distrusts one late answer, but passes with a slow server", async () => {
+  const claim = claimOf("r1");
+  const held = { metadata: {}, spec: { holderIdentity: claim.holder } };
+  const leaseWith = (...answers) => {
+    let now = 0;
+    const get = () => {
+      now += 5000;
+      return answers.shift();
+    };
+    return new HeldLease({ get }, claim, held, { now: () => now }, AbortSignal.any([]));
+  };
+  await assertRejects(leaseWith(held).fence(), LeaseLostError);
+  const slow = leaseWith(held, held, held);
+  await slow.fence()();
+  await slow.fence()();
+  await assertRejects(slow.fence(), LeaseLostError);
+});
