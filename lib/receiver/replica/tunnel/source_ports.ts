@@ -13,8 +13,14 @@ import { type Roles, rolesOf, selectedIn, type SelectedLabels } from "../../../t
 import { selectorLabelKey, subsetLabelKey } from "../../../sinks/kubernetes/index_keys.ts";
 import { isRestricted } from "../../../snapshot/grants/rights.ts";
 
-/** How long a state waits for the tunnel's replica to listen on new ports, in milliseconds. */
-const LISTEN_TIMEOUT = 2000;
+/**
+ * How long a state waits for the tunnel's replica to listen on new ports, in milliseconds. In the
+ * mesh, a policy must first pass admission webhooks, which may take 10 s by default.
+ */
+const LISTEN_TIMEOUT = { plain: 2000, mesh: 12_000, max: 60_000 };
+
+/** That wait grows by this many writes, each as slow as that of the ports' Leases. */
+const WRITES_TO_LISTEN = 6;
 
 /** The interval at which targets without a port ask again, in milliseconds. */
 const RETRY_AFTER = 10_000;
@@ -43,7 +49,7 @@ export class SourcePorts<State extends DeliveryState> {
   readonly #slices = systemSlices();
   #state: State | undefined;
   #delivered: { readonly state: State; readonly result: string } | undefined;
-  #waitingSince: number | undefined;
+  #waiting: { readonly since: number; readonly writeTime: number } | undefined;
   /** Aborted when there may be work. */
   #idle = new AbortController();
 
@@ -78,10 +84,12 @@ export class SourcePorts<State extends DeliveryState> {
   async #map(state: State, signal: AbortSignal): Promise<number> {
     const objects = await this.#slices.finish(this.#rewriter.wanted(state));
     const roles = await this.#slices.finish(this.#roles(state, objects));
+    const { clock } = this.#options.context.cluster;
+    const start = clock.now();
     const assignment = await this.#assign(objects, roles, signal);
     const ports = [...roles.keys()].flatMap((one) => assignment.portOf(one) ?? []);
     this.wanted = new Set(ports);
-    const wait = this.#timeToListen(ports);
+    const wait = this.#timeToListen(ports, clock.now() - start);
     if (wait > 0) return wait;
     const result = JSON.stringify([ports, [...assignment.refused]]);
     if (this.#delivered?.state !== state || this.#delivered.result !== result) {
@@ -140,14 +148,17 @@ export class SourcePorts<State extends DeliveryState> {
   }
 
   /** New endpoints that are written earlier have no address yet when the old ones are deleted. */
-  #timeToListen(ports: readonly number[]): number {
+  #timeToListen(ports: readonly number[], writeTime: number): number {
     const { context: { cluster: { clock }, directory }, source } = this.#options;
     const tunnel = liveTunnel(directory.records, source, directory.now);
     if (tunnel?.holder === undefined || addressIn(tunnel, ports) !== undefined) {
-      this.#waitingSince = undefined;
+      this.#waiting = undefined;
       return 0;
     }
-    this.#waitingSince ??= clock.now();
-    return this.#waitingSince + LISTEN_TIMEOUT - clock.now();
+    this.#waiting ??= { since: clock.now(), writeTime };
+    const awaitsPolicy = tunnel.identity !== undefined && tunnel.meshFault?.severity !== "error";
+    const base = awaitsPolicy ? LISTEN_TIMEOUT.mesh : LISTEN_TIMEOUT.plain;
+    const timeout = Math.min(base + WRITES_TO_LISTEN * this.#waiting.writeTime, LISTEN_TIMEOUT.max);
+    return this.#waiting.since + timeout - clock.now();
   }
 }
