@@ -9,6 +9,12 @@ import { PolicyStore } from "./policy_store.ts";
 /** istio-cni sets it: https://istio.io/latest/docs/reference/config/annotations/#AmbientRedirection */
 const REDIRECTION = "ambient.istio.io/redirection";
 
+/** With it, istio-cni redirects only outbound connections, so plaintext clients meet no policy. */
+const BYPASS = "ambient.istio.io/bypass-inbound-capture";
+
+/** https://pkg.go.dev/strconv#ParseBool */
+const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
+
 /** https://istio.io/latest/docs/ambient/architecture/traffic-redirection/ */
 const HBONE_PORT = 15008;
 
@@ -27,6 +33,8 @@ export class Protection {
   #pod: ApiObject | undefined;
   /** It stays set, because the redirection outlasts a restart of ztunnel. */
   #hasSeenZtunnel = false;
+  /** It stays set, because removing the annotation does not change a running pod's redirection. */
+  #isBypassed = false;
   #readError: string | undefined;
 
   constructor(podName: string, trustDomain = "cluster.local") {
@@ -41,6 +49,12 @@ export class Protection {
       return unprotected(
         `istio-cni has not captured the pod ${this.#podName}`,
         "install Istio's ambient mode on its node, or remove `tunnel.mesh`",
+      );
+    }
+    if (this.#isBypassed) {
+      return unprotected(
+        `the annotation ${BYPASS} lets connections to the pod ${this.#podName} skip ztunnel`,
+        "remove it from the chart's `podAnnotations` and replace the pod; edges do not need it",
       );
     }
     // After a node restarts, a pod can have the annotation without being captured.
@@ -74,6 +88,7 @@ export class Protection {
     this.#pod = await this.#noting(
       resources.client.call<ApiObject>({ path, shape: OBJECT }, signal),
     );
+    this.#isBypassed ||= TRUE.test(this.#pod.metadata.annotations?.[BYPASS] ?? "");
   }
 
   followPolicies(context: TunnelContext): Promise<void> {
