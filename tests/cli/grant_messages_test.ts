@@ -1,8 +1,11 @@
 /** What `grant` says about mistyped grants, and about those that `--replace` drops. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { grantWarnings } from "../../lib/cli/sites/grant_warnings.ts";
 import { grantsOf } from "../../lib/cli/sites/grants.ts";
 import { describeWithdrawals } from "../../lib/cli/sites/withdrawal.ts";
+import { confirmCallers } from "../../lib/cli/sites/withdrawn_callers.ts";
+import { abandoned, tunnelLease } from "../../lib/receiver/replica/tunnel/records.ts";
+import { ApiError } from "../../lib/sinks/kubernetes/api/errors.ts";
 
 Deno.test("grant: a field path that matches nothing gets a warning", async () => {
   const path = "trafficPolicy.tls.credentialName";
@@ -13,14 +16,50 @@ Deno.test("grant: a field path that matches nothing gets a warning", async () =>
   }
 });
 
-Deno.test("grant: it names the callers and the limit that --replace drops", () => {
-  const kept = { namespace: ["shop"], caller: ["web"] };
-  const before = grantsOf({
-    ...kept,
-    caller: ["shop", "web", "bank"],
-    endpointRange: ["fd00::/8"],
-  });
+const SHOP = grantsOf({ namespace: ["shop"] });
+const TUNNEL = {
+  source: "fra",
+  holder: "one",
+  address: "10.0.0.5",
+  identity: "spiffe://mesh",
+  status: { state: "up" },
+};
+
+Deno.test("grant: it names the limit that --replace drops", () => {
+  const before = grantsOf({ endpointRange: ["fd00::/8"] }, SHOP);
   assertEquals(describeWithdrawals("fra", before, before), []);
-  const text = describeWithdrawals("fra", before, grantsOf(kept)).join(" ");
-  assertMatch(text, /^Withdrew --caller bank\. .* no longer limited to fd00::\/8\.$/);
+  assertMatch(describeWithdrawals("fra", before, SHOP).join(), /no longer limited to fd00::\/8/);
+});
+
+/** Leaves a site only `shop`. `admitted` returns the callers in its policy at a given time. */
+async function withdraw(tunnel, admitted, flags = { caller: ["shop", "bank"] }) {
+  let now = 0;
+  const clock = { now: () => now, sleep: (time) => now += time };
+  const resources = {
+    client: { call: () => Promise.resolve(tunnelLease(tunnel)) },
+    list: () => ({ objects: [{ from: [{ source: { namespaces: admitted(now) } }] }] }),
+  };
+  const cluster = { resources, target: { leaseNamespace: "pinnace" }, signal: AbortSignal.any([]) };
+  const change = { source: "fra", before: grantsOf(flags, SHOP), after: SHOP };
+  return (await confirmCallers(cluster, change, clock)).join();
+}
+
+Deno.test("grant: it waits until a withdrawn caller or namespace is out of the policy", async () => {
+  const late = (now) => now < 10_000 ? ["bank", "shop"] : ["shop"];
+  assertMatch(await withdraw(TUNNEL, late), /no longer admits bank\.$/);
+  assertMatch(await withdraw(TUNNEL, late, { namespace: ["bank"] }), /no longer admits bank\.$/);
+});
+
+Deno.test("grant: it claims no withdrawal that does not hold", async () => {
+  const unchanged = () => ["bank", "shop"];
+  for (const tunnel of [TUNNEL, abandoned(TUNNEL, new Date(0).toISOString())]) {
+    await assertRejects(() => withdraw(tunnel, unchanged), Error, "bank MAY STILL CALL");
+    await assertRejects(() => withdraw(tunnel, unchanged, {}), Error, "bank MAY STILL CALL");
+  }
+  assertMatch(await withdraw({ ...TUNNEL, holder: undefined }, unchanged), /ports stay closed/);
+  assertMatch(await withdraw({ ...TUNNEL, identity: undefined }, unchanged), /refused only once/);
+  const forbidden = () => {
+    throw new ApiError(403, "forbidden");
+  };
+  assertMatch(await withdraw(TUNNEL, forbidden), /NOT CONFIRMED/);
 });

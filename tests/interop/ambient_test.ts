@@ -3,6 +3,7 @@
  * sidecar. With a ztunnel binary in ZTUNNEL, it also sends requests.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { readPolicy } from "../../lib/receiver/replica/tunnel/mesh/policy.ts";
 import { tunnelLeaseName } from "../../lib/receiver/replica/tunnel/records.ts";
 import { pinnace } from "../cli/command.ts";
 import { clusterOf, Sidecar } from "./ambient/sidecar.ts";
@@ -284,33 +285,117 @@ async function withdrawCaller(fleet: Fleet): Promise<void> {
   await kube.request("PATCH", path, { rules: readOnly });
 
   const grants = ["--namespace", "shop", "--host", hostOf("mixed"), "--caller", "typo"];
-  const { stdout, stderr } = await pinnace(
-    "grant",
-    "fra",
-    "--replace",
-    ...grants,
-    ...bench.receiver,
-  );
-  assertStringIncludes(stdout, "Withdrew --caller bank");
+  const command = ["grant", "fra", "--replace", ...grants, ...bench.receiver];
+  const { code, stderr } = await pinnace(...command);
+  assertEquals(code, 1);
+  assertMatch(stderr, /bank MAY STILL CALL.*forbidden/s);
   assertStringIncludes(stderr, "--caller typo names no namespace");
   const isNamed = async () =>
-    (await succeeds("fleet", "fra", ...bench.receiver)).includes("its callers stay as they are");
+    (await succeeds("fleet", "fra", ...bench.receiver)).includes("bank can still call");
   await eventually("the fleet names the outdated policy", isNamed, true);
 
   await kube.request("PATCH", path, { rules });
   await assertCallers(fleet, "shop", "typo");
   await eventually("the fleet's error ends", isNamed, false);
+  await succeeds(...command);
 }
 
-async function losePolicy({ kube, pod, hosts }: Fleet): Promise<void> {
-  const listeners = () => hosts.after.run("ss", "-Hltn", "sport >= 21000 and sport <= 21999");
-  assertMatch(await listeners(), /LISTEN/);
+async function requestsAfterWithdrawal({ bench, hosts }: Fleet): Promise<void> {
+  const request = () => call(hosts.bank, "ztunnel", hostOf("till"));
+  await succeeds("grant", "fra", "--caller", "bank", ...bench.receiver);
+  await eventually("bank may call", request, "till");
+  const grants = ["--namespace", "shop", "--host", hostOf("mixed")];
+  const output = await succeeds("grant", "fra", "--replace", ...grants, ...bench.receiver);
+  assertStringIncludes(output, "no longer admits bank");
+  await eventually("bank is refused", request, "refused");
+}
+
+async function assertOnlyShopCalls(fleet: Fleet): Promise<void> {
+  const { shop, bank } = fleet.hosts;
+  const [address] = endpointsOf(fleet, "till") as [string];
+  for (const target of [hostOf("till"), address]) {
+    assertEquals(await answers(() => call(shop, "ztunnel", target)), ["till"]);
+    assertEquals(await call(bank, "ztunnel", target), "refused");
+  }
+  assertEquals(await call(shop, "plain", address), "refused");
+}
+
+/** https://github.com/istio/istio/issues/53884 */
+async function strictMesh(fleet: Fleet): Promise<void> {
+  const { kube, ztunnel, pod, bench, hosts } = fleet;
+  const apiVersion = "security.istio.io/v1";
+  const create = (plural: string, kind: string, spec: object) =>
+    kube.request("POST", `/apis/${apiVersion}/namespaces/istio-system/${plural}`, {
+      apiVersion,
+      kind,
+      metadata: { name: "default" },
+      spec,
+    });
+  await create("peerauthentications", "PeerAuthentication", { mtls: { mode: "STRICT" } });
+  await create("authorizationpolicies", "AuthorizationPolicy", {});
+  await until("the mesh is strict", () => /strict/.test(String(ztunnel.policiesOf("app"))));
+  await assertOnlyShopCalls(fleet);
+  assertEquals(await bench.check("fra"), "accepted");
+  assert(await pod.probe("readinessProbe", hosts.after.address));
+}
+
+/** A site's network may overlap the pods': https://github.com/istio/istio/issues/54338 */
+async function endpointsAtPods(fleet: Fleet): Promise<void> {
+  const { shop, bank, after } = fleet.hosts;
+  const endpoints = [shop, bank, after].map(({ address }) => address);
+  const config = `services: [{ name: overlap, ports: [80/HTTP], endpoints: [${endpoints}] }]`;
+  await using edge = await startSite(fleet, "muc", config);
+  await edge.expect("it is served", () => endpointsOf(fleet, "overlap").length === 3);
+  await assertOnlyShopCalls(fleet);
+}
+
+async function openPorts({ hosts }: Fleet): Promise<string[]> {
+  const text = await hosts.after.run("ss", "-Hltn", "sport >= 21000 and sport <= 21999");
+  return text.match(/(?<=:)21\d{3}/g) ?? [];
+}
+
+async function slowApi(fleet: Fleet): Promise<void> {
+  const { kube, bench, apiLink, hosts } = fleet;
+  const path = `/apis/security.istio.io/v1/namespaces/${RELEASE}/authorizationpolicies/${POLICY}`;
+  const request = (service: string) => call(hosts.shop, "ztunnel", hostOf(service));
+  using stack = new DisposableStack();
+  stack.defer(() => apiLink.roundTrip = 0);
+  apiLink.roundTrip = 3000;
+  await bench.edit("fra/pinnace.yaml", at("till"), at("direct"));
+  const seen = new Set<string>();
+  const early = new Set<string>();
+  await until("the service has moved to its new backend", async () => {
+    const open = await openPorts(fleet);
+    const { ports } = readPolicy(await kube.request("GET", path));
+    for (const port of open) if (!ports.includes(Number(port))) early.add(port);
+    for (const name of ["till", "pair"]) seen.add(`${name}: ${await request(name)}`);
+    return seen.has("till: direct") && endpointsOf(fleet, "till").length === 1;
+  }, { deadline: 120_000 });
+  assertEquals([...early], []);
+  assertEquals([...seen].filter((one) => one.endsWith("refused")), []);
+  assertEquals(await call(hosts.bank, "ztunnel", hostOf("till")), "refused");
+}
+
+async function losePolicy(fleet: Fleet): Promise<void> {
+  const { kube, pod } = fleet;
+  assert((await openPorts(fleet)).length > 0);
   await kube.kubectl(["delete", "-n", RELEASE, "authorizationpolicy", RELEASE]);
   await logged(pod.process, /ports stay closed, because the AuthorizationPolicy/);
-  await eventually("no port listens", listeners, "");
+  await eventually("no port listens", () => openPorts(fleet), []);
   const specs = ["get", "-n", "shop", "serviceentries,workloadentries", "-o=jsonpath={..spec}"];
   const marks = async () => (await kube.kubectl(specs)).match(/subjectAltNames|istio.io\/tunnel/g);
   await eventually("no object claims protection", marks, null);
+}
+
+/** https://github.com/istio/istio/issues/58546 */
+async function bypassCapture(fleet: Fleet): Promise<void> {
+  const { kube, pod } = fleet;
+  await upgrade(fleet, {});
+  await until("the ports open again", async () => (await openPorts(fleet)).length > 0);
+  const annotation = "ambient.istio.io/bypass-inbound-capture=true";
+  await kube.kubectl(["annotate", "-n", RELEASE, "pod", pod.name, annotation]);
+  await logged(pod.process, /ports stay closed, because the annotation/);
+  await eventually("no port listens", () => openPorts(fleet), []);
 }
 
 const STEPS: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
@@ -324,8 +409,15 @@ const STEPS: Readonly<Record<string, (fleet: Fleet) => Promise<void>>> = {
   "a dead backend loses its endpoint until it returns": failover,
   "a grant adds a caller": grantCaller,
   ...(ZTUNNEL && { "an outage of the API server fails no request": requestsDuringOutage }),
-  "the fleet shows an error until a withdrawn caller is out of the policy": withdrawCaller,
+  "`grant` and the fleet show an error while the policy has a withdrawn caller": withdrawCaller,
+  ...(ZTUNNEL && {
+    "a withdrawn caller is refused": requestsAfterWithdrawal,
+    "edges and callers pass mesh-wide STRICT and allow-nothing policies": strictMesh,
+    "endpoints at the addresses of pods change nobody's access": endpointsAtPods,
+    "with a slow API server, no port precedes its policy and no request fails": slowApi,
+  }),
   "the ports close without the chart's policy": losePolicy,
+  "the ports close if inbound connections bypass ztunnel": bypassCapture,
 };
 
 const PEERS = [...KUBE_PEERS, "helm", "istiod", "envoy"];

@@ -6,6 +6,7 @@ import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { type ReceiverFlags, requireStore, sourceNamed, withReceiver } from "./receiver.ts";
 import { describeWithdrawals, recordWithdrawals } from "./withdrawal.ts";
+import { confirmCallers } from "./withdrawn_callers.ts";
 
 export function grant(
   name: string,
@@ -16,7 +17,7 @@ export function grant(
     const source = sourceNamed(name, receiver);
     const change = (old: SiteGrants): SiteGrants =>
       recordWithdrawals(old, grantsOf(flags, flags.replace ? undefined : old));
-    let withdrawals: readonly string[] = [];
+    let before: SiteGrants | undefined;
     const { grants, invitation } = await editRecord(receiver.store, source, async (record) => {
       const grants = record.grants && change(record.grants);
       const invitation = record.invitation &&
@@ -28,12 +29,16 @@ export function grant(
         ]);
       }
       await checkGrantable(flags, receiver);
-      withdrawals = grants ? describeWithdrawals(name, record.grants!, grants) : [];
+      before = record.grants;
       return { ...record, grants, invitation };
     });
     const summary = `${source} has: ${describeGrants(grants ?? invitation!.grants)}`;
+    const withdrawals = before && grants ? describeWithdrawals(name, before, grants) : [];
     await out.write(linesToText([summary, ...withdrawals]));
     await err.write(await grantWarnings(flags, receiver));
+    if (!flags.replace || before === undefined || grants === undefined) return;
+    const confirmation = await confirmCallers(receiver.cluster, { source, before, after: grants });
+    await out.write(linesToText(confirmation));
   }, { isDestructive: flags.replace === true });
 }
 

@@ -13,16 +13,6 @@ export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGra
 /** `name` is the site as the user has named it. */
 export function describeWithdrawals(name: string, before: SiteGrants, after: SiteGrants): string[] {
   const lines = describeHosts(name, before, after);
-  const callers = (before.callers ?? [])
-    .filter((one) => !after.callers?.includes(one) && !after.namespaces.includes(one));
-  if (callers.length > 0) {
-    lines.push(
-      `Withdrew --caller ${
-        callers.join(", ")
-      }. That applies once the receiver has written the site's`,
-      "AuthorizationPolicy; the fleet shows an error while it cannot.",
-    );
-  }
   if (before.endpointRanges !== undefined && after.endpointRanges === undefined) {
     lines.push(`Its endpoints are no longer limited to ${before.endpointRanges.join(", ")}.`);
   }

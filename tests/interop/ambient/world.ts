@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { SlowLink } from "../../net/http2/slow_link.ts";
 import { Authority, TempFolder } from "../../net/tls/certificates.ts";
 import { Bench, start, succeeds } from "../enrolment/bench.ts";
 import { helm, type Values } from "../lib/chart.ts";
@@ -31,6 +32,8 @@ export interface World {
   readonly bench: Bench;
   readonly hosts: Readonly<Record<typeof HOSTS[number], Host>>;
   readonly ztunnels: Process[];
+  /** The link from the receiver's pods to the API server. Milliseconds. */
+  readonly apiLink: { roundTrip: number };
   /** Signs the certificates of the receiver and the backends. */
   readonly authority: Authority;
 }
@@ -47,7 +50,9 @@ export async function startWorld(stack: AsyncDisposableStack): Promise<World> {
     const link = { address: `10.244.${index}.2`, gateway: `10.244.${index}.1` };
     hosts[name] = await Host.open(stack, name, link);
   }
-  const args = ["-db", "-f", await root.write("haproxy.cfg", balancerConfig(kube, hosts))];
+  const apiLink = { roundTrip: 0 };
+  const relay = stack.use(await SlowLink.start(kube.port, apiLink));
+  const args = ["-db", "-f", await root.write("haproxy.cfg", balancerConfig(kube, relay, hosts))];
   stack.use(Process.start({ name: "haproxy", command: "haproxy", args }));
   const ca = ZTUNNEL ? { ENABLE_CA_SERVER: "true", PILOT_CERT_PROVIDER: "istiod" } : undefined;
   const flags = { secureGRPCAddr: ZTUNNEL ? `${PUBLIC}:${SECURE_PORT}` : "" };
@@ -65,7 +70,7 @@ export async function startWorld(stack: AsyncDisposableStack): Promise<World> {
     receive: { merge: "endpoints" },
     tunnel: { enabled: true },
   });
-  return { stack, kube, istiod, bench, hosts, authority, ztunnels: [] };
+  return { stack, kube, istiod, bench, hosts, authority, apiLink, ztunnels: [] };
 }
 
 export function upgrade({ bench }: World, values: Values): Promise<string> {
@@ -106,7 +111,7 @@ export async function markCaptured(
 }
 
 /** HAProxy stands in for the Service, and brings the API server's loopback port into each pod. */
-function balancerConfig(kube: Kube, { before, after }: World["hosts"]): string {
+function balancerConfig(kube: Kube, relay: SlowLink, { before, after }: World["hosts"]): string {
   const api = `127.0.0.1:${kube.port}`;
   return `
     global
@@ -126,5 +131,5 @@ function balancerConfig(kube: Kube, { before, after }: World["hosts"]): string {
     listen api
       bind ${api} namespace ${before.namespace}
       bind ${api} namespace ${after.namespace}
-      server api ${api}\n`;
+      server api 127.0.0.1:${relay.port}\n`;
 }

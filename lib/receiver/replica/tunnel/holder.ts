@@ -198,12 +198,13 @@ export class TunnelHolder implements TunnelKeeper {
   }
 
   /** A port opens once only its own site's policy has it. From then on, the mesh decides. */
-  #allowed({ source, leaseName, listeners }: HeldTunnel, ports: ClusterPorts): PortLease[] {
+  #allowed(held: HeldTunnel, ports: ClusterPorts): PortLease[] {
+    const { source, leaseName, listeners } = held;
     if (this.protection === undefined) return ports.of(source);
     const { state, policies } = this.protection;
     if (state.is !== "protected") return [];
     return ports.of(source).filter(({ port }) =>
-      (policies.isExclusive(leaseName, port) && !this.#connection!.policies?.isPropagating(port)) ||
+      (policies.isExclusive(leaseName, port) && this.#connection!.policies?.mayOpen(held, port)) ||
       listeners?.listening.includes(port)
     );
   }

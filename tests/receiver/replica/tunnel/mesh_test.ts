@@ -2,7 +2,11 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { recordOf } from "../../../../lib/receiver/replica/lease_records.ts";
 import { TunnelHolder } from "../../../../lib/receiver/replica/tunnel/holder.ts";
 import { entryWarnings } from "../../../../lib/receiver/replica/tunnel/mesh/findings.ts";
-import { callersOf, readPolicy } from "../../../../lib/receiver/replica/tunnel/mesh/policy.ts";
+import {
+  callersOf,
+  excessCallers,
+  readPolicy,
+} from "../../../../lib/receiver/replica/tunnel/mesh/policy.ts";
 import { SitePolicies } from "../../../../lib/receiver/replica/tunnel/mesh/site_policies.ts";
 import { ClusterPorts } from "../../../../lib/receiver/replica/tunnel/ports.ts";
 import {
@@ -60,6 +64,16 @@ Deno.test("tunnel mesh: the callers are never more than the grants name", () => 
     { namespaces: ["*"], notNamespaces: ["a*", "c"] },
   ]);
   assertEquals(callersOf({ namespaces: ["a*b", "*a*"] }), { from: [], omitted: ["a*b", "*a*"] });
+});
+
+Deno.test("tunnel mesh: finds the callers of a policy that have no grant", () => {
+  const excess = (actual, granted) => excessCallers(callersOf(actual), callersOf(granted));
+  const most = { namespaces: [], exceptNamespaces: ["b"] };
+  assertEquals(excess(most, most), []);
+  assertEquals(excess({ namespaces: ["a"], callers: ["b"] }, most), ["b"]);
+  assertEquals(excess({ namespaces: [] }, most), ["*"]);
+  assertEquals(excess({ namespaces: ["a*", "bc*"] }, { namespaces: ["a", "b*"] }), ["a*"]);
+  assertEquals(excessCallers({ from: [] }, callersOf({ namespaces: ["a"] })), ["*"]);
 });
 
 Deno.test("tunnel mesh: tells the policies that restrict a pod, and those that open it", () => {
@@ -128,12 +142,14 @@ function startReplica() {
   const { protection } = holder;
   const baseline = readPolicy({ metadata: { name: "pinnace", uid: "1" } });
   Object.defineProperty(protection, "state", { value: { is: "protected", identity, baseline } });
-  const from = ["a", "b"].map((source) => ({ source, namespaces: [source] }));
+  let from = ["a", "b"].map((source) => ({ source, namespaces: [source] }));
   const rules = () => ({ receive: { from }, pull: [] });
   const policies = new SitePolicies({ context, protection, ports, rules, holder: holder.identity });
   holder.connect(context, { isLate: false }, () => false, policies);
   return Object.assign(replica, {
     policies,
+    statuses,
+    grant: (callers) => from = from.map((rule) => ({ ...rule, callers })),
     allowed: (source) => protection.policies.get(tunnelLeaseName(source))?.ports,
     assign: (port, site) => ports.store({ port, site, target: `x:${port}` }),
     run: async (wait = 1000) => {
@@ -165,6 +181,27 @@ Deno.test("tunnel mesh: a port opens once its policy exists, and no old caller h
   replica.refuses = undefined;
   await replica.run();
   assertEquals([replica.open, replica.policies.findings], [{ a: [1, 3], b: [2] }, []]);
+});
+
+Deno.test("tunnel mesh: open ports stay, but none opens to a withdrawn caller", async () => {
+  const replica = startReplica();
+  replica.grant(["bank"]);
+  await replica.assign(1, "a");
+  await replica.run();
+  replica.refuses = "a";
+  replica.grant([]);
+  await replica.run();
+  assertEquals(replica.open.a, [1]);
+  assertMatch(replica.policies.findings[0].message, /^bank can still call/);
+
+  for (const state of ["down", "up"]) {
+    replica.statuses.set("a", { state });
+    await replica.run();
+    assertEquals(replica.open.a, []);
+  }
+  replica.refuses = undefined;
+  await replica.run();
+  assertEquals([replica.open.a, replica.policies.findings], [[1], []]);
 });
 
 Deno.test("tunnel mesh: pruning removes a lost port, but not one that the watch lacks", async () => {

@@ -11,6 +11,9 @@ import { WORKLOAD_ENTRY } from "../../../../snapshot/instances.ts";
 
 const TLS_MODE = "security.istio.io/tlsMode";
 
+const POLICY_REMEDY =
+  "it is retried; check the receiver's Role and the cluster's admission webhooks";
+
 /** Returns a finding for the fleet, shortened as it is when it is read from a Lease. */
 export function asSiteProblem({ severity, message, hint }: Finding): SiteProblem | undefined {
   return readProblem({ kind: "alert", severity, message, remedy: hint });
@@ -24,7 +27,19 @@ export function unwritablePolicy(name: string, reason: string): Finding {
   return error(
     `cannot write the AuthorizationPolicy ${name}, so its callers stay as they are and its new ` +
       `ports stay closed: ${reason}`,
-    "it is retried; check the receiver's Role and the cluster's admission webhooks",
+    POLICY_REMEDY,
+  );
+}
+
+export function withdrawnCallers(
+  name: string,
+  callers: readonly string[],
+  reason: string,
+): Finding {
+  return error(
+    `${listFirst(callers, 3)} can still call the site's open ports without a grant, and no other ` +
+      `port opens, because the AuthorizationPolicy ${name} cannot be written: ${reason}`,
+    POLICY_REMEDY,
   );
 }
 

@@ -66,6 +66,33 @@ export function callersOf(grants: SourceGrants | undefined): Callers {
   return { from, omitted: omitted.filter((one) => !isReplaced(one)) };
 }
 
+/** Returns the namespaces and patterns of `actual` that may admit more than `granted` does. */
+export function excessCallers(
+  actual: Pick<Access, "from">,
+  granted: Pick<Access, "from">,
+): string[] {
+  const grants = granted.from.map(namespacesOf);
+  const isGranted = (name: string, exceptions: readonly string[]): boolean =>
+    grants.some(({ included, excluded }) => {
+      const added = excluded.filter((one) => !exceptions.includes(one));
+      const isExcluded = name.includes("*") ? added.length > 0 : matchesAny(added, name);
+      return matchesAny(included, name) && !isExcluded;
+    });
+  // A rule without `from` admits everyone.
+  const sources = actual.from.length === 0 ? [{}] : actual.from;
+  return sources.map(namespacesOf)
+    .flatMap(({ included, excluded }) => included.filter((name) => !isGranted(name, excluded)));
+}
+
+function namespacesOf(from: object): { included: string[]; excluded: string[] } {
+  const source = isMapping(from) && isMapping(from.source) ? from.source : {};
+  const included = list(source.namespaces).map(String);
+  return {
+    included: included.length === 0 ? ["*"] : included,
+    excluded: list(source.notNamespaces).map(String),
+  };
+}
+
 export function siteSpec(baseline: Policy, { from, ports }: Access): Policy["spec"] {
   return {
     ...(baseline.spec.selector !== undefined && { selector: baseline.spec.selector }),

@@ -13,8 +13,8 @@ import { MAX_SLOW } from "../../../../sinks/kubernetes/steps.ts";
 import type { TunnelContext } from "../context.ts";
 import type { ClusterPorts } from "../ports.ts";
 import { portLeaseName, readPort, tunnelLeaseName } from "../records.ts";
-import { omittedCallers, unwritablePolicy } from "./findings.ts";
-import { callersOf, type Policy } from "./policy.ts";
+import { omittedCallers, unwritablePolicy, withdrawnCallers } from "./findings.ts";
+import { callersOf, excessCallers, type Policy } from "./policy.ts";
 import type { Protection } from "./protection.ts";
 
 /** The time before a refused write is tried again, in milliseconds. */
@@ -35,6 +35,8 @@ interface Attempt {
   /** The time at which the first attempt has reached ztunnel. */
   readonly readyAt: number;
   readonly finding: Finding | undefined;
+  /** Whether a refused write has left a caller in the policy that has no grant. */
+  readonly admitsOthers: boolean;
 }
 
 export interface SitePoliciesOptions {
@@ -55,7 +57,7 @@ export interface Site {
 export class SitePolicies {
   readonly #options: SitePoliciesOptions;
   readonly #attempts = new Map<Site, Attempt>();
-  /** When each port that this replica has added to a policy has reached ztunnel. */
+  /** When this replica's last addition or restriction of each port has reached ztunnel. */
   readonly #portsReadyAt = new Map<number, number>();
   #pruneFailures: readonly Finding[] = [];
 
@@ -77,9 +79,10 @@ export class SitePolicies {
     return this.#now >= (this.#attempts.get(site)?.readyAt ?? Infinity);
   }
 
-  /** Whether ztunnel may not know yet that a port is allowed. */
-  isPropagating(port: number): boolean {
-    return this.#now < (this.#portsReadyAt.get(port) ?? -Infinity);
+  /** Whether a port of a site's policy has no withdrawn caller, and ztunnel has had time to learn it. */
+  mayOpen(site: Site, port: number): boolean {
+    return this.#attempts.get(site)?.admitsOthers === false &&
+      this.#now >= (this.#portsReadyAt.get(port) ?? -Infinity);
   }
 
   /** Sends no request unless something has changed. */
@@ -161,7 +164,10 @@ export class SitePolicies {
     let retryAt = this.#now + RECHECK_AFTER;
     const last = this.#attempts.get(site);
     const added = ports.filter((port) => !known?.ports.includes(port));
-    for (const port of added) this.#portsReadyAt.set(port, Infinity);
+    const excess = known ? excessCallers(known, { from }) : [];
+    const changed = excess.length > 0 ? ports : added;
+    let admitsOthers = false;
+    for (const port of changed) this.#portsReadyAt.set(port, Infinity);
     try {
       // A replica that is about to take over from one outside the mesh finds no policy.
       const isWriter = !this.#isHeldElsewhere(site) ||
@@ -170,13 +176,17 @@ export class SitePolicies {
       if (isWriter && !await policies.write(context, target, { from, ports })) return;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      finding = unwritablePolicy(name, error.message);
+      admitsOthers = excess.length > 0;
+      finding = admitsOthers
+        ? withdrawnCallers(name, excess, error.message)
+        : unwritablePolicy(name, error.message);
       retryAt = this.#now + RETRY_AFTER;
     } finally {
-      for (const port of added) this.#portsReadyAt.set(port, this.#now + PROPAGATION);
+      for (const port of changed) this.#portsReadyAt.set(port, this.#now + PROPAGATION);
     }
     const readyAt = last?.readyAt ??
       ports.reduce((at, port) => Math.max(at, this.#portsReadyAt.get(port) ?? at), this.#now);
-    this.#attempts.set(site, { policy: policies.get(name), inputs, retryAt, readyAt, finding });
+    const policy = policies.get(name);
+    this.#attempts.set(site, { policy, inputs, retryAt, readyAt, finding, admitsOthers });
   }
 }
