@@ -4,6 +4,8 @@ import { load } from "js-yaml";
 import protobuf from "protobufjs/light.js";
 import { withVirtualIps } from "../../lib/ingest/virtual_ips.ts";
 import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
+import { ClusterHolders } from "../../lib/sinks/kubernetes/cluster_holders.ts";
+import { ObjectIndex } from "../../lib/sinks/kubernetes/object_index.ts";
 import { liveClaims } from "../../lib/sinks/kubernetes/confinement.ts";
 import { manifestOf, summarizeLive } from "../../lib/sinks/kubernetes/objects.ts";
 import { admit } from "../../lib/snapshot/grants/admission.ts";
@@ -254,6 +256,32 @@ Deno.test("fields: a refused entry passes on its endpoints, unless they are the 
   const withheld = (wanted) => judge([{ served: port(80, "HTTP"), wanted }]).refusedEndpoints.size;
   assertEquals(withheld(port(15001, "TLS", "192.0.2.9")), 0);
   assertEquals(withheld(weighted(2 ** 31)), 1);
+});
+
+Deno.test("fields: a port cannot add inspection to another owner's TCP listener", () => {
+  const refusal = (theirs, wanted, { grants = CONFINED, served } = {}) => {
+    const other = entry({ hosts: ["smtp.bank.example"], ...theirs }, { name: "smtp" });
+    const objects = new ObjectIndex();
+    objects.written(summarizeLive(other.kind, manifestOf(other.resource, "bank")));
+    const inApi = new ClusterHolders(objects).existingHostsFor("fra", DOMAIN, new Set());
+    const holders = new Holders();
+    holders.set(other.name, other);
+    const [single, replica] = [{ ...inApi, holders: holders.queries(new Set()) }, inApi]
+      .map((existing) => [...admit([{ served, wanted }], grants, existing).refused.values()][0]);
+    assertEquals(single, replica);
+    return single?.reason;
+  };
+  const tcp = (number) => ({ ports: [{ number, protocol: "TCP" }] });
+  for (const protocol of ["HTTP", "GRPC", "TLS"]) {
+    assertMatch(refusal(tcp(2525), port(2525, protocol)), /port 2525 could stall/);
+  }
+  const web = port(2525, "HTTP");
+  assertEquals(refusal(tcp(2526), web), undefined);
+  assertEquals(refusal(tcp(443), port(443, "TLS")), undefined);
+  assertEquals(refusal({ ...tcp(2525), addresses: ["198.51.100.1"] }, web), undefined);
+  assertEquals(refusal(tcp(2525), port(2525, "HTTP", "192.0.2.9"), { served: web }), undefined);
+  const grants = { ...CONFINED, fields: ["ServiceEntry.ports"] };
+  assertEquals(refusal(tcp(2525), web, { grants }), undefined);
 });
 
 Deno.test("fields: a malformed body is left to validation", () => {

@@ -94,6 +94,10 @@ function ownerIn(origins: Collections | undefined, name: string): string {
 function holderIn(entries: Collection, name: string, domain: string): Holder | undefined {
   const resource = entries.get(name);
   if (resource === undefined) return undefined;
-  const { namespace, hosts, addresses } = claimsOfResource(SERVICE_ENTRY, resource, domain);
-  return { name, namespace, hosts, addresses, isService: false };
+  const { namespace, hosts, addresses, opaquePorts } = claimsOfResource(
+    SERVICE_ENTRY,
+    resource,
+    domain,
+  );
+  return { name, namespace, hosts, addresses, opaquePorts, isService: false };
 }

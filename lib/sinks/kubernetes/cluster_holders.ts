@@ -69,12 +69,12 @@ export class ClusterHolders {
 }
 
 function holderOf(live: LiveObject, domain: string): Holder {
-  const { kind, name } = live;
+  const { kind, name, opaquePorts } = live;
   const isService = kind === SERVICE;
   const namespace = intern(namespaceOf(name));
   const hosts = isService
     ? [`${name.slice(namespace.length + 1)}.${namespace}.${SERVICE_DOMAIN}`]
     : live.hosts.map((host) => canonicalHost(host, domain));
   const addresses = (live.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
-  return { name, namespace, hosts, addresses: compact(addresses), isService };
+  return { name, namespace, hosts, addresses: compact(addresses), opaquePorts, isService };
 }

@@ -4,6 +4,7 @@ import type { StringMap } from "../../wire/messages/common.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import { opaquePortsOf } from "../../snapshot/grants/shared_ports.ts";
 import { isOpaque } from "../../model/opaque_protocol.ts";
 import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { isMapping } from "../../base/is_mapping.ts";
@@ -27,6 +28,8 @@ export interface SpecSummary {
   readonly sharesAddress?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
   readonly listeners?: readonly string[];
+  /** The numbers of those ports, if it has none. */
+  readonly opaquePorts?: readonly number[];
   /** The virtual IPs of a Service or ServiceEntry. */
   readonly addresses?: readonly string[];
   /** The labels by which a Service or ServiceEntry selects workloads. */
@@ -77,6 +80,7 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
     mappings(ports).filter(({ protocol }) => isOpaque(String(protocol)))
       .map(({ number }) => `${address}:${number}`)
   );
+  const opaquePorts = opaquePortsOf(mappings(ports), list(addresses).length > 0);
   return {
     digest,
     hosts: list(hosts).map((host) => intern(bareHost(String(host)))),
@@ -84,6 +88,7 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
     ...(canSelectWorkloads(resolution) && hasSharedAddress(endpoints) && { sharesAddress: true }),
     ...(addresses !== undefined && { addresses: list(addresses).map(String).map(intern) }),
     ...(listeners.length > 0 && { listeners }),
+    ...(opaquePorts.length > 0 && { opaquePorts }),
     ...(isMapping(workloadSelector) &&
       { hasSelector: true, ...selectorOf(workloadSelector.labels) }),
   };

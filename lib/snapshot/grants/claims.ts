@@ -16,6 +16,7 @@ import {
   unknownValues,
 } from "./fields/restricted_values.ts";
 import { type HostSetting, hostSettingsOf, type SettingSpec } from "./host_settings.ts";
+import { inspectedPortsOf, opaquePortsOf } from "./shared_ports.ts";
 
 interface Route {
   readonly match?: readonly {
@@ -56,6 +57,9 @@ export interface Claims extends ObjectName {
   readonly ports: readonly number[];
   /** The most general listener that an entry without addresses shares with all other hosts. */
   readonly sharedListener: "tcp" | "tls" | undefined;
+  /** See `shared_ports.ts`. */
+  readonly opaquePorts: readonly number[];
+  readonly inspectedPorts: readonly number[];
   readonly hostSettings: readonly HostSetting[];
   readonly hasTcpRoutes: boolean;
   readonly hasSelector: boolean;
@@ -113,6 +117,8 @@ export function claimsOf(
       : exportTo.map((to) => to === "." ? namespace : to),
     ports: ports.map(({ number }) => number),
     sharedListener: addresses.length > 0 ? undefined : listenerOf(ports),
+    opaquePorts: opaquePortsOf(ports, addresses.length > 0),
+    inspectedPorts: inspectedPortsOf(ports, addresses.length > 0),
     hostSettings: compact(hostSettingsOf(kind, spec, isEntry ? written : written.map(qualified))),
     hasTcpRoutes: tcp.length > 0,
     hasSelector: spec.workloadSelector !== undefined && (isEntry || kind === "DestinationRule"),

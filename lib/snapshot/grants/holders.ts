@@ -6,6 +6,7 @@ import { SERVICE_DOMAIN } from "./hosts.ts";
 
 export interface Holder extends Pick<Claims, "name" | "namespace" | "hosts" | "addresses"> {
   readonly isService: boolean;
+  readonly opaquePorts?: Claims["opaquePorts"] | undefined;
 }
 
 /** As in `name.namespace.svc.cluster.local`. */
@@ -67,6 +68,11 @@ export class HolderQueries {
     for (const wildcard of wildcardsOf(host).slice(0, -2)) yield* this.#find(wildcard);
   }
 
+  /** Returns the entries that take plain TCP on this port of all addresses. */
+  ofOpaquePort(port: number): ReadonlySet<Holder> {
+    return this.#find(`port ${port}`);
+  }
+
   /** Yields those with an address or a narrow range that overlaps this narrow range. They may repeat. */
   *ofRange(range: Range): Generator<Holder, void> {
     const overlaps = (one: Range) => containsRange(range, one) || containsRange(one, range);
@@ -80,7 +86,9 @@ export class HolderQueries {
 }
 
 /** A range is `at` its narrowest block, and `in` the wider ones. */
-export function* keysOfHolder({ hosts, addresses, isService }: Holder): Generator<string, void> {
+export function* keysOfHolder(holder: Holder): Generator<string, void> {
+  const { hosts, addresses, isService, opaquePorts = [] } = holder;
+  for (const port of opaquePorts) yield `port ${port}`;
   for (const host of hosts) {
     yield host;
     for (const wildcard of wildcardsOf(host)) yield `below ${wildcard}`;

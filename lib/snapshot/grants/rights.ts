@@ -136,6 +136,7 @@ export class Rights {
       };
     }
     if (confined) yield* this.#checkConfined(claims, declared);
+    if (confined) yield* this.#checkSharedPorts(claims);
     if (confined && claims.restricted) yield* this.#checkFields(claims, declared, delegates);
   }
 
@@ -252,6 +253,18 @@ export class Rights {
     if ((sharedListener === "tcp" || routesAll) && !mayCapture) {
       const reason = "it would capture a TCP port on all addresses";
       yield { reason, grant: ["addresses", ALL_ADDRESSES.text], isOwnership: routesAll };
+    }
+  }
+
+  *#checkSharedPorts({ inspectedPorts }: Claims): Generator<Violation, void> {
+    const { holders, ownerOf } = this.#existing;
+    const field = `${SERVICE_ENTRY}.ports`;
+    for (const port of inspectedPorts) {
+      const isTaken = holders.ofOpaquePort(port).values().some((one) => ownerOf(one) !== "self");
+      if (!isTaken || matchesAny(this.#grants.fields ?? [], field)) continue;
+      const reason = `its port ${port} could stall another owner's TCP service, ` +
+        "which has that port and no address";
+      yield { reason, grant: ["fields", field] };
     }
   }
 
