@@ -145,3 +145,9 @@ Deno.test("imports: tests use fast-check only with the fixed seed", () => {
   const users = sources("tests").flatMap(imports).filter(({ to }) => to === "fast-check");
   assertEquals(users.map(({ from }) => from), ["tests/fast_check.ts"]);
 });
+
+Deno.test("imports: zod's `z` object is not imported, because it bundles every locale", () => {
+  const wholeObject = /^import (?:z|\{[^}]*\bz\b[^}]*\}) from "zod/m;
+  const users = sources("lib").filter(({ text }) => wholeObject.test(text));
+  assertEquals(users.map(({ path }) => path), []);
+});

@@ -1,5 +1,5 @@
 /** Bounds the errors of a list. zod checks every item, and keeps kilobytes for each invalid one. */
-import { z } from "zod";
+import * as z from "zod";
 import { isMapping } from "../base/is_mapping.ts";
 import { MAX_INVALID, type Path, type Problem, tooManyErrors } from "./problem.ts";
 import { respell } from "./settings/spellings.ts";
