@@ -33,6 +33,8 @@ export interface ApiRequest {
   readonly failFast?: boolean;
   /** Awaited before each attempt. If it rejects, the request is not sent. */
   readonly precondition?: (() => Promise<void>) | undefined;
+  /** The wait for the headers of a read, in milliseconds. Default: {@link TIMEOUT}. */
+  readonly timeout?: number;
   /** Longest silence within the response body, in milliseconds. Default: {@link TIMEOUT}. */
   readonly idleTimeout?: number;
 }
@@ -171,7 +173,7 @@ export class ApiClient implements Disposable {
     using stack = new DisposableStack();
     const deadline = stack.use(new Deadline(signal, this.#clock));
     const endsAt = this.#clock.now() + MAX_EXCHANGE;
-    const timeout = isWrite ? MAX_EXCHANGE : TIMEOUT;
+    const timeout = isWrite ? MAX_EXCHANGE : request.timeout ?? TIMEOUT;
     deadline.restart(timeout, () => {
       const reason = `no response within ${timeout / 1000} s`;
       return isWrite

@@ -2,7 +2,7 @@
 import type { Clock } from "../../../base/clock.ts";
 import { truncate } from "../../../base/text.ts";
 import { kindByName } from "../../../model/kind.ts";
-import type { ApiClient, ApiResponse } from "./client.ts";
+import type { ApiClient, ApiRequest, ApiResponse } from "./client.ts";
 import { ApiError, hasStatus, OutageError, ReplyError } from "./errors.ts";
 import { EVENT, OBJECT, pageOf } from "./reply_shapes.ts";
 
@@ -66,6 +66,16 @@ const MAX_LIST_RESTARTS = 3;
 const WATCH_SECONDS = 25;
 const WATCH_GRACE = 5000;
 
+/**
+ * A proxy that buffers responses, as nginx does by default, withholds even the headers of a quiet
+ * watch until it ends. If they take this many milliseconds, watches become short.
+ */
+const WATCH_HEADERS_TIMEOUT = 10_000;
+const SHORT_WATCH_SECONDS = 2;
+
+/** Headers that precede a watch's end by this many milliseconds were not withheld. */
+const MIN_HEADERS_LEAD = 1000;
+
 /** The shortest time between two watches of a scope, in milliseconds. */
 const MIN_WATCH_INTERVAL = 1000;
 
@@ -88,6 +98,7 @@ export class Resources {
   readonly client: ApiClient;
   /** The `apiVersion` that worked last, by kind. */
   readonly #served = new Map<string, string>();
+  #isBuffered = false;
 
   constructor(client: ApiClient) {
     this.client = client;
@@ -154,14 +165,19 @@ export class Resources {
       if (list !== undefined) yield { type: "listed", objects: list.objects.splice(0) };
       try {
         if (watch === undefined) throw new ApiError(410, "the watch cannot be resumed");
+        const openedAt = clock.now();
+        let isQuiet = true;
         for await (const { type, object } of eventsOf(watch, this.client)) {
           version = object.metadata.resourceVersion;
           if (type === "BOOKMARK") continue;
+          isQuiet = false;
           yield {
             type: type === "DELETED" ? "deleted" : "changed",
             object: this.#read(object, read),
           };
         }
+        // Events prove nothing, because they may have filled the proxy's buffer.
+        if (isQuiet && clock.now() - openedAt >= MIN_HEADERS_LEAD) this.#isBuffered = false;
       } catch (error) {
         if (error instanceof ReplyError) throw error;
         if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
@@ -224,18 +240,34 @@ export class Resources {
     }
   }
 
-  #watch(scope: Scope, version: string, signal: AbortSignal): Promise<ApiResponse> {
+  async #watch(scope: Scope, version: string, signal: AbortSignal): Promise<ApiResponse> {
+    if (!this.#isBuffered) {
+      const long = this.#watchRequest(scope, version, WATCH_SECONDS);
+      try {
+        return await this.client.open({ ...long, timeout: WATCH_HEADERS_TIMEOUT }, signal);
+      } catch (error) {
+        const isTimeout = error instanceof OutageError && error.outage.step === undefined;
+        if (!isTimeout) throw error;
+        this.#isBuffered = true;
+      }
+    }
+    const short = this.#watchRequest(scope, version, SHORT_WATCH_SECONDS);
+    // In the queue, watches that wait for their headers would leave no room for writes.
+    return await this.client.open({ ...short, urgent: true }, signal);
+  }
+
+  #watchRequest(scope: Scope, version: string, seconds: number): ApiRequest {
     const search = new URLSearchParams({
       watch: "true",
       allowWatchBookmarks: "true",
       resourceVersion: version,
-      timeoutSeconds: `${WATCH_SECONDS}`,
+      timeoutSeconds: `${seconds}`,
     });
     if (scope.labelSelector) search.set("labelSelector", scope.labelSelector);
-    return this.client.open({
+    return {
       path: `${this.path(scope)}?${search}`,
       idleTimeout: 1000 * WATCH_SECONDS + WATCH_GRACE,
-    }, signal);
+    };
   }
 }
 

@@ -23,12 +23,14 @@ function scripted(
   const requests: string[] = [];
   const tokens: (string | null)[] = [];
   const waits: number[] = [];
+  const watchSeconds: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
     const { pathname, searchParams } = new URL(request.url);
     const query = ["watch", "continue", "resourceVersion"].flatMap((key) =>
       searchParams.get(key) ?? []
     );
     requests.push([pathname.split("/")[3], ...query].join(" "));
+    watchSeconds.push(...searchParams.getAll("timeoutSeconds"));
     tokens.push(request.headers.get("authorization"));
     const next = responses.shift()!;
     return typeof next === "function" ? next() : next;
@@ -58,6 +60,8 @@ function scripted(
     requests,
     tokens,
     waits,
+    watchSeconds,
+    clock,
     warnings,
     fake,
     client,
@@ -165,6 +169,31 @@ Deno.test("api watch: replaces a silent connection", async () => {
   // A late first chunk restarts the timer. The wait before the next list shows that it has fired.
   while (api.waits.length === 0) await api.fake.advance(30_000);
   assertEquals((await next).value, { type: "listed", objects: ["a"] });
+});
+
+Deno.test("api watch: is short for as long as a proxy withholds its headers", async () => {
+  const withheld = Promise.withResolvers<Response>();
+  const added = (name: string) => events({ type: "ADDED", object: object(name, "2") });
+  await using api = scripted([
+    ...[page("1", []), () => withheld.promise],
+    ...[events(), added("a"), events(), added("b")],
+  ]);
+  const { sleep } = api.clock;
+  api.clock.sleep = (ms, signal) => ms === 10_000 ? api.fake.sleep(ms, signal) : sleep(ms, signal);
+  const watch = api.follow();
+  const listed = watch.next();
+  await until(() => api.watchSeconds.length === 1, "the first watch arrives");
+  await api.fake.advance(10_000);
+  withheld.resolve(events());
+  assertEquals((await listed).value, { type: "listed", objects: [] });
+  assertEquals((await watch.next()).value, { type: "changed", object: "a" });
+  assertEquals(api.watchSeconds, ["25", "2", "2"]);
+
+  // From here on, time passes between the headers of a watch and its end.
+  let time = api.fake.now();
+  api.clock.now = () => time += 1000;
+  assertEquals((await watch.next()).value, { type: "changed", object: "b" });
+  assertEquals(api.watchSeconds.slice(3), ["2", "25"]);
 });
 
 Deno.test("api client: a write may take a minute, and its timeout is no outage", async () => {
