@@ -2,6 +2,7 @@
 import { errorMessage } from "../../../base/error_message.ts";
 import { formatHostPort } from "../../../base/host_port.ts";
 import { parseProxyUrl, requestProxy } from "../../../config/settings/environment_proxy.ts";
+import { processEnvironment } from "../../../config/settings/expand.ts";
 import type { ProxyServer } from "../../../model/proxy_server.ts";
 import { type ConnectCode, ConnectError } from "../../../net/connect_error.ts";
 import type { HttpRoute } from "../../../net/http/route.ts";
@@ -61,11 +62,16 @@ export function outageOf(cause: unknown, { proxy }: HttpRoute): Outage {
 /** Returns the proxy for the server. Throws a {@link KubeconfigError} if it is unusable. */
 export function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | undefined {
   if (proxyUrl === undefined) {
-    const choice = requestProxy(new URL(server));
+    const choice = requestProxy(new URL(server), withoutAllProxy);
     if (choice.ok) return choice.proxy;
     throw new KubeconfigError(`${choice.message}; ${choice.hint}`);
   }
   const proxy = parseProxyUrl(proxyUrl);
   if (proxy !== undefined) return proxy;
   throw new KubeconfigError("the kubeconfig's proxy-url must be an http, https or socks5 URL");
+}
+
+/** kubectl ignores that variable: https://pkg.go.dev/net/http#ProxyFromEnvironment */
+function withoutAllProxy(name: string): string | undefined {
+  return name.toUpperCase() === "ALL_PROXY" ? undefined : processEnvironment(name);
 }

@@ -4,6 +4,7 @@ import net from "node:net";
 import { ApiClient } from "../../../../lib/sinks/kubernetes/api/client.ts";
 import { OutageError } from "../../../../lib/sinks/kubernetes/api/errors.ts";
 import { KubeconfigError } from "../../../../lib/sinks/kubernetes/api/kubeconfig.ts";
+import { proxyOf } from "../../../../lib/sinks/kubernetes/api/route.ts";
 import { folder } from "../../../cli/command.ts";
 import { HttpPeer, relay } from "../../../net/http_peer.ts";
 import { until } from "../../../net/sockets.ts";
@@ -89,4 +90,13 @@ Deno.test("api route: goes through http, https and SOCKS proxies", async () => {
     const proxyUrl = `${scheme}://127.0.0.1:${port}`;
     assertEquals(await call({ port: 1 }, { ca: authority.cert, proxyUrl }), [], scheme);
   }
+});
+
+Deno.test("api route: ignores ALL_PROXY, as kubectl does", () => {
+  const variables = new Map([["ALL_PROXY", "socks5://all"], ["all_proxy", "socks5://all"]]);
+  using _ = stub(Deno.env, "get", (name: string) => variables.get(name));
+  const access = { server: "https://cluster.example.org", namespace: "" };
+  assertEquals(proxyOf(access), undefined);
+  variables.set("HTTPS_PROXY", "http://secure");
+  assertEquals(proxyOf(access)?.host, "secure");
 });
