@@ -31,6 +31,8 @@ export interface FitOptions {
   readonly isOfRegistry: boolean;
   /** Whether the service may be left without endpoints. */
   readonly mayEmpty: boolean;
+  /** No endpoint is added beyond this number. Default: no limit. */
+  readonly limit?: number;
 }
 
 export interface FittedEndpoints<Endpoint> {
@@ -46,7 +48,7 @@ const MAX_SINGLE_TRIES = 8;
 export function fitEndpoints<Endpoint extends EndpointFields>(
   delivered: EntryFields<Endpoint>,
   newest: EntryFields<Endpoint>,
-  { isOfRegistry, mayEmpty }: FitOptions,
+  { isOfRegistry, mayEmpty, limit = Infinity }: FitOptions,
 ): FittedEndpoints<Endpoint> {
   const { endpoints: current = [], ports = [] } = delivered;
   const fitting = (newest.endpoints ?? [])
@@ -65,9 +67,13 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
   if (kept.length === 0 && !hasSamePorts) return { choices: [], kept };
 
   const known = new Set(kept.map(placeOf));
-  const singles = all.filter((one) => !known.has(placeOf(one))).slice(0, MAX_SINGLE_TRIES);
+  const added = all.filter((one) => !known.has(placeOf(one)));
+  const room = Math.max(0, limit - (all.length - added.length));
+  const excess = new Set(added.slice(room));
+  const most = all.filter((one) => !excess.has(one));
+  const singles = added.slice(0, Math.min(room, MAX_SINGLE_TRIES));
   const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
-  const choices = canAdd ? [all, kept, ...singles.map((one) => [...kept, one])] : [kept];
+  const choices = canAdd ? [most, kept, ...singles.map((one) => [...kept, one])] : [kept];
   return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept };
 }
 

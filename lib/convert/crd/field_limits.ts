@@ -17,6 +17,8 @@ export interface Limits {
   readonly fields?: Readonly<Record<string, Limits>>;
 }
 
+export const MAX_ENDPOINTS = 4096;
+
 const SPLIT = "split it into several objects";
 
 const labelsOf = (max: number): Limits => ({ max, each: { max: 63 } });
@@ -83,7 +85,7 @@ export const SPEC_LIMITS: { readonly [Kind in KindName]?: Limits } = {
     fields: {
       addresses: { max: 256, hint: "use CIDR ranges, or split the service", each: { max: 64 } },
       endpoints: {
-        max: 4096,
+        max: MAX_ENDPOINTS,
         hint: "split the service, or use WorkloadEntries and a `workloadSelector`",
         each: ENDPOINT,
       },

@@ -6,6 +6,7 @@ import { type References, referencesOf, referencesOfResource } from "../../snaps
 import type { ObjectChange } from "../../snapshot/dependence.ts";
 import { type EntryFields, fitEndpoints, fitOptionsOf } from "../../snapshot/endpoints.ts";
 import { renderResource } from "../../convert/render.ts";
+import { MAX_ENDPOINTS } from "../../convert/crd/field_limits.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 
@@ -62,7 +63,7 @@ export function endpointUpdates(
   if (summarizeDesired(newest).problem !== undefined) return { choices: [], isStale: true };
   const delivered: EntryFields = JSON.parse(live.spec);
   const { endpoints: current = [] } = delivered;
-  const options = fitOptionsOf(newest, code !== "held");
+  const options = { ...fitOptionsOf(newest, code !== "held"), limit: MAX_ENDPOINTS };
   const { choices, kept } = fitEndpoints(delivered, renderResource(newest).spec, options);
   const hashOf = (endpoints: readonly object[]) => contentHash([canonicalJson(endpoints)]);
   const currentHash = hashOf(current);

@@ -94,6 +94,21 @@ Deno.test("steps: a rejected entry gets all new endpoints, or else as many as ar
   assertEquals(stepsOf(plan, retries).outcome().blocked[0].staleEndpoints, true);
 });
 
+Deno.test("steps: an entry beyond the CRD's limit gets the endpoints that fit in one write", () => {
+  const all = Array.from({ length: 4200 }, (_, at) => ({ address: `10.0.${at >> 8}.${at % 256}` }));
+  const desired = entry("shop/a", { endpoints: all });
+  const afterRefusal = (endpoints: readonly object[]) => {
+    const plan = planOf([desired], [stored(entry("shop/a", { endpoints }))]);
+    const retries = new Retries();
+    retries.record(stepsOf(plan).ready()[0]!, failure("rejected"), 0);
+    return stepsOf(plan, retries);
+  };
+  const fitting = [...all.slice(0, 4094), ...all.slice(-2)];
+  assertEquals(afterRefusal(all.slice(-2)).ready()[0]!.endpoints, fitting);
+  const full = afterRefusal(fitting);
+  assertEquals([full.ready(), names(full.outcome().blocked)], [[], ["shop/a"]]);
+});
+
 Deno.test("steps: the entry that takes over a host is tested before the other gives it up", () => {
   const old = entry("shop/a", { hosts: ["a.example.org", "b.example.org"] });
   const steps = stepsOf(planOf([entry("shop/a"), entry("shop/b")], [stored(old)]));
