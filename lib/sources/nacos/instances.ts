@@ -58,8 +58,22 @@ function stringsOf(metadata: unknown): Metadata {
 /** Returns the registered port first, and then the others of a Dubbo application. */
 function portsOf(port: number, metadata: Metadata): Port[] {
   const declared = metadata.protocol ?? (metadata.secure === "true" ? "https" : undefined);
-  const protocols = new Map([[port, declared], ...dubboPorts(metadata["dubbo.endpoints"])]);
+  const listed = new Map(dubboPorts(metadata["dubbo.endpoints"]));
+  const protocols = new Map([[port, declared ?? unlistedProtocol(listed, metadata)], ...listed]);
   return Array.from(protocols, ([port, protocol]) => ({ port, protocol }));
+}
+
+/**
+ * Dubbo lists one port for each protocol, and may register another port of any of them:
+ * https://github.com/apache/dubbo/issues/10958. Spring Cloud registers its own web server.
+ */
+function unlistedProtocol(
+  listed: ReadonlyMap<number, string>,
+  metadata: Metadata,
+): string | undefined {
+  if (metadata["preserved.register.source"] === "SPRING_CLOUD") return undefined;
+  const candidates = [...new Set(listed.values())];
+  return candidates.length > 1 ? "tcp" : candidates[0];
 }
 
 /** This JSON is inside a string, where the limit of the message does not count its values. */

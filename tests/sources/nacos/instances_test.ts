@@ -27,7 +27,7 @@ Deno.test("nacos instances: take protocols and ports from Dubbo and Spring Cloud
   const endpoints = '[{"port":50051,"protocol":"tri"},{"port":20880,"protocol":"dubbo"}]';
   assertEquals(ports({ "dubbo.endpoints": endpoints }), ["20880/dubbo", "50051/tri"]);
   const beside = '[{"port":8081,"protocol":"rest"},{"port":-1,"protocol":"tri"},null]';
-  assertEquals(ports({ "dubbo.endpoints": beside }), ["20880/undefined", "8081/rest"]);
+  assertEquals(ports({ "dubbo.endpoints": beside }), ["20880/rest", "8081/rest"]);
   for (const invalid of ["", "{", "{}", "null", '"x"']) {
     assertEquals(ports({ "dubbo.endpoints": invalid }), ["20880/undefined"]);
   }
@@ -40,4 +40,17 @@ Deno.test("nacos instances: take the locality from metadata", () => {
   assertEquals(locality({ "istio-locality": "eu.a", region: "us" }), "eu/a");
   assertEquals(locality({ region: "eu", subzone: "r1" }), "eu");
   assertEquals(locality({ zone: "a" }), undefined);
+});
+
+Deno.test("nacos instances: a registered port that Dubbo does not list is not taken for HTTP", () => {
+  const listing = (...protocols: string[]) => ({
+    "dubbo.endpoints": JSON.stringify(
+      protocols.map((protocol, at) => ({ port: at + 1, protocol })),
+    ),
+  });
+  assertEquals(ports(listing("dubbo")), ["20880/dubbo", "1/dubbo"]);
+  assertEquals(ports(listing("tri", "dubbo")), ["20880/tcp", "1/tri", "2/dubbo"]);
+  assertEquals(ports({ ...listing("dubbo"), protocol: "http" }), ["20880/http", "1/dubbo"]);
+  const spring = { ...listing("dubbo"), "preserved.register.source": "SPRING_CLOUD" };
+  assertEquals(ports(spring), ["20880/undefined", "1/dubbo"]);
 });
