@@ -8,7 +8,14 @@ import { type Environment, expand } from "../../config/settings/expand.ts";
 import type { SchemaTools } from "../../config/settings/kinds.ts";
 import type { SourceSettings } from "../../model/settings.ts";
 import { addressList, type RegistryKeys, registryKeys } from "../../plugin/registry/keys.ts";
-import { GRPC_OFFSET, nameOf, parseServers, type Server, type ServerKeys } from "./servers.ts";
+import {
+  DEFAULT_PORT,
+  GRPC_OFFSET,
+  nameOf,
+  parseServers,
+  type Server,
+  type ServerKeys,
+} from "./servers.ts";
 import { checkRegistryKeys } from "../../plugin/registry/mistakes.ts";
 
 export interface NacosConfig extends RegistryKeys, ServerKeys {
@@ -87,8 +94,11 @@ export function check(
   const problems: Problem[] = [];
   const servers = config.nacos.flatMap((text, index) => {
     const parsed = parseServers(text, config, environment);
-    if (!("rule" in parsed)) return parsed;
     const at = [...path, "nacos", ...config.nacos.length > 1 ? [index] : []];
+    if (!("rule" in parsed)) {
+      problems.push(...checkHttpPort(config, parsed, at));
+      return parsed;
+    }
     problems.push(problem(parsed.rule, at, parsed.message, parsed.hint));
     return [];
   });
@@ -101,6 +111,15 @@ export function check(
     ...checkRegistryKeys(config, path),
     ...checkNamespaces(config, path),
   ];
+}
+
+function checkHttpPort(config: NacosConfig, servers: readonly Server[], path: Path): Problem[] {
+  const mistaken = servers.find(({ port }) => port === DEFAULT_PORT + GRPC_OFFSET);
+  if (mistaken === undefined || config.grpcPort !== undefined) return [];
+  const { port, grpcPort } = mistaken;
+  const message = `${port} is the usual gRPC port of Nacos, but the address takes its HTTP port`;
+  const hint = `write ${DEFAULT_PORT}; if HTTP is on ${port}, set \`grpcPort: ${grpcPort}\``;
+  return [warning("config/value", path, message, hint)];
 }
 
 function checkCredentials(config: NacosConfig, path: Path, environment: Environment): Problem[] {

@@ -42,6 +42,7 @@ Deno.test("nacos address: rejects others without quoting them", () => {
 
 Deno.test("nacos keys: explain mistakes at their line", async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
+    ["nacos: 'n:9848'", /warning.*9848 is the usual gRPC port.*write 8848/s],
     ["nacos: 'n:0'", /error.*invalid Nacos address/],
     ["nacos: '${PINNACE_UNSET}'", /error.*PINNACE_UNSET is not set/],
     ["username: u", /error.*`username` requires a password/],
