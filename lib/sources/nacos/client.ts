@@ -8,7 +8,7 @@ import type { RegistryClient, RegistryFeed, RegistryService } from "../../plugin
 import { selectsService } from "../../plugin/registry/keys.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
 import { isConsumerRecord } from "./instances.ts";
-import type { NacosConfig } from "./keys.ts";
+import { DEFAULT_NAMESPACE, type NacosConfig } from "./keys.ts";
 import { Login } from "./login.ts";
 import { isForbidden, Naming } from "./naming.ts";
 import { type Target, targetsOf } from "./targets.ts";
@@ -56,9 +56,11 @@ export function selected(config: NacosConfig, listed: ReadonlySet<string>): Read
 
 /** Returns the remedy for a 403 to a list. */
 export function permissionHint({ credentials }: Target, namespace: string): string {
-  return credentials === undefined
-    ? "set `username` and `passwordFile`"
-    : `give the user's role read permission on the namespace ${namespace}`;
+  if (credentials === undefined) return "set `username` and `passwordFile`";
+  const hint = `give the user's role read permission on the namespace ${namespace}`;
+  if (namespace !== DEFAULT_NAMESPACE) return hint;
+  // Their console grants `:*:*`, which gRPC ignores: https://github.com/alibaba/nacos/issues/10347
+  return `${hint} (up to Nacos 2.2, on the resource public:*:*)`;
 }
 
 /** Collects the first state of all services, and passes everything on once it is released. */

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { permissionHint } from "../../../lib/sources/nacos/client.ts";
 import { LoginError, readCredentials } from "../../../lib/sources/nacos/login.ts";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { TOKEN_TTL } from "./fake_http.ts";
@@ -104,4 +105,10 @@ Deno.test("nacos login: reads credential files with any line ending, and rejects
     const { message } = await assertRejects(() => read(text), LoginError, reason);
     assert(!message.includes("hunter"));
   }
+});
+
+Deno.test("nacos login: the remedy for the public namespace names the resource of old servers", () => {
+  const target = { credentials: { user: { name: "reader" }, passwordFile: "password" } };
+  const hints = ["public", "shop"].map((namespace) => permissionHint(target, namespace));
+  assertEquals(hints.map((hint) => hint.includes("public:*:*")), [true, false]);
 });
