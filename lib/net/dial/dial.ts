@@ -59,6 +59,8 @@ export interface DialOptions {
 }
 
 export interface DialledStream extends PushStream {
+  /** The IP address of this end of the connection. */
+  readonly localAddress: string | undefined;
   /**
    * Makes a unary call on the stream's connection, for servers that identify a client by it.
    * Rejects with a `CallError` or with the signal's reason. The signal must abort eventually.
@@ -240,7 +242,7 @@ class DialledCall {
       now: this.#options.now,
     });
     const call: DialledStream["call"] = (...args) => unaryCall(this.#client, ...args);
-    this.#opening.resolve(Object.assign(this.#stream, { call }));
+    this.#opening.resolve(Object.assign(this.#stream, { call, localAddress: filter.localAddress }));
   }
 
   #end(status: grpc.StatusObject): void {

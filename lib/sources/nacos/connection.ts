@@ -124,7 +124,7 @@ export class Connection {
     await this.request("ServerCheckRequest");
     const labels = { source: "sdk", module: "naming", AppName: "pinnace" };
     const body = { clientVersion: `Pinnace:v${VERSION}`, labels };
-    void this.#send({ type: "ConnectionSetupRequest", body });
+    void this.#send({ type: "ConnectionSetupRequest", body, clientIp: this.#stream.localAddress });
     const deadline = this.#clock.now() + this.#timeout;
     while (true) {
       try {

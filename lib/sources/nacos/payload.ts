@@ -10,19 +10,22 @@ export interface Payload {
   /** The simple name of a Java class, such as `ServiceListRequest`. */
   readonly type: string;
   readonly body: Body;
+  /** Nacos takes a subscriber's address, which label selectors read, from the set-up request. */
+  readonly clientIp?: string | undefined;
 }
 
 /** The field numbers of `Payload`, its `Metadata`, a map entry and `google.protobuf.Any`. */
-const FIELD = { metadata: 2, body: 3, type: 3, headers: 7, key: 1, value: 2 } as const;
+const FIELD = { metadata: 2, body: 3, type: 3, headers: 7, clientIp: 8, key: 1, value: 2 } as const;
 
 export function encodePayload(
-  { type, body }: Payload,
+  { type, body, clientIp }: Payload,
   headers: Readonly<Record<string, string>> = {},
 ): Uint8Array {
   const writer = new protobuf.Writer();
   const field = (name: keyof typeof FIELD) => writer.uint32(FIELD[name] << 3 | DELIMITED);
   field("metadata").fork();
   field("type").string(type);
+  if (clientIp !== undefined) field("clientIp").string(clientIp);
   for (const [key, value] of Object.entries(headers)) {
     field("headers").fork();
     field("key").string(key);

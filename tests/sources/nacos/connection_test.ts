@@ -18,6 +18,8 @@ for (const version of ["2.0", "2.5", "3"] as const) {
     await until(() => nacos.count("NotifySubscriberResponse") === 1, "the push is answered");
     assertEquals(nacos.received.at(-1)!.body, { resultCode: 200, requestId });
     assertEquals(nacos.http.paths, []);
+    const setUp = nacos.received.find(({ type }) => type === "ConnectionSetupRequest")!;
+    assertEquals(setUp.clientIp, "127.0.0.1");
   });
 }
 

@@ -6,6 +6,7 @@ export interface Envelope {
   readonly type: string;
   // deno-lint-ignore no-explicit-any
   readonly body: Record<string, any>;
+  readonly clientIp?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
@@ -16,7 +17,8 @@ new Root().add(Payload)
   .add(new Type("Any").add(new Field("value", 2, "bytes")))
   .add(
     new Type("Metadata")
-      .add(new Field("type", 3, "string")).add(new MapField("headers", 7, "string", "string")),
+      .add(new Field("type", 3, "string")).add(new MapField("headers", 7, "string", "string"))
+      .add(new Field("clientIp", 8, "string")),
   );
 
 export function pack({ type, body, headers }: Envelope): Buffer {
