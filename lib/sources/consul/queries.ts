@@ -94,6 +94,9 @@ export const NODES: Query<ReadonlyMap<string, number>> = {
 /** The name and index of an instance. Quotes inside JSON strings are escaped, and do not match. */
 const INSTANCE = /"Service":\s*("(?:[^"\\]|\\.)*")[^]*?(?:"ModifyIndex":\s*(\d+)|$)/g;
 
+/** Ends an instance from a peered cluster, which {@link instancesOf} does not return. */
+const IMPORTED = /"PeerName":\s*"[^"]+",\s*"CreateIndex":\s*\d/;
+
 /**
  * The sum of the stamps of each service, by folded name. This route of Consul's UI is the only one
  * that has all instances. It is undocumented, so it only tells which services to read. Its text is
@@ -105,7 +108,8 @@ export const STAMPS: Query<ReadonlyMap<string, number>> = {
   parse(body) {
     if (!body.startsWith("[")) fail();
     const stamps = new Map<string, number>();
-    for (const [, quoted, index] of body.matchAll(INSTANCE)) {
+    for (const [instance, quoted, index] of body.matchAll(INSTANCE)) {
+      if (IMPORTED.test(instance)) continue;
       const id = fold(quoted!.includes("\\") ? name(parseJson(quoted!)) : quoted!.slice(1, -1));
       stamps.set(id, (stamps.get(id) ?? 0) + stampOf(Number(index ?? fail())));
       checkCount(stamps.size);
