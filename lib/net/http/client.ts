@@ -49,6 +49,9 @@ const MAX_JSON = 256 * 1024 * 1024;
 /** The default limit on its values, for commands. They read the status of up to 20,000 peers. */
 const MAX_VALUES = 20_000_000;
 
+/** Maximum size of a response's headers, in bytes. A login proxy's cookies can exceed the default. */
+const MAX_HEADERS = 64 * 1024;
+
 /** The server closed the connection before the first byte of a response. */
 export class NoResponseError extends Error {}
 
@@ -148,7 +151,13 @@ function exchange(
     // The runtime's client never reports a socket that ends before the request is written.
     socket.once("close", closed);
     const request = http.request(
-      { method, path: prefix + pathname + search, headers, createConnection: () => socket },
+      {
+        method,
+        path: prefix + pathname + search,
+        headers,
+        maxHeaderSize: MAX_HEADERS,
+        createConnection: () => socket,
+      },
       resolve,
     );
     const abort = () => request.destroy();
@@ -165,8 +174,19 @@ function explain(error: NodeJS.ErrnoException, tls: HttpConnection["tls"]): Erro
   if (tls !== undefined && error.message.includes("fatal alert")) {
     return tlsError(error, tls);
   }
+  if (error.code === "HPE_HEADER_OVERFLOW") {
+    return new Error(`the headers of the response exceed ${MAX_HEADERS} bytes`);
+  }
+  // The parser accepts folded headers only in a mode that also drops its checks of message framing.
+  if (error.code === "HPE_INVALID_HEADER_TOKEN") {
+    return new Error(
+      "a header of the response is folded over lines or has an invalid character; " +
+        "correct it in the server or its proxy",
+    );
+  }
   if (error.code?.startsWith("HPE_")) {
-    const hint = tls === undefined ? "; if the port uses TLS, use https://" : "";
+    const mayBeTls = tls === undefined && error.code === "HPE_INVALID_CONSTANT";
+    const hint = mayBeTls ? "; if the port uses TLS, use https://" : "";
     return new Error(`the response is not valid HTTP/1.1 (${error.code})${hint}`);
   }
   return error.code === "ECONNRESET" || error.code === "EPIPE"

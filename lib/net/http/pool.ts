@@ -91,6 +91,10 @@ export class HttpPool implements Disposable {
         headers: { ...headers, connection: "keep-alive" },
         signal: closing.signal,
       });
+      // It may have been sent before the request: https://www.rfc-editor.org/rfc/rfc9110#section-15.5.9
+      if (idle !== undefined && response.status === 408) {
+        throw new NoResponseError("the server closed an idle connection (HTTP 408)");
+      }
       return onDisposal(response, (isRead) => {
         signal.removeEventListener("abort", abort);
         const isReusable = isRead && connection.socket.writable && !closing.signal.aborted &&

@@ -34,7 +34,11 @@ const CHECK_PORT = "check that this is the HTTP port of a Consul agent (8500, or
 
 /** The steps and remedies of errors that only the text of Consul or a proxy tells apart. */
 const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string])[] = [
-  [/HTTP request to an HTTPS|sent to HTTPS|HPE_/, "tls", "write https:// in the address"],
+  [
+    /HTTP request to an HTTPS|sent to HTTPS|HPE_INVALID_CONSTANT/,
+    "tls",
+    "write https:// in the address",
+  ],
   [
     /No path to datacenter/i,
     "protocol",

@@ -113,6 +113,9 @@ Deno.test("HTTP client: reports truncated, non-HTTP and non-JSON responses", asy
         "before the response was complete",
       ],
       ["HTTP/1.1 200 OK\r\n\r\n<html>", "not JSON"],
+      ["HTTP/1.1 200 OK\r\na: b\r\n c\r\n\r\n[]", "is folded over lines"],
+      [`HTTP/1.1 200 OK\r\na: ${"b".repeat(70_000)}\r\n\r\n[]`, "exceed 65536 bytes"],
+      ["\x15\x03\x03\x00\x02\x02\x32", "if the port uses TLS"],
       ["220 mail\r\n", "not valid HTTP/1.1"],
       ["", "closed without a response"],
     ] as const

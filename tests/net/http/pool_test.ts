@@ -105,3 +105,20 @@ Deno.test("HTTP pool: sends the body of a DELETE", async () => {
   using response = await pool.open({ method: "DELETE", path: "/", json: '"é"', signal: NEVER });
   assertEquals(await readText(response, 100), '"é"');
 });
+
+Deno.test("HTTP pool: repeats a request after a 408 only on a reused connection", async () => {
+  const statuses = [200, 408, 200, 408, 408];
+  await using peer = await serve((_, response) => response.writeHead(statuses.shift()!).end());
+  using pool = new HttpPool(peer);
+  for (const expected of [200, 200, 408]) {
+    assertEquals((await pool.send(request("/"))).status, expected);
+  }
+  assertEquals([statuses, peer.sockets.length], [[], 3]);
+});
+
+Deno.test("HTTP pool: accepts a header of 20 kB", async () => {
+  const value = "x".repeat(20_000);
+  await using peer = await serve((_, response) => response.setHeader("x-large", value).end());
+  using pool = new HttpPool(peer);
+  assertEquals((await pool.send(request("/"))).header("x-large"), value);
+});
