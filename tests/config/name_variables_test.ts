@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Ajv } from "ajv";
 import { load } from "js-yaml";
 import schema from "../../config.schema.json" with { type: "json" };
+import { expandNames, SERVICE_FIELDS } from "../../lib/config/settings/expand_names.ts";
 import { brief, findingsOf, loaded } from "./kubernetes/cluster_case.ts";
 import { loadKeys } from "./services/load_service.ts";
 
@@ -72,4 +73,13 @@ Deno.test("name variables: a YAML alias of an expanded value stays as written", 
   const { service } =
     loadKeys('name: a${PORT}\nlabels: &l { a: "${PORT}" }\nannotations: *l').loaded;
   assertEquals([service.labels.a, service.annotations.a], ["8080", "${PORT}"]);
+});
+
+Deno.test("name variables: line ends and spaces around a value are dropped", () => {
+  const at = (shop: string) => ({ endpoints: [{ locality: `eu/${shop}/a` }] });
+  for (const value of ["fra\r", "fra\r\n", " fra "]) {
+    assertEquals(expandNames(at("${SHOP}"), SERVICE_FIELDS, () => value).value, at("fra"));
+  }
+  const { problems } = expandNames({ name: "a${SHOP}" }, SERVICE_FIELDS, () => "\r");
+  assertMatch(problems[0]!.message, /SHOP is empty/);
 });

@@ -87,14 +87,16 @@ export function expandNames<T>(
   const problems: Problem[] = [];
   const texts = new Map<string, string>();
   const value = references.length === 0 ? written : unshared(written);
+  // A file of variables with Windows line ends leaves a carriage return in each value.
+  const trimmed: Environment = (name) => environment(name)?.trim();
   for (const { path, field, text } of references) {
     if (!patterns.some((pattern) => pattern?.test(field))) continue;
-    const expanded = expand(text, (name) => environment(name) || undefined);
+    const expanded = expand(text, (name) => trimmed(name) || undefined);
     if (expanded.ok && (hasNames || expanded.text !== "")) {
       setAt(value, path, expanded.text);
       texts.set(pathKey(path), text);
     } else if (!expanded.ok && hasNames) {
-      const isEmpty = expanded.unset !== undefined && environment(expanded.unset) === "";
+      const isEmpty = expanded.unset !== undefined && trimmed(expanded.unset) === "";
       const message = isEmpty
         ? `environment variable ${expanded.unset} is empty`
         : expanded.message;
