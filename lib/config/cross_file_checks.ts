@@ -1,13 +1,14 @@
 /** Runs the checks that span services and objects in all files. */
 import { shortHostDomain } from "../model/full_host.ts";
 import type { Finding } from "../model/finding.ts";
-import type { EntryOutline } from "../model/conversion.ts";
+import type { EntryOutline, ServiceFinding } from "../model/conversion.ts";
+import type { Settings } from "../model/settings.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
 import { cachedConcat } from "./cached_concat.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
-import type { Path } from "./problem.ts";
+import { type Path, warning } from "./problem.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
 import type { Content, SourceFile } from "./source_file.ts";
 import { checkSplitHosts } from "./split_hosts.ts";
@@ -37,6 +38,7 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
     ...found,
     ...settings?.sinks.length ? checkSplitHosts(entries, found) : [],
     ...checkSelectedWorkloads(services, choices),
+    ...settings === undefined ? [] : checkExpectedTunnel(services, settings),
     ...ports.map(({ service, problem }) => ({ service, finding: problem })),
   ];
   if (all.length === 0) return [];
@@ -58,6 +60,23 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
       ...(spec && { path: [...spec, ...within] }),
     };
   });
+}
+
+const NO_TUNNEL = warning(
+  "config/value",
+  ["tunnel"],
+  "`tunnel: true` on a service has no effect, because no sink has a tunnel",
+  "set `tunnel: true` on the receiver's entry in `sinks`",
+);
+
+/** One edit corrects all such services, so only the first is reported. */
+function checkExpectedTunnel(
+  services: readonly ServiceSummary[],
+  { sinks }: Settings,
+): ServiceFinding[] {
+  if (sinks.some(({ tunnel }) => tunnel !== undefined)) return [];
+  const service = services.findIndex(({ expectsTunnel }) => expectsTunnel);
+  return service < 0 ? [] : [{ service, finding: NO_TUNNEL }];
 }
 
 const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [

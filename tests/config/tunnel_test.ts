@@ -92,3 +92,30 @@ services:
   assertMatch(lines[1]!, /:5:\d+: error: default\/wild: .*resolution NONE/);
   assertMatch(stdout, /the folder has no client certificate/);
 });
+
+Deno.test("tunnel keys: one that has no effect gets a warning", async () => {
+  await using folder = await TempFolder.create();
+  const warningsOf = async (text: string) =>
+    readConfig(await folder.write("a.yaml", text)).findings
+      .filter(({ rule }) => rule === "config/value").map(formatFinding).join("\n");
+  const service = (keys: string) =>
+    `services: [{ name: a, ports: 80/HTTP, endpoints: 10.0.0.1, ${keys} }]\n`;
+  const manifest = (keys: string) =>
+    "{ apiVersion: networking.istio.io/v1, kind: WorkloadEntry, spec: { address: 10.0.0.1 }, " +
+    `metadata: { name: a, ${keys} } }`;
+
+  const expecting = service("tunnel: true");
+  assertMatch(await warningsOf(expecting + sink("tls: tls")), /:1:\d+: warning: .*no sink has a/);
+  assertEquals(await warningsOf(expecting + sink("tls: tls, tunnel: true")), "");
+  const mistakes = [
+    'labels: { pinnace-tunnel: "false" }',
+    'annotations: { pinnace/tunnel: "false" }',
+    'annotations: { pinnace.io/tunnel: "false" }',
+  ];
+  for (const form of [service, manifest]) {
+    assertEquals(await warningsOf(form('annotations: { pinnace-tunnel: "false" }')), "");
+    for (const keys of mistakes) {
+      assertMatch(await warningsOf(form(keys)), /:1:\d+: warning: .*no effect on the tunnel/);
+    }
+  }
+});

@@ -10,7 +10,11 @@ import { recordResource } from "./records.ts";
 /** The fields that checks across services read. */
 export type ServiceSummary =
   & ServiceOutline
-  & Pick<Service, "labels" | "resolution" | "subsets" | "workloadSelector" | "healthCheck">;
+  & Pick<Service, "labels" | "resolution" | "subsets" | "workloadSelector" | "healthCheck">
+  & {
+    /** The file says `tunnel: true`. That is the default, so the record does not keep it. */
+    readonly expectsTunnel?: true;
+  };
 
 const decoder = new TextDecoder();
 
@@ -33,12 +37,13 @@ export class LoadedService {
     record: ServiceRecord,
     resources: readonly GeneratedResource[],
     warnings: readonly (Problem | Finding)[],
+    expectsTunnel = false,
   ) {
     this.name = resources[0]!.resource.name;
     this.file = record.file;
     this.record = recordResource(this.name, record);
     // From the decoded copy, because parsed strings retain the text of their whole file.
-    this.summary = summaryOf(this.service);
+    this.summary = summaryOf(this.service, expectsTunnel);
     this.resources = compact(resources);
     this.warnings = compact(warnings);
   }
@@ -50,11 +55,12 @@ export class LoadedService {
 
   withWarnings(warnings: readonly (Problem | Finding)[]): LoadedService {
     if (warnings.length === 0 && this.warnings.length === 0) return this;
-    return new LoadedService({ file: this.file, service: this.service }, this.resources, warnings);
+    const record = { file: this.file, service: this.service };
+    return new LoadedService(record, this.resources, warnings, this.summary.expectsTunnel);
   }
 }
 
-function summaryOf(service: Service): ServiceSummary {
+function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
   const { subsets, split, failover, workloadSelector, healthCheck } = service;
   return {
     name: service.name,
@@ -71,6 +77,7 @@ function summaryOf(service: Service): ServiceSummary {
     ...(failover && { failover }),
     ...(workloadSelector && { workloadSelector }),
     ...(healthCheck && { healthCheck: shared(healthCheck) }),
+    ...(expectsTunnel && { expectsTunnel }),
   };
 }
 

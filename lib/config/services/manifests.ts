@@ -23,7 +23,7 @@ import { sourceKey } from "../yaml/source_key.ts";
 import { withManifestVariables } from "./literal_variables.ts";
 import { expandNames, MANIFEST_FIELDS } from "../settings/expand_names.ts";
 import type { Environment } from "../settings/expand.ts";
-import { checkTunnelAnnotation } from "./tunnel_annotation.ts";
+import { checkTunnelAnnotation, checkTunnelLookalikes } from "./tunnel_annotation.ts";
 import { recordResource } from "./records.ts";
 
 /** A valid object, ready to publish. */
@@ -202,9 +202,8 @@ export function loadManifest(
     domain,
   });
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
-  const problems = checkTunnelAnnotation((object["metadata"] as Document)["annotations"], [
-    "metadata",
-  ]);
+  const metadata = object["metadata"] as Document;
+  const problems = checkTunnelAnnotation(metadata["annotations"], ["metadata"]);
   if (problems.length > 0) return { problems, subject: name };
   const record: ManifestRecord = { file, object: withoutClusterFields(object, name) };
   return {
@@ -215,7 +214,7 @@ export function loadManifest(
     record: recordResource(`${kind} ${name}`, record),
     hosts,
     ...(outline === undefined ? {} : { outline }),
-    warnings: findings,
+    warnings: [...findings, ...checkTunnelLookalikes(metadata, ["metadata"])],
   };
 }
 

@@ -14,7 +14,7 @@ import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
 import { TUNNEL_ANNOTATION } from "../../model/tunnel.ts";
-import { checkTunnelAnnotation } from "./tunnel_annotation.ts";
+import { checkTunnelAnnotation, checkTunnelLookalikes } from "./tunnel_annotation.ts";
 
 /** Replaces an address that has an error, so that it neither selects DNS nor is shown again. */
 const REFUSED_ADDRESS = "";
@@ -32,6 +32,7 @@ export function normaliseService(
   environment: Environment = processEnvironment,
 ): Normalised {
   const problems = checkTunnelAnnotation(input.annotations, []);
+  problems.push(...checkTunnelLookalikes(input, []));
   const { name } = input;
   const namespace = input.namespace ?? defaults.namespace;
   const hosts = input.hosts ?? [`${name}.${namespace}.${defaults.domain}`];

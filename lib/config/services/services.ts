@@ -104,7 +104,7 @@ function readWritten(written: unknown, context: ServicesContext): LoadedService 
   if (all.every(({ severity }) => severity !== "error")) {
     all.push(...likelyMistakes(input, service));
   }
-  return toLoaded(service, context.file, resources, all);
+  return toLoaded(service, context.file, resources, all, input.tunnel);
 }
 
 /**
@@ -146,10 +146,11 @@ function toLoaded(
   file: string,
   resources: readonly GeneratedResource[],
   problems: readonly (Problem | Finding)[],
+  expectsTunnel = false,
 ): LoadedService | Rejected {
   const name = `${service.namespace}/${service.name}`;
   if (resources.length === 0 || problems.some(({ severity }) => severity === "error")) {
     return { problems, about: { subject: name } };
   }
-  return new LoadedService({ file, service }, resources, problems);
+  return new LoadedService({ file, service }, resources, problems, expectsTunnel);
 }
