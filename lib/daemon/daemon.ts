@@ -272,8 +272,7 @@ export class Daemon implements AsyncDisposable {
    * and with an AbortError if disposed during startup.
    */
   async start(): Promise<void> {
-    await this.#restore();
-    this.#isRestored = true;
+    await this.#serveFromStore();
     await this.#files.first();
     await this.#configState.flush();
     await this.#publisher.idle();
@@ -292,8 +291,23 @@ export class Daemon implements AsyncDisposable {
     this.#started = true;
   }
 
-  /** Restores the store. Its ports, sinks and credentials are used only if the files are unchanged. */
-  async #restore(): Promise<void> {
+  /** Resolves when the files should be loaded. */
+  async #serveFromStore(): Promise<void> {
+    const served = await this.#restore();
+    this.#isRestored = true;
+    if (!served || !this.#discovery.expectsClients || !this.#configState.mayDeferLoad) return;
+    await this.#files.defer({
+      settings: served.settings,
+      isUnchanged: () => this.#configState.isUnchanged(served),
+      isServingClients: () => this.#discovery.isBusy,
+    });
+  }
+
+  /**
+   * Restores the store, and returns its snapshot if that is served. Its ports, sinks and credentials
+   * are used only if the files are unchanged.
+   */
+  async #restore(): Promise<Snapshot | undefined> {
     await Promise.all([this.#rollouts.rollout.restore(), this.#live.restore()]);
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);
@@ -305,13 +319,15 @@ export class Daemon implements AsyncDisposable {
     // A push may have been ACKed before any snapshot included it. Publish it before serving, so
     // that no peer sees older data.
     await this.#publisher.idle();
-    if (stored === undefined || !this.#configState.isUnchanged(stored.snapshot)) return;
+    if (stored === undefined || !this.#configState.isUnchanged(stored.snapshot)) return undefined;
     // A port that cannot be opened is retried after the first load.
     try {
       await this.#apply(stored.snapshot.settings);
+      return stored.snapshot;
     } catch (error) {
       if (!(error instanceof ListenError || error instanceof AdminListenError)) throw error;
       this.#log.logger("listener").warn(error.message);
+      return undefined;
     }
   }
 

@@ -63,6 +63,19 @@ export class DiscoveryServer implements AsyncDisposable {
     return this.#listeners.connections;
   }
 
+  /** Whether clients that need a view are likely to return after this restart. */
+  get expectsClients(): boolean {
+    return this.#prepared.expectsClients;
+  }
+
+  /** Whether a view is being built, or a client is still taking a response. */
+  get isBusy(): boolean {
+    return this.#prepared.isBuilding ||
+      this.sessions.list().some(({ desired, oldestUnacked }) =>
+        desired === undefined || oldestUnacked !== undefined
+      );
+  }
+
   /** Returns the findings from building client views. */
   findings(): readonly Finding[] {
     return this.#viewManager.findings();

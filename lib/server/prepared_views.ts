@@ -29,6 +29,7 @@ export class PreparedViews implements Disposable {
   /** The views of the previous run, until they expire. */
   #earlier: readonly UsedView[] = [];
   #loading: Promise<void> | undefined;
+  #isBuilding = false;
 
   constructor(options: PreparedViewsOptions) {
     this.#options = options;
@@ -37,6 +38,15 @@ export class PreparedViews implements Disposable {
   /** Reads the stored views and starts to build them. Later calls do nothing. */
   start(): Promise<void> {
     return this.#loading ??= this.#load();
+  }
+
+  /** Whether the previous run had clients that need a view. */
+  get expectsClients(): boolean {
+    return this.#earlier.length > 0;
+  }
+
+  get isBuilding(): boolean {
+    return this.#isBuilding;
   }
 
   record(view: UsedView): void {
@@ -73,9 +83,8 @@ export class PreparedViews implements Disposable {
 
   /** Builds one view at a time, so that a client of another view waits little. */
   #prepare(): void {
-    for (const view of this.#unused()) {
-      if (this.#stop.signal.aborted || !this.#options.sessions.prepare(view)) return;
-    }
+    if (this.#stop.signal.aborted) return;
+    this.#isBuilding = !this.#unused().every((view) => this.#options.sessions.prepare(view));
   }
 
   #unused(): UsedView[] {

@@ -31,8 +31,19 @@ export interface ConfigRecord {
   readonly namespaces?: readonly string[];
   /** The instance name that the server of each `xds://` source last gave. */
   readonly servers?: Readonly<Record<string, string>>;
-  /** Hashes from the last error-free load: main files, all files and the published result. */
-  readonly loaded?: { readonly main: string; readonly all: string; readonly published: string };
+  readonly loaded?: CleanLoad;
+}
+
+/** The last error-free load. Every release replaces it as a whole. */
+interface CleanLoad {
+  /** The hashes of the main files, of all files and of the published result. */
+  readonly main: string;
+  readonly all: string;
+  readonly published: string;
+  /** The version of Pinnace. Absent up to 0.3.0. */
+  readonly release?: string;
+  /** The environment variables that it read. Absent if the next start must load at once. */
+  readonly variables?: { readonly names: readonly string[]; readonly checksum: string };
 }
 
 export interface StoredConfigRecord extends ConfigRecord {

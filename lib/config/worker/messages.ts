@@ -5,6 +5,7 @@ import type { CollectionChange } from "../../model/change.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Settings } from "../../model/settings.ts";
 import type { ConfigDigest } from "../files/digest.ts";
+import type { UsedVariables } from "../settings/used_variables.ts";
 import type { Events } from "../watch/watch_messages.ts";
 
 export type WorkerRequest =
@@ -63,6 +64,7 @@ export interface DigestResult {
   /** Id of the load that read the files. */
   readonly load: number;
   readonly digest: ConfigDigest;
+  readonly variables: UsedVariables | undefined;
 }
 
 /** Asks whether anything has changed since the last load. */

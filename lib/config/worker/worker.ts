@@ -1,6 +1,7 @@
 /** The worker's side of configuration loading. Handles requests and replies with the changes. */
 import type { Converter } from "../converter.ts";
 import type { Environment } from "../settings/expand.ts";
+import { VariableRecorder } from "../settings/used_variables.ts";
 import { ConfigReader } from "../load.ts";
 import type { LoadRequest, LoadResult, WorkerReply, WorkerRequest } from "./messages.ts";
 import { WriteTracker } from "../watch/write_tracker.ts";
@@ -32,12 +33,14 @@ export function startWorker(scope: WorkerScope, options: WorkerOptions): void {
 class LoadWorker {
   readonly #scope: WorkerScope;
   readonly #options: WorkerOptions;
+  readonly #variables: VariableRecorder;
   #reader: ConfigReader | undefined;
   #latest = -1;
 
   constructor(scope: WorkerScope, options: WorkerOptions) {
     this.#scope = scope;
-    this.#options = options;
+    this.#variables = new VariableRecorder(options.environment);
+    this.#options = { ...options, environment: this.#variables.read };
   }
 
   handle(request: WorkerRequest): void {
@@ -68,7 +71,12 @@ class LoadWorker {
         return reply({ kind: "probed", id, changed: changed ?? true });
       }
       case "digest":
-        return reply({ ...request, load: this.#latest, digest: reader!.digest() });
+        return reply({
+          ...request,
+          load: this.#latest,
+          digest: reader!.digest(),
+          variables: this.#variables.used(),
+        });
     }
   }
 

@@ -1,6 +1,7 @@
 /** Watches the config files, reloads them in a worker, updates the publisher and logs findings. */
 import { spawnWorker } from "../../base/spawn_worker.ts";
 import type { ConfigDigest } from "../../config/files/digest.ts";
+import { findWatched } from "../../config/files/layout.ts";
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
 import { watchFirstHere } from "../../config/watch/first_watch.ts";
@@ -12,6 +13,7 @@ import { monotonicClock } from "../../base/clock.ts";
 import type { Publisher } from "../../publish/publisher.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import { logLoad, logUnfinished } from "../telemetry/load_log.ts";
+import { waitForClients } from "./deferred_load.ts";
 import { Reloader, type ReloadState } from "./reloader.ts";
 import type { WorkerRole } from "../worker.ts";
 
@@ -44,6 +46,15 @@ export type DiskState =
   | { readonly kind: "starting" | "changed" | "unfinished" | "broken" }
   | { readonly kind: "loaded"; readonly digest: ConfigDigest };
 
+/** The conditions under which the first load waits. */
+export interface Deferral {
+  /** The settings of the stored snapshot. */
+  readonly settings: Settings;
+  /** Whether the files still match that snapshot. It reads them all. */
+  readonly isUnchanged: () => boolean;
+  readonly isServingClients: () => boolean;
+}
+
 /** Used until the configuration provides its own values. */
 const INITIAL_WATCH_TIMES: WatchTimes = { quiet: 100, max: 1000, poll: 5000 };
 
@@ -60,11 +71,12 @@ export class ConfigFollower implements AsyncDisposable {
   readonly #reloader: Reloader;
   readonly #watcher: ConfigWatcher;
   readonly #findings: FindingLog;
-  /** Cancels the wait for unfinished files. */
+  /** Cancels the wait for unfinished files, or for clients. */
   #waiting = new AbortController();
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
+  #deferral: Deferral | undefined;
   /** The time of the last load that found a change. */
   #changedAt = -Infinity;
   #comparing: Promise<unknown> = Promise.resolve();
@@ -102,7 +114,7 @@ export class ConfigFollower implements AsyncDisposable {
         const loading = this.#reloader.reloadEarly(since, events, confirm);
         return await this.#reportFailure(loading) ?? false;
       },
-      probe: (isPoll) => this.#loader.probe({ isPoll }),
+      probe: (isPoll) => this.#probe(isPoll),
       watchFs: mayWatchHere ? watchFirstHere({ inWorker }) : inWorker,
       onError: (error) => {
         const fields = { error: explain(error) };
@@ -114,6 +126,16 @@ export class ConfigFollower implements AsyncDisposable {
   /** The result of the last load. */
   get state(): ReloadState | undefined {
     return this.#reloader.state;
+  }
+
+  /** Waits for returning clients before {@link first}. A change or a reload loads at once. */
+  async defer(deferral: Deferral): Promise<void> {
+    const { include, push: { quiet, max }, watch: { poll } } = deferral.settings;
+    this.#deferral = deferral;
+    this.#options.log.logger("config").info("unchanged; serving clients before loading the files");
+    this.#watcher.update(findWatched(this.#options.config, include), { quiet, max, poll });
+    await waitForClients(deferral.isServingClients, monotonicClock, this.#waiting.signal);
+    this.#deferral = undefined;
   }
 
   /**
@@ -172,6 +194,12 @@ export class ConfigFollower implements AsyncDisposable {
       if (!isShutdown) logger.error("loading failed", { error: explain(error) });
       return undefined;
     }
+  }
+
+  async #probe(isPoll: boolean): Promise<boolean> {
+    if (this.#deferral === undefined) return await this.#loader.probe({ isPoll });
+    // The loader has nothing to compare yet, and the deferred load does the work of a poll.
+    return !isPoll && !this.#deferral.isUnchanged();
   }
 
   async #compare(): Promise<DiskState> {

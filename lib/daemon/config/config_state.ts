@@ -1,6 +1,8 @@
 /** Tracks whether the local configuration is complete or held, and updates {@link ConfigRecord}. */
 import { relative } from "node:path";
 import { readDigest } from "../../config/files/digest.ts";
+import { haveSameValues } from "../../config/settings/used_variables.ts";
+import { VERSION } from "../../base/version.ts";
 import type { DigestResult, LoadResult } from "../../config/worker/messages.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { plainCommand } from "../../base/shell.ts";
@@ -58,6 +60,8 @@ export class ConfigState implements AsyncDisposable {
   readonly #since = monotonicClock.now();
   /** Id of the last load, if it used every file as read. */
   #cleanLoad: number | undefined;
+  /** The settings of the last load that had any. */
+  #settings: LoadResult["settings"];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(options: ConfigStateOptions) {
@@ -164,8 +168,16 @@ export class ConfigState implements AsyncDisposable {
       loaded.all === readDigest(this.#options.config, stored.settings.include)?.all;
   }
 
+  /** Whether a load of unchanged files would have the stored result, and nothing waits for it. */
+  get mayDeferLoad(): boolean {
+    const { loaded, held, outdated } = this.#record;
+    if (held || outdated || loaded?.variables === undefined) return false;
+    return loaded.release === VERSION && haveSameValues(loaded.variables);
+  }
+
   /** Called after the publisher has applied a load. */
-  loaded({ id, ok, usable, lacking, unfinished }: LoadResult): void {
+  loaded({ id, ok, usable, lacking, unfinished, settings }: LoadResult): void {
+    this.#settings = settings ?? this.#settings;
     this.#cleanLoad = ok && unfinished === undefined ? id : undefined;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => void this.flush(), HASH_AFTER);
@@ -194,7 +206,13 @@ export class ConfigState implements AsyncDisposable {
     await this.#updateFlags();
     if (hashed === undefined || hashed.load !== this.#cleanLoad || !cache.current) return;
     const published = localHash(cache.current.snapshot);
-    await this.#update({ loaded: { ...hashed.digest, published } });
+    // Access rules follow the files even if the snapshot does not, so they must not be deferred.
+    const isPublished =
+      canonicalJson(this.#settings) === canonicalJson(cache.current.snapshot.settings);
+    const variables = isPublished ? hashed.variables : undefined;
+    await this.#update({
+      loaded: { ...hashed.digest, published, release: VERSION, ...(variables && { variables }) },
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

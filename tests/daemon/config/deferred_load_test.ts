@@ -1,0 +1,87 @@
+import { assert, assertEquals, assertFalse } from "@std/assert";
+import { haveSameValues, VariableRecorder } from "../../../lib/config/settings/used_variables.ts";
+import { waitForClients } from "../../../lib/daemon/config/deferred_load.ts";
+import { ConfigRecordStore, readConfigRecord } from "../../../lib/store/config_record.ts";
+import { disk } from "../../../lib/store/file_system.ts";
+import { FakeClock } from "../../base/fake_clock.ts";
+import { pinnace } from "../../cli/command.ts";
+import { processLaunch } from "../../program.ts";
+import { fullTest } from "../../scale.ts";
+import { openStream, Peer, PEER_PROTOCOLS } from "../peer.ts";
+import { Running } from "../running.ts";
+
+Deno.test("deferred load: starts when clients are quiet, and after 10 s at the latest", async () => {
+  for (const [busyFor, expected] of [[0, 500], [3000, 3500], [Infinity, 10_000]]) {
+    const clock = new FakeClock();
+    const start = clock.now();
+    const elapsed = () => clock.now() - start;
+    const { signal } = new AbortController();
+    const waited = waitForClients(() => elapsed() <= busyFor, clock, signal).then(elapsed);
+    await clock.advance(20_000);
+    assertEquals(await waited, expected);
+  }
+});
+
+Deno.test("deferred load: only the variables that were read count, also unset ones", () => {
+  const from = (values) => (name) => values[name];
+  const recorder = new VariableRecorder(from({ A: "secret" }));
+  assertEquals([recorder.read("A"), recorder.read("B")], ["secret", undefined]);
+  const used = recorder.used();
+  assert(haveSameValues(used, from({ A: "secret", C: "other" })));
+  for (const values of [{}, { A: "new" }, { A: "secret", B: "" }, { B: "secret" }]) {
+    assertFalse(haveSameValues(used, from(values)));
+  }
+  for (let at = 0; at < 1000; at++) recorder.read(`VARIABLE_${at}`);
+  assertEquals(recorder.used(), undefined);
+});
+
+const configWith = (address) =>
+  `services: [{ name: web, ports: [80/HTTP], endpoints: ["${address}"] }]\n`;
+
+function launchWith(BACKEND) {
+  const launch = processLaunch();
+  return { ...launch, env: { ...launch.env, BACKEND } };
+}
+
+/** Returns whether the next start defers its load. */
+async function restart(edge, whileStopped = () => {}) {
+  await edge.end("SIGTERM");
+  await whileStopped();
+  await edge.run();
+  await edge.logged(/snapshots are kept/);
+  return edge.process.text.some((line) => line.includes("serving clients before loading"));
+}
+
+async function expectBackend(edge, address) {
+  using peer = await Peer.open(edge.address, PEER_PROTOCOLS.sotw);
+  await peer.holds({ "default/web": [address] });
+}
+
+fullTest("deferred load: needs the same files, variables and release", async () => {
+  await using edge = await Running.start(launchWith("127.0.0.1"), configWith("${BACKEND}"));
+  assertEquals((await pinnace("probe", edge.address, "--as", "envoy")).code, 0);
+  assert(await restart(edge));
+
+  edge.launcher = launchWith("127.0.0.2");
+  assertFalse(await restart(edge));
+  await expectBackend(edge, "127.0.0.2");
+
+  assertFalse(await restart(edge, () => edge.write(configWith("127.0.0.3"))));
+
+  const setRelease = async () => {
+    const record = await readConfigRecord(edge.store, disk);
+    const id = JSON.stringify({ ...record, loaded: { ...record.loaded, release: "0.0.1" } });
+    const { signal } = new AbortController();
+    await new ConfigRecordStore(edge.store, disk, () => Promise.resolve()).save({ id }, { signal });
+  };
+  assertFalse(await restart(edge, setRelease));
+
+  // A stream without a request keeps the load waiting, until the edit.
+  await edge.end("SIGTERM");
+  await edge.run();
+  const silent = await openStream(edge.address, PEER_PROTOCOLS.sotw.path);
+  await edge.logged(/serving clients before loading/);
+  await edge.write(configWith("127.0.0.4"));
+  await expectBackend(edge, "127.0.0.4");
+  silent.end();
+});
