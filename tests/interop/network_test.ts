@@ -144,8 +144,7 @@ Deno.test("network: 10,000 services sync over slow links and through proxies", a
       step(`${name}: resumes after a cut`, async () => {
         const first = link.bytes;
         await holds(peer, COUNT + 1);
-        // On busy cores, a dial over a far link can exceed its 5 s once.
-        assert(link.connections <= 3, `${link.connections} connections`);
+        assertEquals(link.connections, 2);
         assert(link.bytes - first < first / 10, "only digests and the difference are sent");
       })
     ),
