@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { fileURLToPath } from "node:url";
@@ -12,6 +11,7 @@ import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { growthChart } from "./chart.ts";
 import { FIGURES, type Figures, rounded, SIZE_FIGURES, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
+import { describeMachine } from "./machine.ts";
 import { PAGES, withTables } from "./pages.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
 import { buildPrograms, tidyAtSignals } from "./programs.ts";
@@ -22,8 +22,6 @@ import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
 const CHART = fileURLToPath(new URL("../docs/performance.svg", import.meta.url));
-const MACHINE = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}, ` +
-  `Deno ${Deno.version.deno}`;
 
 const DEFAULT_RUNS = 5;
 const QUICK_RUNS = 3;
@@ -70,10 +68,18 @@ async function measure(
     all.map(({ who: contender, got: samples }) => [contender, spreadsOf(samples)]),
   );
   return {
-    machine: MACHINE,
+    machine: describeMachine(),
     measured,
     verdicts: workload.targets.map((one) => checkTarget(one, measured)),
   };
+}
+
+/** Leaves out the contenders with which only times are compared. */
+function withSizesOnly(workload: Workload): Workload {
+  const targets = workload.targets.filter(({ figure }) => SIZE_FIGURES.has(figure));
+  const needed = new Set([PINNACE, ...targets.flatMap(({ of = [] }) => of)]);
+  const contenders = Object.entries(workload.contenders).filter(([name]) => needed.has(name));
+  return { ...workload, targets, contenders: Object.fromEntries(contenders) };
 }
 
 /** Returns false if the median of a figure is over 1.5 times the committed one. */
@@ -89,7 +95,8 @@ async function checkRegressions(
     const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
       sizes ? SIZE_FIGURES.has(figure) : figure !== "file"
     );
-    const measured = await measure(name, WORKLOADS[name]!, context, sizes ? 1 : QUICK_RUNS);
+    const workload = sizes ? withSizesOnly(WORKLOADS[name]!) : WORKLOADS[name]!;
+    const measured = await measure(name, workload, context, sizes ? 1 : QUICK_RUNS);
     for (const { figure, value, committed, ok } of compare(verdicts, measured.verdicts)) {
       counts[ok ? "passed" : "failed"]++;
       print(
@@ -136,8 +143,7 @@ async function runWorkloads(
 
 function defaultWorkloads({ quick, sizes }: Flags): readonly string[] {
   if (!quick) return Object.keys(WORKLOADS);
-  const hasSize = (name: string) =>
-    WORKLOADS[name]!.targets.some(({ figure }) => SIZE_FIGURES.has(figure));
+  const hasSize = (name: string) => withSizesOnly(WORKLOADS[name]!).targets.length > 0;
   return sizes ? QUICK.filter(hasSize) : QUICK;
 }
 

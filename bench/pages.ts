@@ -27,7 +27,6 @@ const ALONE: Selection = {
   consul: ["joined"],
 };
 
-/** Omits the first snapshots of `envoy` and `named`, because real clients need more than endpoints. */
 const COMPARED: Selection = {
   "ready-1000": ["envoyReady", "envoyRestarted", "peak"],
   "ready-10000": ["envoyReady", "envoyRestarted", "peak"],
@@ -35,8 +34,9 @@ const COMPARED: Selection = {
   delta: ["publish"],
   connections: ["publish", "cold"],
   mtls: ["publish", "connect", "cold"],
-  envoy: ["publish"],
-  named: ["publish"],
+  envoy: ["publish", "cold"],
+  grpc: ["cold"],
+  named: ["publish", "cold", "restarted"],
   kubernetes: ["first", "edit"],
 };
 

@@ -205,3 +205,16 @@ export function usualService(number: number, revision: number): string {
       - { address: 10.${net}, labels: { version: v1 } }
       - { address: ${11 + revision}.${net}, labels: { version: v1 } }`;
 }
+
+/** Returns a service on one line. Its endpoints have their own ports, so it is about 350 bytes. */
+export function flowService(number: number, revision: number): string {
+  const name = `svc-${String(number).padStart(5, "0")}`;
+  const net = `${number >> 8}.${number & 255}`;
+  const ports = `{ http-80: ${8000 + revision}, grpc-9090: 9090 }`;
+  const endpoints = [1, 2].map((host) =>
+    `{ address: 10.${net}.${host}, ports: ${ports}, labels: { version: v1 } }`
+  );
+  return `\n  - { name: ${name}, namespace: ${NAMESPACE}, hosts: [${name}.edge.example], ` +
+    `addresses: [240.${net}.1], location: MESH_INTERNAL, ports: [80/HTTP, 9090/GRPC], ` +
+    `endpoints: [${endpoints.join(", ")}] }`;
+}

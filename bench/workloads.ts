@@ -21,6 +21,7 @@ import { isolated, type Measurement } from "./live/isolated.ts";
 import { measureNoisy } from "./noisy.ts";
 import {
   type BenchContext,
+  flowService,
   type GeneratedConfig,
   issueCertificates,
   PinnaceServer,
@@ -39,7 +40,7 @@ export const PINNACE = "Pinnace";
 
 const ENVOY = "Envoy";
 const BARE_RELAY = "bare relay in Deno";
-const RELEASED = "Pinnace 0.2.0";
+const RELEASED = "Pinnace 0.3.0";
 const UNCHECKED = "Pinnace without field checks";
 const BARE_CLIENT = "bare client in Deno";
 const KUBECTL = "kubectl";
@@ -118,6 +119,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     ...atMost({ publish: 2 }, ["floor"]),
     ...atMost({ publish: 2 }, ["floor with grpc-go"]),
   ]),
+  "sotw-flow": pushWorkload(
+    "the same with one line for each service, and seven edits",
+    { ...SOTW, changes: 7, serviceYaml: flowService },
+    atMost({ peak: 0.6 }, SNAPSHOT),
+  ),
   "delta": pushWorkload(
     "10,000 entries, 500 delta streams",
     { ...DELTA, streams: 500 },
@@ -160,8 +166,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     atMost({ publish: 1, cpu: 1, cold: 1, restarted: 1 }, LINEAR),
     [DENO],
   ),
-  "ready-1000": envoyStart(1000),
-  "ready-10000": envoyStart(10_000),
+  "ready-1000": envoyStart(1000, 1),
+  "ready-10000": envoyStart(10_000, 0.6),
   "edit": {
     title: "one endpoint edited among 1,000 services",
     contenders: {
@@ -212,9 +218,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     contenders: {
       [PINNACE]: measurePlainEdge,
       [RELEASED]: async (context) =>
-        await measurePlainEdge({ ...context, program: await releasedProgram("0.2.0") }),
+        await measurePlainEdge({ ...context, program: await releasedProgram("0.3.0") }),
     },
-    targets: atMost({ ready: 1.05, memory: 1.05, acked: 1.1 }, [RELEASED]),
+    targets: atMost({ ready: 1, memory: 1, acked: 1.1 }, [RELEASED]),
   },
   "stalled": standalone("10,000 services, 100 clients that never read", measureStalledClients, {
     peak: 350,
@@ -381,7 +387,7 @@ function pushWorkload(
   };
 }
 
-function envoyStart(services: number): Workload {
+function envoyStart(services: number, envoyRestarted: number): Workload {
   return {
     title: `${services.toLocaleString("en")} ServiceEntries in files, one real Envoy`,
     needsEnvoy: true,
@@ -389,7 +395,7 @@ function envoyStart(services: number): Workload {
       [PINNACE]: isolated("pinnaceStart", services),
       istiod: isolated("istiodStart", services),
     },
-    targets: atMost({ envoyReady: 1 / 2, envoyRestarted: 1 / 2, peak: 1 / 2 }, ["istiod"]),
+    targets: atMost({ envoyReady: 1 / 2, envoyRestarted, peak: 1 / 2 }, ["istiod"]),
   };
 }
 
