@@ -10,6 +10,10 @@ import { Cluster } from "./cluster.ts";
 import { runSingleOwner } from "./single_owner.ts";
 import { warningLog } from "./api/warnings.ts";
 
+const BUFFERED = "a watch got no answer, so Pinnace now uses short watches and may notice " +
+  "changes late; if a proxy is in front of the API server, turn off its response buffering " +
+  "(in nginx, `proxy_buffering off`)";
+
 /** Implements `Sink.run` for a single owner. */
 export function run(
   config: KubernetesSinkSettings,
@@ -28,8 +32,10 @@ export async function runConnected(
 ): Promise<void> {
   const { clock, folder } = context;
   const access = await readAccess(config.kubernetes, folder);
-  using client = new ApiClient(access, clock, warningLog(context.log.with({ sink: config.name })));
+  const log = context.log.with({ sink: config.name });
+  using client = new ApiClient(access, clock, warningLog(log));
   using cluster = new Cluster(client, config.kubernetes.namespaces, clock, signal);
+  cluster.resources.onBuffered = () => log.warn(BUFFERED, { server: access.server });
   cluster.repeat(async () => {
     // An unreadable file may be in the middle of a write. The current credentials still work.
     const latest = await readAccess(config.kubernetes, folder).catch(() => client.access);

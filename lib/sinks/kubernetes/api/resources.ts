@@ -96,6 +96,8 @@ interface FailureEvent {
 
 export class Resources {
   readonly client: ApiClient;
+  /** Called once, when a short watch first works where a long one got no answer. */
+  onBuffered: (() => void) | undefined;
   /** The `apiVersion` that worked last, by kind. */
   readonly #served = new Map<string, string>();
   #isBuffered = false;
@@ -253,7 +255,10 @@ export class Resources {
     }
     const short = this.#watchRequest(scope, version, SHORT_WATCH_SECONDS);
     // In the queue, watches that wait for their headers would leave no room for writes.
-    return await this.client.open({ ...short, urgent: true }, signal);
+    const response = await this.client.open({ ...short, urgent: true }, signal);
+    this.onBuffered?.();
+    this.onBuffered = undefined;
+    return response;
   }
 
   #watchRequest(scope: Scope, version: string, seconds: number): ApiRequest {

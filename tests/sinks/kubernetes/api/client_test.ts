@@ -56,6 +56,7 @@ function scripted(
   );
   const abort = new AbortController();
   const { signal } = abort;
+  const resources = new Resources(client);
   return {
     requests,
     tokens,
@@ -65,10 +66,10 @@ function scripted(
     warnings,
     fake,
     client,
+    resources,
     signal,
     get: () => client.call({ path: "/" }, signal),
-    follow: () =>
-      new Resources(client).follow(SCOPE, ({ metadata }) => metadata.name, clock, signal),
+    follow: () => resources.follow(SCOPE, ({ metadata }) => metadata.name, clock, signal),
     async [Symbol.asyncDispose]() {
       abort.abort();
       client[Symbol.dispose]();
@@ -180,6 +181,8 @@ Deno.test("api watch: is short for as long as a proxy withholds its headers", as
   ]);
   const { sleep } = api.clock;
   api.clock.sleep = (ms, signal) => ms === 10_000 ? api.fake.sleep(ms, signal) : sleep(ms, signal);
+  let reports = 0;
+  api.resources.onBuffered = () => reports++;
   const watch = api.follow();
   const listed = watch.next();
   await until(() => api.watchSeconds.length === 1, "the first watch arrives");
@@ -194,6 +197,7 @@ Deno.test("api watch: is short for as long as a proxy withholds its headers", as
   api.clock.now = () => time += 1000;
   assertEquals((await watch.next()).value, { type: "changed", object: "b" });
   assertEquals(api.watchSeconds.slice(3), ["2", "25"]);
+  assertEquals(reports, 1);
 });
 
 Deno.test("api client: a write may take a minute, and its timeout is no outage", async () => {
