@@ -13,7 +13,7 @@ import type { HttpRoute } from "../../../net/http/route.ts";
 import { requireUsablePair } from "./certificates.ts";
 import { ApiError, type Outage, OutageError } from "./errors.ts";
 import type { ClusterAccess, Credential } from "./kubeconfig.ts";
-import { outageOf, routeOf } from "./route.ts";
+import { outageOf, routeOf, withAllProxyRemedy } from "./route.ts";
 import { Replies } from "./replies.ts";
 import { MAPPING, type Shape } from "./reply_shapes.ts";
 
@@ -178,7 +178,7 @@ export class ApiClient implements Disposable {
       const reason = `no response within ${timeout / 1000} s`;
       return isWrite
         ? new ApiError(TIMED_OUT, reason)
-        : new OutageError(this.access.server, { reason });
+        : new OutageError(this.access.server, withAllProxyRemedy<Outage>({ reason }, this.access));
     });
     let response: HttpResponse;
     try {
@@ -192,7 +192,7 @@ export class ApiClient implements Disposable {
       });
     } catch (error) {
       deadline.signal.throwIfAborted();
-      return outageOf(error, this.#route);
+      return withAllProxyRemedy(outageOf(error, this.#route), this.access);
     }
     stack.use(response);
     if (issued && response.status === 401) this.access.plugin?.discard(issued);

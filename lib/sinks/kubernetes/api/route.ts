@@ -71,6 +71,22 @@ export function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | unde
   throw new KubeconfigError("the kubeconfig's proxy-url must be an http, https or socks5 URL");
 }
 
+/** Adds to the remedy of a failed connection, if `ALL_PROXY` names a proxy that was not used. */
+export function withAllProxyRemedy<Failure extends Pick<Outage, "remedy">>(
+  failure: Failure,
+  access: ClusterAccess,
+): Failure {
+  if (access.proxyUrl !== undefined) return failure;
+  const choice = requestProxy(new URL(access.server));
+  if (!choice.ok || JSON.stringify(choice.proxy) === JSON.stringify(proxyOf(access))) {
+    return failure;
+  }
+  const variable = access.server.startsWith("http:") ? "HTTP_PROXY" : "HTTPS_PROXY";
+  const hint = "ALL_PROXY does not apply to Kubernetes: if the server is behind that proxy, " +
+    `put its URL in ${variable} or in \`proxy-url\` of the kubeconfig`;
+  return { ...failure, remedy: failure.remedy ? `${hint}; otherwise ${failure.remedy}` : hint };
+}
+
 /** kubectl ignores that variable: https://pkg.go.dev/net/http#ProxyFromEnvironment */
 function withoutAllProxy(name: string): string | undefined {
   return name.toUpperCase() === "ALL_PROXY" ? undefined : processEnvironment(name);

@@ -7,7 +7,7 @@ import { connectFailure, lookUp, within } from "../../../plugin/diagnosis/networ
 import { type DiagnosisContext, failed, ok, type Step } from "../../../plugin/diagnosis/step.ts";
 import { type ApiRequest, TIMEOUT } from "../api/client.ts";
 import { hasStatus, OutageError } from "../api/errors.ts";
-import { CHECK_SERVER, proxyOf } from "../api/route.ts";
+import { CHECK_SERVER, proxyOf, withAllProxyRemedy } from "../api/route.ts";
 import type { ClusterAccess } from "../api/kubeconfig.ts";
 import { TimeoutError } from "../../../net/connect_error.ts";
 
@@ -25,7 +25,7 @@ export async function connectionSteps(
   const proxy = proxyOf(access);
   const { host, port } = proxy ?? server;
   const dns = await lookUp(host, proxy ? "the proxy URL" : "`server` of the kubeconfig", context);
-  if (dns.step.status === "failed") return [dns.step];
+  if (dns.step.status === "failed") return [withAllProxyRemedy(dns.step, access)];
   const [first, address] = [formatHostPort(host, port), formatHostPort(server.host, server.port)];
   const path = [
     dns.step,
@@ -43,7 +43,8 @@ export async function connectionSteps(
     if (failure === undefined || failure.step === "tcp") {
       const unreachable = await tryConnect({ host, port }, context);
       if (unreachable !== undefined) {
-        return [dns.step, connectFailure(proxy ? "proxy" : "tcp", first, unreachable)];
+        const step = connectFailure(proxy ? "proxy" : "tcp", first, unreachable);
+        return [dns.step, withAllProxyRemedy(step, access)];
       }
     }
     if (failure === undefined) {
@@ -52,7 +53,7 @@ export async function connectionSteps(
         errorMessage(error),
         `the port stays silent: ${CHECK_SERVER}`,
       );
-      return [...path.filter(({ step }) => step !== "tls"), silent];
+      return [...path.filter(({ step }) => step !== "tls"), withAllProxyRemedy(silent, access)];
     }
     const at = path.findIndex(({ step }) => step === failure.step);
     return [...path.slice(0, at < 0 ? undefined : at), failure];

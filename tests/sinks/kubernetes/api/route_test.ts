@@ -4,7 +4,9 @@ import net from "node:net";
 import { ApiClient } from "../../../../lib/sinks/kubernetes/api/client.ts";
 import { OutageError } from "../../../../lib/sinks/kubernetes/api/errors.ts";
 import { KubeconfigError } from "../../../../lib/sinks/kubernetes/api/kubeconfig.ts";
-import { proxyOf } from "../../../../lib/sinks/kubernetes/api/route.ts";
+import { proxyOf, withAllProxyRemedy } from "../../../../lib/sinks/kubernetes/api/route.ts";
+import { connectionSteps } from "../../../../lib/sinks/kubernetes/diagnose/connection.ts";
+import { FakeClock } from "../../../base/fake_clock.ts";
 import { folder } from "../../../cli/command.ts";
 import { HttpPeer, relay } from "../../../net/http_peer.ts";
 import { until } from "../../../net/sockets.ts";
@@ -99,4 +101,25 @@ Deno.test("api route: ignores ALL_PROXY, as kubectl does", () => {
   assertEquals(proxyOf(access), undefined);
   variables.set("HTTPS_PROXY", "http://secure");
   assertEquals(proxyOf(access)?.host, "secure");
+});
+
+Deno.test("api route: a failure names ALL_PROXY only if it would have changed the route", async () => {
+  const variables = new Map([["all_proxy", "socks5://user:SECRET@all"]]);
+  using _ = stub(Deno.env, "get", (name: string) => variables.get(name));
+  const access = { server: "https://cluster.example.org", namespace: "" };
+  const remedy = /^(?!.*SECRET).*ALL_PROXY does not apply.*HTTPS_PROXY or in `proxy-url`/;
+  const context = { clock: new FakeClock(), resolve: () => Promise.reject(new Error("ENOTFOUND")) };
+  const [dns] = await connectionSteps(access, () => Promise.reject(), context);
+  assertMatch(dns.remedy, remedy);
+
+  await using proxy = await HttpPeer.start({ respond: (socket) => socket.destroy() });
+  variables.set("HTTPS_PROXY", `http://127.0.0.1:${proxy.port}`);
+  assertMatch((await assertRejects(() => call(proxy, access), OutageError)).message, remedy);
+
+  assertEquals(withAllProxyRemedy({}, { ...access, proxyUrl: "http://own" }), {});
+  variables.set("NO_PROXY", "example.org");
+  assertEquals(withAllProxyRemedy({}, access), {});
+  variables.delete("NO_PROXY");
+  variables.set("HTTPS_PROXY", variables.get("all_proxy")!);
+  assertEquals(withAllProxyRemedy({}, access), {});
 });
