@@ -80,6 +80,8 @@ Deno.test("name variables: line ends and spaces around a value are dropped", () 
   for (const value of ["fra\r", "fra\r\n", " fra "]) {
     assertEquals(expandNames(at("${SHOP}"), SERVICE_FIELDS, () => value).value, at("fra"));
   }
+  const { service } = loadKeys('endpoints: "${IP_WITH_CR}:8080"').loaded;
+  assertEquals(service.endpoints[0].address, "10.0.0.9");
   const { problems } = expandNames({ name: "a${SHOP}" }, SERVICE_FIELDS, () => "\r");
   assertMatch(problems[0]!.message, /SHOP is empty/);
 });

@@ -8,7 +8,7 @@ import { endsInNumber, explainAddress } from "../../model/address_syntax.ts";
 import { describe } from "../../model/describe.ts";
 import type { Endpoint, ServicePort } from "../../model/service.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
-import { type Environment, expand } from "../settings/expand.ts";
+import { type Environment, expand, withTrimmedValues } from "../settings/expand.ts";
 
 export interface AddressContext {
   /** The path of the address in the service. */
@@ -41,7 +41,8 @@ function expandAddress(written: string, { path, environment }: AddressContext): 
   // A socket path may contain a plain `$`.
   const hasVariable = written.includes(written.startsWith("unix://") ? "${" : "$");
   if (!hasVariable) return written;
-  const expanded = expand(written, (name) => environment(name) || undefined);
+  const trimmed = withTrimmedValues(environment);
+  const expanded = expand(written, (name) => trimmed(name) || undefined);
   if (expanded.ok && expanded.text !== "") return expanded.text;
   const rule = "config/environment";
   if (expanded.ok) {
@@ -49,7 +50,7 @@ function expandAddress(written: string, { path, environment }: AddressContext): 
     return problem(rule, path, message, "set the variable, or give it a default address");
   }
   const { unset, message, hint } = expanded;
-  const isEmpty = unset !== undefined && environment(unset) === "";
+  const isEmpty = unset !== undefined && trimmed(unset) === "";
   return problem(rule, path, isEmpty ? `environment variable ${unset} is empty` : message, hint);
 }
 

@@ -39,6 +39,11 @@ export const processEnvironment: Environment = (name) => {
   }
 };
 
+/** A file of variables with Windows line ends leaves a carriage return in each value. */
+export function withTrimmedValues(environment: Environment): Environment {
+  return (name) => environment(name)?.trim();
+}
+
 /** `$$`, anything in `${…}`, or a lone `$`. */
 const DOLLAR = /\$(?:\$|\{([^}]*)\}|)/g;
 

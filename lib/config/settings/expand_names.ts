@@ -6,7 +6,7 @@ import { isMapping } from "../../base/is_mapping.ts";
 import { describe } from "../../model/describe.ts";
 import type { Finding } from "../../model/finding.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
-import { type Environment, expand, hasReference } from "./expand.ts";
+import { type Environment, expand, hasReference, withTrimmedValues } from "./expand.ts";
 
 /** Each pattern matches the keys that lead to a value, joined by dots and without list indexes. */
 export interface NameFields {
@@ -87,8 +87,7 @@ export function expandNames<T>(
   const problems: Problem[] = [];
   const texts = new Map<string, string>();
   const value = references.length === 0 ? written : unshared(written);
-  // A file of variables with Windows line ends leaves a carriage return in each value.
-  const trimmed: Environment = (name) => environment(name)?.trim();
+  const trimmed = withTrimmedValues(environment);
   for (const { path, field, text } of references) {
     if (!patterns.some((pattern) => pattern?.test(field))) continue;
     const expanded = expand(text, (name) => trimmed(name) || undefined);

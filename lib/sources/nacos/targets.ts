@@ -1,5 +1,5 @@
 /** Resolves an entry to the ports and credential files of each server. */
-import { expand, processEnvironment } from "../../config/settings/expand.ts";
+import { expand, processEnvironment, withTrimmedValues } from "../../config/settings/expand.ts";
 import { expandTls } from "../../config/settings/expand_dial.ts";
 import { expandFile, type ExpansionFailure } from "../../config/settings/expand_files.ts";
 import type { ClientTlsSettings } from "../../model/settings.ts";
@@ -49,7 +49,7 @@ function credentialsOf(config: NacosConfig, folder: string): Credentials | undef
   if (passwordFile === undefined) return undefined;
   const absolute = (file: string) => orThrow(expandFile(file, { folder })).path;
   const user = usernameFile === undefined
-    ? { name: orThrow(expand(username)).text }
+    ? { name: orThrow(expand(username, withTrimmedValues(processEnvironment))).text }
     : { file: absolute(usernameFile) };
   return { user, passwordFile: absolute(passwordFile) };
 }

@@ -13,6 +13,7 @@ const converter = istioConverter();
 
 const ENVIRONMENT: Readonly<Record<string, string>> = {
   IP: "10.0.0.9",
+  IP_WITH_CR: "10.0.0.9\r",
   IPV6: "2001:db8::1",
   PORT: "8080",
   HOST_PORT: "db.example.com:5432",

@@ -1,6 +1,8 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { permissionHint } from "../../../lib/sources/nacos/client.ts";
 import { LoginError, readCredentials } from "../../../lib/sources/nacos/login.ts";
+import { targetsOf } from "../../../lib/sources/nacos/targets.ts";
+import { stub } from "../../stub.ts";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { TOKEN_TTL } from "./fake_http.ts";
 import { FakeNacos, type FakeOptions, refusal } from "./fake_server.ts";
@@ -111,4 +113,10 @@ Deno.test("nacos login: the remedy for the public namespace names the resource o
   const target = { credentials: { user: { name: "reader" }, passwordFile: "password" } };
   const hints = ["public", "shop"].map((namespace) => permissionHint(target, namespace));
   assertEquals(hints.map((hint) => hint.includes("public:*:*")), [true, false]);
+});
+
+Deno.test("nacos login: a user name from a variable loses its line end", () => {
+  using _ = stub(Deno.env, "get", () => "reader\r");
+  const [target] = targetsOf({ nacos: ["n"], username: "${NAME}", passwordFile: "password" }, "/");
+  assertEquals(target.credentials.user, { name: "reader" });
 });
