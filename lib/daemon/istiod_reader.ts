@@ -12,7 +12,8 @@ import type { Member } from "../rollout/member.ts";
 import { type PeerObject, ReadBack } from "../rollout/read_back.ts";
 import { HttpCallError } from "../net/http/json_call.ts";
 import type { DesiredState } from "../server/session/membership.ts";
-import type { SessionInfo } from "../server/session/session_info.ts";
+import { isIstiod, type SessionInfo } from "../server/session/session_info.ts";
+import { forIstiod } from "../view/istiod_entries.ts";
 
 /** Milliseconds between checks for a due read: normally, and after a failure. */
 const POLL_INTERVAL = { usual: 500, failed: 2000 };
@@ -135,7 +136,9 @@ function subscribedCollections(
   { view }: DesiredState,
 ): DesiredState["view"]["collections"] {
   const kinds = new Set(session.subscriptions().map(({ type }) => kindByTypeUrl(type)?.kind));
-  return new Map(view.collections.entries().filter(([kind]) => kinds.has(kind)));
+  const subscribed = view.collections.entries().filter(([kind]) => kinds.has(kind));
+  if (!isIstiod(session.peer)) return new Map(subscribed);
+  return new Map(subscribed.map(([kind, objects]) => [kind, forIstiod(kind, objects)]));
 }
 
 function parseConfigz(response: unknown): PeerObject[] | undefined {

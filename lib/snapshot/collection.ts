@@ -6,6 +6,7 @@
  * instances, restarts and any sequence of patches. This lets the content hash be built from leaf
  * hashes, a diff skip equal leaves, and a patch rebuild only the leaves it changes.
  */
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
 import type { Resource } from "../model/resource.ts";
 import { encodeResources, type Format } from "../wire/compose.ts";
 import { contentHash } from "../wire/hash.ts";
@@ -79,6 +80,21 @@ export class Collection {
   /** Creates a collection from resources in any order. The last of several with one name wins. */
   static of(anyType: string, resources: Iterable<Resource>): Collection {
     return Collection.empty(anyType).patch(resources, []);
+  }
+
+  /**
+   * Returns a function that applies `edit`, which must keep the name, to a collection's resources.
+   * Each is edited once, and unchanged leaves keep sharing their encodings.
+   */
+  static mapper(edit: (resource: Resource) => Resource): (collection: Collection) => Collection {
+    const editResource = cachedByIdentity(edit);
+    const editLeaf = cachedByIdentity((leaf: Leaf) => {
+      const resources = leaf.resources.map(editResource);
+      return resources.every((one, at) => one === leaf.resources[at]) ? leaf : new Leaf(resources);
+    });
+    return cachedByIdentity((all: Collection) =>
+      new Collection(all.anyType, all.#leaves.map(editLeaf))
+    );
   }
 
   /** The number of resources. */

@@ -167,7 +167,9 @@ interopTest("rollout: verification stops a wave when istiod ACKs but drops an ob
   await using istiod = await Istiod.start(pinnace.address, {}, { REVISION: "stable" });
   await using second = join(pinnace, 2, 0);
   const config = { ...base, verify: { istiod: istiod.monitoring, within: "2s" } };
-  const changed = [{ ...servicesOf("a")[0], endpoints: ["192.0.2.2"] }, ...servicesOf("b")];
+  // With a shared address, the version in istiod differs from that in the snapshot.
+  const endpoints = ["192.0.2.2:8001", "192.0.2.2:8002"];
+  const changed = [{ ...servicesOf("a")[0], endpoints }, ...servicesOf("b")];
 
   await pinnace.write({ ...base, verify: { istiod: "http://127.0.0.1:2" }, services: changed });
   await pinnace.process.expect(

@@ -1,6 +1,6 @@
 /** Tells the operator what an istiod cannot do with resources that it gets over `xds://`. */
 import type { Log } from "../../log/log.ts";
-import type { SessionInfo, SessionObserver } from "../../server/session/session.ts";
+import { isIstiod, type SessionObserver } from "../../server/session/session_info.ts";
 
 const LIMITS = "istiod connected over xds://. On this route, ambient mode (ztunnel) gets none of " +
   "these resources, policies included; entries without `addresses` get no virtual IP or DNS " +
@@ -11,13 +11,10 @@ const LIMITS = "istiod connected over xds://. On this route, ambient mode (ztunn
 export function logRouteLimits(log: Log): SessionObserver["event"] {
   let isLogged = false;
   return (session, { kind }) => {
-    if (isLogged || kind !== "opened" || !isIstiod(session)) return;
+    if (isLogged || kind !== "opened" || session.kind !== "istio" || !isIstiod(session.peer)) {
+      return;
+    }
     isLogged = true;
     log.logger("peer").info(LIMITS, { node: session.peer!.id });
   };
-}
-
-/** A Pinnace pull or probe may imitate istiod's node, but unlike istiod it has a user agent. */
-function isIstiod({ kind, peer }: SessionInfo): boolean {
-  return kind === "istio" && peer?.metadata?.GENERATOR === "api" && peer.userAgent === undefined;
 }

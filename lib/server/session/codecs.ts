@@ -1,6 +1,7 @@
 /** Request decoders and push encoders for each protocol. */
 import type { Push } from "../../protocol/stream.ts";
-import { TRIGGER_COLLECTION } from "../../model/kind.ts";
+import { shortTypeName, TRIGGER_COLLECTION } from "../../model/kind.ts";
+import { forIstiod } from "../../view/istiod_entries.ts";
 import {
   composeDelta,
   composeIncrementalMeshConfig,
@@ -30,7 +31,7 @@ import type { SizeLimits } from "../../wire/decoded_size.ts";
 import type { MessageCodec } from "../../wire/message_codec.ts";
 import { withNameCache } from "../../wire/name_lists.ts";
 import { briefNode } from "./brief_node.ts";
-import type { PeerIntroduction, SessionCodec } from "./session.ts";
+import { isIstiod, type PeerIntroduction, type SessionCodec } from "./session_info.ts";
 import { MAX_FIELDS } from "../../wire/codec.ts";
 
 /** Nearly all nested messages of a request are in its node, where Envoy lists its extensions. */
@@ -52,8 +53,10 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
     decode: decodeSotw,
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
-    compose: (push) =>
-      composeSotw({ ...envelope(push), controlPlane }, fullStatePieces(push, "sotw")),
+    compose: (push, peer) => {
+      const sent = isIstiod(peer) ? adaptedForIstiod(push) : push;
+      return composeSotw({ ...envelope(sent), controlPlane }, fullStatePieces(sent, "sotw"));
+    },
   };
 }
 
@@ -143,6 +146,13 @@ function requestDecoder<T>(codec: MessageCodec<T>): (bytes: Uint8Array) => T {
 
 function envelope(push: Push): Envelope {
   return { type: push.type, version: push.version, nonce: push.nonce };
+}
+
+/** Runs after the state machine, so that ACKs still refer to the resources of the snapshot. */
+function adaptedForIstiod(push: Push): Push {
+  if (push.content.kind !== "full") return push;
+  const collection = forIstiod(shortTypeName(push.type), push.content.collection);
+  return { ...push, content: { ...push.content, collection } };
 }
 
 function fullStatePieces(push: Push, format: Format): readonly Uint8Array[] {

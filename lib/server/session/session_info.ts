@@ -23,7 +23,7 @@ export interface SessionCodec<Request> {
   readonly protocol: ProtocolName;
   /** Throws if the bytes are not a valid request. */
   decode(bytes: Uint8Array): Request;
-  compose(push: Push): Message;
+  compose(push: Push, peer?: PeerIntroduction): Message;
   /** Returns the peer's description of itself, if the request has one. */
   identify(request: Request): PeerIntroduction | undefined;
   /**
@@ -46,6 +46,11 @@ export interface PeerIntroduction {
   readonly labels?: Readonly<Record<string, string>>;
   /** A size-limited copy of the xDS node. */
   readonly node?: BriefNode;
+}
+
+/** A Pinnace pull or probe may imitate istiod's node, but unlike istiod it has a user agent. */
+export function isIstiod(peer: PeerIntroduction | undefined): boolean {
+  return peer?.metadata?.GENERATOR === "api" && peer.userAgent === undefined;
 }
 
 /** Details of a push that was written. */

@@ -1,0 +1,54 @@
+/**
+ * Adapts ServiceEntries for istiod, which does not report its version.
+ *
+ * Up to Istio 1.29, it compares each inline endpoint with the last old one of the same address. If
+ * only that one remains, it pushes nothing, and proxies keep the others. See
+ * `endpointUpdateRequiresPush` in
+ * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/model/endpointshards.go
+ *
+ * Every endpoint but the first of an address therefore gets a label, so the one that remains always
+ * changes. Proxies never get the label, and keep their connections.
+ */
+import type { Resource } from "../model/resource.ts";
+import { Collection } from "../snapshot/collection.ts";
+import { readEndpointAddresses } from "../wire/entry_head.ts";
+import { contentHash } from "../wire/hash.ts";
+import { keepUnknownFields } from "../wire/keep_unknown_fields.ts";
+import { mcpResourceCodec, serviceEntryCodec, type WorkloadEntry } from "../wire/messages.ts";
+
+const REPEATED_LABEL = "pinnace-repeated-address";
+
+const adaptEntries = Collection.mapper(adaptEntry);
+
+/** Returns the objects of a kind as istiod gets them. */
+export function forIstiod(kind: string, objects: Collection): Collection {
+  return kind === "ServiceEntry" ? adaptEntries(objects) : objects;
+}
+
+function adaptEntry(resource: Resource): Resource {
+  const addresses = readEndpointAddresses(resource.bytes) ?? [];
+  if (new Set(addresses).size === addresses.length) return resource;
+  const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
+  const { typeUrl, value: original } = body!;
+  const entry = serviceEntryCodec.decode(original);
+  // Other resolutions do not use EDS.
+  if (entry.resolution !== "STATIC") return resource;
+  const labelled = serviceEntryCodec.encode({ ...entry, endpoints: labelRepeats(entry.endpoints) });
+  const value = keepUnknownFields(original, serviceEntryCodec.encode(entry), labelled);
+  // istiod may have the entry from an earlier release, and ignores it if the version is the same.
+  const version = contentHash([resource.version, REPEATED_LABEL]);
+  const bytes = mcpResourceCodec.encode({
+    metadata: { ...metadata, version },
+    body: { typeUrl, value },
+  });
+  return { name: resource.name, version, bytes };
+}
+
+function labelRepeats(endpoints: readonly WorkloadEntry[]): WorkloadEntry[] {
+  const seen = new Set<string>();
+  return endpoints.map((one) => {
+    const isRepeat = seen.has(one.address);
+    seen.add(one.address);
+    return isRepeat ? { ...one, labels: { ...one.labels, [REPEATED_LABEL]: "true" } } : one;
+  });
+}
