@@ -112,6 +112,12 @@ Deno.test("tunnel keys: one that has no effect gets a warning", async () => {
     'annotations: { pinnace/tunnel: "false" }',
     'annotations: { pinnace.io/tunnel: "false" }',
   ];
+  const labelled = `address: 10.0.0.1, ${mistakes[0]}`;
+  const onEndpoints = [
+    service("").replace("10.0.0.1", `[{ ${labelled} }]`),
+    manifest("").replace("address: 10.0.0.1", labelled),
+  ];
+  for (const text of onEndpoints) assertMatch(await warningsOf(text), /no effect on the tunnel/);
   for (const form of [service, manifest]) {
     assertEquals(await warningsOf(form('annotations: { pinnace-tunnel: "false" }')), "");
     for (const keys of mistakes) {

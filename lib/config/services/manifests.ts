@@ -214,7 +214,11 @@ export function loadManifest(
     record: recordResource(`${kind} ${name}`, record),
     hosts,
     ...(outline === undefined ? {} : { outline }),
-    warnings: [...findings, ...checkTunnelLookalikes(metadata, ["metadata"])],
+    warnings: [
+      ...findings,
+      ...checkTunnelLookalikes(metadata, ["metadata"]),
+      ...checkTunnelLookalikes(object["spec"], ["spec"]),
+    ],
   };
 }
 

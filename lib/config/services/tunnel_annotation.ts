@@ -15,22 +15,28 @@ export function checkTunnelAnnotation(annotations: unknown, path: Path): Problem
 /** Also matches `pinnace/tunnel`, `pinnace.io/tunnel` and `pinnaceTunnel`. */
 const SIMILAR_KEY = /^pinnace(?:[-_./]|\.\w+\/)?tunnels?$/i;
 
-/** Warns of keys that look like the opt-out, but leave the endpoints tunnelled. */
-export function checkTunnelLookalikes(
-  metadata: { readonly labels?: unknown; readonly annotations?: unknown },
-  path: Path,
-): Problem[] {
+/**
+ * Warns of keys that look like the opt-out, but leave the endpoints tunnelled. `part` is a service,
+ * an endpoint, or a manifest's metadata or spec.
+ */
+export function checkTunnelLookalikes(part: unknown, path: Path): Problem[] {
+  if (!isMapping(part)) return [];
   const problems: Problem[] = [];
   for (const field of ["labels", "annotations"] as const) {
-    const values = metadata[field];
+    const values = part[field];
     if (!isMapping(values)) continue;
     for (const key of Object.keys(values)) {
       const isCorrect = field === "annotations" && key === TUNNEL_ANNOTATION;
       if (isCorrect || !SIMILAR_KEY.test(key)) continue;
       const message = `${key} in \`${field}\` has no effect on the tunnel`;
-      const hint = `to opt out, write \`${TUNNEL_ANNOTATION}: "false"\` in \`annotations\``;
+      const hint =
+        `to opt out, write \`${TUNNEL_ANNOTATION}: "false"\` in the object's \`annotations\``;
       problems.push(warning("config/value", [...path, field, key], message, hint));
     }
   }
+  const endpoints = Array.isArray(part["endpoints"]) ? part["endpoints"] : [];
+  endpoints.forEach((one, at) => {
+    if (isMapping(one)) problems.push(...checkTunnelLookalikes(one, [...path, "endpoints", at]));
+  });
   return problems;
 }
