@@ -18,6 +18,13 @@ import { mcpResourceCodec, serviceEntryCodec, type WorkloadEntry } from "../wire
 
 const REPEATED_LABEL = "pinnace-repeated-address";
 
+/**
+ * Those versions also ignore the removal of all endpoints, unless the rest of the entry changes. See
+ * `serviceEntryHandler` in
+ * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/serviceregistry/serviceentry/controller.go
+ */
+const EMPTY_LABEL = "pinnace-no-endpoints";
+
 const adaptEntries = Collection.mapper(adaptEntry);
 
 /** Returns the objects of a kind as istiod gets them. */
@@ -26,20 +33,23 @@ export function forIstiod(kind: string, objects: Collection): Collection {
 }
 
 function adaptEntry(resource: Resource): Resource {
-  const addresses = readEndpointAddresses(resource.bytes) ?? [];
-  if (new Set(addresses).size === addresses.length) return resource;
+  const addresses = readEndpointAddresses(resource.bytes);
+  if (addresses === undefined) return resource;
+  const isEmpty = addresses.length === 0;
+  if (!isEmpty && new Set(addresses).size === addresses.length) return resource;
   const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
-  const { typeUrl, value: original } = body!;
-  const entry = serviceEntryCodec.decode(original);
-  // Other resolutions do not use EDS.
-  if (entry.resolution !== "STATIC") return resource;
+  if (metadata === undefined || body === undefined) return resource;
+  const entry = serviceEntryCodec.decode(body.value);
+  // Other resolutions do not use EDS, and selected workloads have their own events.
+  if (entry.resolution !== "STATIC" || entry.workloadSelector) return resource;
   const labelled = serviceEntryCodec.encode({ ...entry, endpoints: labelRepeats(entry.endpoints) });
-  const value = keepUnknownFields(original, serviceEntryCodec.encode(entry), labelled);
+  const value = keepUnknownFields(body.value, serviceEntryCodec.encode(entry), labelled);
+  const labels = isEmpty ? { ...metadata.labels, [EMPTY_LABEL]: "true" } : metadata.labels;
   // istiod may have the entry from an earlier release, and ignores it if the version is the same.
-  const version = contentHash([resource.version, REPEATED_LABEL]);
+  const version = contentHash([resource.version, "istiod"]);
   const bytes = mcpResourceCodec.encode({
-    metadata: { ...metadata, version },
-    body: { typeUrl, value },
+    metadata: { ...metadata, version, labels },
+    body: { ...body, value },
   });
   return { name: resource.name, version, bytes };
 }

@@ -131,6 +131,7 @@ async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<vo
   const questions = manifests.map((manifest) => {
     const object = byName.get(nameOf(manifest));
     assert(object !== undefined, `${nameOf(manifest)} is missing`);
+    removeAddedLabels(object);
     const { labels = {}, annotations = {} } = object.metadata;
     assertEquals({ labels, annotations }, {
       labels: manifest.metadata.labels,
@@ -142,6 +143,23 @@ async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<vo
     verdict.unlike === "" ? [] : [`${nameOf(manifests[index]!)}: ${verdict.unlike}`]
   );
   assertEquals(unlike.slice(0, 5), [], `${unlike.length} differ`);
+}
+
+/** Requires the labels for Istio 1.29 where they belong, and removes them only there. */
+function removeAddedLabels({ kind, metadata, spec }: IstioObject): void {
+  if (kind !== "ServiceEntry" || spec.resolution !== "STATIC" || spec.workloadSelector) return;
+  const remove = (key: string, labels: Record<string, string> = {}) => {
+    assertEquals(labels[key], "true", `${key} of ${metadata.name}`);
+    delete labels[key];
+  };
+  const endpoints = (spec.endpoints ?? []) as {
+    address?: string;
+    labels?: Record<string, string>;
+  }[];
+  if (endpoints.length === 0) remove("pinnace-no-endpoints", metadata.labels);
+  for (const [, ...repeats] of Map.groupBy(endpoints, ({ address }) => address).values()) {
+    for (const { labels } of repeats) remove("pinnace-repeated-address", labels);
+  }
 }
 
 function nameOf({ kind, metadata }: Manifest | IstioObject): string {

@@ -65,3 +65,10 @@ Deno.test("istiod entries: a Pinnace that pulls gets the original", () => {
   assertEquals(sentTo(pullNode("a")), [...SHARED.bytes]);
   assertEquals(sentTo({ ...pullNode("a"), userAgentName: "" }), [...adapted(SHARED).bytes]);
 });
+
+Deno.test("istiod entries: a static entry without endpoints gets a label", () => {
+  const labels = ["STATIC", "DNS"].map((resolution) =>
+    decodeEntry(adapted(entry([], resolution)))!.labels
+  );
+  assertEquals(labels, [{ team: "shop", "pinnace-no-endpoints": "true" }, { team: "shop" }]);
+});
