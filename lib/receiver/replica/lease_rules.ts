@@ -45,6 +45,8 @@ export const ANNOTATIONS = {
   instance: "pinnace/instance",
   /** See `EmptyStart.sender`. */
   sender: "pinnace/sender",
+  /** See `LastingHold.stored`. */
+  held: "pinnace/held",
   /** See `rememberHosts`. Separated by commas. */
   grantedHosts: "pinnace/granted-hosts",
   /** The namespaces written to, separated by commas. */

@@ -39,11 +39,15 @@ import type { SourcePorts } from "./tunnel/source_ports.ts";
 import { sitePlanner } from "./sharing/site_plan.ts";
 import { EmptyStart } from "../../publish/empty_start.ts";
 import { formatRefused } from "../../fleet/blocked.ts";
+import type { ObjectName } from "../../model/blocks.ts";
+import { LastingHold } from "./lasting_hold.ts";
+import { isWithdrawn, withWithdrawnKinds } from "./withdrawn.ts";
 
 interface State extends DeliveryState {
   /** Whether the source has objects, but the `peers` rule or validation has left none. */
   readonly isFilteredOut: boolean;
   readonly report: Reporter;
+  readonly isWithdrawn: (object: ObjectName) => boolean;
 }
 
 export class SourceDelivery implements RunningDelivery {
@@ -55,6 +59,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #abort = new AbortController();
   readonly #keeper: LeaseKeeper;
   readonly #start: EmptyStart;
+  readonly #lasting: LastingHold;
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #ports: SourcePorts<State> | undefined;
@@ -70,6 +75,7 @@ export class SourceDelivery implements RunningDelivery {
     this.#keeper = new LeaseKeeper(context, claim, taken, signal);
     const { lease } = this.#keeper;
     this.#start = new EmptyStart(claim.label?.process, lease.annotation("sender"));
+    this.#lasting = new LastingHold(lease.annotation("held"));
     this.#guard = new DeletionGuard(owner);
     const sites = sitePlanner((site) => context.directory.siteRecord(site));
     this.#reconciler = new Reconciler<State>({
@@ -131,7 +137,14 @@ export class SourceDelivery implements RunningDelivery {
     const next = this.#ports ?? this.#reconciler;
     const collections = view?.collections ?? all;
     const isFilteredOut = isEmpty(collections) && (!isEmpty(all) || refused.size > 0);
-    next.set({ collections, refused, grants, isFilteredOut, report });
+    next.set({
+      collections: withWithdrawnKinds(collections, grants, settings().receive?.collections),
+      refused,
+      grants,
+      isFilteredOut,
+      report,
+      isWithdrawn: (object) => isWithdrawn(object, grants),
+    });
   }
 
   describe(report: SiteReport): void {
@@ -142,7 +155,7 @@ export class SourceDelivery implements RunningDelivery {
     this.#abort.abort();
   }
 
-  #review(plan: Plan, { isFilteredOut }: State): Review {
+  #review(plan: Plan, { collections, isFilteredOut, isWithdrawn }: State): Review {
     const { cluster, settings } = this.#context;
     const { instance } = this.#claim;
     const isOtherInstance = (this.#keeper.lease.annotation("instance") ?? instance) !== instance;
@@ -153,14 +166,21 @@ export class SourceDelivery implements RunningDelivery {
       limit: settings().push.guard,
       isUnproven: !this.#hasPassed && (isFilteredOut || isOtherInstance),
       startedEmpty: this.#start.holdsAnyLoss,
+      heldFrom: this.#lasting.heldFrom(collections),
       now: cluster.clock.now(),
     });
+    this.#lasting.checked(hold, collections);
+    this.#keeper.annotate("held", this.#lasting.stored);
     this.#start.checked(hold === undefined ? "passed" : "held");
     this.#keeper.annotate("sender", this.#start.sender);
     if (hold === undefined) this.#markSynced();
     this.#hasPassed ||= hold === undefined;
     if (this.#hasPassed) this.#keeper.annotate("instance", instance);
-    return { hold, removable: plan.orphans, problems: [] };
+    const { withdrawn = [], removable = [] } = Object.groupBy(
+      plan.orphans,
+      (one) => hold === undefined && isWithdrawn(one) ? "withdrawn" : "removable",
+    );
+    return { hold, removable, withdrawn, problems: [] };
   }
 
   #recordGrantedHosts({ hosts }: SourceGrants): readonly string[] {
@@ -194,7 +214,9 @@ export class SourceDelivery implements RunningDelivery {
   #toHold(hold: ClusterHold): Hold {
     const { name, owner } = this.#claim;
     return {
-      ...hold,
+      id: hold.id,
+      verdict: hold.verdict,
+      since: hold.since,
       part: name,
       message: `source ${name} ${describeClusterHold(hold)}`,
       alternative: `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +

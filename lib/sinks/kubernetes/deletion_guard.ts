@@ -19,7 +19,9 @@ export interface ClusterHold {
   readonly id: string;
   readonly verdict: Verdict;
   readonly since: number;
-  readonly startedEmpty: boolean;
+  /** Explains the hold of a loss below the limit. */
+  readonly whyStrict: string;
+  readonly lost: readonly LiveObject[];
   /** The keys of the objects whose change waits, because it causes a loss. */
   readonly changes: ReadonlySet<string>;
 }
@@ -33,13 +35,20 @@ export interface GuardInput extends LossInput {
   readonly isUnproven: boolean;
   /** Holds any loss. See `EmptyStart`. */
   readonly startedEmpty?: boolean;
+  /** Holds a loss of this many objects or more. See `LastingHold`. */
+  readonly heldFrom?: number | undefined;
   readonly now: number;
 }
 
 /** Describes a hold. The caller prepends the sentence's subject. */
-export function describeClusterHold({ verdict, startedEmpty }: ClusterHold): string {
-  const why = startedEmpty ? STARTED_EMPTY : "they may belong to another edge with the same name";
-  return describeHold(verdict, why);
+export function describeClusterHold({ verdict, whyStrict }: ClusterHold): string {
+  return describeHold(verdict, whyStrict);
+}
+
+function whyStrictOf(startedEmpty: boolean, wasHeld: boolean): string {
+  if (startedEmpty) return STARTED_EMPTY;
+  if (wasHeld) return "together with earlier losses, that reached the limit of push.guard";
+  return "they may belong to another edge with the same name";
 }
 
 const NO_BYTES = new Uint8Array(0);
@@ -82,7 +91,7 @@ export class DeletionGuard {
   #checkLosses(
     losses: PlanLosses,
     unchecked: ReadonlySet<LiveObject>,
-    { owned, limit, isUnproven, startedEmpty = false, now }: GuardInput,
+    { owned, limit, isUnproven, startedEmpty = false, heldFrom = Infinity, now }: GuardInput,
   ): ClusterHold | undefined {
     const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
     if (id === this.#confirmed) {
@@ -95,10 +104,20 @@ export class DeletionGuard {
     const strict = kept.length === 0 && (isUnproven || staying.length > 0);
     const before = standInsFor([...kept, ...unchecked], (one) => losses.stateOf(one, "before"));
     const after = standInsFor(kept, (one) => losses.stateOf(one, "after"));
-    const verdict = this.#guard.check(before, after, { limit, strict, startedEmpty, now });
+    const wasHeld = unchecked.size >= heldFrom;
+    const options = { limit, strict, startedEmpty: startedEmpty || wasHeld, now };
+    const verdict = this.#guard.check(before, after, options);
     if (verdict.pass) return undefined;
     const changes = losses.changesToHold(unchecked);
-    return { id, verdict, changes, startedEmpty, since: this.#hold?.since ?? now };
+    const whyStrict = whyStrictOf(startedEmpty, wasHeld);
+    return {
+      id,
+      verdict,
+      changes,
+      whyStrict,
+      lost: [...unchecked],
+      since: this.#hold?.since ?? now,
+    };
   }
 }
 

@@ -11,8 +11,8 @@ import { entriesToShape, scopesToShape, Shapes } from "./workloads/shapes.ts";
 import type { Resource } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { confine, type GrantsOf, readClaims } from "./confinement.ts";
-import type { BlockedObject } from "../../model/blocks.ts";
-import { type LiveObject, ownerLabel, parentOf } from "./objects.ts";
+import type { BlockedObject, ObjectName } from "../../model/blocks.ts";
+import { isGone, type LiveObject, ownerLabel, parentOf } from "./objects.ts";
 import { WorkloadGenerator } from "./workloads/generate.ts";
 import type { SitePlanner } from "./site_planner.ts";
 import { type MeshNetwork, meshNetworkOf } from "../../snapshot/grants/mesh_network.ts";
@@ -29,6 +29,8 @@ export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
 
 export interface DesiredState extends Pick<PlanInput, "refused" | "resolvedAtSite"> {
   readonly collections: Collections;
+  /** Whether the owner may no longer have an object, so that a refusal does not keep it. */
+  readonly isWithdrawn?: (object: ObjectName) => boolean;
 }
 
 export interface OwnerPlan extends Required<Pick<StepsInput, "plan" | "workloads">> {
@@ -68,7 +70,7 @@ export class Planner {
   }
 
   *plan(
-    { collections: desired, refused, resolvedAtSite }: DesiredState,
+    state: DesiredState,
     grantsOf: GrantsOf | undefined,
   ): Generator<void, OwnerPlan> {
     const { cluster, owner, mayWrite } = this.#options;
@@ -77,6 +79,8 @@ export class Planner {
     const label = ownerLabel(owner);
     const reads = new Set<string>();
     const objects = cluster.objects.recordingTo(reads, label);
+    const { collections: desired, resolvedAtSite } = state;
+    const refused = refusalsToKeep(state, objects, label);
     let asSent: PlanInput = {
       owner,
       desired,
@@ -139,6 +143,21 @@ export class Planner {
   #sitePlannerFor(desired: Collections): SitePlanner | undefined {
     return desired.has(SERVICE_ENTRY) ? this.#options.sitePlanner?.() : undefined;
   }
+}
+
+/** Without its refusal, a withdrawn object is an orphan. Once it is deleted, the refusal returns. */
+function refusalsToKeep(
+  { refused, isWithdrawn }: DesiredState,
+  objects: PlanInput["objects"],
+  label: string,
+): PlanInput["refused"] {
+  if (refused === undefined || isWithdrawn === undefined) return refused;
+  return new Map(
+    refused.entries().filter(([, { kind, resource: { name } }]) => {
+      const live = objects.get(kind, name);
+      return live?.owner !== label || isGone(live) || !isWithdrawn(live);
+    }),
+  );
 }
 
 function isGenerated(live: LiveObject): boolean {

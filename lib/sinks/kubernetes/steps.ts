@@ -23,6 +23,8 @@ export interface Review {
   readonly hold: ClusterHold | undefined;
   /** The orphans that may be deleted, unless they are held. */
   readonly removable: readonly LiveObject[];
+  /** The orphans to delete even if they depend on a blocked change, which their source controls. */
+  readonly withdrawn?: readonly LiveObject[];
   /** The reasons why the others stay. */
   readonly problems: readonly Problem[];
 }
@@ -178,10 +180,10 @@ export class Steps {
 
   /** During a slow handover, the entry already has its new owner and the rules do not. */
   #scheduleDisplaced(): void {
-    const { plan, progress: { running, retries } } = this.#input;
+    const { plan, review, progress: { running, retries } } = this.#input;
     const handedOver = running.values().flatMap(({ departure }) => departure?.handedOver ?? []);
     const inHandover = new Set(handedOver.map(keyOf));
-    for (const live of plan.displaced) {
+    for (const live of new Set([...plan.displaced, ...review.withdrawn ?? []])) {
       if (inHandover.has(keyOf(live))) continue;
       const step = this.#removal(live);
       this.#schedule(step);

@@ -1,6 +1,10 @@
 /** Scenarios in which an edge learns whether a replica has written its data. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Source } from "../lib/source.ts";
+import { succeeds } from "../enrolment/bench.ts";
+import { Sites } from "../fixtures/sites.ts";
+import { WORKLOAD_ENTRIES } from "../lib/kube_resources.ts";
+import { startEnrollingReplica } from "./released_cluster.ts";
 import type { Instance } from "./instance.ts";
 import { leaseOf, ready, startEdge, startOnlyEdge, startPair, startReplica } from "./replicas.ts";
 import { A, B, C, ISTIO_RULE, LEASE_RULE, many, type Scenarios } from "./scenario.ts";
@@ -95,6 +99,33 @@ export const DELIVERY: Scenarios = {
     await edge.behind(/receive\/namespace/);
     await edge.edit({ services: [...mistyped, ...s.services({ b: B })] });
     await s.holds({ a: A, b: B });
+  },
+
+  async "a tunnelled site that loses its namespace leaves a shared host, once that is confirmed"(
+    s,
+  ) {
+    const sites = await Sites.create(s.stack, s.name);
+    await startEnrollingReplica(s, sites);
+    const other = await s.namespace("other");
+    const edges = new Map<string, Instance>();
+    for (const name of ["owner", "member", "heir"]) {
+      await sites.join(name);
+      const services = [name, "shared"].map((one) => sites.service(one, "127.0.77.3:8080"));
+      edges.set(name, await sites.start(name, services));
+    }
+    const workloads = async () => (await s.kube.list(WORKLOAD_ENTRIES, s.name)).length;
+    assertEquals(await workloads(), 6);
+    for (const name of ["member", "owner"]) {
+      await succeeds("grant", name, "--replace", "--namespace", other, ...sites.receiverFlags);
+      const edge = edges.get(name)!;
+      const [command] = await edge.expect(
+        "the loss is held",
+        async () => /annotate .*?confirm=\w+/.exec(JSON.stringify(await edge.status())) ?? false,
+      );
+      await s.kube.kubectl(command.split(" "));
+    }
+    await s.holds({ heir: "", shared: "" });
+    await edges.get("heir")!.eventually("only its endpoints remain", workloads, 2);
   },
 
   async "an outage of the API shows at the edge and in /readyz, and ends on its own"(s) {

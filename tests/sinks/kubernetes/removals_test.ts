@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../../lib/model/registry_annotation.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
+import { LastingHold } from "../../../lib/receiver/replica/lasting_hold.ts";
 import { DeletionGuard } from "../../../lib/sinks/kubernetes/deletion_guard.ts";
 import type { LiveObject } from "../../../lib/sinks/kubernetes/objects.ts";
 import { type RemovalInput, Removals } from "../../../lib/sinks/kubernetes/removals.ts";
@@ -115,4 +116,24 @@ Deno.test("removals: keeps what another process creates under the same owner", (
   const { removable, problems } = new Removals("prod")
     .review(inputOf([], [{ ...stored(ALL[0]!), hasAppeared: true }]));
   assertEquals([removable, problems.map(({ rule }) => rule)], [[], ["kubernetes/other-writer"]]);
+});
+
+Deno.test("cluster guard: the next streams hold added-up losses until they are below the limit", () => {
+  let stored: string | undefined;
+  const connect = () => {
+    const [guard, lasting] = [new DeletionGuard("edge"), new LastingHold(stored)];
+    return (input: ReturnType<typeof inputOf>) => {
+      const hold = guard.check({ ...input, heldFrom: lasting.heldFrom(input.desired) });
+      lasting.checked(hold, input.desired);
+      stored = lasting.stored;
+      return hold !== undefined;
+    };
+  };
+  const losing = (total: number) => inputOf(ALL.slice(total), liveOf(ALL.slice(12)));
+  const first = connect();
+  assertEquals([first(inputOf(ALL.slice(12), liveOf(ALL))), first(losing(24))], [false, true]);
+  assertEquals(stored, "8 ServiceEntry");
+  connect()({ ...losing(12), desired: new Map() }); // ends before its services arrive
+  assertEquals([24, 20, 19].map((total) => connect()(losing(total))), [true, true, false]);
+  assertEquals(stored, undefined);
 });
