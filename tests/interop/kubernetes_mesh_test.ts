@@ -254,6 +254,8 @@ interopTest("chart: one value turns tunnels on, and the others adjust them", ["h
   assertMatch(changed, /ports: 2000-2099\s+portsPerSite: 7/);
   assertMatch(changed, /port: 2000, endPort: 2099 }\s+from:\s+- podSelector/);
   assertNotMatch(changed, /namespaceSelector/);
+  const meshed = await render({ enabled: true, mesh: "ambient", trustDomain: "example.org" });
+  assertMatch(meshed, /ports: 21000-21999\s+trustDomain: example.org/);
   assertNotMatch(
     await render({ enabled: true, networkPolicy: { enabled: false } }),
     /NetworkPolicy/,

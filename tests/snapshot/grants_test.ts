@@ -107,6 +107,8 @@ Deno.test("grants: ordinary objects pass", () => {
     entry("db.service.consul", {}, { keys: ["pinnace-registry", "team"] }),
     entry("db.default-group.public.nacos"),
     route("own"),
+    ...["name", "version", "component", "part-of"]
+      .map((key) => entry(OWN_HOST, {}, { keys: [`app.kubernetes.io/${key}`] })),
   ];
   for (const wanted of ordinary) assertEquals(refusalOf(wanted, CONFINED), undefined);
 });
@@ -132,6 +134,17 @@ Deno.test("grants: a quota refuses only growth", () => {
   assertMatch(refusalOf(sized(1), grants).remedy, /quota: \{ objects: 2 \}/);
   assertEquals(refusalOf(sized(4), grants, sized(5)), undefined);
   assertEquals(judge([{ served: sized(2), wanted: sized(3) }], grants).refusedEndpoints.size, 1);
+});
+
+Deno.test("grants: a confined source may have 2,000 objects and 20,000 endpoints", () => {
+  const named = (at, spec) => entry(`s${at}.shop.${DOMAIN}`, spec, { name: `shop/s${at}` });
+  const withEndpoints = (count) =>
+    named(0, { endpoints: Array(count).fill({ address: "10.1.0.1" }) });
+  assertEquals(refusalOf(withEndpoints(20_000), CONFINED), undefined);
+  assertMatch(refusalOf(withEndpoints(20_001), CONFINED).reason, /quota/);
+  const besidesOwn = Array.from({ length: 2000 }, (_, at) => ({ wanted: named(at) }));
+  assertEquals(judge(besidesOwn, CONFINED).refused.size, 1);
+  assertEquals(judge(besidesOwn, LIMITED).refused.size, 0);
 });
 
 Deno.test("grants: a site that may join a host may have its address, but no other's", () => {

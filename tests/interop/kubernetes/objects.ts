@@ -171,6 +171,29 @@ export const OBJECTS: Scenarios = {
     await assertRestartsWriteNothing(s, edge);
   },
 
+  async "kubernetes.owner keeps the objects when the instance is renamed"(s) {
+    const edge = await s.edge({ a: A, b: A });
+    await edge.stop();
+    await edge.write({ instance: "renamed", sinks: [await s.sink({}, { owner: s.name })] });
+    assertEquals(await s.writesDuring(async () => (await edge.start()).synced()), []);
+    await s.publish(edge, { a: B });
+  },
+
+  async "a manifest keeps its managed-by label, but not its creationTimestamp"(s) {
+    const key = "app.kubernetes.io/managed-by";
+    const creationTimestamp = "2020-01-01T00:00:00Z";
+    const edge = await startWith(s, [{
+      apiVersion: "networking.istio.io/v1",
+      kind: "ServiceEntry",
+      metadata: { name: "a", namespace: s.name, creationTimestamp, labels: { [key]: "team" } },
+      spec: { hosts: [s.host("a")], ports: [{ number: 80, name: "web", protocol: "HTTP" }] },
+    }]);
+    await edge.synced();
+    const { metadata } = await s.entry("a");
+    assertEquals(metadata.labels![key], "team");
+    assert(metadata.creationTimestamp! > creationTimestamp);
+  },
+
   async "an edit is one write, and shows in the status and the metrics"(s) {
     const edge = await s.edge({ a: A, b: A, c: A });
     const { metadata } = await s.entry("a");

@@ -47,6 +47,10 @@ Deno.test("tunnel: a stalled link closes its ports early, and keeps its connecti
   await open.echoes();
   await pair.advanceUntil(() => pair.status.state === "up", "the same tunnel is used again");
   await pair.connect(port).echoes();
+
+  for (const socket of sockets) socket.pause();
+  await pass(pair, 80_000);
+  assertEquals(await open.outcome(), "ECONNRESET", "a silence of 75 s ends the connections");
 });
 
 Deno.test("tunnel: the edge dials its other addresses", async () => {
@@ -111,6 +115,16 @@ Deno.test("tunnel: a dead backend's port refuses until a probe succeeds", async 
   await until(() => pair.status.deadBackends === undefined, "the next probe succeeds");
   await pair.connect(port).echoes();
   assertEquals(site.status().deadBackends, undefined);
+});
+
+Deno.test("tunnel: the status names 20 dead backends", async () => {
+  await using pair = await TunnelPair.start();
+  await pair.site({ resolve: () => Promise.resolve(["127.0.0.2"]) });
+  const closed = await pair.listen(echo); // only on 127.0.0.1
+  for (let at = 0; at < 20; at++) {
+    await pair.connect(await pair.route(`db${at}.test:${closed}`, { mayBeLocal: true })).outcome();
+  }
+  await pair.advanceUntil(() => pair.status.deadBackends?.length === 20, "probes confirm all");
 });
 
 for (const cause of ["a slow answer", "a lack of descriptors at the edge"]) {
