@@ -31,6 +31,12 @@ Deno.test("grant: it names the limit that --replace drops", () => {
   assertMatch(describeWithdrawals("fra", before, SHOP).join(), /no longer limited to fd00::\/8/);
 });
 
+Deno.test("grant: says that a withdrawn namespace or kind loses its objects", () => {
+  const before = { ...SHOP, namespaces: ["shop", "lab"] };
+  const after = { ...SHOP, kinds: ["ServiceEntry", "DestinationRule"] };
+  assertMatch(describeWithdrawals("fra", before, after).join(), /lab, VirtualService\. .* deleted/);
+});
+
 /** Leaves a site only `shop`. `admitted` returns the callers in its policy at a given time. */
 async function withdraw(tunnel, admitted, flags = { caller: ["shop", "bank"] }) {
   let now = 0;

@@ -2,6 +2,7 @@
 import { matchesAny } from "../../base/pattern.ts";
 import { shellWord } from "../../base/shell.ts";
 import type { SiteGrants } from "../../enrol/record.ts";
+import { GENERATED_KINDS } from "../../model/generated_names.ts";
 import { rememberHosts } from "../../snapshot/grants/earlier_hosts.ts";
 
 export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGrants): SiteGrants {
@@ -13,6 +14,16 @@ export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGra
 /** `name` is the site as the user has named it. */
 export function describeWithdrawals(name: string, before: SiteGrants, after: SiteGrants): string[] {
   const lines = describeHosts(name, before, after);
+  const kinds: readonly string[] = after.kinds ?? GENERATED_KINDS;
+  const lost = [
+    ...before.namespaces.filter((one) => !matchesAny(after.namespaces, one)),
+    ...(before.kinds ?? GENERATED_KINDS).filter((one) => !kinds.includes(one)),
+  ];
+  if (lost.length > 0) {
+    lines.push(
+      `Withdrew ${lost.join(", ")}. Those objects are deleted, unless the guard holds that.`,
+    );
+  }
   if (before.endpointRanges !== undefined && after.endpointRanges === undefined) {
     lines.push(`Its endpoints are no longer limited to ${before.endpointRanges.join(", ")}.`);
   }
