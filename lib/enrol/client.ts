@@ -139,7 +139,7 @@ function remedyFor(error: unknown): string {
   if (error instanceof ProxyError) return "check the proxy, then try again";
   if (error instanceof ConnectError && error.code === "unknownCa") {
     return "check that the address leads to the receiver; if its root CA was replaced, " +
-      'see "Rotate a CA" in docs/security.md';
+      "let it serve its old certificate, with both CAs in ca.crt, until this site has renewed";
   }
   if (!(error instanceof ConnectError) || error.code !== "invalidCertificate") {
     return CHECK_RECEIVER;

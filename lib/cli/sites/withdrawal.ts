@@ -2,7 +2,6 @@
 import { matchesAny } from "../../base/pattern.ts";
 import { shellWord } from "../../base/shell.ts";
 import type { SiteGrants } from "../../enrol/record.ts";
-import { GENERATED_KINDS } from "../../model/generated_names.ts";
 import { rememberHosts } from "../../snapshot/grants/earlier_hosts.ts";
 
 export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGrants): SiteGrants {
@@ -14,10 +13,9 @@ export function recordWithdrawals(before: SiteGrants | undefined, after: SiteGra
 /** `name` is the site as the user has named it. */
 export function describeWithdrawals(name: string, before: SiteGrants, after: SiteGrants): string[] {
   const lines = describeHosts(name, before, after);
-  const kinds: readonly string[] = after.kinds ?? GENERATED_KINDS;
   const lost = [
     ...before.namespaces.filter((one) => !matchesAny(after.namespaces, one)),
-    ...(before.kinds ?? GENERATED_KINDS).filter((one) => !kinds.includes(one)),
+    ...before.kinds.filter((one) => !after.kinds.includes(one)),
   ];
   if (lost.length > 0) {
     lines.push(
