@@ -31,6 +31,7 @@ const NOT_RULES = [
   "address",
   "blocked",
   "granted-hosts",
+  "held",
   "lease-uid",
   "origin",
   "refusals",
