@@ -21,7 +21,7 @@ const SUFFIX = "_test.ts";
 
 /**
  * These mostly wait for timers and slow links, and some depend on their timing. They run only
- * beside each other, {@link LIGHT} and one of {@link STEADY_LOAD}. The longest come first.
+ * beside each other and one of {@link STEADY_LOAD}. The longest come first.
  */
 const WAITING = [
   "network",
@@ -41,30 +41,6 @@ const WAITING = [
   "mcp_sink",
 ];
 
-/** These need as little CPU, and fill the time until {@link STEADY_LOAD} ends. */
-const LIGHT = [
-  "install",
-  "alert_rules",
-  "kubernetes_mesh",
-  "tls_matrix",
-  "status_page",
-  "mcp_source",
-  "many_services",
-  "istiod",
-  "pull",
-  "mesh_config",
-  "certs",
-  "shells",
-  "prometheus",
-  "check",
-  "pilot",
-  "probe",
-  "alertmanager",
-  "grpc_conformance",
-  "clients_guide",
-  "tls",
-];
-
 /** These send requests at a fixed rate, or time an outage. Two at once can leave too little CPU. */
 const STEADY_LOAD = ["grpc", "grpc_faults", "envoy_operation", "tunnel"];
 
@@ -72,6 +48,7 @@ const STEADY_LOAD = ["grpc", "grpc_faults", "envoy_operation", "tunnel"];
 const LONG = [
   "dubbo",
   "kubernetes_replicas",
+  "install",
   "isolation",
   "soak",
   "envoy_meaning",
@@ -104,7 +81,7 @@ function selectFiles(chosen: readonly string[]): string[] {
       `there is no tests/interop/${unknown}${SUFFIX}; correct the name, or join an option's value with =`,
     );
   }
-  const ordered = new Set([...WAITING, ...LIGHT, ...LONG, ...all.sort()]);
+  const ordered = new Set([...WAITING, ...LONG, ...all.sort()]);
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
 }
 
@@ -150,7 +127,7 @@ async function main(args: readonly string[]): Promise<void> {
     isOnline: ONLINE.includes(name),
   }));
   const cores = Math.min(navigator.hardwareConcurrency, 4);
-  const waiting = jobs.filter(({ name }) => WAITING.includes(name) || LIGHT.includes(name));
+  const waiting = jobs.filter(({ name }) => WAITING.includes(name));
   const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
   const onNode = jobs.filter(({ name }) => name === ON_NODE);
   const others = jobs.filter((job) => ![...waiting, ...loading, ...onNode].includes(job));
