@@ -2,7 +2,7 @@
 
 /**
  * Returns the one flat copy that V8 keeps of each property name, which is collected like any other
- * string: https://v8.dev/blog/scanner#internalizing-minified-identifiers
+ * string.
  */
 export function intern(text: string): string {
   // Without a prototype the object is a hash table, so V8 creates no shape for the name.

@@ -49,7 +49,7 @@ export async function confirmCallers(
       if (withdrawn === "" || before.callers === undefined) return [];
       return [`${withdrawn} is refused only once the site has a tunnel with \`tunnel.mesh\`.`];
     }
-    const excess = await excessIn(cluster, name, after);
+    const excess = await excessIn(cluster, name, granted);
     if (excess === undefined) {
       return [`Its callers are NOT CONFIRMED, because you may not read the ${POLICY} ${name}.`];
     }
@@ -87,13 +87,13 @@ async function tunnelOf(
 async function excessIn(
   { resources, target, signal }: Connection,
   name: string,
-  grants: SiteGrants,
+  granted: Callers,
 ): Promise<string | undefined> {
   const scope = { kind: POLICY, namespace: target.leaseNamespace! };
   const query = { fieldSelector: `metadata.name=${name}` };
   try {
     const { objects } = await resources.list(scope, query, readPolicy, signal);
-    return objects.flatMap((policy) => excessCallers(policy, grantedBy(grants))).join(", ");
+    return objects.flatMap((policy) => excessCallers(policy, granted)).join(", ");
   } catch (error) {
     if (!hasStatus(error, 403)) throw error;
     return undefined;

@@ -20,7 +20,7 @@ function withRecord(content: () => string): Disposable {
 }
 
 Deno.test("service record: is validated", () => {
-  const valid = { config: "/etc/pinnace/pinnace.yaml", source: "/root/pinnace.yaml" };
+  const valid = { config: "/etc/pinnace/pinnace.yaml", source: "/srv/fra/pinnace.yaml" };
   const kindOf = (content: () => string): string => {
     using _ = withRecord(content);
     return readServiceRecord().kind;
