@@ -18,6 +18,7 @@ import {
   selectsGenerated,
   VERSION_KEY,
 } from "../../sinks/kubernetes/objects.ts";
+import { EMPTIED_LABEL } from "../../sinks/kubernetes/emptied_entries.ts";
 import {
   plan,
   type PlanInput,
@@ -58,7 +59,12 @@ interface Fields {
   readonly spec: object;
 }
 
-const SINK_KEYS: readonly string[] = [OWNER_KEY, VERSION_KEY, ...Object.keys(MANAGED_BY)];
+const SINK_KEYS: readonly string[] = [
+  OWNER_KEY,
+  VERSION_KEY,
+  EMPTIED_LABEL,
+  ...Object.keys(MANAGED_BY),
+];
 
 export function changesOf(input: ChangesInput): Changes {
   const { owner, contentOf, isRemote } = input;

@@ -33,6 +33,7 @@ import {
 } from "./placement.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { type Departure, handoverMetadata } from "./departure.ts";
+import { labelIfEmptied } from "./emptied_entries.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -120,11 +121,12 @@ export class Writer {
         ...(isDuringHold && { [DURING_HOLD_KEY]: "true" }),
         [PLACEMENT_KEY]: placed.annotation,
       };
+      const allLabels = { ...placed.labels, ...(live && labelIfEmptied(live, placed)) };
       const applied = await this.#patch(write, APPLY_OPTIONS, "application/apply-patch+yaml", {
         ...manifest,
         apiVersion,
         spec: placed.spec,
-        metadata: { ...manifest.metadata, labels: placed.labels, annotations, ...version },
+        metadata: { ...manifest.metadata, labels: allLabels, annotations, ...version },
       });
       return isDryRun ? "tested" : await this.#dropOtherManagers(kind, applied);
     } catch (error) {
@@ -254,7 +256,8 @@ export class Writer {
   }
 
   /** Unlike an apply, this also removes what others have added. */
-  #replaceSpec(live: LiveObject, { spec, labels, annotation }: Placed): Promise<LiveObject> {
+  #replaceSpec(live: LiveObject, placed: Placed): Promise<LiveObject> {
+    const { spec, labels, annotation } = placed;
     const operations = [{ op: "add", path: "/spec", value: spec }];
     if (annotation !== live.annotations[PLACEMENT_KEY]) {
       const value = { ...live.annotations, [PLACEMENT_KEY]: annotation };
@@ -262,6 +265,14 @@ export class Writer {
     }
     if (live.kind === WORKLOAD_ENTRY && (annotation ?? live.tunnel)) {
       operations.push({ op: "add", path: "/metadata/labels", value: labels });
+    }
+    const emptied = labelIfEmptied(live, placed);
+    if (emptied) {
+      operations.push({
+        op: "add",
+        path: "/metadata/labels",
+        value: { ...live.labels, ...emptied },
+      });
     }
     return this.#edit(live, operations);
   }

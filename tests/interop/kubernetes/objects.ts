@@ -1,5 +1,11 @@
 /** Scenarios in which an edge writes objects, undoes drift and respects other owners. */
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertStringIncludes,
+} from "@std/assert";
 import { dump, loadAll } from "js-yaml";
 import { completeShortHosts } from "../../../lib/convert/short_hosts.ts";
 import { renderResource } from "../../../lib/convert/render.ts";
@@ -106,6 +112,22 @@ function followHint({ kube }: Scenario, hint = ""): Promise<string> {
 }
 
 export const OBJECTS: Scenarios = {
+  async "an entry's labels change whenever it loses all endpoints, as Istio 1.29 needs"(s) {
+    const edge = await s.edge({ db: A }, { push: { guard: 1 } });
+    const isEmptiedAfter = async (before: KubeObject) => {
+      await s.holds({ db: "" });
+      assertNotEquals((await s.entry("db")).metadata.labels, before.metadata.labels);
+    };
+    const first = await s.entry("db");
+    await edge.edit({ services: [s.service("db", "", { resolution: "STATIC" })] });
+    await isEmptiedAfter(first);
+    for (const address of [B, C]) {
+      await edge.synced();
+      const spec = { endpoints: [{ address }] };
+      await isEmptiedAfter(await s.kube.request("PATCH", s.path("db"), { spec }));
+    }
+  },
+
   async "a pulled object with invalid metadata blocks no other change"(s) {
     const nacos = s.stack.use(
       await fakeNacos([
