@@ -42,7 +42,7 @@ async function withdraw(tunnel, admitted, flags = { caller: ["shop", "bank"] }) 
   let now = 0;
   const clock = { now: () => now, sleep: (time) => now += time };
   const resources = {
-    client: { call: () => Promise.resolve(tunnelLease(tunnel)) },
+    client: { access: { context: "prod" }, call: () => Promise.resolve(tunnelLease(tunnel)) },
     list: () => ({ objects: [{ from: [{ source: { namespaces: admitted(now) } }] }] }),
   };
   const cluster = { resources, target: { leaseNamespace: "pinnace" }, signal: AbortSignal.any([]) };
@@ -59,7 +59,12 @@ Deno.test("grant: it waits until a withdrawn caller or namespace is out of the p
 Deno.test("grant: it claims no withdrawal that does not hold", async () => {
   const unchanged = () => ["bank", "shop"];
   for (const tunnel of [TUNNEL, abandoned(TUNNEL, new Date(0).toISOString())]) {
-    await assertRejects(() => withdraw(tunnel, unchanged), Error, "bank MAY STILL CALL");
+    const error = await assertRejects(
+      () => withdraw(tunnel, unchanged),
+      Error,
+      "bank MAY STILL CALL",
+    );
+    assertMatch(error.hint.at(-1), /kubectl --context prod --namespace pinnace edit/);
     await assertRejects(() => withdraw(tunnel, unchanged, {}), Error, "bank MAY STILL CALL");
   }
   assertMatch(await withdraw({ ...TUNNEL, holder: undefined }, unchanged), /ports stay closed/);

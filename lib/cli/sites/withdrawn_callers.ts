@@ -17,7 +17,7 @@ import {
 } from "../../receiver/replica/tunnel/records.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
 import { SetupError } from "../certs/setup_error.ts";
-import type { Connection } from "../cluster/connection.ts";
+import { type Connection, kubectlCommand } from "../cluster/connection.ts";
 
 /** Milliseconds. */
 const POLL_INTERVAL = 500;
@@ -60,11 +60,12 @@ export async function confirmCallers(
     }
     const fault = tunnel.meshFault?.severity === "error" ? tunnel.meshFault.message : undefined;
     if (fault !== undefined || clock.now() >= deadline) {
+      const namespace = cluster.target.leaseNamespace!;
+      const edit = ["--namespace", namespace, "edit", "authorizationpolicy", name];
       throw new SetupError(`the grants are stored, but ${excess} MAY STILL CALL THE SITE`, [
         fault ?? `no replica has updated its ${POLICY} in time; see \`pinnace fleet\``,
         "the receiver keeps trying; repeat this command to check",
-        "or remove those callers yourself: " +
-        `kubectl --namespace ${cluster.target.leaseNamespace} edit authorizationpolicy ${name}`,
+        `or remove those callers yourself: ${kubectlCommand(cluster, ...edit)}`,
       ]);
     }
     await clock.sleep(POLL_INTERVAL, cluster.signal);
