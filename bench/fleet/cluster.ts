@@ -58,7 +58,7 @@ export class FleetCluster implements AsyncDisposable {
   /** Starts replicas with the default settings, which 0.2.0 also has. */
   startPlainReplicas(context: BenchContext): Promise<Receivers> {
     const from = [{ source: "spiffe://*", namespaces: [NAMESPACE] }];
-    const sinks = this.#sinks({ leaseNamespace: OTHERS });
+    const sinks = this.#sinks({});
     return Receivers.start(context, REPLICAS, () => ({ sinks, receive: { from } }));
   }
 

@@ -48,13 +48,13 @@ export async function measureFleet(context: BenchContext): Promise<Figures> {
   const v020 = { ...context, program: await releasedProgram("0.2.0", KUBERNETES) };
   const v030 = { ...context, program: await releasedProgram("0.3.0") };
   const sites = await enrolSites();
+  const idleWritesReleased = await measureReleasedWrites(v020, sites.all);
   const single = await measureSingle(context, sites);
   await using cluster = await FleetCluster.start(sites.all);
   const current = await measureReplicas(context, cluster, sites);
-  print(`fleet, before the earlier releases run: ${JSON.stringify({ ...single, ...current })}`);
+  print(`fleet, before 0.3.0 runs: ${JSON.stringify({ ...single, ...current })}`);
   await cluster.deleteLeases();
   const released = await measureReleasedFailover(v030, cluster, sites.all);
-  const idleWritesReleased = await measureReleasedWrites(v020, cluster, sites.all);
   return {
     ...current,
     failoverReleased: released.time,
@@ -170,9 +170,9 @@ async function measureReleasedFailover(
 /** 0.2.0 has no invitations, and its idle writes do not depend on the services, so it gets none. */
 async function measureReleasedWrites(
   context: BenchContext,
-  cluster: FleetCluster,
   sites: readonly Site[],
 ): Promise<number> {
+  await using cluster = await FleetCluster.start([]);
   await using replicas = await cluster.startPlainReplicas(context);
   await using fleet = new SimulatedFleet(replicas, "0.2.0");
   const empty = await Promise.all(sites.map(async (site) => {
