@@ -7,7 +7,8 @@
 import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { fileURLToPath } from "node:url";
-import { bundle, ENTRY, V8_FLAGS } from "../scripts/compile.ts";
+import { ENTRY, V8_FLAGS } from "../scripts/compile.ts";
+import { bundleInto } from "../tests/runner/bundle.ts";
 import { growthChart } from "./chart.ts";
 import { FIGURES, type Figures, rounded, SIZE_FIGURES, spreadsOf } from "./figures.ts";
 import { startCluster } from "./kubernetes.ts";
@@ -173,12 +174,6 @@ async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   await (await PinnaceServer.start(context, { services: 1 }))[Symbol.asyncDispose]();
   if (!flags.quick) await runWorkloads(names, context, flags);
   else if (!await checkRegressions(names, context, flags)) Deno.exitCode = 1;
-}
-
-async function bundleInto(folder: string, main?: string): Promise<string> {
-  const { ok, output } = await bundle(folder, main);
-  if (!ok) throw new Error(output);
-  return folder;
 }
 
 function count(text: string): number {

@@ -1,7 +1,7 @@
 /** Counts the requests that fail during the events of `requests/events.ts`, on a one-node cluster. */
 import { assert } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { bundle } from "../../scripts/compile.ts";
+import { bundleInto } from "../runner/bundle.ts";
 import { TempFolder } from "../net/tls/certificates.ts";
 import { sharedBundle } from "../program.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -17,12 +17,6 @@ const PEERS = [
 ];
 
 const INHERITED_ENV = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "SEED", "TEST_FULL", "EVENTS"];
-
-async function bundleInto(folder: string): Promise<string> {
-  const { ok, output } = await bundle(folder);
-  assert(ok, output);
-  return folder;
-}
 
 const missing = await missingForNode();
 if (missing !== undefined) throw new Error(`this test needs ${missing}`);

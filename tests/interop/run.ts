@@ -20,8 +20,8 @@ const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
 
 /**
- * These mostly wait for timers and slow links, and some depend on their timing. They run only
- * beside each other and one of {@link STEADY_LOAD}. The longest come first.
+ * These mostly wait for timers and slow links, and some depend on their timing. They compete only
+ * with each other and one of {@link STEADY_LOAD}. The longest come first.
  */
 const WAITING = [
   "network",
@@ -43,6 +43,38 @@ const WAITING = [
 
 /** These send requests at a fixed rate, or time an outage. Two at once can leave too little CPU. */
 const STEADY_LOAD = ["grpc", "grpc_faults", "envoy_operation", "tunnel"];
+
+/** These do not depend on timing, and run on the CPU time that the two groups above leave. */
+const BACKGROUND = [
+  "tls_matrix",
+  "status_page",
+  "tls_chains",
+  "istiod",
+  "istiod_meaning",
+  "alert_rules",
+  "envoy_validate",
+  "pull",
+  "examples",
+  "xds",
+  "many_services",
+  "istiod_kinds",
+  "validation_kinds",
+  "mcp_source",
+  "mesh_config",
+  "istio_json",
+  "certs",
+  "shells",
+  "prometheus",
+  "check",
+  "protos",
+  "pilot",
+  "probe",
+  "alertmanager",
+  "grpc_conformance",
+  "clients_guide",
+  "validation",
+  "tls",
+];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
 const LONG = [
@@ -125,14 +157,20 @@ async function main(args: readonly string[]): Promise<void> {
     name,
     args: ["test", V8_FLAGS, "--allow-all", "--no-check", ...options, `${FOLDER}${name}${SUFFIX}`],
     isOnline: ONLINE.includes(name),
+    isBackground: BACKGROUND.includes(name),
   }));
   const cores = Math.min(navigator.hardwareConcurrency, 4);
   const waiting = jobs.filter(({ name }) => WAITING.includes(name));
   const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
   const onNode = jobs.filter(({ name }) => name === ON_NODE);
-  const others = jobs.filter((job) => ![...waiting, ...loading, ...onNode].includes(job));
+  const background = jobs.filter(({ isBackground }) => isBackground);
+  const grouped = [...waiting, ...loading, ...background, ...onNode];
+  const others = jobs.filter((job) => !grouped.includes(job));
   await runSuite(
-    [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }],
+    [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }, {
+      jobs: background,
+      width: 2,
+    }],
     [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }],
   );
 }

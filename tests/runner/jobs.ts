@@ -12,6 +12,8 @@ export interface Job {
   readonly args: readonly string[];
   /** Set if the job downloads packages, and so needs the machine's network. */
   readonly isOnline?: boolean;
+  /** Set if the job yields the CPU to the others. */
+  readonly isBackground?: boolean;
 }
 
 export interface JobResult {
@@ -22,6 +24,9 @@ export interface JobResult {
 
 /** With its own network, a job cannot meet the ports, addresses or stray connections of another. */
 const OWN_NETWORK = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
+
+/** A fifth of the usual share. With less, a job could miss its deadlines while the CPU is busy. */
+const LOW_PRIORITY = ["nice", "-n", "7"];
 
 /** `timeout` signals the job's whole process group, at the limit and when it is signalled itself. */
 const TIME_LIMIT = ["timeout", "--kill-after=10s", "1h"];
@@ -53,7 +58,7 @@ export async function runJobs(
 }
 
 async function runJob(
-  { name, args, isOnline }: Job,
+  { name, args, isOnline, isBackground }: Job,
   canIsolate: boolean,
   signal: AbortSignal,
 ): Promise<JobResult> {
@@ -66,6 +71,7 @@ async function runJob(
     ...MEASURE,
     log,
     ...network,
+    ...isBackground ? LOW_PRIORITY : [],
     Deno.execPath(),
     ...args,
   ];

@@ -4,7 +4,7 @@
  * @module
  */
 import { interruptSignal } from "../../lib/cli/interrupt.ts";
-import { bundle } from "../../scripts/compile.ts";
+import { bundleInto } from "./bundle.ts";
 import { type Job, type JobResult, runJobs } from "./jobs.ts";
 import { printSlowest } from "./report.ts";
 
@@ -20,9 +20,7 @@ export async function runSuite(...phases: readonly (readonly Group[])[]): Promis
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bundle-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const bundled = await bundle(`${folder}/bundle`);
-  if (!bundled.ok) throw new Error(`cannot bundle the program\n${bundled.output}`);
-  Deno.env.set("TEST_BUNDLE", `${folder}/bundle`);
+  Deno.env.set("TEST_BUNDLE", await bundleInto(`${folder}/bundle`));
 
   const results: JobResult[] = [];
   for (const groups of phases) {
