@@ -19,6 +19,7 @@ import {
 import { type Draft, draftOf } from "./draft.ts";
 import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
+import type { Capture } from "./files/capture.ts";
 import { FileSet } from "./files/file_set.ts";
 import type { Root } from "./files/files.ts";
 import { Layout } from "./files/layout.ts";
@@ -66,6 +67,8 @@ export interface LoadOptions extends Partial<Events> {
   readonly id?: number;
   /** Whether to return the complete state instead of the changes since the last result. */
   readonly full?: boolean;
+  /** The files to load in place of those on disk. Only for the first load. */
+  readonly capture?: Capture | undefined;
 }
 
 /** Size limit of each `--config` file, in bytes. Fixed because these files set `limits.file`. */
@@ -147,19 +150,19 @@ export class ConfigReader {
 
   /** Loads the current state of the files. With complete events, it may read only their files. */
   load(
-    { id = 0, full = false, writes = new Map(), isComplete = false }: LoadOptions = {},
+    { id = 0, full = false, writes = new Map(), isComplete = false, capture }: LoadOptions = {},
   ): LoadResult {
     const start = performance.now();
     if (full) this.#needsFull = true;
     const partial = this.#tryShortcut({ writes, isComplete }, false);
     if (partial !== undefined) return this.#applyShortcut(partial, writes, id, start);
-    const root = this.#findRoot();
+    const root = this.#findRoot(capture);
     if ("severity" in root) {
       this.#layout = root.message;
       return this.#unusable([root], this.#inputs, id, start);
     }
-    const input = this.#inputFor(this.#layout = new Layout(root));
-    this.#files.begin();
+    const input = this.#inputFor(this.#layout = capture?.layout ?? new Layout(root));
+    this.#files.begin(capture);
     this.#writes?.begin(writes, this.#last === undefined);
     const decided = decide(input);
     const deleted = findJustDeleted(this.#choices, decided, this.#writes);
@@ -327,8 +330,8 @@ export class ConfigReader {
     };
   }
 
-  #findRoot(): Root | Finding {
-    const root = findInputs(this.#inputs, this.#context, MAIN_FILE_LIMIT);
+  #findRoot(capture?: Capture): Root | Finding {
+    const root = capture?.layout.root ?? findInputs(this.#inputs, this.#context, MAIN_FILE_LIMIT);
     if (!("severity" in root)) this.#folder = root.folder;
     return root;
   }

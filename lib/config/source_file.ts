@@ -174,9 +174,9 @@ export class SourceFile implements ConfigFile {
     };
   }
 
-  /** Rereads the file. */
-  refresh(limits: ReadLimits): void {
-    const now = this.#read(limits);
+  /** Rereads the file, or takes the `captured` result of an earlier read. */
+  refresh(limits: ReadLimits, captured?: FileBytes): void {
+    const now = captured ?? this.#read(limits);
     this.info = now.info;
     if (this.#isSame(now)) return;
     this.#bytes = now.bytes;

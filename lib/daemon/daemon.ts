@@ -289,15 +289,18 @@ export class Daemon implements AsyncDisposable {
     this.#settingsFollower.published(this.#cache.current!.snapshot.settings);
     this.#live.configLoaded();
     this.#started = true;
+    this.#files.resume();
   }
 
   /** Resolves when the files should be loaded. */
   async #serveFromStore(): Promise<void> {
     const served = await this.#restore();
     this.#isRestored = true;
-    if (!served || !this.#discovery.expectsClients || !this.#configState.mayDeferLoad) return;
+    const hash = this.#configState.deferrableHash;
+    if (!served || !this.#discovery.expectsClients || hash === undefined) return;
     await this.#files.defer({
       settings: served.settings,
+      hash,
       isUnchanged: () => this.#configState.isUnchanged(served),
       isServingClients: () => this.#discovery.isBusy,
     });

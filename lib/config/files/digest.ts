@@ -1,7 +1,7 @@
 /** Hashes a configuration's files, so that it can be identified without parsing it. */
 import { createHash } from "node:crypto";
 import { type ConfigFile, findIncluded, findRoot, RootError } from "./files.ts";
-import { readBounded } from "./read_file.ts";
+import { readBounded, type ReadLimits } from "./read_file.ts";
 import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 
 /** SHA-256 hashes in hex. */
@@ -21,6 +21,9 @@ export interface DigestInput {
 
 /** The highest value of `limits.file`, in bytes. */
 const MAX_FILE_SIZE = 256 * 1024 * 1024;
+
+/** The limits for reading files before their settings are parsed. */
+export const UNPARSED_LIMITS: ReadLimits = { file: MAX_FILE_SIZE, left: MAX_FILE_SIZE };
 
 const hashOf = cachedByIdentity<Uint8Array, string>(sha256);
 
@@ -44,7 +47,7 @@ export function readDigest(config: string, include: readonly string[]): ConfigDi
   try {
     const root = findRoot(config);
     const read = ({ name, path }: ConfigFile, index: number): DigestInput => {
-      const { bytes } = readBounded(path, { file: MAX_FILE_SIZE, left: MAX_FILE_SIZE });
+      const { bytes } = readBounded(path, UNPARSED_LIMITS);
       return { name, bytes, main: index < root.files.length };
     };
     return digestOf([...root.files, ...findIncluded(include, root).files].values().map(read));

@@ -1,5 +1,6 @@
 /** Tracks a configuration's files across loads, and reads each file at most once per load. */
 import { resolve } from "node:path";
+import type { Capture } from "./capture.ts";
 import { FileMounts } from "./file_mounts.ts";
 import type { ConfigFile } from "./files.ts";
 import { checkSize, type ReadLimits } from "./read_file.ts";
@@ -27,6 +28,7 @@ export class FileSet {
   /** The total bytes read in this load. */
   #bytesRead = 0;
   #scope: Scope = "all";
+  #capture: Capture | undefined;
   /** The files that a trial has read, each with its bytes from before. */
   #reread: Map<SourceFile, Uint8Array | undefined> | undefined;
   /** The steps that undo a trial, in the order of their causes. */
@@ -67,8 +69,9 @@ export class FileSet {
     return this.#files.values();
   }
 
-  /** Starts a load. Each file is reread on first access. */
-  begin(): void {
+  /** Starts a load. Each file is reread on first access, unless it is in `capture`. */
+  begin(capture?: Capture): void {
+    this.#capture = capture;
     this.#scope = "all";
     this.#reread = this.#undo = undefined;
     this.#limits = new Map();
@@ -111,7 +114,7 @@ export class FileSet {
       if (!this.#isTrusted(source, limits)) {
         this.#reread?.set(source, source.bytes);
         if (source === known) this.#undo?.push(source.checkpoint());
-        source.refresh(limits);
+        source.refresh(limits, this.#capture?.contents.get(source.path));
       }
       this.#bytesRead += source.bytes?.length ?? 0;
     }
@@ -136,6 +139,7 @@ export class FileSet {
     for (const file of keep) file.release();
     this.#seeds = new Map();
     this.#spare.clear();
+    this.#capture = undefined;
     this.#scope = "all";
     this.#reread = this.#undo = undefined;
   }

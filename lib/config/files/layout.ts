@@ -1,13 +1,6 @@
 /** The lists of a configuration's files, as of one look at its folders. */
 import type { Finding } from "../../model/finding.ts";
-import {
-  type ConfigFile,
-  findIncluded,
-  findRoot,
-  type Included,
-  type Root,
-  RootError,
-} from "./files.ts";
+import { type ConfigFile, findIncluded, type Included, type Root } from "./files.ts";
 import { areUnchanged, type Checksums } from "./folder_entries.ts";
 import { unreadSubfolders } from "./subfolders.ts";
 
@@ -87,16 +80,4 @@ function checksumsOf({ root, included }: Layout): Checksums[] {
 
 function haveSamePaths(a: readonly ConfigFile[], b: readonly ConfigFile[]): boolean {
   return a.length === b.length && a.every(({ path }, index) => path === b[index]!.path);
-}
-
-/** Returns the paths that a load would watch, without reading a file. */
-export function findWatched(config: string, include: readonly string[]): readonly string[] {
-  try {
-    const layout = new Layout(findRoot(config));
-    layout.select(include);
-    return layout.watch;
-  } catch (error) {
-    if (!(error instanceof RootError)) throw error;
-    return [config]; // The load reports the error.
-  }
 }

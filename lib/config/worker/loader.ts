@@ -2,7 +2,9 @@
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import { WorkerClient, WorkerError } from "../../base/worker_client.ts";
 import type { Finding } from "../../model/finding.ts";
+import type { KnownFiles } from "../files/capture.ts";
 import type {
+  CaptureResult,
   DigestResult,
   LoadRequest,
   LoadResult,
@@ -59,6 +61,8 @@ export class ConfigLoader implements AsyncDisposable {
   #isNew = true;
   /** Set if a result was lost, so that the next load must be a full one. */
   #needsFull = false;
+  /** Whether the next load uses captured files. */
+  #hasCapture = false;
   #queue: Promise<unknown> = Promise.resolve();
   #watch: readonly string[];
   #failures = 0;
@@ -76,6 +80,20 @@ export class ConfigLoader implements AsyncDisposable {
   /** Number of worker failures since the last successful load. */
   get failures(): number {
     return this.#failures;
+  }
+
+  /**
+   * Reads the files for the first load, which must be the next call. Returns the paths to watch, or
+   * undefined if that load will have to read the files itself.
+   * @throws an AbortError once the loader is disposed.
+   */
+  capture(known: KnownFiles): Promise<readonly string[] | undefined> {
+    return this.#enqueue(async () => {
+      const { config } = this.#options;
+      const result = await this.#tryRequest<CaptureResult>({ kind: "capture", config, known });
+      this.#hasCapture = result?.watch !== undefined;
+      return result?.watch;
+    }, undefined);
   }
 
   /**
@@ -168,9 +186,11 @@ export class ConfigLoader implements AsyncDisposable {
       config: this.#options.config,
       full: full || this.#isNew || this.#needsFull,
       hostName: this.#options.hostName?.(),
-      events: this.#options.events?.(),
+      // Events are newer than a capture, so they belong to the load after it.
+      events: this.#hasCapture ? undefined : this.#options.events?.(),
       ...(seed === undefined ? {} : { seed }),
     };
+    this.#hasCapture = false;
     const parts = seed === undefined ? [] : [seed.services, seed.manifests];
     const transfer = parts.map(({ records }) => records.buffer as ArrayBuffer);
     return this.#client.request(request, transfer, signal);

@@ -4,16 +4,34 @@ import type { Cause } from "../../model/cause.ts";
 import type { CollectionChange } from "../../model/change.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Settings } from "../../model/settings.ts";
+import type { KnownFiles } from "../files/capture.ts";
 import type { ConfigDigest } from "../files/digest.ts";
 import type { UsedVariables } from "../settings/used_variables.ts";
 import type { Events } from "../watch/watch_messages.ts";
 
 export type WorkerRequest =
+  | CaptureRequest
   | LoadRequest
   | PrepareRequest
   | SettleRequest
   | ProbeRequest
   | DigestRequest;
+
+/** Asks a new worker to read the files now, and to use that copy for its first load. */
+export interface CaptureRequest {
+  readonly kind: "capture";
+  readonly id: number;
+  readonly config: string;
+  readonly known: KnownFiles;
+}
+
+/** The reply to a {@link CaptureRequest}. */
+export interface CaptureResult {
+  readonly kind: "captured";
+  readonly id: number;
+  /** The paths to watch. Undefined if the files are not the known ones, so no copy is kept. */
+  readonly watch: readonly string[] | undefined;
+}
 
 /** Asks the worker to load the configuration. */
 export interface LoadRequest {
@@ -92,6 +110,7 @@ export interface PackedRecords {
 }
 
 export type WorkerReply =
+  | CaptureResult
   | LoadResult
   | PrepareResult
   | PositionsResult

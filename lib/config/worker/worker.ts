@@ -1,5 +1,6 @@
 /** The worker's side of configuration loading. Handles requests and replies with the changes. */
 import type { Converter } from "../converter.ts";
+import { type Capture, captureFiles } from "../files/capture.ts";
 import type { Environment } from "../settings/expand.ts";
 import { VariableRecorder } from "../settings/used_variables.ts";
 import { ConfigReader } from "../load.ts";
@@ -17,7 +18,7 @@ export interface WorkerOptions {
   readonly environment?: Environment;
 }
 
-const REQUEST_KINDS = ["load", "prepare", "accept", "discard", "probe", "digest"];
+const REQUEST_KINDS = ["capture", "load", "prepare", "accept", "discard", "probe", "digest"];
 
 /**
  * Handles {@link WorkerRequest}s for the life of the worker, and ignores other messages.
@@ -35,6 +36,7 @@ class LoadWorker {
   readonly #options: WorkerOptions;
   readonly #variables: VariableRecorder;
   #reader: ConfigReader | undefined;
+  #capture: Capture | undefined;
   #latest = -1;
 
   constructor(scope: WorkerScope, options: WorkerOptions) {
@@ -57,6 +59,9 @@ class LoadWorker {
     const reader = this.#reader;
     const reply = (message: WorkerReply) => this.#scope.postMessage(message, []);
     switch (request.kind) {
+      case "capture":
+        this.#capture = captureFiles(request.config, request.known);
+        return reply({ kind: "captured", id, watch: this.#capture?.layout.watch });
       case "load":
         return this.#load(request);
       case "prepare":
@@ -87,7 +92,9 @@ class LoadWorker {
       reader = this.#reader = new ConfigReader(config, { ...this.#options, hostName, writes });
       if (seed !== undefined) reader.seed(seed);
     }
-    this.#send(reader.load({ id, full, ...events }));
+    const capture = this.#capture;
+    this.#capture = undefined;
+    this.#send(reader.load({ id, full, capture, ...events }));
   }
 
   #send(result: LoadResult): void {

@@ -1,7 +1,6 @@
 /** Watches the config files, reloads them in a worker, updates the publisher and logs findings. */
 import { spawnWorker } from "../../base/spawn_worker.ts";
 import type { ConfigDigest } from "../../config/files/digest.ts";
-import { findWatched } from "../../config/files/layout.ts";
 import { ConfigLoader } from "../../config/worker/loader.ts";
 import type { DigestResult, LoadResult, Seed } from "../../config/worker/messages.ts";
 import { watchFirstHere } from "../../config/watch/first_watch.ts";
@@ -50,6 +49,8 @@ export type DiskState =
 export interface Deferral {
   /** The settings of the stored snapshot. */
   readonly settings: Settings;
+  /** The hash of the files that it was built from. */
+  readonly hash: string;
   /** Whether the files still match that snapshot. It reads them all. */
   readonly isUnchanged: () => boolean;
   readonly isServingClients: () => boolean;
@@ -71,12 +72,16 @@ export class ConfigFollower implements AsyncDisposable {
   readonly #reloader: Reloader;
   readonly #watcher: ConfigWatcher;
   readonly #findings: FindingLog;
-  /** Cancels the wait for unfinished files, or for clients. */
+  /** Cancels the wait for unfinished files. */
   #waiting = new AbortController();
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
   #deferral: Deferral | undefined;
+  /** Cancels the wait for clients. */
+  readonly #deferring = new AbortController();
+  /** Holds back reloads from {@link defer} until {@link resume}. */
+  #pause: PromiseWithResolvers<void> | undefined;
   /** The time of the last load that found a change. */
   #changedAt = -Infinity;
   #comparing: Promise<unknown> = Promise.resolve();
@@ -108,8 +113,9 @@ export class ConfigFollower implements AsyncDisposable {
     const mayWatchHere = options.ownsProcess && Deno.build.os === "linux";
     this.#watcher = new ConfigWatcher({
       ...INITIAL_WATCH_TIMES,
-      onChange: (since) => this.#reportFailure(this.#reloader.reload(since)),
+      onChange: (since) => this.#loadChange(since),
       onReplace: async (since, events, confirm) => {
+        if (this.#pause !== undefined) return false;
         if (monotonicClock.now() - this.#changedAt < CALM_PERIOD) return false;
         const loading = this.#reloader.reloadEarly(since, events, confirm);
         return await this.#reportFailure(loading) ?? false;
@@ -128,14 +134,32 @@ export class ConfigFollower implements AsyncDisposable {
     return this.#reloader.state;
   }
 
-  /** Waits for returning clients before {@link first}. A change or a reload loads at once. */
+  /**
+   * Waits for returning clients before {@link first}, or until a change or a reload. The first load
+   * uses the files as they are now, and a change follows after {@link resume}. It is thus checked
+   * and applied like any edit of a running instance.
+   */
   async defer(deferral: Deferral): Promise<void> {
     const { include, push: { quiet, max }, watch: { poll } } = deferral.settings;
     this.#deferral = deferral;
-    this.#options.log.logger("config").info("unchanged; serving clients before loading the files");
-    this.#watcher.update(findWatched(this.#options.config, include), { quiet, max, poll });
-    await waitForClients(deferral.isServingClients, monotonicClock, this.#waiting.signal);
+    this.#pause = Promise.withResolvers();
+    const { signal } = this.#deferring;
+    const served = waitForClients(deferral.isServingClients, monotonicClock, signal);
+    const watch = await this.#loader.capture({ include, hash: deferral.hash });
+    if (watch === undefined) this.#deferring.abort();
+    else {
+      const logger = this.#options.log.logger("config");
+      logger.info("unchanged; serving clients before loading the files");
+      this.#watcher.update(watch, { quiet, max, poll });
+    }
+    await served;
     this.#deferral = undefined;
+  }
+
+  /** Call it when startup is complete. */
+  resume(): void {
+    this.#pause?.resolve();
+    this.#pause = undefined;
   }
 
   /**
@@ -168,7 +192,7 @@ export class ConfigFollower implements AsyncDisposable {
   /** Reads every file, even if none seems changed. `changedAt` is in epoch ms. Never rejects. */
   async reload(changedAt: number): Promise<void> {
     this.#watcher.distrustEvents();
-    await this.#reportFailure(this.#reloader.reload(changedAt));
+    await this.#loadChange(changedAt);
   }
 
   /** Resolves when the findings have been logged. */
@@ -178,11 +202,21 @@ export class ConfigFollower implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#waiting.abort();
+    this.#deferring.abort();
+    this.resume();
     // Waits for a running load, which disposing the loader aborts.
     const watcher = this.#watcher[Symbol.asyncDispose]();
     await this.#loader[Symbol.asyncDispose]();
     await watcher;
     this.#findings[Symbol.dispose]();
+  }
+
+  async #loadChange(changedAt: number): Promise<void> {
+    if (this.#pause !== undefined) {
+      this.#deferring.abort();
+      await this.#pause.promise;
+    }
+    await this.#reportFailure(this.#reloader.reload(changedAt));
   }
 
   async #reportFailure<T>(loading: Promise<T>): Promise<T | undefined> {
@@ -198,8 +232,8 @@ export class ConfigFollower implements AsyncDisposable {
 
   async #probe(isPoll: boolean): Promise<boolean> {
     if (this.#deferral === undefined) return await this.#loader.probe({ isPoll });
-    // The loader has nothing to compare yet, and the deferred load does the work of a poll.
-    return !isPoll && !this.#deferral.isUnchanged();
+    // The loader has nothing to compare yet.
+    return !this.#deferral.isUnchanged();
   }
 
   async #compare(): Promise<DiskState> {

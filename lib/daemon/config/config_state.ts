@@ -168,11 +168,11 @@ export class ConfigState implements AsyncDisposable {
       loaded.all === readDigest(this.#options.config, stored.settings.include)?.all;
   }
 
-  /** Whether a load of unchanged files would have the stored result, and nothing waits for it. */
-  get mayDeferLoad(): boolean {
+  /** The hash of the files whose load would have the stored result, if nothing waits for it. */
+  get deferrableHash(): string | undefined {
     const { loaded, held, outdated } = this.#record;
-    if (held || outdated || loaded?.variables === undefined) return false;
-    return loaded.release === VERSION && haveSameValues(loaded.variables);
+    if (held || outdated || loaded?.variables === undefined) return undefined;
+    return loaded.release === VERSION && haveSameValues(loaded.variables) ? loaded.all : undefined;
   }
 
   /** Called after the publisher has applied a load. */

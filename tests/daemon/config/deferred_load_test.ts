@@ -8,7 +8,7 @@ import { pinnace } from "../../cli/command.ts";
 import { processLaunch } from "../../program.ts";
 import { fullTest } from "../../scale.ts";
 import { openStream, Peer, PEER_PROTOCOLS } from "../peer.ts";
-import { Running } from "../running.ts";
+import { quickLaunch, Running } from "../running.ts";
 
 Deno.test("deferred load: starts when clients are quiet, and after 10 s at the latest", async () => {
   for (const [busyFor, expected] of [[0, 500], [3000, 3500], [Infinity, 10_000]]) {
@@ -52,6 +52,15 @@ async function restart(edge, whileStopped = () => {}) {
   return edge.process.text.some((line) => line.includes("serving clients before loading"));
 }
 
+/** Returns a stream without a request, which keeps the load waiting until an edit. */
+async function restartDeferred(edge) {
+  await edge.end("SIGTERM");
+  await edge.run();
+  const silent = await openStream(edge.address, PEER_PROTOCOLS.sotw.path);
+  await edge.logged(/serving clients before loading/);
+  return silent;
+}
+
 async function expectBackend(edge, address) {
   using peer = await Peer.open(edge.address, PEER_PROTOCOLS.sotw);
   await peer.holds({ "default/web": [address] });
@@ -76,12 +85,33 @@ fullTest("deferred load: needs the same files, variables and release", async () 
   };
   assertFalse(await restart(edge, setRelease));
 
-  // A stream without a request keeps the load waiting, until the edit.
-  await edge.end("SIGTERM");
-  await edge.run();
-  const silent = await openStream(edge.address, PEER_PROTOCOLS.sotw.path);
-  await edge.logged(/serving clients before loading/);
+  const silent = await restartDeferred(edge);
   await edge.write(configWith("127.0.0.4"));
   await expectBackend(edge, "127.0.0.4");
   silent.end();
 });
+
+/** Runs `edit` while the load is deferred. The file ends with the address of the backend. */
+async function whileDeferred(edit) {
+  const config = "services:\n- name: web\n  ports: [80/HTTP]\n  endpoints:\n  - 127.0.0.12\n";
+  await using edge = await Running.start(quickLaunch(), config);
+  assertEquals((await pinnace("probe", edge.address, "--as", "envoy")).code, 0);
+  const silent = await restartDeferred(edge);
+  await edit(edge, await Deno.readTextFile(edge.config));
+  await expectBackend(edge, "127.0.0.12");
+  silent.end();
+}
+
+Deno.test("deferred load: a file that is truncated meanwhile keeps its content", () =>
+  whileDeferred(async (edge, text) => {
+    await Deno.writeTextFile(edge.config, text.slice(0, -2));
+    await edge.logged(/file looks truncated/);
+  }));
+
+Deno.test("deferred load: a port that is edited meanwhile waits for a restart", () =>
+  whileDeferred(async (edge, text) => {
+    using busy = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const address = `127.0.0.1:${busy.addr.port}`;
+    await Deno.writeTextFile(edge.config, text.replace(edge.address, address));
+    await edge.logged(/changing `listen` requires a restart/);
+  }));

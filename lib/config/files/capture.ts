@@ -1,0 +1,36 @@
+/** Copies a configuration's files into memory, so that they can be loaded later as they were. */
+import { digestOf, UNPARSED_LIMITS } from "./digest.ts";
+import { findRoot, RootError } from "./files.ts";
+import { Layout } from "./layout.ts";
+import { type FileBytes, readBounded } from "./read_file.ts";
+
+export interface Capture {
+  readonly layout: Layout;
+  /** By absolute path. */
+  readonly contents: ReadonlyMap<string, FileBytes>;
+}
+
+/** Identifies the files of an earlier error-free load. */
+export interface KnownFiles {
+  readonly include: readonly string[];
+  /** The `all` of their digest. */
+  readonly hash: string;
+}
+
+/** Returns undefined unless the files are the known ones. */
+export function captureFiles(config: string, { include, hash }: KnownFiles): Capture | undefined {
+  try {
+    const layout = new Layout(findRoot(config));
+    const files = [...layout.root.files, ...layout.select(include).files];
+    const contents = new Map(files.map(({ path }) => [path, readBounded(path, UNPARSED_LIMITS)]));
+    const digest = digestOf(files.map(({ name, path }, index) => ({
+      name,
+      main: index < layout.root.files.length,
+      bytes: contents.get(path)!.bytes,
+    })));
+    return digest.all === hash ? { layout, contents } : undefined;
+  } catch (error) {
+    if (!(error instanceof RootError)) throw error;
+    return undefined; // The load reports the error.
+  }
+}
