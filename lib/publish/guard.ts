@@ -10,7 +10,7 @@ import type { BlockCause } from "../model/blocks.ts";
 import { plainCommand } from "../base/shell.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
-const GUARD_MIN_RESOURCES = 20;
+export const GUARD_MIN_RESOURCES = 20;
 
 /** Kinds that are also checked alone, so that many traffic rules cannot hide the loss of services. */
 const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
@@ -46,6 +46,13 @@ export interface GuardOptions {
   readonly strict?: boolean;
   /** Holds any loss in this check alone. See `empty_start.ts`. */
   readonly startedEmpty?: boolean;
+  /** What would be lost since each baseline of an earlier guard. */
+  readonly inherited?: readonly (readonly Tally[])[] | undefined;
+}
+
+/** The losses of one kind. */
+export interface Tally extends Pick<Verdict, "removed" | "of"> {
+  readonly kind: string;
 }
 
 type Collections = ReadonlyMap<string, Collection>;
@@ -75,7 +82,8 @@ export class Guard {
     const step = compare(accepted, after, limit);
     if (step.removed > 0 && limit < 1) {
       const totals = this.#baselines.map(({ collections }) => compare(collections, after, limit));
-      const failed = [step, ...totals].find(({ pass }) => !pass);
+      const inherited = options.inherited?.map((tallies) => judge(tallies, limit)) ?? [];
+      const failed = [step, ...totals, ...inherited].find(({ pass }) => !pass);
       // Additions pass during a hold, and must not make the held loss look smaller.
       const isHeld = failed !== undefined || this.#strict || startedEmpty;
       if (!isHeld || !this.#holding) this.#recordLoss(accepted, now);
@@ -94,11 +102,16 @@ export class Guard {
 
   #recordLoss(collections: Collections, now: number): void {
     const last = this.#baselines.at(-1);
-    const isShared = last !== undefined && now - last.firstLoss < SHARED_BASELINE.age &&
-      sizeOf(collections) <= SHARED_BASELINE.growth * sizeOf(last.collections);
+    const isShared = last !== undefined &&
+      sharesBaseline(now - last.firstLoss, sizeOf(last.collections), sizeOf(collections));
     if (isShared) last.lastLoss = now;
     else this.#baselines.push({ collections, firstLoss: now, lastLoss: now });
   }
+}
+
+/** Whether a loss from a set of `size` resources joins a baseline. `age` is in milliseconds. */
+export function sharesBaseline(age: number, baselineSize: number, size: number): boolean {
+  return age < SHARED_BASELINE.age && size <= SHARED_BASELINE.growth * baselineSize;
 }
 
 /** The reason for a hold that {@link GuardOptions.startedEmpty} has caused. */
@@ -131,10 +144,20 @@ export function heldCause({ id, message }: { id: string; message: string }): Blo
 
 function compare(before: Collections, after: Collections, limit: number): Verdict {
   const losses = countLosses(before, after);
-  const total = { removed: losses.values().reduce((a, b) => a + b, 0), of: sizeOf(before), limit };
-  const byKind = BACKEND_KINDS.map((kind) => (
-    { removed: losses.get(kind) ?? 0, of: before.get(kind)?.size ?? 0, limit }
+  const tallies = Array.from(before, ([kind, { size }]) => (
+    { kind, removed: losses.get(kind) ?? 0, of: size }
   ));
+  return judge(tallies, limit);
+}
+
+function judge(tallies: readonly Tally[], limit: number): Verdict {
+  const sumOf = (some: readonly Tally[]): Omit<Verdict, "pass"> => ({
+    removed: some.reduce((sum, { removed }) => sum + removed, 0),
+    of: some.reduce((sum, { of }) => sum + of, 0),
+    limit,
+  });
+  const total = sumOf(tallies);
+  const byKind = BACKEND_KINDS.map((kind) => sumOf(tallies.filter((one) => one.kind === kind)));
   const excessive = [total, ...byKind].find(isExcessive);
   return { pass: excessive === undefined, ...excessive ?? total };
 }

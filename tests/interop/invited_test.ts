@@ -69,7 +69,6 @@ const REMOVALS: Cases = {
     await site.publish(many(12));
     await site.write(many(1));
     const status = await site.shows(/receiver +held/);
-    await receiver.hasSaved("sum", /pinnace\/held/);
     await receiver.replace();
     await site.write({ "shop/s0": B });
     await site.shows(/remove 11 of 12/);
@@ -137,7 +136,6 @@ const ON_BOTH: Cases = {
     await using site = await Site.start(receiver, "box");
     await old.logs(/receiver refused this edge/);
     await site.shows(/started with no resources/);
-    await receiver.hasSaved("box", /started-empty/);
     await receiver.replace();
     await site.write({ "shop/c": B });
     await site.isServed({ "shop/a": A, "shop/b": A, "shop/c": B });

@@ -4,6 +4,7 @@ import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
 import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
 import {
   ANNOTATIONS,
+  type Annotations,
   type Claim,
   claimedName,
   LEASE_SECONDS,
@@ -42,6 +43,11 @@ export class LeaseKeeper {
   annotate(name: keyof typeof ANNOTATIONS, value: string | undefined): void {
     this.#wanted[ANNOTATIONS[name]] = value;
     if (this.#isOutdated()) this.#idle.abort(null);
+  }
+
+  /** Resolves once the Lease has these annotations. The rate of writes does not delay it. */
+  async save(annotations: Annotations): Promise<void> {
+    if (this.#isOutdated(annotations)) await this.lease.renew(annotations);
   }
 
   /** Runs until it rejects: with the signal's reason, on an outage, or when the Lease is lost. */
@@ -90,9 +96,9 @@ export class LeaseKeeper {
     this.#idle.abort(null);
   }
 
-  #isOutdated(): boolean {
+  #isOutdated(wanted: Annotations = this.#wanted): boolean {
     const { annotations = {} } = this.lease.stored.metadata;
-    return Object.entries(this.#wanted).some(([key, value]) => annotations[key] !== value);
+    return Object.entries(wanted).some(([key, value]) => annotations[key] !== value);
   }
 
   #interval(): number {

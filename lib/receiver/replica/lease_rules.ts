@@ -47,6 +47,8 @@ export const ANNOTATIONS = {
   sender: "pinnace/sender",
   /** See `LastingHold.stored`. */
   held: "pinnace/held",
+  /** See `RecentLosses`. */
+  losses: "pinnace/recent-losses",
   /** See `rememberHosts`. Separated by commas. */
   grantedHosts: "pinnace/granted-hosts",
   /** The namespaces written to, separated by commas. */

@@ -13,6 +13,7 @@ import {
   describeClusterHold,
 } from "../../sinks/kubernetes/deletion_guard.ts";
 import type { Plan } from "../../sinks/kubernetes/plan.ts";
+import { RecentLosses } from "../../sinks/kubernetes/recent_losses.ts";
 import { Reconciler } from "../../sinks/kubernetes/reconciler.ts";
 import type { Outcome, Review } from "../../sinks/kubernetes/steps.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
@@ -60,6 +61,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #keeper: LeaseKeeper;
   readonly #start: EmptyStart;
   readonly #lasting: LastingHold;
+  readonly #recent: RecentLosses;
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #ports: SourcePorts<State> | undefined;
@@ -76,7 +78,9 @@ export class SourceDelivery implements RunningDelivery {
     const { lease } = this.#keeper;
     this.#start = new EmptyStart(claim.label?.process, lease.annotation("sender"));
     this.#lasting = new LastingHold(lease.annotation("held"));
-    this.#guard = new DeletionGuard(owner);
+    const { client } = context.leases;
+    this.#recent = new RecentLosses(lease.annotation("losses"), () => client.serverTime);
+    this.#guard = new DeletionGuard(owner, this.#recent);
     const sites = sitePlanner((site) => context.directory.siteRecord(site));
     this.#reconciler = new Reconciler<State>({
       cluster,
@@ -97,6 +101,7 @@ export class SourceDelivery implements RunningDelivery {
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
       log: context.log.with({ source: claim.name }),
       review: (plan, state) => this.#review(plan, state),
+      saveReview: (review) => this.#saveGuard(review),
       grantsIn: ({ grants }) => {
         if (grants === undefined || !isRestricted(grants)) return undefined;
         const withHistory = withEarlierHosts(grants, this.#recordGrantedHosts(grants));
@@ -170,7 +175,6 @@ export class SourceDelivery implements RunningDelivery {
       now: cluster.clock.now(),
     });
     this.#lasting.checked(hold, collections);
-    this.#keeper.annotate("held", this.#lasting.stored);
     this.#start.checked(hold === undefined ? "passed" : "held");
     this.#keeper.annotate("sender", this.#start.sender);
     if (hold === undefined) this.#markSynced();
@@ -181,6 +185,15 @@ export class SourceDelivery implements RunningDelivery {
       (one) => hold === undefined && isWithdrawn(one) ? "withdrawn" : "removable",
     );
     return { hold, removable, withdrawn, problems: [] };
+  }
+
+  /** The next stream must know of every loss that was carried out, and every hold that was shown. */
+  #saveGuard({ hold }: Review): Promise<void> {
+    return this.#keeper.save({
+      [ANNOTATIONS.held]: this.#lasting.stored,
+      [ANNOTATIONS.losses]: this.#recent.stored,
+      ...(hold && { [ANNOTATIONS.sender]: this.#start.sender }),
+    });
   }
 
   #recordGrantedHosts({ hosts }: SourceGrants): readonly string[] {

@@ -12,6 +12,7 @@ import type { Resource } from "../../model/resource.ts";
 import { encodeResource } from "../../wire/encode_resource.ts";
 import { serviceEntryCodec } from "../../wire/messages.ts";
 import { isGuarded, type LossInput, PlanLosses, type ServiceState } from "./plan_losses.ts";
+import type { RecentLosses } from "./recent_losses.ts";
 
 /** A loss that needs confirmation. */
 export interface ClusterHold {
@@ -57,14 +58,16 @@ const NO_BYTES = new Uint8Array(0);
 export class DeletionGuard {
   readonly #scope: string;
   readonly #guard = new Guard();
+  readonly #recent: RecentLosses | undefined;
   /** The UIDs of losses that have passed but are not carried out yet. */
   #approved: ReadonlySet<string> = new Set();
   #hold: ClusterHold | undefined;
   #confirmed: string | undefined;
 
   /** `scope` makes the IDs of holds unique. */
-  constructor(scope: string) {
+  constructor(scope: string, recent?: RecentLosses) {
     this.#scope = scope;
+    this.#recent = recent;
   }
 
   /** Lets the held loss with this ID pass the next check. Returns false if it is not held. */
@@ -96,6 +99,7 @@ export class DeletionGuard {
     const id = contentHash([this.#scope, ...Array.from(unchecked, keyOf).sort()]);
     if (id === this.#confirmed) {
       this.#guard.reset();
+      this.#recent?.clear();
       return undefined;
     }
     const lost = new Set(losses.lost);
@@ -105,8 +109,13 @@ export class DeletionGuard {
     const before = standInsFor([...kept, ...unchecked], (one) => losses.stateOf(one, "before"));
     const after = standInsFor(kept, (one) => losses.stateOf(one, "after"));
     const wasHeld = unchecked.size >= heldFrom;
-    const options = { limit, strict, startedEmpty: startedEmpty || wasHeld, now };
+    const step = { kept, lost: [...unchecked], states: losses };
+    if (this.#hold === undefined) this.#recent?.expire();
+    const inherited = wasHeld ? undefined : this.#recent?.totalsAfter(step);
+    const options = { limit, strict, startedEmpty: startedEmpty || wasHeld, inherited, now };
     const verdict = this.#guard.check(before, after, options);
+    if (limit >= 1) this.#recent?.clear();
+    else if (verdict.pass) this.#recent?.record(step);
     if (verdict.pass) return undefined;
     const changes = losses.changesToHold(unchecked);
     const whyStrict = whyStrictOf(startedEmpty, wasHeld);
@@ -115,7 +124,7 @@ export class DeletionGuard {
       verdict,
       changes,
       whyStrict,
-      lost: [...unchecked],
+      lost: step.lost,
       since: this.#hold?.since ?? now,
     };
   }

@@ -21,6 +21,8 @@ export interface ReconcilerOptions<State> extends PlannerOptions {
   readonly log: Logger;
   readonly namespaces: NamespaceRecord;
   readonly review: (plan: Plan, state: State) => Review;
+  /** Awaited before the result of a review is reported or carried out. */
+  readonly saveReview?: (review: Review) => Promise<void>;
   readonly describeHold: StepsInput["describeHold"];
   readonly sourceOf?: StepsInput["sourceOf"];
   /** Returns undefined if no source of this state has restrictions. */
@@ -91,6 +93,7 @@ export class Reconciler<State extends DesiredState> {
   /** Works on one state until nothing more can be done now. Returns the time to continue. */
   async #reconcile(state: State, signal: AbortSignal): Promise<number> {
     const { cluster, owner, fence, onOutcome, mayWrite, describeHold, sourceOf } = this.#options;
+    const { saveReview } = this.#options;
     const { clock } = cluster;
     const progress = this.#runner;
     // A step that fails is not tried again in this call, so that the call ends with an outcome.
@@ -123,6 +126,7 @@ export class Reconciler<State extends DesiredState> {
       if (review.hold === undefined || batch.length > 0) {
         await this.#scopes.record(workloads.steps.map(({ name }) => namespaceOf(name)));
       }
+      if (saveReview !== undefined) await saveReview(review);
       signal.throwIfAborted();
       if (ready.length === 0) onOutcome(state, steps.outcome(), planned.tolerated);
       if (batch.length === 0) {

@@ -4,8 +4,6 @@
  * @module
  */
 import { load, loadAll } from "js-yaml";
-import { sourceOf } from "../../../lib/enrol/record.ts";
-import { leaseName } from "../../../lib/receiver/replica/lease_rules.ts";
 import { InProcess } from "../../cli/in_process.ts";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { Bench, succeeds } from "../enrolment/bench.ts";
@@ -14,17 +12,14 @@ import { RECORDED } from "../kubernetes/released_cluster.ts";
 import { helm, type Values } from "../lib/chart.ts";
 import { Kube } from "../lib/kube.ts";
 import { Pod } from "../lib/kube_pod.ts";
-import { type KubeObject, LEASES } from "../lib/kube_resources.ts";
+import type { KubeObject } from "../lib/kube_resources.ts";
 import { freePort } from "../lib/ports.ts";
-import { until } from "../lib/wait.ts";
 
 export interface Receiver {
   readonly bench: Bench;
   /** The address that sites dial. */
   readonly address: string;
   list(kind: string): Promise<readonly KubeObject[]>;
-  /** Waits until a site's Lease matches. A single receiver saves its state before it answers. */
-  hasSaved(site: string, pattern: RegExp): Promise<unknown>;
   /** Makes every site reconnect to another process. */
   replace(): Promise<void>;
   /** Runs the command that an edge's status shows for a hold. */
@@ -61,7 +56,6 @@ export async function startSingle(stack: AsyncDisposableStack): Promise<Receiver
     address: address!,
     replace,
     list: async (kind) => loadAll(await succeeds(...probe, "--collection", kind)).filter(Boolean),
-    hasSaved: () => Promise.resolve(),
     confirm: (status) =>
       succeeds(.../snapshots confirm \w+/.exec(status)![0].split(" "), ...config),
   };
@@ -92,11 +86,6 @@ export async function startReplicas(stack: AsyncDisposableStack): Promise<Receiv
     address: balancer.address,
     replace: () => Promise.resolve(balancer.moveTo(ports.reverse()[0]!)),
     list: (kind) => kube.list(RECORDED[kind]!),
-    hasSaved: (site, pattern) =>
-      until(`the Lease of ${site} matches ${pattern}`, async () => {
-        const lease = await kube.get(LEASES, "pinnace", leaseName(sourceOf(site, "pinnace.local")));
-        return pattern.test(JSON.stringify(lease));
-      }),
     confirm: (status) => kube.kubectl(/annotate .*?confirm=\w+/.exec(status)![0].split(" ")),
   };
 }

@@ -4,6 +4,7 @@ import type { Resource } from "../../../lib/model/resource.ts";
 import { LastingHold } from "../../../lib/receiver/replica/lasting_hold.ts";
 import { DeletionGuard } from "../../../lib/sinks/kubernetes/deletion_guard.ts";
 import type { LiveObject } from "../../../lib/sinks/kubernetes/objects.ts";
+import { RecentLosses } from "../../../lib/sinks/kubernetes/recent_losses.ts";
 import { type RemovalInput, Removals } from "../../../lib/sinks/kubernetes/removals.ts";
 import { desiredOf, entries, entry, names, planOf, remote, stored } from "./objects.ts";
 
@@ -136,4 +137,48 @@ Deno.test("cluster guard: the next streams hold added-up losses until they are b
   connect()({ ...losing(12), desired: new Map() }); // ends before its services arrive
   assertEquals([24, 20, 19].map((total) => connect()(losing(total))), [true, true, false]);
   assertEquals(stored, undefined);
+});
+
+/** Checks each edit on a stream of its own. Returns the count of each hold, or 0. */
+function acrossStreams(...edits: (readonly [readonly LiveObject[], readonly Resource[]])[]) {
+  let text: string | undefined = "damaged";
+  return edits.map(([live, wanted]) => {
+    const recent: RecentLosses = new RecentLosses(text, () => Date.UTC(2030, 0));
+    const hold = new DeletionGuard("edge", recent).check(inputOf(wanted, live));
+    text = recent.stored;
+    assert((text?.length ?? 0) < 5000);
+    return hold?.verdict.removed ?? 0;
+  });
+}
+
+Deno.test("cluster guard: the next stream counts each loss once, also beyond the named ones", () => {
+  for (const [all, part] of [[ALL, 12], [entries(660), 210]] as const) {
+    const live = liveOf(all);
+    const first = [live, all.slice(part)] as const;
+    assertEquals(acrossStreams(first, [live.slice(part), all.slice(2 * part)]), [0, 2 * part]);
+    assertEquals(acrossStreams(first, first), [0, 0], "the first was not carried out");
+    assertEquals(acrossStreams(first, [live, all.slice(0, -part)]), [0, 0], "it was undone");
+  }
+});
+
+Deno.test("cluster guard: the next stream counts emptied and replaced services, but no newer ones", () => {
+  const emptied = ALL.slice(0, 12).map(({ name }) => entry(name, { endpoints: [] }));
+  const added = entries(52).slice(40);
+  for (const others of [emptied, added]) {
+    const first = [liveOf(ALL), [...others, ...ALL.slice(12)]] as const;
+    const newer = liveOf(others).map((one) => ({ ...one, createdAt: "2030-01-01T00:00:05Z" }));
+    const live = [...newer, ...liveOf(ALL.slice(12))];
+    assertEquals(acrossStreams(first, [live, [...others, ...ALL.slice(24)]]), [0, 24]);
+    assertEquals(acrossStreams(first, [live, ALL.slice(12)]), [0, 0]);
+  }
+});
+
+Deno.test("cluster guard: a confirmation clears the stored losses", () => {
+  const recent = new RecentLosses(undefined, Date.now);
+  const guard = new DeletionGuard("edge", recent);
+  guard.check(inputOf(ALL.slice(12), liveOf(ALL)));
+  const second = inputOf(ALL.slice(24), liveOf(ALL.slice(12)));
+  guard.confirm(guard.check(second)!.id);
+  assert(recent.stored);
+  assertEquals([guard.check(second), recent.stored], [undefined, undefined]);
 });

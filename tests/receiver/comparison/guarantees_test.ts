@@ -1,0 +1,105 @@
+/** Guarantees of docs/safety.md that need a whole receiver, on a simulated clock. */
+import { assertEquals } from "@std/assert";
+import type { BackEnd } from "./back_end.ts";
+import { prepareThread } from "./process.ts";
+import { memoryCluster, Replica } from "./replica.ts";
+import { Simulation } from "./simulation.ts";
+import { Single } from "./single.ts";
+import { type IstioObject, SiteStream } from "./streams.ts";
+
+function service(name: string, host = name): IstioObject {
+  const spec = {
+    hosts: [`${host}.example.org`],
+    ports: [{ number: 80, name: "http", protocol: "HTTP" }],
+    resolution: "STATIC",
+    endpoints: [{ address: "10.200.0.1" }],
+  };
+  return { kind: "ServiceEntry", name: `shop/${name}`, spec };
+}
+
+function many(count: number): IstioObject[] {
+  return Array.from({ length: count }, (_, at) => service(`s${at}`));
+}
+
+class World extends AsyncDisposableStack {
+  readonly time = this.use(new Simulation());
+  readonly cluster = memoryCluster();
+  readonly receiver: BackEnd;
+
+  constructor(kind: "single" | "replica") {
+    super();
+    this.use(prepareThread());
+    this.receiver = this.use(
+      kind === "single"
+        ? new Single(this.time, "separate")
+        : new Replica(this.time, "separate", this.cluster),
+    );
+  }
+
+  async connect(name: string, objects: readonly IstioObject[]): Promise<SiteStream> {
+    const stream = this.adopt(new SiteStream(name, objects), (one) => one.leave());
+    this.receiver.process.accept(stream);
+    await this.#settle(stream);
+    return stream;
+  }
+
+  async publish(stream: SiteStream, objects: readonly IstioObject[]): Promise<void> {
+    stream.publish(objects);
+    await this.#settle(stream);
+  }
+
+  async #settle(stream: SiteStream): Promise<void> {
+    await this.time.sleep(100);
+    await this.time.until("the push is acknowledged", () => stream.isAcknowledged());
+    await this.time.sleep(200);
+  }
+}
+
+for (const kind of ["single", "replica"] as const) {
+  for (const [seconds, left] of [[30, 12], [65, 4]] as const) {
+    Deno.test(`${kind} receiver: two losses around ${seconds} s without a stream leave ${left} services`, async () => {
+      await using world = new World(kind);
+      await world.receiver.start();
+      const first = await world.connect("a", many(20));
+      await world.publish(first, many(12));
+      first.leave();
+      await world.time.sleep(1000 * seconds);
+      await world.connect("a", many(4));
+      await world.time.sleep(40_000);
+      assertEquals((await world.receiver.objects()).length, left);
+    });
+  }
+
+  Deno.test(`${kind} receiver: two sources swap hosts only if one gives up its host first`, async () => {
+    await using world = new World(kind);
+    await world.receiver.start();
+    const hosts = async () => {
+      await world.time.sleep(15_000);
+      return (await world.receiver.objects()).map(({ name, spec }) => `${name} ${spec.hosts}`)
+        .sort();
+    };
+    const a = await world.connect("a", [service("a", "x")]);
+    const b = await world.connect("b", [service("b", "y")]);
+    await world.publish(a, [service("a", "y")]);
+    await world.publish(b, [service("b", "x")]);
+    assertEquals(await hosts(), ["shop/a x.example.org", "shop/b y.example.org"]);
+    assertEquals([a, b].map(({ blocks }) => blocks.listed[0]?.code), ["conflict", "conflict"]);
+    await world.publish(a, []);
+    assertEquals(await hosts(), ["shop/b x.example.org"]);
+    await world.publish(a, [service("a", "y")]);
+    assertEquals(await hosts(), ["shop/a y.example.org", "shop/b x.example.org"]);
+  });
+}
+
+Deno.test("replica receiver: the Lease has each hold that the source is told of", async () => {
+  await using world = new World("replica");
+  await world.receiver.start();
+  const stream = await world.connect("a", many(20));
+  await world.publish(stream, many(12));
+  // More changes than the limit on a Lease's other writes allows.
+  for (const count of [4, 12, 4, 12, 4]) {
+    await world.publish(stream, many(count));
+    const isSaved = JSON.stringify(await world.cluster.list("leases")).includes("pinnace/held");
+    assertEquals([stream.blocks.hasRefusal, isSaved], [count === 4, count === 4]);
+  }
+});
