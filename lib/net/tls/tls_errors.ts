@@ -28,6 +28,13 @@ export function tlsError(error: unknown, client: Client): ConnectError {
   const { message, code } = error as NodeJS.ErrnoException;
   const alert = /received fatal alert: (\w+)/.exec(message)?.[1];
   if (alert !== undefined) return alertError(alert, client);
+  // The runtime gives this the code of a plaintext answer.
+  if (/HandshakePayloadTooLarge/.test(message)) {
+    return handshakeError(
+      "the server's certificates exceed the 64 KiB of a TLS handshake message",
+      "keep the server's `ca` file to the CAs of its clients",
+    );
+  }
   if (code === "ERR_SSL_WRONG_VERSION_NUMBER") {
     return new ConnectError("notTls", "the server does not speak TLS");
   }
