@@ -1,5 +1,5 @@
 /** The manual's guarantees, with the settings that `init`, `invite` and `join` write. */
-import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { X509Certificate } from "node:crypto";
 import { globSync } from "node:fs";
 import { recordId, sourceOf } from "../../lib/enrol/record.ts";
@@ -234,6 +234,44 @@ const ON_SINGLE: Cases = {
     assertEquals(await bench.read(`${site.folder}/tls/ca.crt`), await bench.read("ca/ca.crt"));
   },
 
+  async "the receiver's pin and waves delay the result of an edge's health check"(receiver) {
+    const { bench } = receiver;
+    const flags = bench.receiver;
+    const before = await bench.read(RECEIVER);
+    await using site = await Site.start(receiver, "slow", "--allow-endpoint", "127.0.0.0/8");
+    await using stack = new AsyncDisposableStack();
+    const endpoints = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
+    const port = freePort();
+    const backends = endpoints.map((hostname) =>
+      stack.use(Deno.serve({ hostname, port, onListen() {} }, () => new Response()))
+    );
+    const first = (count: number) => ({ "shop/a": endpoints.slice(0, count).join() });
+    const newest = async () =>
+      JSON.parse(await succeeds("status", "-o", "json", ...flags)).snapshot.id;
+    const loseBackendUntil = async (command: string) => {
+      const id = await newest();
+      await backends.pop()!.shutdown();
+      await until("the receiver has the result", async () => await newest() !== id);
+      await site.isServed(first(backends.length + 1));
+      await until(`${command} succeeds`, () => succeeds("snapshots", command, ...flags));
+      await site.isServed(first(backends.length));
+    };
+    await site.publish(first(3), { endpoints, healthCheck: { tcp: true, port, interval: "1s" } });
+    await succeeds("snapshots", "pin", await newest(), ...flags);
+    await loseBackendUntil("unpin");
+
+    await bench.edit(RECEIVER, "push: {", "$& waves: { advance: manual, hold: 0s },");
+    await bench.edit(
+      RECEIVER,
+      /^/,
+      "peers: [{ match: { id: canary }, wave: 1 }, { match: {}, wave: 2 }]\n",
+    );
+    await receiver.replace();
+    await loseBackendUntil("promote");
+    await bench.edit(RECEIVER, /.*/s, before);
+    await receiver.replace();
+  },
+
   async "a pin does not delay a revocation"(receiver) {
     const flags = receiver.bench.receiver;
     await using site = await Site.start(receiver, "late");
@@ -275,6 +313,23 @@ const ON_SINGLE: Cases = {
 };
 
 const ON_REPLICAS: Cases = {
+  async "the Kubernetes API does not accept an invited key"(receiver) {
+    const { root, receiver: [, kubeconfig] } = receiver.bench;
+    await using site = await Site.start(receiver, "api");
+    const view = ["--kubeconfig", kubeconfig!, "config", "view", "--flatten", "-ojson"];
+    const config = JSON.parse(await step(root.path, binary("kubectl"), view));
+    const whoami = async () => {
+      const file = await root.write("api.kubeconfig", JSON.stringify(config));
+      return await step(root.path, binary("kubectl"), ["--kubeconfig", file, "auth", "whoami"]);
+    };
+    await whoami();
+    config.users[0].user = {
+      "client-certificate": root.at(`${site.folder}/tls/tls.crt`),
+      "client-key": root.at(`${site.folder}/tls/tls.key`),
+    };
+    await assertRejects(whoami, Error, "Unauthorized");
+  },
+
   async "a deleted record returns when its copy loses `pinnace/origin`"(receiver) {
     const { bench } = receiver;
     const kubectl = (...args: string[]) =>

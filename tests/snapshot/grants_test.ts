@@ -101,6 +101,15 @@ Deno.test("grants: each spelling is refused, and the quoted grant allows it", ()
   }
 });
 
+Deno.test("grants: the host `*` needs the grant `**`", () => {
+  for (const grants of [LIMITED, CONFINED]) {
+    for (const wanted of [entry("*"), route("*")]) {
+      assertMatch(refusalOf(wanted, { ...grants, hosts: ["*"] }).remedy, /\*\*/);
+      assertEquals(refusalOf(wanted, { ...grants, hosts: ["**"] }), undefined);
+    }
+  }
+});
+
 Deno.test("grants: ordinary objects pass", () => {
   for (const wanted of ONLY_UNCONFINED) assertEquals(refusalOf(wanted, LIMITED), undefined);
   const ordinary = [
