@@ -117,10 +117,13 @@ class MetadataReader {
 
   annotations(value: unknown): StringMap {
     const { [LAST_APPLIED]: _, ...annotations } = this.#stringMap("annotations", value);
-    for (const key of Object.keys(annotations)) {
-      if (isQualifiedName(key)) continue;
-      const message = `invalid annotation key ${quote(key)}`;
-      this.report(["annotations", key], message, KEY_HINT);
+    for (const [key, text] of Object.entries(annotations)) {
+      const path = ["annotations", key];
+      if (!isQualifiedName(key)) {
+        this.report(path, `invalid annotation key ${quote(key)}`, KEY_HINT);
+      } else if (!text.isWellFormed()) {
+        this.report(path, "the annotation has half of a surrogate pair", SURROGATE_HINT);
+      }
     }
     return annotations;
   }
@@ -160,4 +163,5 @@ class MetadataReader {
 }
 
 const KEY_HINT = "at most 63 letters, digits, '-', '_' and '.', with an optional domain/ prefix";
+const SURROGATE_HINT = "write the character itself in place of its \\u escape";
 const VALUE_HINT = "at most 63 letters, digits, '-', '_' and '.'";
