@@ -32,6 +32,7 @@ const NOT_RULES = [
   "blocked",
   "granted-hosts",
   "held",
+  "recent-losses",
   "lease-uid",
   "origin",
   "refusals",
