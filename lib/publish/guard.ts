@@ -46,7 +46,7 @@ export interface GuardOptions {
   readonly strict?: boolean;
   /** Holds any loss in this check alone. See `empty_start.ts`. */
   readonly startedEmpty?: boolean;
-  /** What would be lost since each baseline of an earlier guard. */
+  /** The total losses, with this change, since each baseline of an earlier guard. */
   readonly inherited?: readonly (readonly Tally[])[] | undefined;
 }
 

@@ -64,7 +64,7 @@ export class RecentLosses {
       .filter(({ lastLoss }) => Math.abs(now - lastLoss) < LOSS_WINDOW);
   }
 
-  /** Returns what would be lost after the step, for each baseline of an earlier stream. */
+  /** Returns the total losses after the step, for each baseline of an earlier stream. */
   totalsAfter(step: LossStep): Tally[][] {
     const baselines = this.#baselines.filter((one) => this.#inherited.has(one));
     if (baselines.length === 0) return [];
