@@ -301,7 +301,6 @@ export class Daemon implements AsyncDisposable {
     await this.#files.defer({
       settings: served.settings,
       hash,
-      isUnchanged: () => this.#configState.isUnchanged(served),
       isServingClients: () => this.#discovery.isBusy,
     });
   }

@@ -1,5 +1,5 @@
 /** Copies a configuration's files into memory, so that they can be loaded later as they were. */
-import { digestOf, UNPARSED_LIMITS } from "./digest.ts";
+import { digestOf, readDigest, UNPARSED_LIMITS } from "./digest.ts";
 import { findRoot, RootError } from "./files.ts";
 import { Layout } from "./layout.ts";
 import { type FileBytes, readBounded } from "./read_file.ts";
@@ -8,6 +8,8 @@ export interface Capture {
   readonly layout: Layout;
   /** By absolute path. */
   readonly contents: ReadonlyMap<string, FileBytes>;
+  /** Reads all files again. */
+  readonly hasChanged: () => boolean;
 }
 
 /** Identifies the files of an earlier error-free load. */
@@ -28,7 +30,8 @@ export function captureFiles(config: string, { include, hash }: KnownFiles): Cap
       main: index < layout.root.files.length,
       bytes: contents.get(path)!.bytes,
     })));
-    return digest.all === hash ? { layout, contents } : undefined;
+    const hasChanged = (): boolean => readDigest(config, include)?.all !== hash;
+    return digest.all === hash ? { layout, contents, hasChanged } : undefined;
   } catch (error) {
     if (!(error instanceof RootError)) throw error;
     return undefined; // The load reports the error.

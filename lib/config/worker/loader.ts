@@ -83,8 +83,8 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   /**
-   * Reads the files for the first load, which must be the next call. Returns the paths to watch, or
-   * undefined if that load will have to read the files itself.
+   * Reads the files for the first load. Returns the paths to watch, or undefined if that load will
+   * have to read the files itself.
    * @throws an AbortError once the loader is disposed.
    */
   capture(known: KnownFiles): Promise<readonly string[] | undefined> {
@@ -118,7 +118,7 @@ export class ConfigLoader implements AsyncDisposable {
   }
 
   /**
-   * Returns whether anything has changed since the last load. Files are compared by content.
+   * Returns whether anything has changed since the last load or capture, comparing by content.
    * @throws the signal's reason, or an AbortError once the loader is disposed.
    */
   probe({ isPoll = false, signal }: ProbeOptions = {}): Promise<boolean> {

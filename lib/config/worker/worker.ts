@@ -71,10 +71,8 @@ class LoadWorker {
       case "discard":
         reader!.discard();
         return reply({ kind: "prepared", id, isReady: false });
-      case "probe": {
-        const changed = request.isPoll ? reader?.poll() : reader?.hasChanged();
-        return reply({ kind: "probed", id, changed: changed ?? true });
-      }
+      case "probe":
+        return reply({ kind: "probed", id, changed: this.#hasChanged(request.isPoll) });
       case "digest":
         return reply({
           ...request,
@@ -83,6 +81,11 @@ class LoadWorker {
           variables: this.#variables.used(),
         });
     }
+  }
+
+  #hasChanged(isPoll: boolean | undefined): boolean {
+    if (this.#reader === undefined) return this.#capture?.hasChanged() ?? true;
+    return isPoll ? this.#reader.poll() : this.#reader.hasChanged();
   }
 
   #load({ id, config, full, seed, hostName, events }: LoadRequest): void {

@@ -51,8 +51,6 @@ export interface Deferral {
   readonly settings: Settings;
   /** The hash of the files that it was built from. */
   readonly hash: string;
-  /** Whether the files still match that snapshot. It reads them all. */
-  readonly isUnchanged: () => boolean;
   readonly isServingClients: () => boolean;
 }
 
@@ -77,7 +75,6 @@ export class ConfigFollower implements AsyncDisposable {
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
-  #deferral: Deferral | undefined;
   /** Cancels the wait for clients. */
   readonly #deferring = new AbortController();
   /** Holds back reloads from {@link defer} until {@link resume}. */
@@ -120,7 +117,7 @@ export class ConfigFollower implements AsyncDisposable {
         const loading = this.#reloader.reloadEarly(since, events, confirm);
         return await this.#reportFailure(loading) ?? false;
       },
-      probe: (isPoll) => this.#probe(isPoll),
+      probe: (isPoll) => this.#loader.probe({ isPoll }),
       watchFs: mayWatchHere ? watchFirstHere({ inWorker }) : inWorker,
       onError: (error) => {
         const fields = { error: explain(error) };
@@ -141,7 +138,6 @@ export class ConfigFollower implements AsyncDisposable {
    */
   async defer(deferral: Deferral): Promise<void> {
     const { include, push: { quiet, max }, watch: { poll } } = deferral.settings;
-    this.#deferral = deferral;
     this.#pause = Promise.withResolvers();
     const { signal } = this.#deferring;
     const served = waitForClients(deferral.isServingClients, monotonicClock, signal);
@@ -153,7 +149,6 @@ export class ConfigFollower implements AsyncDisposable {
       this.#watcher.update(watch, { quiet, max, poll });
     }
     await served;
-    this.#deferral = undefined;
   }
 
   /** Call it when startup is complete. */
@@ -228,12 +223,6 @@ export class ConfigFollower implements AsyncDisposable {
       if (!isShutdown) logger.error("loading failed", { error: explain(error) });
       return undefined;
     }
-  }
-
-  async #probe(isPoll: boolean): Promise<boolean> {
-    if (this.#deferral === undefined) return await this.#loader.probe({ isPoll });
-    // The loader has nothing to compare yet.
-    return !this.#deferral.isUnchanged();
   }
 
   async #compare(): Promise<DiskState> {

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { readDigest } from "../../../lib/config/files/digest.ts";
 import { ConfigLoader } from "../../../lib/config/worker/loader.ts";
 import type { LoadResult, PositionsResult } from "../../../lib/config/worker/messages.ts";
 import { makeSeed } from "../../../lib/config/worker/seed.ts";
@@ -40,6 +41,18 @@ Deno.test("loader: the first load is full and later loads are incremental", asyn
   const everything = await loader.load({ full: true });
   assertEquals(everything.full, true);
   assertEquals(entries(everything).length, 2);
+});
+
+Deno.test("loader: a probe before the first load compares with the captured files", async () => {
+  using folder = new TempFolder();
+  const config = folder.write("c.yaml", ONE);
+  await using loader = new ConfigLoader({ config, createWorker: start(REAL) });
+  await loader.capture({ include: [], hash: readDigest(config, []).all });
+  assertEquals(await loader.probe({ isPoll: true }), false);
+  folder.write("c.yaml", ONE.replace("orders", "bills"));
+  assertEquals(await loader.probe({ isPoll: true }), true);
+  assertEquals(entries(await loader.load()), ["default/orders"]);
+  assertEquals(await loader.probe(), true);
 });
 
 Deno.test("loader: delivers finding positions after the result", async () => {
