@@ -292,6 +292,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     const loss = before?.withdrawal ?? before?.link.silence;
     if (loss !== undefined) state.error(loss);
     if (!state.setUp(tunnels.current !== undefined)) return;
+    if (tunnels.current === undefined) this.#ports.closeNow(source);
     this.#ports.refresh();
     this.#options.onChange?.(source, statusOf(site));
   }

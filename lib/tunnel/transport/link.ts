@@ -184,8 +184,9 @@ export class Link {
   #finish(error: Error): void {
     this.#isClosed = true;
     this.#closed.abort();
-    this.session.dropStreams();
+    // The hub closes its ports first, so that a client which reconnects at once is refused.
     this.#events.closed(error);
+    this.session.dropStreams();
   }
 
   #writeNext(): void {

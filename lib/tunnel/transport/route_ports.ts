@@ -79,8 +79,17 @@ export class RoutePorts implements AsyncDisposable {
     this.#isRefreshQueued = true;
     this.#last = this.#last.then(async () => {
       this.#isRefreshQueued = false;
-      await this.#follow(this.#bySite.values().flatMap((ports) => ports.values()));
+      await this.#follow(this.#allPorts());
     });
+  }
+
+  /** Stops listening for a source that is unreachable, ahead of the changes that are queued. */
+  closeNow(source: string): void {
+    const closing = [this.#last];
+    for (const port of this.#allPorts()) {
+      if (port.route.source === source) closing.push(stopListening(port));
+    }
+    this.#last = Promise.all(closing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -89,6 +98,10 @@ export class RoutePorts implements AsyncDisposable {
     clearTimeout(this.#retry);
     await Promise.all(this.#bySite.keys().map((site) => this.set(site, new Map())));
     this.#options.quota.close();
+  }
+
+  #allPorts(): Iterable<RoutePort> {
+    return this.#bySite.values().flatMap((ports) => ports.values());
   }
 
   async #apply(
@@ -105,7 +118,7 @@ export class RoutePorts implements AsyncDisposable {
       else {
         ports.delete(number);
         this.#options.quota.release();
-        await port.listener?.[Symbol.asyncDispose]();
+        await stopListening(port);
       }
     }
     const failures = new Map<number, PortFailure>();
@@ -141,8 +154,7 @@ export class RoutePorts implements AsyncDisposable {
         await this.#listen(port);
         if (port.failure !== undefined) this.#retryLater();
       } else if (!isWanted && listener !== undefined) {
-        port.listener = undefined;
-        await listener[Symbol.asyncDispose]();
+        await stopListening(port);
       }
     }
   }
@@ -164,4 +176,10 @@ export class RoutePorts implements AsyncDisposable {
       port.failure = { message: errorMessage(error), code };
     }
   }
+}
+
+async function stopListening(port: RoutePort): Promise<void> {
+  const { listener } = port;
+  port.listener = undefined;
+  await listener?.[Symbol.asyncDispose]();
 }
