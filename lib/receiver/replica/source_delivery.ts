@@ -80,6 +80,10 @@ export class SourceDelivery implements RunningDelivery {
     this.#lasting = new LastingHold(lease.annotation("held"));
     const { client } = context.leases;
     this.#recent = new RecentLosses(lease.annotation("losses"), () => client.serverTime);
+    const log = context.log.with({ source: claim.name });
+    if (this.#recent.wasDamaged) {
+      log.warn("the Lease's record of recent removals is damaged; the guard counts from now");
+    }
     this.#guard = new DeletionGuard(owner, this.#recent);
     const sites = sitePlanner((site) => context.directory.siteRecord(site));
     this.#reconciler = new Reconciler<State>({
@@ -99,7 +103,7 @@ export class SourceDelivery implements RunningDelivery {
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
-      log: context.log.with({ source: claim.name }),
+      log,
       review: (plan, state) => this.#review(plan, state),
       saveReview: (review) => this.#saveGuard(review),
       grantsIn: ({ grants }) => {

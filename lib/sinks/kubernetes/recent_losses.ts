@@ -39,6 +39,8 @@ export interface LossStep {
 }
 
 export class RecentLosses {
+  /** Whether the stored text was unreadable, so that a new window begins. */
+  readonly wasDamaged: boolean;
   readonly #serverTime: () => number;
   readonly #inherited: ReadonlySet<Baseline>;
   #baselines: Baseline[];
@@ -46,7 +48,9 @@ export class RecentLosses {
   /** `serverTime` is the only clock that replicas share. */
   constructor(stored: string | undefined, serverTime: () => number) {
     this.#serverTime = serverTime;
-    this.#baselines = parseBaselines(stored);
+    const baselines = parseBaselines(stored);
+    this.wasDamaged = baselines === undefined;
+    this.#baselines = baselines ?? [];
     this.#inherited = new Set(this.#baselines);
   }
 
@@ -101,12 +105,11 @@ export class RecentLosses {
   }
 }
 
-/** A damaged annotation begins a new window. */
-function parseBaselines(stored = "[]"): Baseline[] {
+function parseBaselines(stored = "[]"): Baseline[] | undefined {
   try {
     return z.array(baselineSchema).max(MAX_BASELINES).parse(JSON.parse(stored));
   } catch {
-    return [];
+    return undefined;
   }
 }
 

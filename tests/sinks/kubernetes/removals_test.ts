@@ -144,6 +144,7 @@ function acrossStreams(...edits: (readonly [readonly LiveObject[], readonly Reso
   let text: string | undefined = "damaged";
   return edits.map(([live, wanted]) => {
     const recent: RecentLosses = new RecentLosses(text, () => Date.UTC(2030, 0));
+    assertEquals(recent.wasDamaged, text === "damaged");
     const hold = new DeletionGuard("edge", recent).check(inputOf(wanted, live));
     text = recent.stored;
     assert((text?.length ?? 0) < 5000);
