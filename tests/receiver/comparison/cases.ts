@@ -195,6 +195,17 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], endpoints: ["a1", "b1"] },
   },
+  "a member that withdraws its endpoints gets the host and its rule when the owner moves": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "d", name: "pos-d", rule: 1 },
+      { do: "join", site: "b", name: "pos-b", rule: 1 },
+      { do: "join", site: "c", host: "new" },
+      { do: "edit", site: "d", host: "new" },
+      { do: "empty", site: "b" },
+    ],
+    expected: { owners: ["b"], endpoints: [], rules: [1] },
+  },
   "only a single receiver counts a withdrawn site against a change of ports": {
     mode: "withdraw",
     events: [

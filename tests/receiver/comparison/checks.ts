@@ -4,7 +4,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { type Host, HOSTS, type SiteName, type Sites } from "./events.ts";
+import { type Event, type Host, HOSTS, type SiteName, type Sites } from "./events.ts";
 import type { Hosts, View } from "./view.ts";
 
 export type ReceiverName = "single" | "replica";
@@ -147,6 +147,18 @@ export function isContested(before: View, host: Host, sites: Sites): boolean {
   // An owner that moves takes its entry along, so there is nothing to hand over.
   const hasMoved = oldOwner !== undefined && sites.get(oldOwner)?.sent !== undefined;
   return hasMoved || heirsOf(before, host, sites).length === 0;
+}
+
+/**
+ * Whether a member withdraws its endpoints while the owner waits to move. The owner then takes entry
+ * and rule along, and the member writes its own one after the other, as a new site does.
+ */
+export function isCreatedAnew(before: View, event: Event, sites: Sites): boolean {
+  if (event.do !== "empty") return false;
+  const host = sites.get(event.site)?.sent?.host;
+  const oldOwner = host && before.hosts[host].owners[0];
+  const wanted = oldOwner && sites.get(oldOwner)?.sent;
+  return wanted !== undefined && wanted.host !== host;
 }
 
 /** Returns the members whose endpoints were in a host, and that have not left it. */

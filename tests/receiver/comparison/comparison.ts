@@ -12,6 +12,7 @@ import {
   differsByKnowledge,
   differsByPolicy,
   isContested,
+  isCreatedAnew,
   type ReceiverName,
   type Views,
   type Violation,
@@ -115,7 +116,7 @@ class Comparison implements AsyncDisposable {
       const mayLoseRule = this.#case.mode === "separate" && event.do !== "restart" &&
         HOSTS.every((host) => !replica.hosts[host].owners.includes(event.site));
       const faults = found.filter(({ check }) =>
-        !mayLoseRule || check !== "replica keeps the rule"
+        !(mayLoseRule || isCreatedAnew(replica, event, sites)) || check !== "replica keeps the rule"
       );
       duringWrites.push(...faults.map((one) => ({ ...one, message: `${one.message} (${write})` })));
     };
