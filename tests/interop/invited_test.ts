@@ -1,7 +1,7 @@
 /** The manual's guarantees, with the settings that `init`, `invite` and `join` write. */
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { X509Certificate } from "node:crypto";
-import { globSync } from "node:fs";
+import { globSync, statSync } from "node:fs";
 import { recordId, sourceOf } from "../../lib/enrol/record.ts";
 import { FULL } from "../scale.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
@@ -184,7 +184,9 @@ const ON_SINGLE: Cases = {
     await site[Symbol.asyncDispose]();
     const paths = globSync([`${store}/**/*`, root.at("receiver/data/sites/*")]);
     assert(paths.length > 0);
-    assertEquals(paths.filter((path) => Deno.statSync(path).mode! & 0o077), []);
+    // The receiver still runs, and may have renamed a temporary file since.
+    const modeOf = (path) => statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
+    assertEquals(paths.filter((path) => modeOf(path) & 0o077), []);
   },
 
   async "a site that has joined needs no new invitation for the tunnel"(receiver) {

@@ -272,7 +272,8 @@ Deno.test("file store: an aborted save leaves the store unchanged", async () => 
   }
 });
 
-fullTest("file store: saving 10,000 services does not block the event loop for long", async () => {
+/** Returns the CPU time of the longest turn of the event loop, in milliseconds. */
+async function longestTurnOfSave() {
   const folder = await Deno.makeTempDir();
   try {
     await using store = await FileStore.open(folder, { files: disk, now: Date.now });
@@ -287,11 +288,18 @@ fullTest("file store: saving 10,000 services does not block the event loop for l
     }, 1);
     await store.save(snapshot, { signal });
     clearInterval(timer);
-    assert(longest < 100, `${longest} ms of CPU time`);
     assert(turns > 0, "the save never yielded to the event loop");
+    return longest;
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+}
+
+fullTest("file store: saving 10,000 services does not block the event loop for long", async () => {
+  // A full garbage collection can fall into one save, whereas a long step is in all of them.
+  const longest = [];
+  for (let save = 0; save < 5; save++) longest.push(await longestTurnOfSave());
+  assert(Math.min(...longest) < 50, `${longest.join(", ")} ms of CPU time`);
 });
 
 Deno.test("file store: prunes history to fit the next snapshot on a full disk", async () => {
