@@ -56,7 +56,7 @@ export interface HostPolicy<O extends Offer = Offer> {
   readonly merges: boolean;
   /** `receive.mergeSameName`. Replicas always merge entries of one name. */
   readonly mergesSameName: boolean;
-  /** Whether a withdrawn site counts against a change of the definition. On replicas it does not. */
+  /** Whether a withdrawn site has a vote on a change of the definition. On replicas it does not. */
   readonly withdrawnSitesVote: boolean;
   /** Set where a change of one member rebuilds the whole entry. */
   readonly bounds?: MergeBounds;

@@ -206,6 +206,17 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["b"], endpoints: [], rules: [1] },
   },
+  "only a single receiver counts a failing site in favour of a change of ports": {
+    mode: "merge",
+    events: [
+      ...THREE_SITES,
+      { do: "edit", site: "b", port: 9900 },
+      { do: "fail", site: "b" },
+      { do: "edit", site: "a", port: 9900 },
+    ],
+    expected: { endpoints: ["a1"], ports: [9900] },
+    expectedOfReplica: { endpoints: ["a1", "c1"], ports: [9000] },
+  },
   "only a single receiver counts a withdrawn site against a change of ports": {
     mode: "withdraw",
     events: [

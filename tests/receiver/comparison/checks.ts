@@ -84,7 +84,7 @@ function differenceOf(
 
 /**
  * Whether the receivers differ by their one policy. When an owner changes a definition, a replica
- * leaves withdrawn sites out of the vote, and a single receiver counts them against the change.
+ * leaves withdrawn sites out of the vote, and a single receiver counts them.
  * That holds only if the two counts give different results, and each receiver follows its own.
  */
 export function differsByPolicy(before: Views, now: Views, sites: Sites): boolean {
@@ -108,13 +108,14 @@ export function differsByPolicy(before: Views, now: Views, sites: Sites): boolea
       return isConnected && sent!.host === wanted.host && sent!.port === wanted.port;
     };
     const voters = members.filter((site) => !isWithdrawn(site));
-    const agreeing = voters.filter(agrees).length;
     const isServedBy = ({ hosts }: View) =>
-      hosts[wanted.host].owners.includes(owner) && hosts[wanted.host].ports.includes(wanted.port);
-    const passesOnReplica = 2 * agreeing > voters.length;
-    const passesOnSingle = 2 * agreeing > members.length;
-    const isKeptBySingle = isDeepStrictEqual(now.single.hosts[host].ports, oldPorts);
-    return passesOnReplica && isServedBy(now.replica) && !passesOnSingle && isKeptBySingle;
+      [...hosts[wanted.host].owners, ...servingSites(hosts, wanted.host)].includes(owner) &&
+      hosts[wanted.host].ports.includes(wanted.port);
+    const passesAmong = (counted: SiteName[]) => 2 * counted.filter(agrees).length > counted.length;
+    const follows = (view: View, counted: SiteName[]) =>
+      passesAmong(counted) ? isServedBy(view) : isDeepStrictEqual(view.hosts[host].ports, oldPorts);
+    return passesAmong(voters) !== passesAmong(members) &&
+      follows(now.replica, voters) && follows(now.single, members);
   });
 }
 
