@@ -34,6 +34,12 @@ const RETRY_INTERVAL = 1000;
 /** Time allowed for a probe after a shortage, when a dead port is likely, in milliseconds. */
 const SHORT_DEADLINE = 100;
 
+/**
+ * Turns of the event loop that a probe gets after its deadline. In a process that was short of CPU
+ * time, timers run before the I/O that is waiting.
+ */
+const GRACE_TURNS = 8;
+
 /** Held connections are outside every limit, and a probe waits while the kernel's queue is full. */
 const MAX_HELD = 16;
 
@@ -159,7 +165,11 @@ export class PortWatch implements AsyncDisposable {
     });
     socket.on("close", () => result.resolve("missed"));
     socket.on("connect", () => this.#dispatchHeld(probe));
-    const timer = setTimeout(() => result.resolve("missed"), deadline);
+    const expire = (turnsLeft: number): void => {
+      if (turnsLeft === 0) result.resolve("missed");
+      else timer = setTimeout(() => expire(turnsLeft - 1), 1);
+    };
+    let timer = setTimeout(() => expire(GRACE_TURNS), deadline);
     const found = await result.promise;
     clearTimeout(timer);
     this.#probe = undefined;

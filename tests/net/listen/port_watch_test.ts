@@ -92,6 +92,22 @@ Deno.test("port watch: reopens a port after two missed probes", async () => {
   assert(bench.watch.alive);
 });
 
+Deno.test("port watch: a process that is paused during each probe keeps its port", async () => {
+  await using bench = await Bench.start({ deadline: 20 });
+  const pause = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 30);
+  using stack = new DisposableStack();
+  const { connect } = net;
+  stack.defer(() => void (net.connect = connect));
+  let probes = 0;
+  net.connect = (options) => {
+    probes++;
+    queueMicrotask(pause);
+    return connect(options);
+  };
+  await until(() => probes > 10, "ten probes have ended");
+  assertEquals(bench.events, []);
+});
+
 Deno.test("port watch: reports the port dead until reopening succeeds", async () => {
   await using bench = await Bench.start();
   let failures = 0;
