@@ -90,7 +90,8 @@ const LONG = [
 
 /**
  * This one runs a Kubernetes node, and mostly waits. Its cgroup gives it a CPU share that other files
- * cannot take, so it runs beside those that do not depend on timing.
+ * cannot take, so it runs beside those that do not depend on timing. At full size it runs alone,
+ * because its large push would leave them no CPU time.
  */
 const ON_NODE = "requests";
 
@@ -151,7 +152,8 @@ async function main(args: readonly string[]): Promise<void> {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
     addEventListener("unload", () => print(`not run: ${reason}`));
   }
-  if (args.includes("--full")) Deno.env.set("TEST_FULL", "1");
+  const isFull = args.includes("--full");
+  if (isFull) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
   const jobs = names.map((name): Job => ({
     name,
@@ -166,12 +168,13 @@ async function main(args: readonly string[]): Promise<void> {
   const background = jobs.filter(({ isBackground }) => isBackground);
   const grouped = [...waiting, ...loading, ...background, ...onNode];
   const others = jobs.filter((job) => !grouped.includes(job));
+  const untimed = [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }];
   await runSuite(
     [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }, {
       jobs: background,
       width: 2,
     }],
-    [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }],
+    ...isFull ? untimed.map((group) => [group]) : [untimed],
   );
 }
 
