@@ -191,7 +191,10 @@ export class TunnelClient implements AsyncDisposable {
         void this.#backends.connect(link, stream, target);
       },
       notice: (fields) => {
+        const wasSufficient = facts.advice.isPublished && !facts.advice.wantsAnother;
         facts.advice = decodeAdvice(fields);
+        // The backoff of earlier dials could outlast the Lease of a replica that is now cut off.
+        if (wasSufficient && facts.advice.wantsAnother) this.#redial.reset();
         this.#review();
       },
       retired: (reason) => {

@@ -3,10 +3,12 @@
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import type { Need } from "./edge_links.ts";
 
+/** Milliseconds. */
+export const MAX_SPARE_DELAY = 15_000;
 /** Times are in milliseconds. The first limit is low, because traffic fails until the next attempt. */
 const DELAYS: Readonly<Record<Exclude<Need, "none">, Backoff>> = {
   urgent: { initial: 200, max: 4000 },
-  spare: { initial: 200, max: 15_000 },
+  spare: { initial: 200, max: MAX_SPARE_DELAY },
 };
 /** The wait for an answer before another dial starts. The first is short, to get past a dead replica. */
 const TIMEOUTS: Backoff = { initial: 3000, max: 10_000 };

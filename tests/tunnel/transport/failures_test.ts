@@ -203,6 +203,34 @@ Deno.test("tunnel: an isolated replica gets a second tunnel dialled, and keeps t
   await open.echoes();
 });
 
+Deno.test("tunnel: earlier refusals do not delay the dial that an isolated replica asks for", async () => {
+  await using pair = await TunnelPair.start();
+  pair.placement = { ...SERVED, refusal: "not yet" };
+  const { target, clock } = pair;
+  let dials = 0;
+  const hosts = () => {
+    dials++;
+    return ["127.0.0.1"];
+  };
+  await using site = new TunnelClient({
+    target,
+    clock,
+    hosts,
+    box: () => BOX,
+    lookup: (backend) => pair.published.get(backend),
+  });
+  await pair.advanceUntil(() => dials > 16, "the backoff is at its limit", 200);
+  pair.placement = SERVED;
+  await pair.advanceUntil(() => site.status().state === "up", "the tunnel is up");
+  await pair.connect(await pair.backend(echo)).echoes();
+
+  const before = dials;
+  const isolatedAt = clock.now();
+  pair.placement = ISOLATED;
+  await pair.advanceUntil(() => dials > before, "the edge dials again", 50);
+  assert(clock.now() - isolatedAt < 7000, "the replica's Lease may have expired");
+});
+
 Deno.test("tunnel: while the API server is unsettled, it moves only if its replica stops", async () => {
   await using one = await TunnelPair.start();
   await using two = await TunnelPair.start({ clock: one.clock });

@@ -28,7 +28,7 @@ export async function cleanUp(context: TunnelContext): Promise<string[]> {
   const deadline = clock.now() + TIMEOUT;
   await directory.start();
   const runningFrom = directory.now + RUNNING_AFTER;
-  const dead = new DeadReplicas(context, () => false);
+  const dead = new DeadReplicas(context, () => Infinity);
   const follower = new Follower(context, undefined);
   while (clock.now() < deadline) {
     const unwatched = await watchEndpoints(context);

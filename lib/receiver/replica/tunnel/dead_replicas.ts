@@ -4,26 +4,37 @@ import type { TunnelContext } from "./context.ts";
 import { DIAL_BACKOFF } from "../../../base/backoff.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SPARE_DELAY } from "../../../tunnel/transport/redial.ts";
 import { abandoned, tunnelLease } from "./records.ts";
 
 /** After a stall of the API server, a live replica renews within this time. Milliseconds. */
 const CONFIRM_AFTER = 4000;
 
 /** After an outage, the other replicas also get their longest backoff to connect again. */
-export const SETTLING_TIME: number = DIAL_BACKOFF.max + CONFIRM_AFTER;
+const SETTLING_TIME = DIAL_BACKOFF.max + CONFIRM_AFTER;
+
+/** A replica that stays cut off still carries traffic, until its edges have dialled once more. */
+const MOVING_TIME = SETTLING_TIME + MAX_SPARE_DELAY + CONFIRM_AFTER;
 
 export class DeadReplicas {
   readonly #context: TunnelContext;
-  readonly #isUnsettled: () => boolean;
+  readonly #stableFor: () => number;
   readonly #self: string | undefined;
   /** The time at which the server first showed a holder's Lease as expired. */
   readonly #suspected = new Map<string, number>();
 
-  /** `isUnsettled` says whether the API server has lately been down or slow for this process. */
-  constructor(context: TunnelContext, isUnsettled: () => boolean, self?: string) {
+  /** `stableFor` returns the milliseconds since this process found the API server down or slow. */
+  constructor(context: TunnelContext, stableFor: () => number, self?: string) {
     this.#context = context;
-    this.#isUnsettled = isUnsettled;
+    this.#stableFor = stableFor;
     this.#self = self;
+  }
+
+  /** Whether a holder may only be recovering from an outage, so that its tunnels should stay. */
+  mayRecover(holder: string): boolean {
+    const now = this.#context.cluster.clock.now();
+    const expiredFor = now - (this.#suspected.get(holder) ?? now);
+    return Math.max(this.#stableFor(), expiredFor) < SETTLING_TIME;
   }
 
   async release(): Promise<void> {
@@ -60,6 +71,6 @@ export class DeadReplicas {
     }
     const since = this.#suspected.get(holder) ?? clock.now();
     this.#suspected.set(holder, since);
-    return askedAt - since >= (this.#isUnsettled() ? SETTLING_TIME : CONFIRM_AFTER);
+    return askedAt - since >= (this.#stableFor() < MOVING_TIME ? MOVING_TIME : CONFIRM_AFTER);
   }
 }

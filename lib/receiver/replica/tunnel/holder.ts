@@ -58,8 +58,8 @@ interface HeldTunnel extends Site {
 interface Connection {
   readonly context: TunnelContext;
   readonly lease: Pick<ReplicaLease, "isLate">;
-  /** Whether the API server has lately been down or slow. */
-  readonly isUnsettled: () => boolean;
+  /** Whether another holder may only be recovering from an outage of the API server. */
+  readonly mayRecover: (holder: string) => boolean;
   readonly policies: SitePolicies | undefined;
 }
 
@@ -103,10 +103,10 @@ export class TunnelHolder implements TunnelKeeper {
   connect(
     context: TunnelContext,
     lease: Connection["lease"],
-    isUnsettled: () => boolean,
+    mayRecover: Connection["mayRecover"],
     policies?: SitePolicies,
   ): void {
-    this.#connection = { context, lease, isUnsettled, policies };
+    this.#connection = { context, lease, mayRecover, policies };
   }
 
   /**
@@ -114,7 +114,7 @@ export class TunnelHolder implements TunnelKeeper {
    * until it reaches the published one.
    */
   placementOf(source: string): TunnelPlacement {
-    const { context: { cluster, directory }, isUnsettled } = this.#connection!;
+    const { context: { cluster, directory }, mayRecover } = this.#connection!;
     const isolation = this.#isolation;
     const isPublished = this.#held.get(source)?.isPublished === true;
     const served = servedBox(directory.records, source);
@@ -128,7 +128,7 @@ export class TunnelHolder implements TunnelKeeper {
       served,
       isPublished,
       isolation,
-      shouldStayElsewhere: isElsewhere && isUnsettled(),
+      shouldStayElsewhere: isElsewhere && mayRecover(stored.holder),
       refusal: canPublish ? undefined : isolation,
     };
   }

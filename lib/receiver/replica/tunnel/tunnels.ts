@@ -15,7 +15,7 @@ import { ClusterPorts } from "./ports.ts";
 import { SourcePorts } from "./source_ports.ts";
 import { entranceIn } from "./records.ts";
 import { liveTunnel } from "../lease_records.ts";
-import { DeadReplicas, SETTLING_TIME } from "./dead_replicas.ts";
+import { DeadReplicas } from "./dead_replicas.ts";
 import { ReplicaLease } from "../replica_lease.ts";
 import type { BlockCause } from "../../../model/blocks.ts";
 import type { Finding } from "../../../model/finding.ts";
@@ -84,9 +84,9 @@ export class ReplicaTunnels {
     // This Lease is left to expire, because the tunnels stay when the sink connects again.
     const lease = holder && new ReplicaLease(cluster, ownLeases, holder.identity);
     const outageEnd = isAfterOutage ? cluster.clock.now() : -Infinity;
-    const isUnsettled = (): boolean =>
-      cluster.clock.now() - Math.max(outageEnd, lease?.lateAt ?? -Infinity) < SETTLING_TIME;
-    const dead = new DeadReplicas(context, isUnsettled, holder?.identity);
+    const stableFor = (): number =>
+      cluster.clock.now() - Math.max(outageEnd, lease?.lateAt ?? -Infinity);
+    const dead = new DeadReplicas(context, stableFor, holder?.identity);
     const sweeper = new Sweeper(
       context,
       this.#ports,
@@ -108,7 +108,7 @@ export class ReplicaTunnels {
       sites: () => holder.sites,
       repeat: (task, interval) => this.#repeat(task, interval),
     });
-    holder.connect(context, lease, isUnsettled, this.#mesh?.policies);
+    holder.connect(context, lease, (other) => dead.mayRecover(other), this.#mesh?.policies);
     this.#repeat(async () => {
       await lease.start().catch((error) => cluster.fail(error));
       await holder.sync(this.#ports);

@@ -201,7 +201,13 @@ Deno.test("replica tunnels: the newer tunnel keeps the Lease, and an idle one wr
 });
 
 Deno.test("dead replicas: a replica never releases itself, and waits longer after slow answers", async () => {
-  for (const [isUnsettled, seconds] of [[false, 4], [true, 34]] as const) {
+  // An edge that was turned away until `keptUntil` dials again within 15 s.
+  const cases = [
+    { stableFor: () => Infinity, keptUntil: 0, seconds: 4 },
+    { stableFor: () => 0, keptUntil: 34, seconds: 53 },
+    { stableFor: (elapsed) => 20_000 + elapsed, keptUntil: 14, seconds: 33 },
+  ];
+  for (const { stableFor, keptUntil, seconds } of cases) {
     const clock = new FakeClock();
     const start = clock.now();
     const released: unknown[] = [];
@@ -221,9 +227,10 @@ Deno.test("dead replicas: a replica never releases itself, and waits longer afte
       leases: { client: { serverTime: 0 }, get: () => undefined, store },
       log: { warn: () => {} },
     };
-    const dead = new DeadReplicas(context as never, () => isUnsettled, "self");
+    const dead = new DeadReplicas(context as never, () => stableFor(clock.now() - start), "self");
     for (let second = 0; second < 60; second++) {
       await dead.release();
+      if (second < seconds) assertEquals(dead.mayRecover("other"), second < keptUntil);
       await clock.advance(1000);
     }
     assertEquals(released, [["other", seconds]]);
