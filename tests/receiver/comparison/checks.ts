@@ -154,10 +154,9 @@ export function isContested(before: View, host: Host, sites: Sites): boolean {
  * Whether a member withdraws its endpoints while the owner waits to move. The owner then takes entry
  * and rule along, and the member writes its own one after the other, as a new site does.
  */
-export function isCreatedAnew(before: View, event: Event, sites: Sites): boolean {
-  if (event.do !== "empty") return false;
-  const host = sites.get(event.site)?.sent?.host;
-  const oldOwner = host && before.hosts[host].owners[0];
+export function isCreatedAnew(before: View, host: Host, event: Event, sites: Sites): boolean {
+  if (event.do !== "empty" || sites.get(event.site)?.sent?.host !== host) return false;
+  const [oldOwner] = before.hosts[host].owners;
   const wanted = oldOwner && sites.get(oldOwner)?.sent;
   return wanted !== undefined && wanted.host !== host;
 }

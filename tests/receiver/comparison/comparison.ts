@@ -111,13 +111,15 @@ class Comparison implements AsyncDisposable {
       if (duringWrites.length > 0) return;
       const { replica } = last.views;
       const settled = HOSTS.filter((host) => !isContested(replica, host, sites));
-      const found = checkOwnership("replica", replica.hosts, hostsOf(objects), sites, settled);
+      const now = hostsOf(objects);
       // Without merging, a rule belongs to its first sender, who cannot know of another's copy.
       const mayLoseRule = this.#case.mode === "separate" && event.do !== "restart" &&
         HOSTS.every((host) => !replica.hosts[host].owners.includes(event.site));
-      const faults = found.filter(({ check }) =>
-        !(mayLoseRule || isCreatedAnew(replica, event, sites)) || check !== "replica keeps the rule"
-      );
+      const faults = settled.flatMap((host) => {
+        const found = checkOwnership("replica", replica.hosts, now, sites, [host]);
+        if (!mayLoseRule && !isCreatedAnew(replica, host, event, sites)) return found;
+        return found.filter(({ check }) => check !== "replica keeps the rule");
+      });
       duringWrites.push(...faults.map((one) => ({ ...one, message: `${one.message} (${write})` })));
     };
     this.#replica.maxActivity = this.#replica.activity + MAX_WRITES;
