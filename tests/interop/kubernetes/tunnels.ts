@@ -195,7 +195,9 @@ const SLOW: Scenarios = {
     site.balancer.moveTo({ config: one, tunnel: two });
     await world.serves(two, "db", "x@2");
     proxy.fail();
-    await world.serves(one, "db");
+    // The Lease's expiry and the time that the edge gets to move can exceed a minute.
+    const isEmpty = async () => (await world.answers("db")).length === 0;
+    await until("the endpoints are removed", isEmpty, { deadline: 90_000, every: 500 });
   },
 
   async "tunnels: an edge that restarts during an outage finds the published replica"(s) {
