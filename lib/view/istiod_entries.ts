@@ -14,16 +14,14 @@ import { Collection } from "../snapshot/collection.ts";
 import { readEndpointAddresses } from "../wire/entry_head.ts";
 import { contentHash } from "../wire/hash.ts";
 import { keepUnknownFields } from "../wire/keep_unknown_fields.ts";
-import { mcpResourceCodec, serviceEntryCodec, type WorkloadEntry } from "../wire/messages.ts";
+import {
+  mcpResourceCodec,
+  type ServiceEntry,
+  serviceEntryCodec,
+  type WorkloadEntry,
+} from "../wire/messages.ts";
 
 const REPEATED_LABEL = "pinnace-repeated-address";
-
-/**
- * Those versions also ignore the removal of all endpoints, unless the rest of the entry changes. See
- * `serviceEntryHandler` in
- * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/serviceregistry/serviceentry/controller.go
- */
-const EMPTY_LABEL = "pinnace-no-endpoints";
 
 const adaptEntries = Collection.mapper(adaptEntry);
 
@@ -42,13 +40,17 @@ function adaptEntry(resource: Resource): Resource {
   const entry = serviceEntryCodec.decode(body.value);
   // Other resolutions do not use EDS, and selected workloads have their own events.
   if (entry.resolution !== "STATIC" || entry.workloadSelector) return resource;
-  const labelled = serviceEntryCodec.encode({ ...entry, endpoints: labelRepeats(entry.endpoints) });
-  const value = keepUnknownFields(body.value, serviceEntryCodec.encode(entry), labelled);
-  const labels = isEmpty ? { ...metadata.labels, [EMPTY_LABEL]: "true" } : metadata.labels;
+  const ports = isEmpty ? withOtherTargets(entry.ports) : entry.ports;
+  const adapted = serviceEntryCodec.encode({
+    ...entry,
+    ports,
+    endpoints: labelRepeats(entry.endpoints),
+  });
+  const value = keepUnknownFields(body.value, serviceEntryCodec.encode(entry), adapted);
   // istiod may have the entry from an earlier release, and ignores it if the version is the same.
   const version = contentHash([resource.version, "istiod"]);
   const bytes = mcpResourceCodec.encode({
-    metadata: { ...metadata, version, labels },
+    metadata: { ...metadata, version },
     body: { ...body, value },
   });
   return { name: resource.name, version, bytes };
@@ -61,4 +63,14 @@ function labelRepeats(endpoints: readonly WorkloadEntry[]): WorkloadEntry[] {
     seen.add(one.address);
     return isRepeat ? { ...one, labels: { ...one.labels, [REPEATED_LABEL]: "true" } } : one;
   });
+}
+
+/**
+ * Those versions also ignore the removal of all endpoints, unless the rest of the entry changes. A
+ * label would keep them from merging the entries of a host, but a target port has no effect without
+ * endpoints. See `serviceEntryHandler` in
+ * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/serviceregistry/serviceentry/controller.go
+ */
+function withOtherTargets(ports: ServiceEntry["ports"]): ServiceEntry["ports"] {
+  return ports.map((port) => ({ ...port, targetPort: port.targetPort ? 0 : port.number }));
 }

@@ -10,6 +10,7 @@ import { ENVOY } from "./lib/envoy.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { SHARED_HOSTS } from "./backends/shared_hosts.ts";
+import { SIBLING_ENTRIES } from "./backends/sibling_entries.ts";
 
 const READ_SERVICES = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
 
@@ -17,6 +18,7 @@ const SCENARIOS = {
   "generated services reach their backends, or have a remedy that works": compareWithIstiod,
   "a change of shape loses no request": changeShapeUnderLoad,
   ...SHARED_HOSTS,
+  ...SIBLING_ENTRIES,
   ...WORKLOADS,
   ...MESHES,
 };

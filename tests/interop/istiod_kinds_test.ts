@@ -131,7 +131,7 @@ async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<vo
   const questions = manifests.map((manifest) => {
     const object = byName.get(nameOf(manifest));
     assert(object !== undefined, `${nameOf(manifest)} is missing`);
-    removeAddedLabels(object);
+    undoAdaptation(object, manifest);
     const { labels = {}, annotations = {} } = object.metadata;
     assertEquals({ labels, annotations }, {
       labels: manifest.metadata.labels,
@@ -145,8 +145,8 @@ async function holds(istiod: Istiod, manifests: readonly Manifest[]): Promise<vo
   assertEquals(unlike.slice(0, 5), [], `${unlike.length} differ`);
 }
 
-/** Requires the labels for Istio 1.29 where they belong, and removes them only there. */
-function removeAddedLabels({ kind, metadata, spec }: IstioObject): void {
+/** Requires the changes for Istio 1.29 where they belong, and undoes them only there. */
+function undoAdaptation({ kind, metadata, spec }: IstioObject, manifest: Manifest): void {
   if (kind !== "ServiceEntry" || spec.resolution !== "STATIC" || spec.workloadSelector) return;
   const remove = (key: string, labels: Record<string, string> = {}) => {
     assertEquals(labels[key], "true", `${key} of ${metadata.name}`);
@@ -156,7 +156,12 @@ function removeAddedLabels({ kind, metadata, spec }: IstioObject): void {
     address?: string;
     labels?: Record<string, string>;
   }[];
-  if (endpoints.length === 0) remove("pinnace-no-endpoints", metadata.labels);
+  const changedPorts = endpoints.length === 0 ? spec.ports ?? [] : [];
+  for (const [at, port] of changedPorts.entries()) {
+    const written = manifest.spec.ports[at].targetPort ?? manifest.spec.ports[at].target_port;
+    assertEquals(port.targetPort, Number(written) ? undefined : port.number, metadata.name);
+    port.targetPort = written;
+  }
   for (const [, ...repeats] of Map.groupBy(endpoints, ({ address }) => address).values()) {
     for (const { labels } of repeats) remove("pinnace-repeated-address", labels);
   }

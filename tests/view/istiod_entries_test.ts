@@ -24,7 +24,13 @@ function entry(addresses: readonly string[], resolution = "STATIC"): Resource {
     ports: { http: 8000 + at },
     labels: { app: "a" },
   }));
-  const { typeUrl, value } = serviceEntryCodec.pack({ hosts: ["a.test"], resolution, endpoints });
+  const ports = [{ name: "http", number: 80 }, { name: "admin", number: 90, targetPort: 90 }];
+  const { typeUrl, value } = serviceEntryCodec.pack({
+    hosts: ["a.test"],
+    ports,
+    resolution,
+    endpoints,
+  });
   const metadata = { namespace: "shop", name: "a", labels: { team: "shop" }, annotations: {} };
   return encodeResource(metadata, { typeUrl, value: Buffer.concat([value, UNKNOWN_FIELD]) });
 }
@@ -66,9 +72,9 @@ Deno.test("istiod entries: a Pinnace that pulls gets the original", () => {
   assertEquals(sentTo({ ...pullNode("a"), userAgentName: "" }), [...adapted(SHARED).bytes]);
 });
 
-Deno.test("istiod entries: a static entry without endpoints gets a label", () => {
-  const labels = ["STATIC", "DNS"].map((resolution) =>
-    decodeEntry(adapted(entry([], resolution)))!.labels
-  );
-  assertEquals(labels, [{ team: "shop", "pinnace-no-endpoints": "true" }, { team: "shop" }]);
+Deno.test("istiod entries: a static entry without endpoints gets other target ports, and no label", () => {
+  const all = [entry([]), entry([], "DNS"), SHARED].map((one) => decodeEntry(adapted(one))!);
+  const targets = all.map(({ entry }) => entry.ports.map(({ targetPort }) => targetPort));
+  assertEquals(targets, [[80, 0], [0, 90], [0, 90]]);
+  for (const { labels } of all) assertEquals(labels, { team: "shop" });
 });

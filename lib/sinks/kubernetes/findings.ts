@@ -22,6 +22,7 @@ export const RULES = {
   terminating: { id: "kubernetes/terminating", severity: "warning" },
   unmanagedCopy: { id: "kubernetes/unmanaged-copy", severity: "warning" },
   sharedAddress: { id: "kubernetes/shared-address", severity: "warning" },
+  hiddenEntry: { id: "kubernetes/hidden-entry", severity: "warning" },
   addressConflict: { id: "kubernetes/address-conflict", severity: "warning" },
   leaseAccess: { id: "kubernetes/lease-access", severity: "warning" },
   tunnelPort: { id: "kubernetes/tunnel-port", severity: "error" },

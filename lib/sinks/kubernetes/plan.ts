@@ -16,6 +16,7 @@ import {
   terminating,
   unmanagedCopy,
 } from "./findings.ts";
+import { mustLoseLabel } from "./emptied_entries.ts";
 import { type ConflictInput, findHostConflict } from "./host_conflicts.ts";
 import {
   hasMetadata,
@@ -201,8 +202,11 @@ function findOverlaps(write: Write, { objects, clusterDomain }: PlanInput): Prob
   return problems;
 }
 
-export function isCurrent({ live, resource }: Write, { owner, storedAs }: PlanInput): boolean {
-  if (live === undefined || isGone(live)) return false;
+export function isCurrent(
+  { live, resource }: Write,
+  { owner, storedAs, objects }: PlanInput,
+): boolean {
+  if (live === undefined || isGone(live) || mustLoseLabel(live, objects)) return false;
   const stored = storedAs.get(resource);
   if (stored !== undefined && isAsStored(live, stored)) return true;
   const { digest } = stored ?? summarizeDesired(resource);

@@ -33,7 +33,7 @@ import {
 } from "./placement.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { type Departure, handoverMetadata } from "./departure.ts";
-import { labelIfEmptied } from "./emptied_entries.ts";
+import { EMPTIED_LABEL, labelIfEmptied, mustLoseLabel } from "./emptied_entries.ts";
 
 /** A failed request. */
 export interface Failure {
@@ -115,13 +115,20 @@ export class Writer {
       if (!isDryRun && live && needsReplace(live, resource, placed)) {
         live = await this.#replaceSpec(live, placed);
       }
+      const { objects } = this.#cluster;
+      if (!isDryRun && live && mustLoseLabel(live, objects)) {
+        live = await this.#edit(live, [{
+          op: "remove",
+          path: `/metadata/labels/${EMPTIED_LABEL}`,
+        }]);
+      }
       const version = live === undefined ? CREATE_ONLY : versionOf(live);
       const annotations = {
         ...manifest.metadata.annotations,
         ...(isDuringHold && { [DURING_HOLD_KEY]: "true" }),
         [PLACEMENT_KEY]: placed.annotation,
       };
-      const allLabels = { ...placed.labels, ...(live && labelIfEmptied(live, placed)) };
+      const allLabels = { ...placed.labels, ...(live && labelIfEmptied(live, placed, objects)) };
       const applied = await this.#patch(write, APPLY_OPTIONS, "application/apply-patch+yaml", {
         ...manifest,
         apiVersion,
@@ -266,7 +273,7 @@ export class Writer {
     if (live.kind === WORKLOAD_ENTRY && (annotation ?? live.tunnel)) {
       operations.push({ op: "add", path: "/metadata/labels", value: labels });
     }
-    const emptied = labelIfEmptied(live, placed);
+    const emptied = labelIfEmptied(live, placed, this.#cluster.objects);
     if (emptied) {
       operations.push({
         op: "add",

@@ -13,7 +13,7 @@ import { freePort } from "../lib/ports.ts";
 const RULES = { ...SERVICE_ENTRIES, plural: "destinationrules" };
 const SUBSETS = { subsets: { blue: { colour: "blue" } } };
 
-class Sites {
+export class Sites {
   static async start(s, { istiod }, receive = {}, count = 1, kubernetes = {}) {
     await s.kube.grant(s.name, [{ ...LEASE_RULE, verbs: ["list", "watch", "delete"] }]);
     const sinks = [await s.sink({}, kubernetes)];
@@ -69,7 +69,7 @@ class Sites {
   }
 }
 
-function backendsOf(resource) {
+export function backendsOf(resource) {
   return valuesOf(resource, "socketAddress").map((one) => `${one.address}:${one.portValue}`).sort();
 }
 
@@ -128,17 +128,29 @@ export const SHARED_HOSTS = {
     const sites = await Sites.start(s, peers);
     const at = (address, name, port) =>
       s.service(name, address, { hosts: [s.host("pos")], ports: [`${port}/HTTP`] });
-    const a = await sites.join("a", [at(A, "pos", 80), at(A, "admin", 90)]);
-    const b = await sites.join("b", [at(B, "pos", 80), at(B, "admin", 90)]);
+    const a = await sites.join("a", [at(A, "pos", 80)]);
+    const b = await sites.join("b", [at(B, "pos", 80)]);
+    // Sidecars get only the older entry, so the other is checked in the cluster.
+    const hasStatsOn = (addresses) =>
+      a.eventually("the endpoints of the second entry", async () => {
+        const id = (await s.entry("stats")).spec.workloadSelector.labels["pinnace-entry"];
+        return (await s.kube.list(WORKLOAD_ENTRIES, s.name))
+          .filter(({ spec }) => spec.labels["pinnace-entry"] === id)
+          .map(({ spec }) => spec.address).sort();
+      }, addresses);
     const servesOn = (port, addresses) =>
       until(`the backends of port ${port}`, async () => {
         const assignment = await sites.sidecar("ClusterLoadAssignment", port);
         assertEquals(backendsOf(assignment), addresses.map((one) => `${one}:${port}`));
         return true;
       }, { every: 300 });
-    await servesOn(90, [A, B]);
+    await a.edit({ services: [at(A, "pos", 80), at(A, "stats", 90)] });
+    await hasStatsOn([A]);
+    await b.edit({ services: [at(B, "pos", 80), at(B, "stats", 90)] });
+    await hasStatsOn([A, B]);
+    assertEquals((await s.entry("stats")).spec.exportTo, ["~"]);
     await a.edit({ services: [at(A, "pos", 80)] });
-    await servesOn(90, [B]);
+    await hasStatsOn([B]);
     await servesOn(80, [A, B]);
     await b.edit({ services: [at(B, "pos", 80)] });
     await until("one entry", async () => (await s.kube.list(SERVICE_ENTRIES, s.name)).length === 1);

@@ -17,6 +17,7 @@ import {
   selectsGenerated,
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
+import { HAS_SIBLING, hasSibling } from "../../../sinks/kubernetes/sibling_entries.ts";
 import type { Step } from "../../../sinks/kubernetes/steps.ts";
 import {
   existingWorkloads,
@@ -24,7 +25,7 @@ import {
   successorOf,
 } from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
-import { isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, sharedIdOf, tunnelledIdOf, withDnsResolution } from "./definition.ts";
 import {
   awaitsOtherSites,
@@ -177,6 +178,10 @@ export class SiteEntries {
     const { name, current } = served;
     const { id, unshareable } = definitionOf(wanted);
     if (unshareable !== undefined) return { action: AS_SENT, steps: this.#keep(served, wanted) };
+    if (this.#staysInlineForSibling(served, wanted)) {
+      const problem = notShareable(name, HAS_SIBLING);
+      return { action: AS_SENT, steps: this.#keep(served, wanted), problem };
+    }
     const { generated, steps, obstacle } = this.#workloads.change(
       served,
       wanted,
@@ -193,6 +198,16 @@ export class SiteEntries {
     const isNewSelector = current === undefined || sharedIdOf(current) !== id;
     const isPending = isNewSelector && steps.some(({ verb }) => verb === "create");
     return { action: isPending ? AS_SENT : action, steps };
+  }
+
+  /** Members are not dropped for a further port, which a registry also serves under its own host. */
+  #staysInlineForSibling({ current }: Served, wanted: Resource): boolean {
+    const { objects, desired } = this.#input;
+    if (!hasSibling(wanted, desired.get(SERVICE_ENTRY)!, objects, this.#label)) return false;
+    if (isOfRegistry(wanted)) return false;
+    this.readsMembers = true;
+    const entries = [current, ...entriesWithHosts(objects, definitionOf(wanted).hosts)];
+    return !entries.some((entry) => this.#isShared(entry));
   }
 
   #join(

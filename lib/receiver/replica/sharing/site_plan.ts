@@ -34,6 +34,7 @@ import type { Collections } from "../../../publish/source_states.ts";
 import { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { blockCauseOf, type Problem } from "../../../sinks/kubernetes/findings.ts";
+import { hideSiblings } from "../../../sinks/kubernetes/sibling_entries.ts";
 import type { Departure } from "../../../sinks/kubernetes/departure.ts";
 
 export function sitePlanner(records: SiteRecords): SitePlanner {
@@ -121,7 +122,8 @@ function* planSite(
     plans.flatMap(({ action }) => action.is === "owner" ? action.entry : []),
     namesOf("leaving", "emptied"),
   );
-  const desired = new Map(input.desired).set(SERVICE_ENTRY, reshaped);
+  const visible = hideSiblings(entries, reshaped, input.objects);
+  const desired = new Map(input.desired).set(SERVICE_ENTRY, visible.entries);
   const rules = planRules(input, plans.flatMap(({ ruleOwner }) => ruleOwner ?? []));
   const handovers = unfinishedHandovers(input.objects.ownedBy(ownerLabel(input.owner)), input);
   const evictedBy = new Map([...rules.evictedBy].filter(([rule]) => !handovers.has(rule)));
@@ -151,7 +153,7 @@ function* planSite(
     shaped: {
       desired,
       steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
-      problems: plans.flatMap(({ problem }) => problem ?? []),
+      problems: plans.flatMap(({ problem }) => problem ?? []).concat(visible.problems),
     },
     results: { blocked, departures: new Map([...departures, ...handovers]), evictedBy },
     dependsOn: ({ kind, owner, selectedAs }) =>

@@ -20,7 +20,13 @@ import {
 import type { Collections } from "../../../publish/source_states.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import { LabelUsers } from "./label_users.ts";
-import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
+import { HAS_SIBLING, hasSibling, hideSiblings, isFirstOfHost } from "../sibling_entries.ts";
+import {
+  isOfRegistry,
+  isOutOfService,
+  SERVICE_ENTRY,
+  WORKLOAD_ENTRY,
+} from "../../../snapshot/instances.ts";
 import { keyOf } from "../../../model/blocks.ts";
 import { contentHash } from "../../../wire/hash.ts";
 import { ObjectIndex } from "../object_index.ts";
@@ -79,12 +85,14 @@ export class Shapes {
       yield;
     }
     const reshaped = shapes.flatMap(({ withSelector }) => withSelector ?? []);
+    const sent = desired.get(SERVICE_ENTRY)!;
+    const { entries, problems } = hideSiblings(sent, sent.patch(reshaped, []), objects);
     return {
-      desired: new Map(desired).set(SERVICE_ENTRY, desired.get(SERVICE_ENTRY)!.patch(reshaped, [])),
+      desired: new Map(desired).set(SERVICE_ENTRY, entries),
       steps: shapes.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
       problems: shapes.flatMap(({ name, obstacle }) =>
         obstacle ? sharedAddress(name, obstacle) : []
-      ),
+      ).concat(problems),
     };
   }
 
@@ -102,10 +110,13 @@ export class Shapes {
     const live = found?.owner === ownerLabel(owner) && selectsGenerated(found) ? found : undefined;
     const refused = input.refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const own = desired.get(SERVICE_ENTRY)!.get(name);
-    const isWanted = own !== undefined && !refused && wantsWorkloads(own, live !== undefined);
+    const isSibling = own !== undefined && staysInlineForSibling(own, input);
+    const isWanted = own !== undefined && !refused && !isSibling &&
+      wantsWorkloads(own, live !== undefined);
     if (!isWanted && live === undefined) {
       const isShared = own !== undefined && !refused && summarizeDesired(own).sharesAddress;
-      return { steps: deletesFor(existing), obstacle: isShared ? HANDWRITTEN : undefined };
+      const obstacle = isSibling ? HAS_SIBLING : HANDWRITTEN;
+      return { steps: deletesFor(existing), obstacle: isShared ? obstacle : undefined };
     }
     const newest = refused?.resource ?? own ?? successorOf(live!, input);
     const generated = newest && this.#generator.generate(newest, {
@@ -170,6 +181,13 @@ function wantsWorkloads(resource: Resource, isShaped: boolean): boolean {
   if (hasSelector || !(hasEndpoints || OUT_OF_SERVICE_ANNOTATION in annotations)) return false;
   return SHARED_ADDRESS_ANNOTATION in annotations ||
     (REGISTRY_ANNOTATION in annotations && (sharesAddress === true || isShaped));
+}
+
+/** A registry's main port must also work in ambient mode. Its other ports have hosts of their own. */
+function staysInlineForSibling(entry: Resource, { desired, objects, owner }: ShapeInput): boolean {
+  const entries = desired.get(SERVICE_ENTRY)!;
+  if (!hasSibling(entry, entries, objects, ownerLabel(owner))) return false;
+  return !isOfRegistry(entry) || !isFirstOfHost(entry, entries);
 }
 
 /** A STATIC entry ignores WorkloadEntries with names, so it changes to DNS with inline endpoints. */
