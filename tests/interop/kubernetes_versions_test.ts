@@ -217,7 +217,9 @@ for (const release of CLUSTER_RELEASES) {
       missingNamespace(s, releaseLaunch(release)),
     [`a replica of ${release} reports a block and its end`]: (s) =>
       missingNamespace(s, undefined, releaseLaunch(release)),
-    [`an edge of ${release} waits for a slow claim`]: (s) => slowClaim(s, releaseLaunch(release)),
+    [`an edge of ${release} waits for a slow claim`]: needsIdleThread((s) =>
+      slowClaim(s, releaseLaunch(release))
+    ),
     [`upgrading a sink from ${release} rewrites nothing`]: (s) => upgradedSink(s, release),
   });
 }

@@ -16,7 +16,16 @@ import {
   startPair,
   startReplica,
 } from "./replicas.ts";
-import { A, B, C, entryRule, LEASE_RULE, type Scenario, type Scenarios } from "./scenario.ts";
+import {
+  A,
+  B,
+  C,
+  entryRule,
+  LEASE_RULE,
+  needsIdleThread,
+  type Scenario,
+  type Scenarios,
+} from "./scenario.ts";
 import { processLaunch } from "../../program.ts";
 
 async function connectedSources(replica: Instance): Promise<string[]> {
@@ -59,15 +68,17 @@ export async function slowClaim(s: Scenario, launcher?: Launcher): Promise<void>
 }
 
 export const FAILOVER: Scenarios = {
-  "an edge waits for a slow claim, without dialling again": slowClaim,
+  "an edge waits for a slow claim, without dialling again": needsIdleThread(slowClaim),
 
-  async "an edge whose replica was killed is accepted by the next with one dial"(s) {
-    const { one, two, balancer, edge } = await balancedEdge(s, { a: A });
-    balancer.moveTo(two.port);
-    await one.running.end("SIGKILL");
-    await s.publish(edge, { a: B });
-    assertEquals([balancer.connections, await holderOf(s)], [2, "two"]);
-  },
+  "an edge whose replica was killed is accepted by the next with one dial": needsIdleThread(
+    async (s) => {
+      const { one, two, balancer, edge } = await balancedEdge(s, { a: A });
+      balancer.moveTo(two.port);
+      await one.running.end("SIGKILL");
+      await s.publish(edge, { a: B });
+      assertEquals([balancer.connections, await holderOf(s)], [2, "two"]);
+    },
+  ),
 
   async "an edge that restarts after its replica was killed takes over when the Lease expires"(s) {
     const { one, two, balancer, edge } = await balancedEdge(s, { a: A, b: A });

@@ -58,6 +58,17 @@ export function many(count: number): Entries {
 /** Most scenarios wait for timers, so this exceeds the number of cores. */
 const CONCURRENCY = 10;
 
+const timed = new WeakSet<Scenarios[string]>();
+
+/**
+ * Marks a scenario that a missed deadline of Pinnace would fail. It runs after the others, whose
+ * instances can stall this process's one thread for over 5 s.
+ */
+export function needsIdleThread(scenario: Scenarios[string]): Scenarios[string] {
+  timed.add(scenario);
+  return scenario;
+}
+
 /**
  * Runs each scenario as a step, starting them in order. Put the slow ones first. The variable
  * `SCENARIOS` selects them by a regular expression.
@@ -76,7 +87,7 @@ export async function runScenarios(
     namespaces: chosen.map(({ name }) => name),
     users: chosen.flatMap(({ name }) => [name, `${name}-limited`]),
   });
-  await forEachConcurrently(chosen, CONCURRENCY, async ({ title, run, name }) => {
+  const runStep = async ({ title, run, name }: typeof chosen[number]) => {
     await t.step({
       name: title,
       ...{ sanitizeOps: false, sanitizeResources: false, sanitizeExit: false },
@@ -86,7 +97,9 @@ export async function runScenarios(
         await run(new Scenario(kube, name, stack.use(await TempFolder.create()), stack));
       },
     });
-  });
+  };
+  await forEachConcurrently(chosen.filter(({ run }) => !timed.has(run)), CONCURRENCY, runStep);
+  await forEachConcurrently(chosen.filter(({ run }) => timed.has(run)), CONCURRENCY, runStep);
 }
 
 /** Fields that replace those of the scenario's own kubeconfig. */
