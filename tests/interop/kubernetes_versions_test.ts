@@ -10,7 +10,7 @@ import {
   startSite,
 } from "./kubernetes/released_cluster.ts";
 import { holderOf, startReplica } from "./kubernetes/replicas.ts";
-import { A, B, C, runScenarios } from "./kubernetes/scenario.ts";
+import { A, B, C, needsIdleThread, runScenarios } from "./kubernetes/scenario.ts";
 import { TunnelWorld } from "./kubernetes/tunnel_world.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
