@@ -28,7 +28,8 @@ export function checkSplitHosts(
         `${first.namespace}/${first.name} also has the host "${host}", so ambient mode keeps only one of them` +
         (hasSameAddress
           ? ""
-          : ", and sidecars get two virtual IPs, each with only its own TCP ports");
+          : ", and sidecars get two virtual IPs, each with only its own TCP ports") +
+        "; in Kubernetes, a tunnel or merging can also leave sidecars with only one of the services";
       const hint = "put all ports in one service, or give each its own host";
       findings.push({ service, finding: warning(RULE, ["hosts", at], message, hint) });
     });

@@ -89,7 +89,8 @@ export function nameConflict(live: LiveObject, owner: string): Problem {
     return problem(RULES.nameConflict, live, message, remedy);
   }
   const merge = live.owner !== undefined && live.kind === "ServiceEntry"
-    ? "serve it from both with `receive.merge: endpoints` on a receiver, "
+    ? "serve it from both with `receive.merge: endpoints` on a receiver (for replicas, its owner " +
+      "must have all ports of the host in one service), "
     : "";
   const hint = `${renamed}${merge}rename or delete one of them, or hand it over: ${command}`;
   return problem(RULES.nameConflict, live, message, hint);

@@ -10,12 +10,16 @@ import { Multimap } from "../../base/indexes/multimap.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import { editEntry } from "../../snapshot/endpoints.ts";
-import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import { type Problem, problem, RULES } from "./findings.ts";
+import { workloadsKey } from "./index_keys.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import { isGone, type LiveObject, selectsGenerated, summarizeDesired } from "./objects.ts";
-import { SELECTOR_KEY } from "./spec_summary.ts";
+import { list, SELECTOR_KEY } from "./spec_summary.ts";
+
+/** The `exportTo` that hides an entry from sidecars. Ambient mode ignores it. */
+const NOWHERE = "~";
 
 const HINT = "put all ports in one service, or give each its own host, as `portHosts: true` does " +
   "for a registry";
@@ -56,44 +60,42 @@ export function liveSiblingsOf(
 }
 
 /**
- * Whether an entry has a sibling among `entries`, or an inline one in the cluster, whose change or
- * removal may be blocked. `owner` is a value of the owner label.
+ * Whether a sibling keeps an entry from getting a selector. One in the cluster counts too, because
+ * its change or removal may be blocked. A host that has WorkloadEntries keeps them, as ambient mode
+ * and other sites may rely on those. `owner` is a value of the owner label.
  */
-export function hasSibling(
+export function staysInline(
   entry: Resource,
   entries: Collection,
   objects: ObjectIndex,
   owner: string,
 ): boolean {
-  if (siblingsIn(entries).has(entry.name)) return true;
   const { hosts } = summarizeDesired(entry);
-  return liveSiblingsOf({ name: entry.name, owner, hosts }, objects)
-    .some((one) => !selectsGenerated(one));
+  const live = liveSiblingsOf({ name: entry.name, owner, hosts }, objects).toArray();
+  if (live.some(selectsGenerated)) return false;
+  return live.length > 0 || siblingsIn(entries).has(entry.name);
 }
 
 /** Of a registry's entries for one host, the first has the main port. */
-export function isFirstOfHost({ name }: Resource, entries: Collection): boolean {
-  const [first] = siblingsIn(entries).get(name) ?? [];
-  return first === undefined || first.name === name;
+export function hasMainPort(entry: Resource, entries: Collection): boolean {
+  const [first = entry] = siblingsIn(entries).get(entry.name) ?? [];
+  return first.name === entry.name && isOfRegistry(entry);
 }
 
 /**
- * Exports the siblings of an entry with a generated selector to no namespace, so that sidecars
- * always get that entry. `shaped` is `entries` with those selectors.
+ * Where siblings have a generated selector, exports all but one to no namespace, so that sidecars
+ * always get that one. `shaped` is `entries` with those selectors.
  */
 export function hideSiblings(
   entries: Collection,
   shaped: Collection,
   objects: ObjectIndex,
 ): { readonly entries: Collection; readonly problems: readonly Problem[] } {
-  const createdAt = ({ name }: Resource): number =>
-    Date.parse(objects.get(SERVICE_ENTRY, name)?.createdAt ?? "") || Number.MAX_SAFE_INTEGER;
   const hidden = new Map<Resource, Problem>();
   for (const names of new Set(siblingsIn(entries).values())) {
     const group = names.flatMap(({ name }) => shaped.get(name) ?? []);
-    const [visible] = group.filter((one) => summarizeDesired(one).selector?.[SELECTOR_KEY])
-      .sort((a, b) => createdAt(a) - createdAt(b));
-    if (visible === undefined) continue;
+    if (!group.some(generatedIdOf)) continue;
+    const visible = group.find((one) => hasMainPort(one, entries)) ?? findServed(group, objects);
     for (const entry of group.filter((one) => one !== visible && competesWith(one, visible))) {
       hidden.set(entry, hiddenEntry(entry.name, visible.name));
     }
@@ -103,6 +105,32 @@ export function hideSiblings(
     entries: shaped.patch(Array.from(hidden.keys(), (one) => unexported(one)), []),
     problems: [...hidden.values()],
   };
+}
+
+function generatedIdOf(entry: Resource): string | undefined {
+  return summarizeDesired(entry).selector?.[SELECTOR_KEY];
+}
+
+/**
+ * Returns the entry that sidecars get now, or its replacement. If that is left to chance, the one
+ * with most WorkloadEntries wins.
+ */
+function findServed(group: readonly Resource[], objects: ObjectIndex): Resource {
+  const ranked = group.map((entry) => {
+    const live = objects.get(SERVICE_ENTRY, entry.name);
+    const id = generatedIdOf(entry);
+    return {
+      entry,
+      isHidden: live !== undefined && list(JSON.parse(live.spec).exportTo).includes(NOWHERE),
+      createdAt: Date.parse(live?.createdAt ?? "") || Number.MAX_SAFE_INTEGER,
+      workloads: id ? objects.find(workloadsKey(namespaceOf(entry.name), id)).size : 0,
+    };
+  });
+  ranked.sort((a, b) =>
+    Number(a.isHidden) - Number(b.isHidden) || a.createdAt - b.createdAt ||
+    b.workloads - a.workloads
+  );
+  return ranked[0]!.entry;
 }
 
 /** Whether every sidecar that sees one of the entry's hosts must choose between it and `other`. */
@@ -116,11 +144,11 @@ const exportsOf = cachedByIdentity((entry: Resource): string | undefined =>
 );
 
 const unexported = cachedByIdentity((entry: Resource): Resource =>
-  editEntry(entry, decodeEntry(entry)!, { exportTo: ["~"] })
+  editEntry(entry, decodeEntry(entry)!, { exportTo: [NOWHERE] })
 );
 
 function hiddenEntry(name: string, visible: string): Problem {
-  const message = `sidecars do not get its ports, because ${visible} has its host and selects ` +
-    "WorkloadEntries";
+  const message = `sidecars do not get its ports, because ${visible} has its host, and Istio ` +
+    "cannot merge entries that select different WorkloadEntries";
   return problem(RULES.hiddenEntry, { kind: SERVICE_ENTRY, name }, message, HINT);
 }

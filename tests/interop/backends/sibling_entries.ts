@@ -39,9 +39,8 @@ export const SIBLING_ENTRIES = {
   async "siblings: instances on one address cost sidecars no port"(s, { istiod }) {
     const instances = [`${A}:1`, `${A}:2`];
     const pos = onPort(s, "pos", 80, instances);
-    const edge = await s.start({ services: [pos] });
-    await hasWorkloads(s, 2);
-    await edge.edit({ services: [pos, onPort(s, "admin", 90, [B])] });
+    const edge = await s.start({ services: [pos, onPort(s, "admin", 90, [B])] });
+    await edge.synced();
     await hasWorkloads(s, 0);
     await sidecarsGet(s, istiod, { 80: instances, 90: [`${B}:90`] });
     assertMatch((await edge.finding("shared-address")).hint, /all ports in one service/);
@@ -64,13 +63,28 @@ export const SIBLING_ENTRIES = {
   async "siblings: nor do replicas that merge"(s, peers) {
     const sites = await Sites.start(s, peers);
     const pos = onPort(s, "pos", 80, [A]);
-    const a = await sites.join("a", [pos]);
-    await hasWorkloads(s, 1);
-    await a.edit({ services: [pos, onPort(s, "admin", 90, [B])] });
+    const a = await sites.join("a", [pos, onPort(s, "admin", 90, [B])]);
     await hasWorkloads(s, 0);
     await sidecarsGet(s, peers.istiod, { 80: [`${A}:80`], 90: [`${B}:90`] });
     await a.edit({ services: [pos] });
     await hasWorkloads(s, 1);
+  },
+
+  async "siblings: a further entry takes nothing from a host with WorkloadEntries"(s, peers) {
+    const sites = await Sites.start(s, peers);
+    const admin = onPort(s, "admin", 90, [A]);
+    const both = { 80: [`${A}:80`, `${B}:80`] };
+    const a = await sites.join("a", [onPort(s, "pos", 80, [A])]);
+    await hasWorkloads(s, 1);
+    await a.edit({ services: [onPort(s, "pos", 80, [A]), admin] });
+    await hasWorkloads(s, 2);
+    await sites.join("b", [onPort(s, "pos", 80, [B])]);
+    await sidecarsGet(s, peers.istiod, both);
+    await a.edit({ services: [onPort(s, "till", 80, [A]), admin] });
+    await s.holds({ admin: "", till: "" });
+    await a.synced();
+    assertEquals((await s.entry("admin")).spec.exportTo, ["~"]);
+    await sidecarsGet(s, peers.istiod, both);
   },
 
   async "siblings: a registry's further port cannot displace its main port"(s, { istiod, consul }) {

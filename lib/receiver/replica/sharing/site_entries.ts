@@ -17,7 +17,7 @@ import {
   selectsGenerated,
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
-import { HAS_SIBLING, hasSibling } from "../../../sinks/kubernetes/sibling_entries.ts";
+import { HAS_SIBLING, staysInline } from "../../../sinks/kubernetes/sibling_entries.ts";
 import type { Step } from "../../../sinks/kubernetes/steps.ts";
 import {
   existingWorkloads,
@@ -178,7 +178,7 @@ export class SiteEntries {
     const { name, current } = served;
     const { id, unshareable } = definitionOf(wanted);
     if (unshareable !== undefined) return { action: AS_SENT, steps: this.#keep(served, wanted) };
-    if (this.#staysInlineForSibling(served, wanted)) {
+    if (!current && this.#staysInlineForSibling(wanted)) {
       const problem = notShareable(name, HAS_SIBLING);
       return { action: AS_SENT, steps: this.#keep(served, wanted), problem };
     }
@@ -200,14 +200,11 @@ export class SiteEntries {
     return { action: isPending ? AS_SENT : action, steps };
   }
 
-  /** Members are not dropped for a further port, which a registry also serves under its own host. */
-  #staysInlineForSibling({ current }: Served, wanted: Resource): boolean {
+  /** A registry also serves each further port under its own host, so sites can share its entries. */
+  #staysInlineForSibling(wanted: Resource): boolean {
     const { objects, desired } = this.#input;
-    if (!hasSibling(wanted, desired.get(SERVICE_ENTRY)!, objects, this.#label)) return false;
-    if (isOfRegistry(wanted)) return false;
-    this.readsMembers = true;
-    const entries = [current, ...entriesWithHosts(objects, definitionOf(wanted).hosts)];
-    return !entries.some((entry) => this.#isShared(entry));
+    const entries = desired.get(SERVICE_ENTRY)!;
+    return staysInline(wanted, entries, objects, this.#label) && !isOfRegistry(wanted);
   }
 
   #join(

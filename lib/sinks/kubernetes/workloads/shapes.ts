@@ -20,13 +20,8 @@ import {
 import type { Collections } from "../../../publish/source_states.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import { LabelUsers } from "./label_users.ts";
-import { HAS_SIBLING, hasSibling, hideSiblings, isFirstOfHost } from "../sibling_entries.ts";
-import {
-  isOfRegistry,
-  isOutOfService,
-  SERVICE_ENTRY,
-  WORKLOAD_ENTRY,
-} from "../../../snapshot/instances.ts";
+import { HAS_SIBLING, hasMainPort, hideSiblings, staysInline } from "../sibling_entries.ts";
+import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
 import { keyOf } from "../../../model/blocks.ts";
 import { contentHash } from "../../../wire/hash.ts";
 import { ObjectIndex } from "../object_index.ts";
@@ -110,7 +105,7 @@ export class Shapes {
     const live = found?.owner === ownerLabel(owner) && selectsGenerated(found) ? found : undefined;
     const refused = input.refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const own = desired.get(SERVICE_ENTRY)!.get(name);
-    const isSibling = own !== undefined && staysInlineForSibling(own, input);
+    const isSibling = own !== undefined && live === undefined && staysInlineForSibling(own, input);
     const isWanted = own !== undefined && !refused && !isSibling &&
       wantsWorkloads(own, live !== undefined);
     if (!isWanted && live === undefined) {
@@ -186,8 +181,7 @@ function wantsWorkloads(resource: Resource, isShaped: boolean): boolean {
 /** A registry's main port must also work in ambient mode. Its other ports have hosts of their own. */
 function staysInlineForSibling(entry: Resource, { desired, objects, owner }: ShapeInput): boolean {
   const entries = desired.get(SERVICE_ENTRY)!;
-  if (!hasSibling(entry, entries, objects, ownerLabel(owner))) return false;
-  return !isOfRegistry(entry) || !isFirstOfHost(entry, entries);
+  return staysInline(entry, entries, objects, ownerLabel(owner)) && !hasMainPort(entry, entries);
 }
 
 /** A STATIC entry ignores WorkloadEntries with names, so it changes to DNS with inline endpoints. */
