@@ -31,8 +31,11 @@ export interface LoadOptions {
   readonly deadline?: number;
 }
 
-/** The maximum number of requests in flight, which is reached only if responses have stopped. */
-const MAX_IN_FLIGHT = 1000;
+/**
+ * The upstreams share the sender's thread. On a busy machine, many more requests would time out in
+ * that thread's own queue.
+ */
+const MAX_IN_FLIGHT = 50;
 
 /**
  * Sends requests at a fixed rate until stopped, alternating between new and pooled connections.
@@ -132,6 +135,7 @@ class Requester implements Disposable {
   readonly #target: Target;
   readonly #deadline: number;
   readonly #pooled = Deno.createHttpClient({ allowHost: true });
+  readonly #unpooled = Deno.createHttpClient({ allowHost: true, poolMaxIdlePerHost: 0 });
   readonly #answers = new Map<string, number>();
   readonly #failures = new Map<string, number>();
   #slowest = 0;
@@ -152,9 +156,7 @@ class Requester implements Disposable {
   /** Never rejects. */
   async request(ownConnection: boolean): Promise<void> {
     const start = performance.now();
-    const client = ownConnection
-      ? Deno.createHttpClient({ allowHost: true, poolMaxIdlePerHost: 0 })
-      : this.#pooled;
+    const client = ownConnection ? this.#unpooled : this.#pooled;
     try {
       const response = await fetch(this.#target.url, {
         client,
@@ -168,12 +170,12 @@ class Requester implements Disposable {
     } catch (error) {
       this.failed(reasonOf(error));
     } finally {
-      if (client !== this.#pooled) client.close();
       this.#slowest = Math.max(this.#slowest, performance.now() - start);
     }
   }
 
   [Symbol.dispose](): void {
     this.#pooled.close();
+    this.#unpooled.close();
   }
 }
