@@ -27,6 +27,7 @@ const WAITING = [
   "network",
   "nacos",
   "replay",
+  "envoy_operation",
   "consul",
   "grpc_routes",
   "operator",
@@ -42,7 +43,7 @@ const WAITING = [
 ];
 
 /** These send requests at a fixed rate, or time an outage. Two at once can leave too little CPU. */
-const STEADY_LOAD = ["grpc", "grpc_faults", "envoy_operation", "tunnel"];
+const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel"];
 
 /** These do not depend on timing, and run on the CPU time that the two groups above leave. */
 const BACKGROUND = [
@@ -74,6 +75,11 @@ const BACKGROUND = [
   "clients_guide",
   "validation",
   "tls",
+  "envoy_meaning",
+  "envoy_accepts",
+  "envoy_random",
+  "traffic",
+  "side_services",
 ];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
@@ -83,9 +89,11 @@ const LONG = [
   "install",
   "isolation",
   "soak",
-  "envoy_meaning",
   "kubernetes_sink",
   "receiver_comparison",
+  "kubernetes_receiver",
+  "kubernetes_versions",
+  "merge",
 ];
 
 /**
