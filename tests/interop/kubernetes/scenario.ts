@@ -5,7 +5,6 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { forEachConcurrently } from "../../../lib/base/semaphore.ts";
 import { KINDS } from "../../../lib/model/kind.ts";
 import type { Launcher } from "../../daemon/running.ts";
 import { TempFolder } from "../../net/tls/certificates.ts";
@@ -13,6 +12,7 @@ import { Kube, type KubeOptions, type PolicyRule } from "../lib/kube.ts";
 import type { KubeWrite } from "../lib/kube_audit.ts";
 import { type KubeObject, pathOf, SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { freePort } from "../lib/ports.ts";
+import { shareThread } from "../lib/share_thread.ts";
 import { until } from "../lib/wait.ts";
 import { ApiProxy } from "./api_proxy.ts";
 import { type Config, Instance } from "./instance.ts";
@@ -98,8 +98,8 @@ export async function runScenarios(
       },
     });
   };
-  await forEachConcurrently(chosen.filter(({ run }) => !timed.has(run)), CONCURRENCY, runStep);
-  await forEachConcurrently(chosen.filter(({ run }) => timed.has(run)), CONCURRENCY, runStep);
+  await shareThread(chosen.filter(({ run }) => !timed.has(run)), CONCURRENCY, runStep);
+  await shareThread(chosen.filter(({ run }) => timed.has(run)), CONCURRENCY, runStep);
 }
 
 /** Fields that replace those of the scenario's own kubeconfig. */
