@@ -4,6 +4,9 @@ import type { PushStream } from "../grpc/push_stream.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import { TimeoutError } from "../connect_error.ts";
 
+/** Time allowed to open a stream, in milliseconds. */
+export const DIAL_DEADLINE = 10_000;
+
 export interface DialTimeoutOptions {
   /** Timeout in milliseconds. */
   readonly deadline: number;

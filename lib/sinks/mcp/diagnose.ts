@@ -4,12 +4,12 @@
  */
 import { ADMISSION_PATH } from "../../server/services/admission.ts";
 import type { McpSinkSettings } from "../../model/settings.ts";
+import { DIAL_DEADLINE } from "../../net/dial/dial_timeout.ts";
 import { connectionSteps, diagnoseDial } from "../../plugin/diagnosis/dial_steps.ts";
 import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
 import { type DiagnosisContext, hasFailure, type Step } from "../../plugin/diagnosis/step.ts";
 import { admissionSteps, parseAdmission } from "./diagnose_admission.ts";
 import { otherServerSteps } from "./diagnose_server.ts";
-import { ANSWER_DEADLINE } from "./heartbeat.ts";
 import { isUnroutedFamily } from "./lag.ts";
 import { sinkHeaders } from "./link.ts";
 import { tunnelSteps } from "./diagnose_tunnel.ts";
@@ -21,7 +21,7 @@ export function diagnose(
 ): Promise<readonly Step[]> {
   return diagnoseDial(config, context, {
     headers: (headers) => sinkHeaders({ ...config, headers }, context.settings.instance),
-    deadline: ANSWER_DEADLINE,
+    deadline: DIAL_DEADLINE,
     test: (endpoint) => testAddress(config, endpoint),
     isDispensable: isUnroutedFamily,
   });

@@ -15,7 +15,7 @@ import { McpSourceMachine } from "../../protocol/mcp/source.ts";
 import { ResumingMachine } from "../../protocol/resume/resuming_machine.ts";
 import { ENCODING_HEADER } from "../../net/grpc/compressed_write.ts";
 import { mcpCodec, triggerMessage } from "../../server/session/codecs.ts";
-import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
+import { DIAL_DEADLINE, dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { formatLabel, keptStream, STREAM_HEADER } from "../../server/session/duplicate_streams.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Session, SessionInfo } from "../../server/session/session.ts";
@@ -121,6 +121,7 @@ export class SinkLink implements AsyncDisposable {
   #receiver: string | undefined;
   /** Whether the sink has rejected `grpc-encoding`, and accepted a stream without it. */
   #rejectsGzip = false;
+  #wasDialSlow = false;
   #lacksTunnel = false;
   /** Whether the previous stream was offered a tunnel. */
   #expectsTunnel = false;
@@ -274,14 +275,17 @@ export class SinkLink implements AsyncDisposable {
     };
     const target = { ...this.#target, headers };
     const address = target.proxy === undefined ? { host: this.host } : {};
-    return await dialWithTimeout(
-      (signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }),
-      {
-        deadline: ANSWER_DEADLINE,
-        clock,
-        signal,
-      },
-    );
+    // The short deadline leaves a dead replica sooner, but a slow proxy might never meet it.
+    const deadline = this.#wasDialSlow ? DIAL_DEADLINE : ANSWER_DEADLINE;
+    const began = clock.now();
+    try {
+      return await dialWithTimeout(
+        (signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }),
+        { deadline, clock, signal },
+      );
+    } finally {
+      this.#wasDialSlow = clock.now() - began > ANSWER_DEADLINE / 2;
+    }
   }
 
   async #runStream(id: string, stream: PushStream, signal: AbortSignal): Promise<string> {

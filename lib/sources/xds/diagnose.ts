@@ -1,6 +1,7 @@
 /** Tests a pulled server with an ADS stream that sends no request, and so subscribes to nothing. */
 import type { XdsSourceSettings } from "../../model/settings.ts";
 import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
+import { DIAL_DEADLINE } from "../../net/dial/dial_timeout.ts";
 import { connectionSteps, diagnoseDial } from "../../plugin/diagnosis/dial_steps.ts";
 import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
 import {
@@ -11,7 +12,6 @@ import {
   untilFailure,
 } from "../../plugin/diagnosis/step.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
-import { DIAL_DEADLINE } from "./link.ts";
 
 /** Implements `Source.diagnose`. */
 export function diagnose(

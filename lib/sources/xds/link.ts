@@ -6,7 +6,7 @@ import { FEATURES_OFFER, INSTANCE_HEADER } from "../../model/stream_headers.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import { dialWithTimeout } from "../../net/dial/dial_timeout.ts";
+import { DIAL_DEADLINE, dialWithTimeout } from "../../net/dial/dial_timeout.ts";
 import { ADS_PATHS } from "../../server/services/method_paths.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
 import { explainTooLarge } from "../../net/grpc/too_large.ts";
@@ -37,9 +37,6 @@ export interface XdsStatus extends PullStatus {
 }
 
 type Dialled = Pick<PullStreamOptions, "stream" | "headersArrived">;
-
-/** Time allowed to open a stream, in milliseconds. */
-export const DIAL_DEADLINE = 10_000;
 
 /** Delay before redialling after learning a server's capabilities, in milliseconds. */
 const QUICK_RETRY = 100;

@@ -227,14 +227,15 @@ Deno.test("check: a silent port and a silent resolver run into the time limit", 
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [sink, context] = await entryOf(folder, `silent.example.org:${listener.addr.port}`);
   using connections = new DisposableStack();
-  // Each time limit expires as soon as its connection has sent something.
+  // After the lookup's, each time limit expires as soon as its connection has sent something.
+  let limits = 0;
   const sleep = async (ms: number, signal: AbortSignal) => {
-    if (ms === 10_000) return await monotonicClock.sleep(ms, signal); // the lookup
+    if (limits++ === 0) return await monotonicClock.sleep(ms, signal);
     await connections.use(await listener.accept()).read(new Uint8Array(1));
   };
   const resolve = () => Promise.resolve(["127.0.0.1"]);
   const silent = await checkEntry(sink, { ...context, resolve, clock: { now: () => 0, sleep } });
-  assertMatch(summary(silent), /^dns tcp; failed protocol: no connection within 5 s => .*silent/);
+  assertMatch(summary(silent), /^dns tcp; failed protocol: no connection within 10 s => .*silent/);
   const hung = await checkEntry(sink, {
     ...context,
     timeout: 1,

@@ -104,6 +104,35 @@ Deno.test("dial-out: reconnects if the sink never answers the trigger", async ()
   assertEquals(bench.dialled.length, 2);
 });
 
+Deno.test("dial-out: allows more time for as long as dials are slow", async () => {
+  await using bench = new Bench();
+  const { dial, clock, streams, log } = bench;
+  const durations = [8000, 8000, 8000, 60_000, 1000, 60_000];
+  bench.dial = async (target, address, path, options) => {
+    await clock.sleep(durations.shift() ?? 0, options.signal);
+    options.signal.throwIfAborted();
+    return await dial(target, address, path, options);
+  };
+  bench.dialer.configure([SINK]);
+  for (let second = 0; second < 120; second++) {
+    await clock.pass(1000);
+    const stream = streams.pop();
+    if (stream === undefined) continue;
+    bench.ask(stream);
+    await settle();
+    stream.leave();
+  }
+  const outcomes = log.flatMap((line) => line.match(/^up|no connection.*/) ?? []);
+  assertEquals(outcomes.slice(0, 6), [
+    "no connection within 5 s",
+    "up",
+    "up",
+    "no connection within 10 s",
+    "up",
+    "no connection within 5 s",
+  ]);
+});
+
 Deno.test("dial-out: sends heartbeats on an idle stream and ends it if one is unanswered", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
