@@ -121,7 +121,7 @@ export class SinkLink implements AsyncDisposable {
   #receiver: string | undefined;
   /** Whether the sink has rejected `grpc-encoding`, and accepted a stream without it. */
   #rejectsGzip = false;
-  #wasDialSlow = false;
+  #expectsSlowDial: boolean;
   #lacksTunnel = false;
   /** Whether the previous stream was offered a tunnel. */
   #expectsTunnel = false;
@@ -137,6 +137,7 @@ export class SinkLink implements AsyncDisposable {
     this.#target = target;
     this.#context = context;
     this.#tunnelling = tunnelling;
+    this.#expectsSlowDial = target.proxy !== undefined;
     this.#group = groupOf(sessions);
     this.#lag = new LagTracker(target.collections, clock.now());
     this.#loop = new ReconnectLoop(context);
@@ -276,7 +277,7 @@ export class SinkLink implements AsyncDisposable {
     const target = { ...this.#target, headers };
     const address = target.proxy === undefined ? { host: this.host } : {};
     // The short deadline leaves a dead replica sooner, but a slow proxy might never meet it.
-    const deadline = this.#wasDialSlow ? DIAL_DEADLINE : ANSWER_DEADLINE;
+    const deadline = this.#expectsSlowDial ? DIAL_DEADLINE : ANSWER_DEADLINE;
     const began = clock.now();
     try {
       return await dialWithTimeout(
@@ -284,7 +285,7 @@ export class SinkLink implements AsyncDisposable {
         { deadline, clock, signal },
       );
     } finally {
-      this.#wasDialSlow = clock.now() - began > ANSWER_DEADLINE / 2;
+      this.#expectsSlowDial = clock.now() - began > ANSWER_DEADLINE / 2;
     }
   }
 

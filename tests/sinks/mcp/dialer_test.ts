@@ -133,6 +133,22 @@ Deno.test("dial-out: allows more time for as long as dials are slow", async () =
   ]);
 });
 
+Deno.test("dial-out: the first dial through a slow proxy succeeds", async () => {
+  await using bench = new Bench();
+  const { dial, clock } = bench;
+  bench.dial = async (target, address, path, options) => {
+    await clock.sleep(8000, options.signal);
+    options.signal.throwIfAborted();
+    return await dial(target, address, path, options);
+  };
+  bench.dialer.configure([{ ...SINK, proxy: { host: "proxy.example", port: 3128 } }]);
+  await clock.pass(9000);
+  assertEquals(bench.log, []);
+  bench.ask();
+  await settle();
+  assertEquals(bench.log, ["up mesh-a sink.example:9901"]);
+});
+
 Deno.test("dial-out: sends heartbeats on an idle stream and ends it if one is unanswered", async () => {
   await using bench = new Bench();
   bench.dialer.configure([SINK]);
