@@ -3,10 +3,8 @@
  * memory: a back end reads the offers, and carries out the verdicts.
  */
 import { findMinorities } from "./agreement.ts";
-import { assignMembers } from "./membership.ts";
+import { assignHosts } from "./assignment.ts";
 import { type HostPolicy, type HostState, isRemoved, type Offer } from "./offer.ts";
-import { chooseOwners } from "./ownership.ts";
-import { rankOffers } from "./ranking.ts";
 import type { HostDecision, ServedEntry, SiteVerdict } from "./verdict.ts";
 import { findWithdrawn } from "./withdrawal.ts";
 
@@ -30,14 +28,11 @@ export function decideHost<O extends Offer>(
   });
 
   // 2. In order of rank, each entry gets its hosts and its name, unless another site has one.
-  const ranked = rankOffers(current, candidates, policy);
-  const ownership = chooseOwners(ranked, policy);
-
-  // 3. The other entries join an owner with their definition, or are blocked.
-  const { memberships, conflicts } = assignMembers(current, ownership, policy);
+  // The other entries join an owner with their definition, or are blocked.
+  const { memberships, conflicts } = assignHosts(current, candidates, policy);
   for (const [offer, cause] of conflicts) verdicts.set(offer, { is: "blocked", cause });
 
-  // 4. Absent and failing sites are withdrawn, as long as others remain.
+  // 3. Absent and failing sites are withdrawn, as long as others remain.
   const entries = memberships.map(({ owner, definition, members }): ServedEntry<O> => {
     const withdrawn = findWithdrawn([owner, ...members]);
     return { owner, definition, members, withdrawn };

@@ -11,7 +11,7 @@ import {
   type Offer,
 } from "./offer.ts";
 import type { Ownership } from "./ownership.ts";
-import type { Ranked } from "./ranking.ts";
+import { compareOwners, type Ranked } from "./ranking.ts";
 import type { Conflict, MergeObstacle, ServedEntry } from "./verdict.ts";
 
 export interface Memberships<O extends Offer> {
@@ -63,8 +63,11 @@ class EntryTable<O extends Offer> {
     const inForce = new Map(current.map((state) => [state.definition.id, state]));
     for (const owner of ownership.owners) {
       const definition = this.#chooseDefinition(owner, joining, inForce);
-      const entry = { owner: owner.offer, definition, members: [], bytes: 0 };
-      this.#byOwner.set(owner, entry);
+      this.#byOwner.set(owner, { owner: owner.offer, definition, members: [], bytes: 0 });
+    }
+    for (const owner of ownership.owners.toSorted(compareOwners)) {
+      const entry = this.#byOwner.get(owner)!;
+      const { definition } = entry;
       const isFirst = this.#byId.get(definition.id)?.definition.unshareable !== undefined ||
         !this.#byId.has(definition.id);
       if (isFirst) this.#byId.set(definition.id, entry);

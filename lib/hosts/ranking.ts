@@ -34,6 +34,8 @@ export interface Candidate<O extends Offer> extends Offer {
 
 export interface Ranked<O extends Offer> extends Candidate<O> {
   readonly role: Role;
+  /** See {@link findOverreaching}. */
+  readonly overreaches: boolean;
 }
 
 type MayWrite = HostPolicy["mayWrite"];
@@ -47,13 +49,22 @@ export function rankOffers<O extends Offer>(
   const { mayWrite } = policy;
   const heirs = findHeirs(current, candidates, policy);
   const claims = new Claims(current, candidates);
-  const ranked = candidates.map((one) => ({ ...one, role: claims.roleOf(one, heirs.has(one)) }));
-  const overreaching = findOverreaching(ranked.filter((one) => !claims.lacksName(one)), mayWrite);
-  const { within = [], beyond = [] } = Object.groupBy(
-    ranked.sort(compareRank),
-    (one) => overreaching.has(one) ? "beyond" : "within",
-  );
-  return [...within, ...beyond];
+  const overreaching = findOverreaching(candidates, claims, mayWrite);
+  const ranked = candidates.map((one) => ({
+    ...one,
+    role: claims.roleOf(one, heirs.has(one)),
+    overreaches: overreaching.has(one),
+  }));
+  return ranked.sort((a, b) => compareReach(a, b) || compareRank(a, b));
+}
+
+/** Orders offers that have won as the next decision will, when they all have the role of owner. */
+export function compareOwners<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
+  return compareReach(a, b) || compareSeniority(a, b);
+}
+
+function compareReach<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
+  return Number(a.overreaches) - Number(b.overreaches);
 }
 
 function compareRank<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
@@ -132,9 +143,14 @@ class Claims {
 
 /**
  * Returns the offers that share a host with an entry in a namespace that their site may not write
- * to, while that entry's site may write to theirs. They rank after all others.
+ * to, while that entry's site may write to theirs. They rank after all others. An entry whose name
+ * another site keeps displaces nobody.
  */
-function findOverreaching<O extends Offer>(offers: readonly O[], mayWrite: MayWrite): Set<O> {
+function findOverreaching<O extends Offer>(
+  offers: readonly O[],
+  claims: Claims,
+  mayWrite: MayWrite,
+): Set<O> {
   const overreaching = new Set<O>();
   const byHost = new Multimap<O>();
   for (const offer of offers) {
@@ -144,7 +160,8 @@ function findOverreaching<O extends Offer>(offers: readonly O[], mayWrite: MayWr
     if (byHost.count(host) < 2) continue;
     const byNamespace = Map.groupBy(byHost.get(host), ({ entry }) => namespaceOf(entry));
     const places = Array.from(byNamespace, ([namespace, all]) => {
-      return { namespace, bySite: Map.groupBy(all, ({ site }) => site) };
+      const rivals = all.filter((one) => !claims.lacksName(one)).map(({ site }) => site);
+      return { namespace, rivals, bySite: Map.groupBy(all, ({ site }) => site) };
     });
     const sites = new Set(byHost.get(host).values().map(({ site }) => site));
     for (const site of sites) {
@@ -152,7 +169,7 @@ function findOverreaching<O extends Offer>(offers: readonly O[], mayWrite: MayWr
       if (closed.length === 0) continue;
       for (const { namespace, bySite } of places.filter(({ bySite }) => bySite.has(site))) {
         const reaches = (rival: SiteName): boolean => rival !== site && mayWrite(rival, namespace);
-        if (!closed.some((place) => place.bySite.keys().some(reaches))) continue;
+        if (!closed.some(({ rivals }) => rivals.some(reaches))) continue;
         for (const offer of bySite.get(site)!) overreaching.add(offer);
       }
     }

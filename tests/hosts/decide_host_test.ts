@@ -3,6 +3,7 @@ import { decideHost } from "../../lib/hosts/decide_host.ts";
 import { define, describeDifference } from "../../lib/hosts/definition.ts";
 import { entryOf } from "../../lib/hosts/verdict.ts";
 import fc from "../fast_check.ts";
+import { runs } from "../scale.ts";
 
 const port = (number) => ({ number, protocol: "http", name: `p${number}` });
 
@@ -123,7 +124,7 @@ Deno.test("decideHost: gives each host to one site, in any order of offers, and 
   }).map((one) => offer(one.site, { ...one, canWait: false }));
   const offers = fc.uniqueArray(drawn, { selector: ({ site, entry }) => site + entry });
   const policies = fc.record({ merges: fc.boolean(), mergesSameName: fc.boolean() });
-  fc.assert(fc.property(offers, offers, policies, (earlier, offers, options) => {
+  const property = fc.property(offers, offers, policies, (earlier, offers, options) => {
     const policy = { ...POLICY, ...options };
     const statesAfter = (current, all) =>
       decideHost(current, all, policy).entries.map(({ owner, definition, members }) => ({
@@ -143,7 +144,36 @@ Deno.test("decideHost: gives each host to one site, in any order of offers, and 
     for (const [one, verdict] of decideHost(current, offers, policy).verdicts) {
       assertEquals(entryOf(verdict)?.definition ?? one.wanted[0], one.wanted[0]);
     }
-  }));
+  });
+  fc.assert(property, runs(10_000));
+});
+
+Deno.test("decideHost: members join the one of two equal entries that will keep them", () => {
+  const current = [{ ...state("a", "", definition({ hosts: ["i"] })), entry: "n/till" }];
+  const offers = [offer("a"), offer("a", { entry: "n/till" }), offer("b", { entry: "n/till" })];
+  const { verdicts } = decideHost(current, offers, POLICY);
+  assertEquals(entryOf(verdicts.get(offers[2])).owner.entry, "n/pos");
+});
+
+Deno.test("decideHost: a member that is blocked keeps no other site from its name", () => {
+  const offers = [
+    offer("a", { wanted: [NEW], canWait: false }),
+    offer("b", { entry: "n/till" }),
+    offer("c", { entry: "n/till", wanted: [NEW] }),
+  ];
+  const verdicts = decide([state("a", "b")], offers, { mergesSameName: false });
+  assertEquals(verdicts, "a: serving conflict serving");
+});
+
+Deno.test("decideHost: limited sites with one name do not take turns at another's host", () => {
+  const policy = {
+    merges: false,
+    mayWrite: (site, namespace) => site === "c" || namespace === "n",
+  };
+  const offers = [offer("a"), offer("b"), offer("c", { entry: "m/pos" })];
+  for (const owner of "ab") {
+    assertEquals(decide([state(owner)], offers, policy), "c: conflict conflict serving");
+  }
 });
 
 Deno.test("decideHost: an owner's move to another namespace waits for most sites", () => {

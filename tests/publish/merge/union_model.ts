@@ -16,6 +16,9 @@ export interface Entry {
 /** The maximum number of entries merged into a leader. */
 export const MERGED = 2;
 
+/** Each round of a step starts from the owners that the one before has chosen. */
+const ROUNDS = 4;
+
 interface Claim {
   readonly part: string;
   readonly entry: Entry;
@@ -54,6 +57,10 @@ export class Model {
   }
 
   step(merge: MergeMode): void {
+    for (let round = 0; round < ROUNDS; round++) this.#decide(merge);
+  }
+
+  #decide(merge: MergeMode): void {
     const claims = this.#parts.flatMap(({ name: part, entries }) =>
       [...entries.keys()].sort().map((name) => ({ part, entry: entries.get(name)! }))
     );
@@ -75,11 +82,13 @@ export class Model {
       if (leads || keepsName) names.set(claim.entry.name, claim);
     }
     const members = new Map(leaders.map((leader) => [leader, [] as Claim[]]));
+    const targets = claims.filter((claim) => leaders.includes(claim))
+      .sort((a, b) => Number(this.#overreaches(a, claims)) - Number(this.#overreaches(b, claims)));
     this.refused = [];
     for (const other of ranked.filter((claim) => !leaders.includes(claim))) {
       const { name, port } = other.entry;
       if ((names.get(name) ?? other) !== other) continue;
-      const target = leaders.find((one) => haveEqualHosts(one, other) && one.entry.port === port);
+      const target = targets.find((one) => haveEqualHosts(one, other) && one.entry.port === port);
       const isMerged = merge === "endpoints" && target !== undefined &&
         this.mayWrite(other.part, target.entry.name) && members.get(target)!.length < MERGED;
       if (isMerged) members.get(target)!.push(other);
@@ -112,17 +121,16 @@ export class Model {
     return owners.includes(part) ? "partOwner" : "newcomer";
   }
 
-  /** An entry whose name another source keeps has no effect on hosts. */
+  /** An entry whose name another source keeps displaces nobody. */
   #overreaches(claim: Claim, all: readonly Claim[]): boolean {
     const claims = all.filter(({ part, entry: { name } }) => {
       const owner = this.leaders.get(name)?.part ?? part;
       return owner === part || !all.some((one) => one.part === owner && one.entry.name === name);
     });
-    return claims.includes(claim) &&
-      claims.some((other) =>
-        contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
-        this.mayWrite(other.part, claim.entry.name)
-      );
+    return claims.some((other) =>
+      contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
+      this.mayWrite(other.part, claim.entry.name)
+    );
   }
 }
 

@@ -1,0 +1,48 @@
+/** Chooses owners and members such that the next decision on the same offers changes nothing. */
+import { assignMembers, type Memberships } from "./membership.ts";
+import type { HostPolicy, HostState, Offer } from "./offer.ts";
+import { chooseOwners } from "./ownership.ts";
+import { type Candidate, rankOffers } from "./ranking.ts";
+
+/**
+ * The result of every round is valid. Sites that want each other's names can displace each other in
+ * turn, and an even number then ends with the same owners in every decision.
+ */
+const MAX_ROUNDS = 4;
+
+/**
+ * An offer that loses its host holds its name until the round ends. What it has kept out gets
+ * another round, because no change may follow that would have it decided again.
+ */
+export function assignHosts<O extends Offer>(
+  current: readonly HostState[],
+  candidates: readonly Candidate<O>[],
+  policy: HostPolicy<O>,
+  round: number = 1,
+): Memberships<O> {
+  const ranked = rankOffers(current, candidates, policy);
+  const ownership = chooseOwners(ranked, policy);
+  const result = assignMembers(current, ownership, policy);
+  if (result.conflicts.size === 0 || round === MAX_ROUNDS) return result;
+  const next = statesOf(result);
+  return areEqual(current, next) ? result : assignHosts(next, candidates, policy, round + 1);
+}
+
+function statesOf<O extends Offer>({ memberships }: Memberships<O>): HostState[] {
+  return memberships.map(({ owner, definition, members }) => ({
+    owner: owner.site,
+    entry: owner.entry,
+    definition,
+    members: new Set(members.map(({ site }) => site)),
+  }));
+}
+
+function areEqual(current: readonly HostState[], next: readonly HostState[]): boolean {
+  if (current.length !== next.length) return false;
+  const byEntry = new Map(current.map((state) => [state.entry, state]));
+  return next.every(({ owner, entry, definition, members }) => {
+    const before = byEntry.get(entry);
+    return before?.owner === owner && before.definition.id === definition.id &&
+      before.members.symmetricDifference(members).size === 0;
+  });
+}
