@@ -188,7 +188,9 @@ fullTest("enrolment: a good key is never locked out", async (t) => {
     for (let site = 0; site < scaled(200, 20); site++) {
       joins.push(["join", await bench.invite(`shop${site}`), "--dir", root.at(`box${site}/edge`)]);
     }
-    await Promise.all(joins.map((args) => succeeds(...args)));
+    // As many processes would leave no CPU time to the tests that run beside this one.
+    const runs = joins.map((args) => new InProcess(args));
+    for (const run of runs) assertEquals(await run.exited, 0, run.stderr);
     assertEquals(receiver.stderr.match(/site joined.*shop/g)?.length, joins.length);
   });
 });
