@@ -10,6 +10,7 @@ import type { Log } from "../log/log.ts";
 import { boundsOf } from "../model/bounds.ts";
 import type { Settings } from "../model/settings.ts";
 import { monotonicClock, systemClock } from "../base/clock.ts";
+import { untilAborted } from "../base/until_aborted.ts";
 import type { Publisher } from "../publish/publisher.ts";
 import { type Publication, SnapshotCache } from "../snapshot/cache.ts";
 import { ClientScheduler } from "../net/listen/client_scheduler.ts";
@@ -96,6 +97,7 @@ export class Daemon implements AsyncDisposable {
   readonly #rules: Intake["rules"];
   readonly #clientCertificates = new ClientCertificates(systemClock);
   readonly #configProblems: ConfigProblems;
+  readonly #stopping = new AbortController();
   #settings: Settings | undefined;
   #bounds = boundsOf();
   #isRestored = false;
@@ -244,6 +246,7 @@ export class Daemon implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort();
     this.#shared.serving.set(false);
     if (this.#sources.tunnelling) await this.#sources.backend.handOver();
     this.#clientCertificates[Symbol.dispose]();
@@ -335,18 +338,22 @@ export class Daemon implements AsyncDisposable {
 
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
-    if (settings.receive !== undefined) await this.#sources.startFleet();
-    await this.#sources.loadSites(settings);
-    await this.#sources.loadTunnels(settings);
+    // A step after the shutdown would reopen the ports and sinks that it has closed.
+    const { signal } = this.#stopping;
+    const step = (running: Promise<void>): Promise<void> => untilAborted(running, signal);
+    signal.throwIfAborted();
+    if (settings.receive !== undefined) await step(this.#sources.startFleet());
+    await step(this.#sources.loadSites(settings));
+    await step(this.#sources.loadTunnels(settings));
     this.#applyLive(settings);
     const { connections, clientTime, stalled } = this.#bounds = boundsOf(settings.limits);
     this.#shared.limiter.resize(connections);
     this.#shared.scheduler.configure(clientTime);
     this.#shared.sender.cutAfter(stalled);
-    await this.#discovery.open(settings);
-    await this.#sources.open(settings);
+    await step(this.#discovery.open(settings));
+    await step(this.#sources.open(settings));
     throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
-    await this.#adminService.open(settings);
+    await step(this.#adminService.open(settings));
     this.#allow(settings);
   }
 
