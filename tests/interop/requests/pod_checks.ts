@@ -28,10 +28,15 @@ export async function checkNewPods(): Promise<void> {
 
 /** containerd 2 starts a container with a soft limit of 1,024 files. The node's version does not. */
 async function checkOpenFiles(pid: string): Promise<void> {
-  const enter = ["nsenter", `--target=${pid}`, "--mount", "--net"];
+  // Outside the pod's PID namespace there is no /proc/self, without which the runtime exits.
+  const enter = ["nsenter", `--target=${pid}`, "--mount", "--net", "--pid"];
   const command = `/usr/local/bin/${STATUS} --watch`.split(" ");
   await using watch = launch("open-files", "prlimit", "--nofile=1024:3000", ...enter, ...command);
-  await watch.expect("it raises its limit", async () => {
-    return /open files +3000 /.test(await Deno.readTextFile(`/proc/${watch.pid}/limits`));
+  await watch.expect("it prints the status", async () => {
+    return /snapshot/.test(await Deno.readTextFile(`${LOGS}/open-files.log`));
   });
+  const child = Number(await execute("pgrep", `--parent=${watch.pid}`));
+  const limits = await Deno.readTextFile(`/proc/${child}/limits`);
+  Deno.kill(child); // nsenter passes no signal on
+  assertMatch(limits, /open files +3000 /);
 }
