@@ -314,6 +314,42 @@ export const SHARED_HOSTS = {
     await b.synced();
   },
 
+  async "shared: an entry from another namespace serves until its heir has its own"(s, peers) {
+    const namespace = await s.namespace("b");
+    const from = Object.entries({ a: s.name, b: namespace, c: s.name }).map(([name, own]) => (
+      { source: `${s.name}-${name}`, confined: true, namespaces: [own], hosts: [s.host("pos")] }
+    ));
+    const { proxy, sink } = await s.proxiedSink();
+    const sites = await Sites.start(s, peers, { from }, 1, sink.kubernetes);
+    const leave = (edge, name) =>
+      edge.edit({ services: [s.service(name, A, { hosts: undefined })] });
+    const a = await sites.join("a", [sites.pos(A, SUBSETS)]);
+    const b = await sites.join("b", [sites.pos(B, { namespace, ...SUBSETS })]);
+    const c = await sites.join("c", [sites.pos(C, SUBSETS)]);
+    const { uid } = (await s.entry("pos")).metadata;
+    await leave(a, "one");
+    await b.behind(/namespace/);
+    await sites.serve([B, C], { subset: "blue" });
+
+    const refusal = { kind: "Status", code: 422, reason: "Invalid", message: "not today" };
+    proxy.intercept = ({ method, url }) => {
+      const isWrite = method !== "GET" && url.pathname.includes(`${namespace}/serviceentries`);
+      return isWrite ? Response.json(refusal, { status: refusal.code }) : undefined;
+    };
+    await leave(c, "two");
+    await b.behind(/not today/);
+    await b.edit({ services: [sites.pos(A, { namespace, ...SUBSETS })] });
+    await sites.serve([A], { subset: "blue" });
+    assertEquals((await s.entry("pos")).metadata.uid, uid);
+
+    proxy.intercept = () => undefined;
+    await b.edit({ services: [sites.pos(B, { namespace, ...SUBSETS })] });
+    await sites.serve([B], { subset: "blue", namespace });
+    await s.holds({ one: "", two: "" });
+    await b.synced();
+    assertEquals(await s.kube.list(RULES, s.name), []);
+  },
+
   async "shared: endpoints with DNS names are merged"(s, peers) {
     const sites = await Sites.start(s, peers);
     for (const name of ["a", "b"]) await sites.join(name, [sites.pos(`${name}.example.com`)]);

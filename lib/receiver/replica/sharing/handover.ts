@@ -2,11 +2,17 @@
 import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 import { decideHost } from "../../../hosts/decide_host.ts";
 import { bareHost } from "../../../model/full_host.ts";
+import { namespaceOf } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import { isGone, type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
+import {
+  isGone,
+  type LiveObject,
+  ownerNameOf,
+  parentOf,
+} from "../../../sinks/kubernetes/objects.ts";
 import { list } from "../../../sinks/kubernetes/spec_summary.ts";
 import { sharedIdOf } from "./definition.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
@@ -25,11 +31,10 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
   const { state, owner, others } = readSites(objects, entry, records);
   const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...others], REPLICA_POLICY).entries;
   if (next === undefined) return undefined;
-  const own = [...objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
   return {
     successor: next.owner.site,
     // The entry goes first, because a site deletes its rules for another's entry.
-    handedOver: [entry, ...own, ...rulesLeftBehind(entry, input)],
+    handedOver: [entry, ...ownRulesFor(entry, input), ...rulesLeftBehind(entry, input)],
     workloads: workloadsOf(objects, entry).filter((one) => one.owner === entry.owner).toArray(),
   };
 }
@@ -66,6 +71,22 @@ export function rulesLeftBehind(entry: LiveObject, input: HandoverInput): LiveOb
     const isLeft = rule?.uid === uid && rule.owner !== undefined && rule.owner !== entry.owner;
     return isLeft && isRuleFor(entry, rule, input) ? rule : [];
   });
+}
+
+/**
+ * Whether an entry has passed to a site from another namespace, and still serves in place of the
+ * site's entry `name`. It would otherwise be deleted at once, as the site may not write there.
+ */
+export function standsInFor(entry: LiveObject, name: string, { objects }: HandoverInput): boolean {
+  if (namespaceOf(name) === namespaceOf(entry.name)) return false;
+  if (objects.get(entry.kind, name)?.owner === entry.owner) return false;
+  return workloadsOf(objects, entry).some((one) =>
+    one.owner === entry.owner && parentOf(one) === name
+  );
+}
+
+export function ownRulesFor(entry: LiveObject, input: HandoverInput): LiveObject[] {
+  return [...input.objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
 }
 
 /** A rule that also covers other hosts stays with its site. */

@@ -18,7 +18,13 @@ import type {
 } from "../../../sinks/kubernetes/site_planner.ts";
 import { keyOf, type ObjectName } from "../../../model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
-import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
+import {
+  departureFrom,
+  ownRulesFor,
+  rulesLeftBehind,
+  standsInFor,
+  unfinishedHandovers,
+} from "./handover.ts";
 import type { SiteRecords } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
 import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
@@ -205,6 +211,12 @@ function planDepartures(
         .toArray();
       if (workloads.length === 0 && !isEmptied) staying.push(live);
       else departures.set(live, { handedOver: [], workloads });
+    } else if (kept.some(({ name }) => standsInFor(live, name, input))) {
+      const namespace = namespaceOf(live.name);
+      const inherited = ownRulesFor(live, input).filter((one) =>
+        namespaceOf(one.name) === namespace
+      );
+      staying.push(live, ...inherited);
     } else if (kept.length > 0) {
       // The site still owns the host, as after a rename. Only the old entry lists inherited rules.
       if (rulesLeftBehind(live, input).length > 0) staying.push(live);

@@ -52,9 +52,10 @@ export class SiteWorkloads {
   }
 
   /**
-   * Returns the steps to the wanted WorkloadEntries. While the entry has another definition, the
-   * site serves both: the new ones show its agreement, and let the entry change without a gap.
-   * `offered` is a further form of the entry whose WorkloadEntries are kept in the same way.
+   * Returns the steps to the wanted WorkloadEntries. While the entry has another definition or
+   * namespace, the site serves both: the new ones show its agreement, and let the entry change
+   * without a gap. `offered` is a further form of the entry whose WorkloadEntries are kept in the
+   * same way.
    */
   change(served: Served, wanted: Resource, namespace: string, offered?: Resource): WorkloadChange {
     const { current, workloads } = served;
@@ -71,7 +72,8 @@ export class SiteWorkloads {
       return { generated, steps, obstacle: unsafe };
     }
     const writes = writesFor(generated, this.#input);
-    const isInForce = current !== undefined && sharedIdOf(current) === id;
+    const isInForce = current !== undefined && sharedIdOf(current) === id &&
+      namespaceOf(current.name) === namespace;
     const rest = isInForce
       ? deletesAfter(writes, stale, workloads)
       : this.keep({ ...served, workloads: stale }, wanted);
