@@ -23,8 +23,8 @@ type Header = readonly [name: string, value: string];
 export class Backends {
   readonly #ports = new Set<number>();
   readonly #arrivals = new Map<string, Set<string>>();
-  /** The description of each relayed connection, by the relay's local port. */
-  readonly #relayed = new Map<number, string>();
+  /** The description of each relayed connection, by {@link relayKey}. */
+  readonly #relayed = new Map<string, string>();
   readonly #http2: number;
   readonly #tls: number;
 
@@ -33,13 +33,13 @@ export class Backends {
     const local = { hostname: "127.0.0.1", port: 0 };
     this.#http2 = Deno.serve({ ...local, onListen() {} }, (request, { remoteAddr }) => {
       const [, host, path] = /^\w+:\/\/([^/]*)(.*)$/.exec(request.url)!;
-      const place = `${this.#relayed.get(remoteAddr.port)} HTTP/2`;
+      const place = `${this.#relayed.get(relayKey(remoteAddr.port, this.#http2))} HTTP/2`;
       this.#recordRequest(place, `${request.method} ${host} ${path}`, [...request.headers]);
       return new Response(null, { headers: RESPONSE_HEADERS });
     }).addr.port;
     const tls = Deno.listenTls({ ...local, ...keyPair, alpnProtocols: ["h2", "http/1.1"] });
     this.#tls = tls.addr.port;
-    this.#accept(tls, (conn) => this.#relayed.get(conn.remoteAddr.port)!);
+    this.#accept(tls, (conn) => this.#relayed.get(relayKey(conn.remoteAddr.port, this.#tls))!);
   }
 
   /** Starts listening on the ports that are not open yet. */
@@ -106,7 +106,7 @@ export class Backends {
 
   async #relay(conn: Deno.Conn, first: string, port: number, place: string): Promise<void> {
     const inner = await Deno.connect({ hostname: "127.0.0.1", port });
-    this.#relayed.set(inner.localAddr.port, place);
+    this.#relayed.set(relayKey(inner.localAddr.port, port), place);
     await write(inner, first);
     const copy = async (from: Deno.Conn, to: Deno.Conn) => {
       for (let text = await read(from); text !== ""; text = await read(from)) await write(to, text);
@@ -122,6 +122,11 @@ export class Backends {
   #record(id: string, arrival: string): void {
     this.#arrivals.set(id, (this.#arrivals.get(id) ?? new Set<string>()).add(arrival));
   }
+}
+
+/** Names a relayed connection. Linux may give connections to two servers the same local port. */
+function relayKey(localPort: number, serverPort: number): string {
+  return `${localPort} ${serverPort}`;
 }
 
 /** Parses the head of an HTTP/1 message. Header names become lower case. */
