@@ -3,6 +3,7 @@ import { assignMembers, type Memberships } from "./membership.ts";
 import type { HostPolicy, HostState, Offer } from "./offer.ts";
 import { chooseOwners } from "./ownership.ts";
 import { type Candidate, rankOffers } from "./ranking.ts";
+import { stateOf } from "./verdict.ts";
 
 /**
  * The result of every round is valid. Sites that want each other's names can displace each other in
@@ -24,17 +25,8 @@ export function assignHosts<O extends Offer>(
   const ownership = chooseOwners(ranked, policy);
   const result = assignMembers(current, ownership, policy);
   if (result.conflicts.size === 0 || round === MAX_ROUNDS) return result;
-  const next = statesOf(result);
+  const next = result.memberships.map(stateOf);
   return areEqual(current, next) ? result : assignHosts(next, candidates, policy, round + 1);
-}
-
-function statesOf<O extends Offer>({ memberships }: Memberships<O>): HostState[] {
-  return memberships.map(({ owner, definition, members }) => ({
-    owner: owner.site,
-    entry: owner.entry,
-    definition,
-    members: new Set(members.map(({ site }) => site)),
-  }));
 }
 
 function areEqual(current: readonly HostState[], next: readonly HostState[]): boolean {

@@ -53,6 +53,16 @@ export interface HostDecision<O extends Offer> {
   readonly verdicts: ReadonlyMap<O, SiteVerdict<O>>;
 }
 
+/** Returns what the next decision needs to know of an entry. */
+export function stateOf(entry: Omit<ServedEntry<Offer>, "withdrawn">): HostState {
+  return {
+    owner: entry.owner.site,
+    entry: entry.owner.entry,
+    definition: entry.definition,
+    members: new Set(entry.members.map(({ site }) => site)),
+  };
+}
+
 /** Returns the entry that has, or would have, the endpoints of an offer. */
 export function entryOf<O extends Offer>(verdict: SiteVerdict<O>): ServedEntry<O> | undefined {
   return "entry" in verdict ? verdict.entry : undefined;

@@ -1,7 +1,7 @@
 /** A ServiceEntry that is served with the endpoints of several sources. */
 import type { HostState, SiteName } from "../../hosts/offer.ts";
 import { findSameAddresses, type SameAddress } from "../../hosts/same_addresses.ts";
-import type { ServedEntry, WithdrawalReason } from "../../hosts/verdict.ts";
+import { type ServedEntry, stateOf, type WithdrawalReason } from "../../hosts/verdict.ts";
 import type { Resource } from "../../model/resource.ts";
 import { type ClaimOffer, type EntryClaim, hasEndpoints } from "./entry_claim.ts";
 import { collectEndpoints, mergeEndpoints } from "./merge_endpoints.ts";
@@ -25,12 +25,7 @@ export class SharedEntry {
     this.owner = entry.owner.claim;
     this.members = entry.members.map(({ claim }) => claim);
     this.withdrawn = entry.withdrawn;
-    this.state = {
-      owner: entry.owner.site,
-      entry: entry.owner.entry,
-      definition: entry.definition,
-      members: new Set(entry.members.map(({ site }) => site)),
-    };
+    this.state = stateOf(entry);
     this.#isIsolated = isIsolated;
   }
 
