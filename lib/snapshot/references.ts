@@ -40,7 +40,10 @@ export interface References {
   /** Its roles, and everything else that another object can need. */
   readonly provides: readonly string[];
   readonly needs: readonly string[];
-  /** Its needs, and the endpoint labels of its subsets, which may come after it but not go before. */
+  /**
+   * What must not go before it: its needs without {@link subsetHosts}, and the endpoint labels of its
+   * subsets.
+   */
   readonly uses: readonly string[];
   /** The labels of the workloads that it applies to. */
   readonly selector: StringMap;
@@ -75,6 +78,7 @@ export function referencesOf(
     for (const label of endpointLabels(spec.endpoints)) provides.push(label);
     for (const host of hosts) {
       needs.push(`DestinationRule for ${host}`, `VirtualService for ${host}`);
+      provides.push(`host ${namespace} ${host}`);
     }
     for (const label of workloads(selector)) needs.push(label);
   } else if (kind === "WorkloadEntry") {
@@ -91,7 +95,7 @@ export function referencesOf(
     identities: identities.slice(),
     roles: identities.concat(roles),
     provides: identities.concat(roles, provides),
-    needs: needs.slice(),
+    needs: needs.concat(kind === "VirtualService" ? subsetHosts(spec, namespace) : []),
     uses: needs.concat(endpointLabels(spec.subsets)),
     selector,
     denies: spec.action === "DENY",
@@ -112,6 +116,21 @@ function* routeNeeds(
       if (destination?.subset) yield `subset ${host} ${destination.subset}`;
     }
   }
+}
+
+/**
+ * Clients find a subset in the namespace of its service. A route that arrives before the service has
+ * moved to its namespace would therefore fail every request.
+ * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
+ */
+function subsetHosts(
+  { http = [], tls = [], tcp = [] }: ReferringSpec,
+  namespace: string,
+): string[] {
+  return [...http, ...tls, ...tcp]
+    .flatMap(({ route = [] }) => route)
+    .filter(({ destination }) => destination?.subset)
+    .map(({ destination }) => `host ${namespace} ${destination!.host?.toLowerCase()}`);
 }
 
 const decoded = new WeakMap<Resource, References>();

@@ -47,6 +47,10 @@ const WAITS = {
     rule("n/a", subset("v1"), subset("v2")),
   ],
   "a route to a new service": [entry("n/b", _, hosts("g")), route("n/a", to(), to(_, "g"))],
+  "a split in the namespace that its service moves to": [
+    entry("x/a", _, hosts("h")),
+    route("x/a", _, to("v1")),
+  ],
   "the rule of a kept service": [entry("n/a", hosts("h")), rule("n/r", subset("v1"))],
   "the workloads of a kept service": [
     entry("n/a", { workloadSelector: { labels: { app: "a" } } }, {}),
@@ -61,6 +65,11 @@ const WAITS = {
 };
 
 const PASSES = {
+  "a split of a delivered service": [
+    entry("n/a", hosts("h"), hosts("h")),
+    route("n/a", _, to("v1")),
+  ],
+  "the removal of a service before its split": [route("n/a", to("v1")), entry("n/a", hosts("h"))],
   "another service of the namespace": [entry("n/b", _, hosts("g")), entry("n/a", hosts("h"))],
   "a namesake of another source": [
     entry("x/a", _, hosts("g"), "one"),
