@@ -44,12 +44,14 @@ type MayWrite = HostPolicy["mayWrite"];
 export function rankOffers<O extends Offer>(
   current: readonly HostState[],
   candidates: readonly Candidate<O>[],
-  policy: Pick<HostPolicy, "mayWrite" | "isIsolated">,
+  policy: Pick<HostPolicy, "mayWrite" | "isIsolated" | "merges">,
 ): Ranked<O>[] {
-  const { mayWrite } = policy;
+  const { mayWrite, merges } = policy;
   const heirs = findHeirs(current, candidates, policy);
   const claims = new Claims(current, candidates);
-  const overreaching = findOverreaching(candidates, claims, mayWrite);
+  const displaces = (one: Offer): boolean =>
+    !claims.lacksName(one) && !(merges && claims.addsNothing(one));
+  const overreaching = findOverreaching(candidates, displaces, mayWrite);
   const ranked = candidates.map((one) => ({
     ...one,
     role: claims.roleOf(one, heirs.has(one)),
@@ -101,7 +103,7 @@ class Claims {
     for (const state of current) {
       for (const key of keysOf(state.entry, state.definition.hosts)) {
         this.#owners.add(key, state.owner);
-        if (state.members.size > 0) this.#states.add(key, state);
+        this.#states.add(key, state);
       }
     }
     for (const offer of offers) {
@@ -129,6 +131,15 @@ class Claims {
     return !owners.has(site) && !owners.isDisjointFrom(this.#wanting.get(key));
   }
 
+  /** Whether an offer has no endpoints, and could join the entry that another site serves. */
+  addsNothing(offer: Offer): boolean {
+    if (offer.isLocal || offer.endpoints !== "none") return false;
+    const [host = ""] = hostsOf(offer);
+    return this.#states.get(host).values()
+      .filter(({ definition }) => definition.resolution === "STATIC" && !definition.unshareable)
+      .some(({ owner, definition }) => owner !== offer.site && accepts(offer, definition));
+  }
+
   #isContested(key: string, site: SiteName): boolean {
     const isOthers = (one: SiteName): boolean => one !== site;
     return this.#wanting.count(key) > 1 || this.#owners.get(key).values().some(isOthers);
@@ -143,12 +154,12 @@ class Claims {
 
 /**
  * Returns the offers that share a host with an entry in a namespace that their site may not write
- * to, while that entry's site may write to theirs. They rank after all others. An entry whose name
- * another site keeps displaces nobody.
+ * to, while that entry's site may write to theirs. They rank after all others. Only the entries for
+ * which `displaces` holds count.
  */
 function findOverreaching<O extends Offer>(
   offers: readonly O[],
-  claims: Claims,
+  displaces: (offer: O) => boolean,
   mayWrite: MayWrite,
 ): Set<O> {
   const overreaching = new Set<O>();
@@ -160,7 +171,7 @@ function findOverreaching<O extends Offer>(
     if (byHost.count(host) < 2) continue;
     const byNamespace = Map.groupBy(byHost.get(host), ({ entry }) => namespaceOf(entry));
     const places = Array.from(byNamespace, ([namespace, all]) => {
-      const rivals = all.filter((one) => !claims.lacksName(one)).map(({ site }) => site);
+      const rivals = all.filter(displaces).map(({ site }) => site);
       return { namespace, rivals, bySite: Map.groupBy(all, ({ site }) => site) };
     });
     const sites = new Set(byHost.get(host).values().map(({ site }) => site));

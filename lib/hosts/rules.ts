@@ -12,7 +12,7 @@ export type RuleVerdict<Owner> =
 
 /**
  * Returns the offer of another site whose rules replace those of this offer's site. That includes
- * a site that could join, but differs: its rules would otherwise act on the others' traffic.
+ * a site that differs or has had to yield: its rules would otherwise act on the others' traffic.
  */
 export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
   const owner = entryOf(verdict)?.owner ?? rivalToJoin(verdict);
@@ -22,7 +22,7 @@ export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>):
 function rivalToJoin<O extends Offer>(verdict: SiteVerdict<O>): O | undefined {
   if (verdict.is !== "blocked" || verdict.cause.is !== "conflict") return undefined;
   const { rival, obstacle } = verdict.cause;
-  return obstacle.is === "differs" || obstacle.is === "full" ? rival : undefined;
+  return ["differs", "full", "limited"].includes(obstacle.is) ? rival : undefined;
 }
 
 /** `ownerOf` gives the results of {@link ruleOwnerOf} for the rule's site, by host. */

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { decideHost } from "../../lib/hosts/decide_host.ts";
 import { define, describeDifference } from "../../lib/hosts/definition.ts";
+import { ruleOwnerOf } from "../../lib/hosts/rules.ts";
 import { entryOf } from "../../lib/hosts/verdict.ts";
 import fc from "../fast_check.ts";
 import { runs } from "../scale.ts";
@@ -174,6 +175,24 @@ Deno.test("decideHost: limited sites with one name do not take turns at another'
   for (const owner of "ab") {
     assertEquals(decide([state(owner)], offers, policy), "c: conflict conflict serving");
   }
+});
+
+const LIMITED_B = { mayWrite: (site, namespace) => site !== "b" || namespace === "n" };
+
+Deno.test("decideHost: a site without endpoints joins a limited one, and keeps what it owns", () => {
+  const empty = offer("c", { entry: "m/pos", endpoints: "none" });
+  const after = (current, rival) => decide([current], [offer("b"), rival], LIMITED_B);
+  assertEquals(after(state("a", "bc"), empty), "b: serving serving");
+  assertEquals(after(state("b"), empty), "b: serving serving");
+  assertEquals(after(state("b", "c"), { ...empty, endpoints: "healthy" }), "c: conflict serving");
+  assertEquals(after(state("b"), { ...empty, isLocal: true }), "c: conflict serving");
+  assertEquals(after({ ...state("c"), entry: "m/pos" }, empty), "c: conflict serving");
+});
+
+Deno.test("decideHost: a limited site yields its rules with the host", () => {
+  const [limited, winner] = [offer("b"), offer("c", { entry: "m/pos" })];
+  const { verdicts } = decideHost([state("b")], [limited, winner], { ...POLICY, ...LIMITED_B });
+  assertEquals(ruleOwnerOf(limited, verdicts.get(limited)), winner);
 });
 
 Deno.test("decideHost: an owner's move to another namespace waits for most sites", () => {

@@ -36,6 +36,7 @@ export class Model {
     { name: "", entries: new Map() },
   ];
   leaders = new Map<string, Claim>();
+  #merges = false;
   /** The sources that are merged into each leader. */
   #members = new Map<string, ReadonlySet<string>>();
   /** The names of the entries that have lost a host. A name can occur for several sources. */
@@ -57,6 +58,7 @@ export class Model {
   }
 
   step(merge: MergeMode): void {
+    this.#merges = merge === "endpoints";
     for (let round = 0; round < ROUNDS; round++) this.#decide(merge);
   }
 
@@ -121,7 +123,7 @@ export class Model {
     return owners.includes(part) ? "partOwner" : "newcomer";
   }
 
-  /** An entry whose name another source keeps displaces nobody. */
+  /** An entry whose name another source keeps displaces nobody, nor does an empty member. */
   #overreaches(claim: Claim, all: readonly Claim[]): boolean {
     const claims = all.filter(({ part, entry: { name } }) => {
       const owner = this.leaders.get(name)?.part ?? part;
@@ -129,7 +131,15 @@ export class Model {
     });
     return claims.some((other) =>
       contend(claim, other) && !this.mayWrite(claim.part, other.entry.name) &&
-      this.mayWrite(other.part, claim.entry.name)
+      this.mayWrite(other.part, claim.entry.name) && !this.#joinsEmpty(other)
+    );
+  }
+
+  #joinsEmpty(claim: Claim): boolean {
+    const { part, entry } = claim;
+    if (!this.#merges || part === "" || entry.addresses.length > 0) return false;
+    return this.leaders.values().some((one) =>
+      one.part !== part && haveEqualHosts(one, claim) && one.entry.port === entry.port
     );
   }
 }

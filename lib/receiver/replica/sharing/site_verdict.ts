@@ -5,7 +5,11 @@ import { accepts } from "../../../hosts/offer.ts";
 import type { SiteVerdict } from "../../../hosts/verdict.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import { type LiveObject, ownerLabel } from "../../../sinks/kubernetes/objects.ts";
+import {
+  type LiveObject,
+  ownerLabel,
+  summarizeDesired,
+} from "../../../sinks/kubernetes/objects.ts";
 import type { SharingInput } from "../../../sinks/kubernetes/site_planner.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, liveDefinitionOf, sharedIdOf } from "./definition.ts";
@@ -48,7 +52,7 @@ export function decideEntry(
     seniority: 0,
     wanted: forms.map(definitionOf),
     canWait: true,
-    endpoints: "healthy",
+    endpoints: summarizeDesired(forms[0]!).hasEndpoints ? "healthy" : "none",
     presence: "connected",
   };
   const entries = new Set(entriesWithHosts(objects, offer.wanted[0]!.hosts));
