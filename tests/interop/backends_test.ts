@@ -1,4 +1,5 @@
 /** Checks that requests reach the intended backends, with a real API server, istiod and Consul. */
+import { INHERITED_HOSTS } from "./backends/inherited_hosts.ts";
 import { MESHES } from "./backends/meshes.ts";
 import { compareWithIstiod } from "./backends/oracle.ts";
 import { changeShapeUnderLoad } from "./backends/requests.ts";
@@ -18,6 +19,7 @@ const SCENARIOS = {
   "generated services reach their backends, or have a remedy that works": compareWithIstiod,
   "a change of shape loses no request": changeShapeUnderLoad,
   ...SHARED_HOSTS,
+  ...INHERITED_HOSTS,
   ...SIBLING_ENTRIES,
   ...WORKLOADS,
   ...MESHES,

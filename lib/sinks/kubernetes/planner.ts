@@ -121,7 +121,7 @@ export class Planner {
       plan: result,
       workloads: { ...shaped, ...site?.results, inlineOf },
       tolerated: confinement?.tolerated ?? [],
-      needsRecheck: hasRefusals || shaped.problems.length > 0,
+      needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true,
       reads,
       // Or each edit at one site of a shared host would cost a plan at all the others.
       dependsOn: (live) =>

@@ -25,6 +25,8 @@ export interface SitePlan {
     /** Maps each rule that the site wrote before it joined to the other owner's entry. */
     readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
   };
+  /** Whether it can change without a change of any object. */
+  readonly needsRecheck: boolean;
   /** Whether a change of another site's rule or endpoint can change the plan. */
   readonly dependsOn: (live: LiveObject) => boolean;
 }

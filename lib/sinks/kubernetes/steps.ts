@@ -89,7 +89,7 @@ interface Planned extends ClusterChange {
   readonly cause: BlockCause | undefined;
 }
 
-const ROUTE_KIND = "VirtualService";
+export const ROUTE_KIND = "VirtualService";
 
 /** Each phase ends before the next begins, so that no object ever refers to one that is missing. */
 const PHASES = [

@@ -29,6 +29,17 @@ export function awaitsOtherSites(name: string, minority: Minority): Problem {
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
 
+export function staysInherited(name: string, { state, agreeing, sites }: Minority): Problem {
+  return problem(
+    RULES.sharedHost,
+    { kind: SERVICE_ENTRY, name },
+    `its endpoints stay in the previous owner's entry ${state.entry}, because only ${agreeing} ` +
+      `of its ${sites} sites are connected and have this service in another namespace`,
+    "use that entry's namespace here, or another at more than half of the sites; " +
+      "remove sites that are gone with `pinnace cluster remove`",
+  );
+}
+
 export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
   return problem(
     RULES.sharedHost,

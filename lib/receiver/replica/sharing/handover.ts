@@ -2,19 +2,14 @@
 import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 import { decideHost } from "../../../hosts/decide_host.ts";
 import { bareHost } from "../../../model/full_host.ts";
-import { namespaceOf } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import {
-  isGone,
-  type LiveObject,
-  ownerNameOf,
-  parentOf,
-} from "../../../sinks/kubernetes/objects.ts";
+import { isGone, type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
 import { list } from "../../../sinks/kubernetes/spec_summary.ts";
 import { sharedIdOf } from "./definition.ts";
+import { isFailingSplit } from "./failing_split.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
 import { readSites, REPLICA_POLICY, type SiteRecords } from "./offers.ts";
 
@@ -31,11 +26,15 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
   const { state, owner, others } = readSites(objects, entry, records);
   const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...others], REPLICA_POLICY).entries;
   if (next === undefined) return undefined;
+  const { leaving = [], remaining = [] } = Object.groupBy(
+    workloadsOf(objects, entry),
+    (one) => one.owner === entry.owner ? "leaving" : "remaining",
+  );
   return {
     successor: next.owner.site,
     // The entry goes first, because a site deletes its rules for another's entry.
-    handedOver: [entry, ...ownRulesFor(entry, input), ...rulesLeftBehind(entry, input)],
-    workloads: workloadsOf(objects, entry).filter((one) => one.owner === entry.owner).toArray(),
+    handedOver: [entry, ...rulesToKeep(entry, remaining, input), ...rulesLeftBehind(entry, input)],
+    workloads: leaving,
   };
 }
 
@@ -73,20 +72,16 @@ export function rulesLeftBehind(entry: LiveObject, input: HandoverInput): LiveOb
   });
 }
 
-/**
- * Whether an entry has passed to a site from another namespace, and still serves in place of the
- * site's entry `name`. It would otherwise be deleted at once, as the site may not write there.
- */
-export function standsInFor(entry: LiveObject, name: string, { objects }: HandoverInput): boolean {
-  if (namespaceOf(name) === namespaceOf(entry.name)) return false;
-  if (objects.get(entry.kind, name)?.owner === entry.owner) return false;
-  return workloadsOf(objects, entry).some((one) =>
-    one.owner === entry.owner && parentOf(one) === name
+/** Returns the owner's rules for an entry, without a split that would fail with these endpoints. */
+export function rulesToKeep(
+  entry: LiveObject,
+  workloads: readonly LiveObject[],
+  input: HandoverInput,
+): LiveObject[] {
+  const own = [...input.objects.ownedBy(entry.owner!)].filter((one) =>
+    isRuleFor(entry, one, input)
   );
-}
-
-export function ownRulesFor(entry: LiveObject, input: HandoverInput): LiveObject[] {
-  return [...input.objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
+  return own.filter((rule) => !isFailingSplit(rule, own, workloads));
 }
 
 /** A rule that also covers other hosts stays with its site. */

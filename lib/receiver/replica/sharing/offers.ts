@@ -79,8 +79,10 @@ export function readSites(
       .map(({ definition }) => definition);
     if (serving.has(site) || site === owner.site) wanted.push(state.definition);
     const parent = workloads[0] && parentOf(workloads[0]);
-    const namespace = parent && namespaceOf(parent);
-    return { ...owner, ...describeSite(workloads, records(site)), site, namespace, wanted };
+    const record = records(site);
+    // Only its own replica can move a site's endpoints to another namespace.
+    const namespace = parent && record?.isConnected !== false ? namespaceOf(parent) : undefined;
+    return { ...owner, ...describeSite(workloads, record), site, namespace, wanted };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
   const waiting = proposals.flatMap(({ bySite }) => [...bySite])

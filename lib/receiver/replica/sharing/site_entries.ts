@@ -19,11 +19,7 @@ import {
 } from "../../../sinks/kubernetes/objects.ts";
 import { HAS_SIBLING, staysInline } from "../../../sinks/kubernetes/sibling_entries.ts";
 import type { Step } from "../../../sinks/kubernetes/steps.ts";
-import {
-  existingWorkloads,
-  type Obstacle,
-  successorOf,
-} from "../../../sinks/kubernetes/workloads/changes.ts";
+import { type Obstacle, successorOf } from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, sharedIdOf, tunnelledIdOf, withDnsResolution } from "./definition.ts";
@@ -33,15 +29,10 @@ import {
   differentDefinition,
   notMerged,
   notShareable,
+  staysInherited,
 } from "./findings.ts";
-import {
-  belongsTo,
-  entriesOf,
-  entriesWithHosts,
-  hasMembers,
-  workloadsFor,
-  workloadsOf,
-} from "./members.ts";
+import { foreignEntryOf, isDisplaced, ownEntryOf, workloadsByEntry } from "./inherited_entries.ts";
+import { belongsTo, entriesWithHosts, hasMembers, workloadsFor, workloadsOf } from "./members.ts";
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
@@ -68,6 +59,12 @@ export interface EntryPlan {
   readonly problem?: Problem | undefined;
   /** The other site's entry whose owner decides the rules for its hosts. */
   readonly ruleOwner?: LiveObject | undefined;
+  /** The entry from another namespace that has passed to the site, and serves in its place. */
+  readonly inherited?: LiveObject | undefined;
+  /** An inherited entry whose host the site has lost. */
+  readonly evicted?: LiveObject | undefined;
+  /** Whether it waits for other sites to follow to another namespace, which they do by connecting. */
+  readonly awaitsMove?: boolean;
 }
 
 const AS_SENT: EntryAction = { is: "asSent" };
@@ -86,13 +83,23 @@ export class SiteEntries {
     this.#input = input;
     this.#label = ownerLabel(input.owner);
     this.#workloads = new SiteWorkloads(input, generator);
-    this.#existing = existingWorkloads(input);
+    this.#existing = workloadsByEntry(input);
     for (const [name, { entry }] of input.memberships ?? []) {
       if (!input.desired.get(SERVICE_ENTRY)!.get(name)) this.#oldMemberships.add(entry);
     }
   }
 
+  get namesWithWorkloads(): Iterable<string> {
+    return this.#existing.keys();
+  }
+
   plan(name: string): EntryPlan {
+    const served = this.#served(name);
+    return { ...this.#plan(served), inherited: foreignEntryOf(served) };
+  }
+
+  #plan(served: Served): EntryPlan {
+    const { name, inherited } = served;
     const { desired, refused, isWatched, memberships } = this.#input;
     const joined = memberships?.get(name)?.entry;
     if (!isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
@@ -100,13 +107,19 @@ export class SiteEntries {
     }
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const sent = desired.get(SERVICE_ENTRY)!.get(name);
-    const served = this.#served(name, (refusal ?? sent) !== undefined);
     if (refusal === undefined && sent !== undefined) {
       const forms = this.#formsOf(sent);
       const decided = decideEntry(forms, served.current, this.#input);
       this.readsMembers ||= decided.readsMembers;
       const ruleOwner = ruleOwnerOf(decided.offer, decided.verdict)?.live ?? joined;
-      return { ...this.#carryOut(served, forms, decided), ruleOwner };
+      const plan = this.#carryOut(served, forms, decided);
+      // An heir's endpoints are served even while its own entry is blocked.
+      const namespace = inherited && namespaceOf(inherited.name);
+      const steps = plan.steps.map((step) =>
+        namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
+      );
+      const evicted = inherited && isDisplaced(inherited, decided) ? inherited : undefined;
+      return { ...plan, steps, ruleOwner, evicted };
     }
     const newest = refusal?.resource ??
       (served.current && successorOf(served.current, this.#input));
@@ -114,20 +127,16 @@ export class SiteEntries {
     return { action: AS_SENT, steps, ruleOwner: joined };
   }
 
-  #served(name: string, isWanted: boolean): Served {
-    const { objects, memberships } = this.#input;
+  #served(name: string): Served {
+    const { objects, memberships, desired, refused } = this.#input;
+    const isWanted = desired.get(SERVICE_ENTRY)!.get(name) !== undefined ||
+      refused?.has(keyOf({ kind: SERVICE_ENTRY, name }));
     const found = objects.get(SERVICE_ENTRY, name);
     const own = found?.owner === this.#label && !isGone(found) ? found : undefined;
     const workloads = this.#existing.get(name) ?? [];
     const current = own && selectsGenerated(own) ? own : memberships?.get(name)?.entry;
-    const inherited = current || own || !isWanted ? undefined : this.#inheritedBy(workloads);
-    return { name, own, current: current ?? inherited, workloads };
-  }
-
-  /** An inherited entry has its previous owner's name until the site has written its own. */
-  #inheritedBy(workloads: readonly LiveObject[]): LiveObject | undefined {
-    return workloads.values().flatMap((one) => entriesOf(this.#input.objects, one))
-      .find(({ owner }) => owner === this.#label);
+    const inherited = current || own || !isWanted ? undefined : ownEntryOf(workloads, this.#input);
+    return { name, own, current: current ?? inherited, inherited, workloads };
   }
 
   /** A tunnel's address also serves under the DNS resolution of the site's file. */
@@ -137,11 +146,14 @@ export class SiteEntries {
 
   #carryOut(served: Served, forms: readonly Resource[], { verdict }: DecidedEntry): EntryPlan {
     const sent = forms[0]!;
+    if (this.#passesOn(served, sent)) return { action: { is: "leaving" }, steps: [] };
     if (verdict.is === "blocked") {
       const { cause } = verdict;
       if (cause.is === "minority") {
-        const refusal = awaitsOtherSites(sent.name, cause);
-        return { action: { is: "blocked", refusal }, steps: this.#keep(served, sent) };
+        const awaitsMove = namespaceOf(cause.state.entry) !== namespaceOf(sent.name);
+        const describe = awaitsMove && served.inherited ? staysInherited : awaitsOtherSites;
+        const refusal = describe(sent.name, cause);
+        return { action: { is: "blocked", refusal }, steps: this.#keep(served, sent), awaitsMove };
       }
       const rival = cause.rival.live;
       if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
@@ -159,13 +171,17 @@ export class SiteEntries {
     return joined ? this.#join(served, forms, wanted, joined) : this.#own(served, wanted);
   }
 
+  /** Whether an heir has removed its endpoints before it could move the entry to its namespace. */
+  #passesOn(served: Served, sent: Resource): boolean {
+    return this.#isShared(foreignEntryOf(served)) && isEmpty(sent);
+  }
+
   #isEmptied({ own, current, workloads }: Served, wanted: Resource): boolean {
     if (!own && current?.owner === this.#label) return false;
-    const isEmpty = !summarizeDesired(wanted).hasEndpoints && !isOutOfService(wanted);
     const hasEndpoints = current
       ? workloads.some((one) => belongsTo(one, current))
       : own?.hasEndpoints === true;
-    return isEmpty && hasEndpoints && definitionOf(wanted).unshareable === undefined;
+    return isEmpty(wanted) && hasEndpoints;
   }
 
   #empty({ own, current }: Served): EntryAction {
@@ -287,6 +303,11 @@ export class SiteEntries {
     if (entry === undefined) return false;
     return entry.owner !== this.#label || hasMembers(this.#input.objects, entry);
   }
+}
+
+function isEmpty(entry: Resource): boolean {
+  return !summarizeDesired(entry).hasEndpoints && !isOutOfService(entry) &&
+    definitionOf(entry).unshareable === undefined;
 }
 
 function isIncomplete(steps: readonly Step[], obstacle: Obstacle | undefined): boolean {

@@ -18,13 +18,8 @@ import type {
 } from "../../../sinks/kubernetes/site_planner.ts";
 import { keyOf, type ObjectName } from "../../../model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
-import {
-  departureFrom,
-  ownRulesFor,
-  rulesLeftBehind,
-  standsInFor,
-  unfinishedHandovers,
-} from "./handover.ts";
+import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
+import { inheritedRules } from "./inherited_entries.ts";
 import type { SiteRecords } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
 import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
@@ -110,11 +105,8 @@ function* planSite(
 ): Generator<void, SitePlan> {
   generator.startPlan();
   const entries = input.desired.get(SERVICE_ENTRY)!;
-  const names = new Set([
-    ...Array.from(entries, ({ name }) => name),
-    ...existingWorkloads(input).keys(),
-  ]);
   const site = new SiteEntries(input, generator);
+  const names = new Set([...Array.from(entries, ({ name }) => name), ...site.namesWithWorkloads]);
   const plans: (EntryPlan & ObjectName)[] = [];
   for (const name of names) {
     const entry = site.plan(name);
@@ -137,6 +129,11 @@ function* planSite(
     ...plans.flatMap(({ action }) => action.is === "blocked" ? action.refusal : []),
     ...rules.refusals,
   ];
+  const evicted = [
+    ...evictedBy.keys(),
+    ...handovers.keys(),
+    ...plans.flatMap((one) => one.evicted ?? []),
+  ];
   const planned = plan({
     ...input,
     desired,
@@ -145,11 +142,11 @@ function* planSite(
       ...namesOf("member").map((name) => keyOf({ kind: SERVICE_ENTRY, name })),
       ...rules.satisfied,
     ]),
-    evicted: [...new Set([...input.evicted ?? [], ...evictedBy.keys(), ...handovers.keys()])],
+    evicted: [...new Set([...input.evicted ?? [], ...evicted])],
     problems: [...input.problems ?? [], ...refusals],
   });
   const { departures, staying } = planDepartures(planned, input, plans);
-  const elsewhere = new Set([...staying, ...evictedBy.keys(), ...handovers.keys()]);
+  const elsewhere = new Set([...staying, ...evicted]);
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
@@ -162,6 +159,7 @@ function* planSite(
       problems: plans.flatMap(({ problem }) => problem ?? []).concat(visible.problems),
     },
     results: { blocked, departures: new Map([...departures, ...handovers]), evictedBy },
+    needsRecheck: plans.some(({ awaitsMove }) => awaitsMove),
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),
   };
@@ -197,6 +195,7 @@ function planDepartures(
   const departures = new Map<LiveObject, Departure>();
   const staying: LiveObject[] = [];
   const actions = new Map(plans.map(({ name, action }) => [name, action.is]));
+  const inherited = new Map(plans.map((one) => [one.name, one.inherited]));
   const keptByHost = new Multimap<Resource>();
   for (const entry of input.desired.get(SERVICE_ENTRY)!) {
     if (!["owner", "asSent", "blocked"].includes(actions.get(entry.name)!)) continue;
@@ -211,12 +210,9 @@ function planDepartures(
         .toArray();
       if (workloads.length === 0 && !isEmptied) staying.push(live);
       else departures.set(live, { handedOver: [], workloads });
-    } else if (kept.some(({ name }) => standsInFor(live, name, input))) {
-      const namespace = namespaceOf(live.name);
-      const inherited = ownRulesFor(live, input).filter((one) =>
-        namespaceOf(one.name) === namespace
-      );
-      staying.push(live, ...inherited);
+    } else if (kept.some(({ name }) => inherited.get(name) === live)) {
+      // It would be deleted at once, as the site may not write to its namespace.
+      staying.push(live, ...inheritedRules(live, input));
     } else if (kept.length > 0) {
       // The site still owns the host, as after a rename. Only the old entry lists inherited rules.
       if (rulesLeftBehind(live, input).length > 0) staying.push(live);

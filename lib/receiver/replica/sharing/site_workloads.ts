@@ -32,6 +32,8 @@ export interface Served {
   readonly own: LiveObject | undefined;
   /** The entry whose selector the site serves: its own, or another's. */
   readonly current: LiveObject | undefined;
+  /** `current`, if the site owns it under another name. */
+  readonly inherited: LiveObject | undefined;
 }
 
 export interface WorkloadChange {
