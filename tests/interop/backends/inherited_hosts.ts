@@ -38,6 +38,22 @@ export const INHERITED_HOSTS = {
     await b.synced();
   },
 
+  async "shared: an inherited split stays until the last site has left its version"(s, peers) {
+    const namespace = await s.namespace("b");
+    const sites = await Sites.start(s, peers);
+    const a = await sites.join("a", [sites.pos(A, splitTo(A, "v1"))]);
+    const b = await sites.join("b", [sites.pos(B, { namespace })]);
+    const c = await sites.join("c", [sites.pos(C, splitTo(C, "v1"))]);
+    const routes = async () => (await s.kube.list(ROUTES, s.name)).map(ownerOf);
+    await a.edit({ services: [s.service("other")] });
+    await b.behind(/previous owner's entry/);
+    await b.edit({ services: [sites.pos(A, { namespace, ...splitTo(A, "v2") })] });
+    await sites.serve([A, C]);
+    assertEquals(await routes(), [`${s.name}-b`]);
+    await c.edit({ services: [sites.pos(C, splitTo(C, "v2"))] });
+    await b.eventually("the split is gone", routes, []);
+  },
+
   async "shared: an heir moves the entry only when most sites can follow"(s, peers) {
     const namespace = await s.namespace("b");
     const sites = await Sites.start(s, peers);

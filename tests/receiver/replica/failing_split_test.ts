@@ -4,11 +4,12 @@ import { isFailingSplit } from "../../../lib/receiver/replica/sharing/failing_sp
 const live = (kind, spec) => ({ kind, spec: JSON.stringify(spec) });
 const to = (subset, weight, port) => ({ destination: { host: "h", subset, port }, weight });
 
-/** Only v2 has an endpoint. */
+/** Only v2 has an endpoint that serves. */
 function fails(spec) {
   const subsets = ["v1", "v2"].map((version) => ({ name: version, labels: { version } }));
   const rules = [live("VirtualService", spec), live("DestinationRule", { subsets })];
-  return isFailingSplit(rules[0], rules, [live("WorkloadEntry", { labels: { version: "v2" } })]);
+  const workload = (version) => live("WorkloadEntry", { labels: { version } });
+  return isFailingSplit(rules[0], rules, [workload("v2"), { ...workload("v1"), tunnel: {} }]);
 }
 
 Deno.test("handover: a split fails if a subset without endpoints gets traffic", () => {

@@ -1,10 +1,12 @@
 /** Finds the traffic splits that need the endpoints of a site that has left. Does no I/O. */
 import { isMapping } from "../../../base/is_mapping.ts";
 import { hasLabels } from "../../../model/in_service.ts";
+import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { mappings } from "../../../sinks/kubernetes/spec_summary.ts";
 import { ROUTE_KIND } from "../../../sinks/kubernetes/steps.ts";
 import type { StringMap } from "../../../wire/messages/common.ts";
+import { isReachable } from "./members.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -23,7 +25,9 @@ export function isFailingSplit(
   if (!routes.every(isPlainRoute)) return false;
   const used = routes.flatMap(destinationsOf).map(({ subset }) => subset);
   const subsets = rules.flatMap(({ spec }) => mappings(JSON.parse(spec).subsets));
-  const endpoints = workloads.map(({ spec }) => JSON.parse(spec));
+  const serving = workloads.filter((one) => isReachable(one) && !isWithdrawn(one));
+  // If none serves, the split is judged by those that will return.
+  const endpoints = (serving.length > 0 ? serving : workloads).map(({ spec }) => JSON.parse(spec));
   const isEmpty = ({ labels = {} }: Fields): boolean =>
     !endpoints.some((one) => hasLabels(one, labels as StringMap));
   return subsets.some((subset) => used.includes(subset["name"]) && isEmpty(subset));

@@ -30,10 +30,12 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
     workloadsOf(objects, entry),
     (one) => one.owner === entry.owner ? "leaving" : "remaining",
   );
+  const rules = ownRulesFor(entry, input);
+  const working = rules.filter((rule) => !isFailingSplit(rule, rules, remaining));
   return {
     successor: next.owner.site,
     // The entry goes first, because a site deletes its rules for another's entry.
-    handedOver: [entry, ...rulesToKeep(entry, remaining, input), ...rulesLeftBehind(entry, input)],
+    handedOver: [entry, ...working, ...rulesLeftBehind(entry, input)],
     workloads: leaving,
   };
 }
@@ -72,16 +74,8 @@ export function rulesLeftBehind(entry: LiveObject, input: HandoverInput): LiveOb
   });
 }
 
-/** Returns the owner's rules for an entry, without a split that would fail with these endpoints. */
-export function rulesToKeep(
-  entry: LiveObject,
-  workloads: readonly LiveObject[],
-  input: HandoverInput,
-): LiveObject[] {
-  const own = [...input.objects.ownedBy(entry.owner!)].filter((one) =>
-    isRuleFor(entry, one, input)
-  );
-  return own.filter((rule) => !isFailingSplit(rule, own, workloads));
+export function ownRulesFor(entry: LiveObject, input: HandoverInput): LiveObject[] {
+  return [...input.objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
 }
 
 /** A rule that also covers other hosts stays with its site. */

@@ -4,13 +4,11 @@
  */
 import { keyOf } from "../../../model/blocks.ts";
 import { namespaceOf } from "../../../model/resource.ts";
-import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
-import { ROUTE_KIND } from "../../../sinks/kubernetes/steps.ts";
 import { existingWorkloads, successorOf } from "../../../sinks/kubernetes/workloads/changes.ts";
-import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { rulesToKeep } from "./handover.ts";
+import { isFailingSplit } from "./failing_split.ts";
+import { ownRulesFor } from "./handover.ts";
 import { entriesOf, workloadsOf } from "./members.ts";
 import type { DecidedEntry, SiteInput } from "./site_verdict.ts";
 import type { Served } from "./site_workloads.ts";
@@ -66,18 +64,17 @@ function newNameOf(
   return hosts.some((host) => entry.hosts.includes(host)) ? successor!.name : undefined;
 }
 
-/**
- * Returns the rules that stay with an entry from another namespace, where the heir's own do not
- * apply. Routes stay only if the heir has one to replace them.
- */
+/** Returns the rules that stay with an entry from another namespace, where the heir's do not apply. */
 export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[] {
-  const { objects, desired, refused, clusterDomain } = input;
-  const { hosts } = liveClaims(entry, clusterDomain);
-  const refusedRoutes = [...refused?.values() ?? []].filter(({ kind }) => kind === ROUTE_KIND);
-  const hasRoute = [...desired.get(ROUTE_KIND) ?? [], ...refusedRoutes.map((one) => one.resource)]
-    .flatMap((route) => claimsOfResource(ROUTE_KIND, route, clusterDomain).hosts)
-    .some((host) => hosts.includes(host));
-  return rulesToKeep(entry, workloadsOf(objects, entry).toArray(), input)
-    .filter(({ name }) => namespaceOf(name) === namespaceOf(entry.name))
-    .filter(({ kind }) => kind !== ROUTE_KIND || hasRoute);
+  const namespace = namespaceOf(entry.name);
+  return ownRulesFor(entry, input).filter(({ name }) => namespaceOf(name) === namespace);
+}
+
+/** Returns the inherited splits that must not wait for the heir's routes to replace them. */
+export function failingSplits(entry: LiveObject, input: SiteInput): LiveObject[] {
+  const rules = inheritedRules(entry, input);
+  const workloads = workloadsOf(input.objects, entry).toArray();
+  return rules
+    .filter(({ kind, name }) => input.desired.get(kind)?.get(name) === undefined)
+    .filter((rule) => rule.isWritten && isFailingSplit(rule, rules, workloads));
 }

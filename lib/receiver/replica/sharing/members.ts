@@ -27,6 +27,11 @@ export function hasMembers(objects: ObjectIndex, entry: LiveObject): boolean {
   return workloadsOf(objects, entry).some(({ owner }) => owner !== entry.owner);
 }
 
+/** Whether a WorkloadEntry has an address, which it loses with its tunnel. */
+export function isReachable({ tunnel }: LiveObject): boolean {
+  return !tunnel || Boolean(tunnel.address);
+}
+
 /** Whether a WorkloadEntry was generated for the selector of this entry. */
 export function belongsTo(workload: LiveObject, entry: LiveObject): boolean {
   const id = entry.selector?.[SELECTOR_KEY];

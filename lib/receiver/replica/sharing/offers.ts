@@ -6,7 +6,7 @@ import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { type LiveObject, ownerNameOf, parentOf } from "../../../sinks/kubernetes/objects.ts";
 import { liveDefinitionOf } from "./definition.ts";
-import { workloadsFor, workloadsOf } from "./members.ts";
+import { isReachable, workloadsFor, workloadsOf } from "./members.ts";
 
 export interface ClusterOffer extends Offer {
   /** The shared entry that the site owns or serves. Absent for what a site has sent. */
@@ -81,7 +81,8 @@ export function readSites(
     const parent = workloads[0] && parentOf(workloads[0]);
     const record = records(site);
     // Only its own replica can move a site's endpoints to another namespace.
-    const namespace = parent && record?.isConnected !== false ? namespaceOf(parent) : undefined;
+    const wouldLoseTraffic = record?.isConnected === false && workloads.some(isReachable);
+    const namespace = parent && !wouldLoseTraffic ? namespaceOf(parent) : undefined;
     return { ...owner, ...describeSite(workloads, record), site, namespace, wanted };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
@@ -116,7 +117,7 @@ function describeSite(
 
 function healthOf(workloads: readonly LiveObject[]): Endpoints {
   if (workloads.length === 0) return "none";
-  const reachable = workloads.filter(({ tunnel }) => !tunnel || tunnel.address);
+  const reachable = workloads.filter(isReachable);
   if (reachable.length === 0) return "unreachable";
   return reachable.every(({ isUnhealthy }) => isUnhealthy) ? "failing" : "healthy";
 }

@@ -19,7 +19,7 @@ import type {
 import { keyOf, type ObjectName } from "../../../model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
 import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
-import { inheritedRules } from "./inherited_entries.ts";
+import { failingSplits, inheritedRules } from "./inherited_entries.ts";
 import type { SiteRecords } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
 import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
@@ -133,6 +133,7 @@ function* planSite(
     ...evictedBy.keys(),
     ...handovers.keys(),
     ...plans.flatMap((one) => one.evicted ?? []),
+    ...plans.flatMap(({ inherited }) => inherited ? failingSplits(inherited, input) : []),
   ];
   const planned = plan({
     ...input,

@@ -1,0 +1,29 @@
+import { assertEquals } from "@std/assert";
+import { readSites } from "../../../lib/receiver/replica/sharing/offers.ts";
+import { ENTRY_KEY, OWNER_KEY } from "../../../lib/sinks/kubernetes/objects.ts";
+import { SELECTOR_KEY } from "../../../lib/sinks/kubernetes/spec_summary.ts";
+
+const ENTRY = {
+  kind: "ServiceEntry",
+  name: "n/pos",
+  owner: "a",
+  annotations: { [OWNER_KEY]: "a" },
+  hosts: ["h"],
+  selector: { [SELECTOR_KEY]: "shared-1" },
+  spec: "{}",
+};
+
+/** Returns the other namespace that a member of {@link ENTRY} votes for. */
+function voteOf(isConnected, tunnel) {
+  const annotations = { [OWNER_KEY]: "b", [ENTRY_KEY]: "m/pos" };
+  const workload = { kind: "WorkloadEntry", owner: "b", isWritten: true, annotations, tunnel };
+  const objects = { find: () => new Set([{ ...workload, selectedAs: "shared-1" }]) };
+  return readSites(objects, ENTRY, () => ({ isConnected, firstSeen: 0 })).others[0].namespace;
+}
+
+Deno.test("offers: a disconnected member opposes a move only while it gets traffic", () => {
+  assertEquals(voteOf(true, undefined), "m");
+  assertEquals(voteOf(false, undefined), undefined);
+  assertEquals(voteOf(false, { address: "10.0.0.1" }), undefined);
+  assertEquals(voteOf(false, {}), "m");
+});
