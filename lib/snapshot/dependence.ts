@@ -116,7 +116,7 @@ function added({ before, after }: ObjectChange, part: Part): readonly string[] {
   return without(after?.[part], before?.[part]);
 }
 
-function removed({ before, after }: ObjectChange, part: Part): readonly string[] {
+export function removed({ before, after }: ObjectChange, part: Part): readonly string[] {
   return without(before?.[part], after?.[part]);
 }
 

@@ -3,6 +3,7 @@ import type { Resource } from "../model/resource.ts";
 import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { isOfRegistry, isOutOfService } from "./instances.ts";
+import { hasAnyLabel } from "./kept_subsets.ts";
 import { serviceEntryCodec } from "../wire/messages.ts";
 import { encodeResource } from "../wire/encode_resource.ts";
 import { UNHEALTHY_LABEL } from "../model/shared_hosts.ts";
@@ -33,13 +34,17 @@ export interface FitOptions {
   readonly mayEmpty: boolean;
   /** No endpoint is added beyond this number. Default: no limit. */
   readonly limit?: number;
+  /** Delivered endpoints with one of these labels stay. See {@link hasAnyLabel}. */
+  readonly keptLabels?: readonly string[] | undefined;
 }
 
 export interface FittedEndpoints<Endpoint> {
   /** The lists to try, best first. Later ones leave out endpoints that may be refused. */
   readonly choices: readonly (readonly Endpoint[])[];
-  /** The delivered endpoints that the newest version still has. */
+  /** The delivered endpoints that the newest version still has, or that stay for their labels. */
   readonly kept: readonly Endpoint[];
+  /** Whether some stay only for their labels. */
+  readonly hasRetained: boolean;
 }
 
 /** The new endpoints that are tried singly after they were refused together. */
@@ -48,7 +53,7 @@ const MAX_SINGLE_TRIES = 8;
 export function fitEndpoints<Endpoint extends EndpointFields>(
   delivered: EntryFields<Endpoint>,
   newest: EntryFields<Endpoint>,
-  { isOfRegistry, mayEmpty, limit = Infinity }: FitOptions,
+  { isOfRegistry, mayEmpty, limit = Infinity, keptLabels = [] }: FitOptions,
 ): FittedEndpoints<Endpoint> {
   const { endpoints: current = [], ports = [] } = delivered;
   const fitting = (newest.endpoints ?? [])
@@ -57,14 +62,17 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
     `${one.address} ${ports.map((port) => one.ports?.[port.name] ?? targetOf(port))}`;
   // In a file, labels are configuration, by which the delivered subsets still select.
   const before = new Map(isOfRegistry ? [] : current.map((one) => [placeOf(one), one]));
-  const all = fitting.map((one) => withLabelsOf(before.get(placeOf(one)), one));
-  const wanted = new Set(all.map(placeOf));
-  const kept = current.filter((one) => wanted.has(placeOf(one)));
+  const listed = fitting.map((one) => withLabelsOf(before.get(placeOf(one)), one));
+  const wanted = new Set(listed.map(placeOf));
+  const kept = current.filter((one) => wanted.has(placeOf(one)) || hasAnyLabel(one, keptLabels));
+  const retained = kept.filter((one) => !wanted.has(placeOf(one)));
+  const hasRetained = retained.length > 0;
+  const all = [...listed, ...retained];
 
   // Without an endpoint in common, these may be backends that lack the delivered ports.
   const hasSamePorts = isOfRegistry ||
     ports.every((port) => newest.ports?.some((other) => targetOf(other) === targetOf(port)));
-  if (kept.length === 0 && !hasSamePorts) return { choices: [], kept };
+  if (kept.length === retained.length && !hasSamePorts) return { choices: [], kept, hasRetained };
 
   const known = new Set(kept.map(placeOf));
   const added = all.filter((one) => !known.has(placeOf(one)));
@@ -74,7 +82,7 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
   const singles = added.slice(0, Math.min(room, MAX_SINGLE_TRIES));
   const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
   const choices = canAdd ? [most, kept, ...singles.map((one) => [...kept, one])] : [kept];
-  return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept };
+  return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept, hasRetained };
 }
 
 function withLabelsOf<Endpoint extends EndpointFields>(
@@ -97,18 +105,20 @@ export function withNewestEndpoints(
   delivered: Resource,
   newest: Resource,
   may: { readonly add: boolean; readonly empty: boolean },
+  keptLabels: readonly string[],
 ): UpdatedEntry {
   const to = decodeEntry(delivered);
   const from = decodeEntry(newest);
   if (to === undefined || from === undefined) return { resource: delivered, isStale: true };
-  const options = fitOptionsOf(newest, may.empty);
-  const { choices, kept } = fitEndpoints(to.entry, from.entry, options);
+  const options = { ...fitOptionsOf(newest, may.empty), keptLabels };
+  const { choices, kept, hasRetained } = fitEndpoints(to.entry, from.entry, options);
   const endpoints = choices.find((list) => may.add || list === kept);
   if (endpoints === undefined) {
-    return { resource: delivered, isStale: kept.length < to.entry.endpoints.length };
+    return { resource: delivered, isStale: hasRetained || kept.length < to.entry.endpoints.length };
   }
   const isSame = canonicalJson(endpoints) === canonicalJson(to.entry.endpoints);
-  return { resource: isSame ? delivered : editEntry(delivered, to, { endpoints }), isStale: false };
+  const resource = isSame ? delivered : editEntry(delivered, to, { endpoints });
+  return { resource, isStale: hasRetained };
 }
 
 /** Only a registry can empty a blocked service. In a file, that may be part of the mistake. */

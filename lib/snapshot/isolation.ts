@@ -5,6 +5,7 @@ import type { Resource } from "../model/resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { Dependences } from "./dependence.ts";
 import { referencesOfResource } from "./references.ts";
+import { KeptSubsets } from "./kept_subsets.ts";
 import { SERVICE_ENTRY } from "./instances.ts";
 import { type UpdatedEntry, withNewestEndpoints } from "./endpoints.ts";
 
@@ -35,11 +36,13 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
     before: change.delivered && referencesOfResource(change.kind, change.delivered),
     after: change.desired && referencesOfResource(change.kind, change.desired),
   })));
-  for (const [change, cause] of dependences.block(({ cause }) => cause)) {
+  const blocked = dependences.block(({ cause }) => cause);
+  const subsets = new KeptSubsets(blocked.keys());
+  for (const [change, cause] of blocked) {
     const { kind, name, delivered } = change;
     const newest = dependences.newestOf(change);
     const updated = kind === SERVICE_ENTRY && delivered && newest
-      ? update(delivered, newest.desired!, {
+      ? update(delivered, newest.desired!, subsets, {
         add: !newest.hasRefusedEndpoints && !change.hasRefusedEndpoints,
         empty: cause.code !== "held",
       })
@@ -56,12 +59,14 @@ const updates = new WeakMap<Resource, UpdatedEntry & { readonly input: string }>
 function update(
   delivered: Resource,
   newest: Resource,
+  subsets: KeptSubsets,
   may: { readonly add: boolean; readonly empty: boolean },
 ): UpdatedEntry {
-  const input = `${delivered.name} ${delivered.version} ${may.add} ${may.empty}`;
+  const labels = may.add ? subsets.labelsMissingFrom(newest) : [];
+  const input = `${delivered.name} ${delivered.version} ${may.add} ${may.empty} ${labels}`;
   const known = updates.get(newest);
   if (known?.input === input) return known;
-  const updated = withNewestEndpoints(delivered, newest, may);
+  const updated = withNewestEndpoints(delivered, newest, may, labels);
   updates.set(newest, { ...updated, input });
   return updated;
 }

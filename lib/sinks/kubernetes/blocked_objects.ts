@@ -55,23 +55,25 @@ export function endpointUpdates(
   live: LiveObject,
   { resource, hasRefusedEndpoints }: ClusterChange,
   code: BlockCode,
+  keptLabels: readonly string[],
 ): EndpointUpdates {
   const newest = resource!;
   const known = knownUpdates.get(live);
-  const input = `${code} ${hasRefusedEndpoints}`;
+  const input = `${code} ${hasRefusedEndpoints} ${keptLabels}`;
   if (known?.newest === newest && known.input === input) return known;
   if (summarizeDesired(newest).problem !== undefined) return { choices: [], isStale: true };
   const delivered: EntryFields = JSON.parse(live.spec);
   const { endpoints: current = [] } = delivered;
-  const options = { ...fitOptionsOf(newest, code !== "held"), limit: MAX_ENDPOINTS };
-  const { choices, kept } = fitEndpoints(delivered, renderResource(newest).spec, options);
+  const options = { ...fitOptionsOf(newest, code !== "held"), limit: MAX_ENDPOINTS, keptLabels };
+  const { spec } = renderResource(newest);
+  const { choices, kept, hasRetained } = fitEndpoints(delivered, spec, options);
   const hashOf = (endpoints: readonly object[]) => contentHash([canonicalJson(endpoints)]);
   const currentHash = hashOf(current);
   const updates = {
     choices: choices.filter((list) => !hasRefusedEndpoints || list === kept)
       .map((endpoints) => ({ endpoints, target: hashOf(endpoints) }))
       .filter(({ target }) => target !== currentHash),
-    isStale: kept.length < current.length,
+    isStale: hasRetained || kept.length < current.length,
   };
   knownUpdates.set(live, { ...updates, newest, input });
   return updates;

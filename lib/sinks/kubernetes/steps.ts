@@ -16,6 +16,8 @@ import type { Plan, Write } from "./plan.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
+import { hasAnyLabel, KeptSubsets } from "../../snapshot/kept_subsets.ts";
+import type { Collections } from "../../publish/source_states.ts";
 import type { Departure } from "./departure.ts";
 
 /** The decision on what a plan would remove. */
@@ -66,6 +68,7 @@ export interface StepsInput {
   readonly plan: Plan;
   readonly review: Review;
   readonly workloads?: {
+    readonly desired: Collections;
     readonly steps: readonly Step[];
     readonly problems: readonly Problem[];
     readonly blocked?: readonly BlockedObject[];
@@ -123,6 +126,9 @@ export class Steps {
   readonly #repeats: Step[] = [];
   readonly #blocked: BlockedObject[] = [];
   readonly #problems = new Set<Problem>();
+  #subsets = new KeptSubsets([]);
+  /** The change with the newest version of each blocked object, by key. */
+  readonly #newest = new Map<string, Planned | undefined>();
 
   constructor(input: StepsInput) {
     this.#input = input;
@@ -200,13 +206,25 @@ export class Steps {
     const blocked = new Set(this.#blocked.map(keyOf));
     for (const [name, steps] of Map.groupBy(workloads?.steps ?? [], ({ parent }) => parent!)) {
       const entry = { kind: SERVICE_ENTRY, name };
-      const needed = steps.filter(({ verb, isOffer }) =>
-        verb === "delete" || isOffer || !absent.has(keyOf(entry))
+      const labels = this.#keptLabelsOf(entry);
+      const mustStay = ({ spec }: LiveObject): boolean =>
+        labels.length > 0 && hasAnyLabel(JSON.parse(spec), labels);
+      const needed = steps.filter(({ verb, isOffer, live }) =>
+        verb === "delete" ? !mustStay(live!) : isOffer || !absent.has(keyOf(entry))
       );
       for (const step of needed) this.#schedule(step);
       const isPending = needed.length > 0 && !needed.some((step) => retries.problemOf(step));
       if (isPending && !blocked.has(keyOf(entry))) this.#blocked.push({ ...entry, ...UNCONFIRMED });
     }
+  }
+
+  /** Returns the labels whose endpoints stay in an entry, unless its endpoints have been refused. */
+  #keptLabelsOf(entry: ObjectName): readonly string[] {
+    const { plan, workloads } = this.#input;
+    const newest = this.#newest.get(keyOf(entry));
+    const resource = newest?.resource ?? workloads?.desired.get(entry.kind)?.get(entry.name);
+    if (!resource || newest?.hasRefusedEndpoints || plan.frozen?.has(keyOf(entry))) return [];
+    return this.#subsets.labelsMissingFrom(workloads?.inlineOf(resource) ?? resource);
   }
 
   #removal(live: LiveObject): Step {
@@ -274,6 +292,7 @@ export class Steps {
       );
       for (const [change, cause] of apartFromHold) blocked.set(change, cause);
     }
+    this.#subsets = new KeptSubsets(blocked.keys());
     const visited = new Set<string>();
     const waiting = new Set(
       blocked.keys().flatMap((one) => dependences.dependentsOf(one, visited)),
@@ -292,7 +311,9 @@ export class Steps {
       }
       // A failed step that also waits for another is only tested, to learn when its own cause ends.
       if (step && change.cause) this.#schedule({ ...step, isDryRun: waiting.has(change) });
-      const isStale = this.#updateEndpoints(change, dependences.newestOf(change), cause.code);
+      const newest = dependences.newestOf(change);
+      this.#newest.set(keyOf(change), newest);
+      const isStale = this.#updateEndpoints(change, newest, cause.code);
       this.#blocked.push({ kind, name, ...cause, ...(isStale && { staleEndpoints: true }) });
       if (!resource && !change.cause && cause.code !== "slow") deferred.push(change);
     }
@@ -312,7 +333,8 @@ export class Steps {
     const resource = this.#input.workloads?.inlineOf(newest.resource) ?? newest.resource;
     const isFrozen = this.#input.plan.frozen?.has(keyOf({ kind, name }));
     const change = { ...newest, resource, ...(isFrozen && { hasRefusedEndpoints: true }) };
-    const { choices, isStale } = endpointUpdates(live, change, code);
+    const labels = this.#keptLabelsOf({ kind, name });
+    const { choices, isStale } = endpointUpdates(live, change, code, labels);
     const { retries, unchangedBy } = this.#input.progress;
     const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;
     if (isOwnWritePending || unchangedBy.get(resource) === live.digest) return isStale;

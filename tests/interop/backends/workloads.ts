@@ -81,6 +81,18 @@ export const WORKLOADS = {
     await edge.noFindings();
   },
 
+  async "they stay while a kept split uses them"(s) {
+    const at = (ports, version, more) =>
+      shared(s, ports, { split: { [version]: 100 }, ...more }, { version });
+    const edge = await s.start({ services: [at([1, 2], "v1")] });
+    await holds(s, [], [1, 2]);
+    await edge.edit({ services: [at([3, 4], "v2", { namespace: `${s.name}-typo` })] });
+    await edge.behind(/6 objects blocked/);
+    await holds(s, [], [1, 2, 3, 4]);
+    await edge.edit({ services: [at([3, 4], "v2")] });
+    await holds(s, [], [3, 4]);
+  },
+
   async "on a replica they follow a blocked rename, and go with their entry"(s) {
     const from = [{ source: "*", namespaces: [s.name] }];
     const collections = ["istio/networking/v1alpha3/serviceentries"];

@@ -61,6 +61,25 @@ export const FAULTS = {
     await route.settles({ a: B, "DestinationRule a": true, "VirtualService a": true });
   },
 
+  async "a kept split keeps the endpoints of its subset"(route) {
+    const { s, edge } = route;
+    const at = (address, version, more) => {
+      const endpoints = [{ address, labels: { version } }];
+      return s.service("a", address, { endpoints, split: { [version]: 100 }, ...more });
+    };
+    const rules = { "DestinationRule a": true, "VirtualService a": true };
+    const blocked = ["ServiceEntry", "DestinationRule", "VirtualService"]
+      .flatMap((kind) => [`rejected ${kind} a`, `rejected ${kind} typo/a`]);
+    await edge.edit({ services: [at(A, "v1")] });
+    await route.settles({ a: A, ...rules });
+    await edge.edit({ services: [at(B, "v1", { namespace: route.typo })] });
+    await route.settles({ a: B, ...rules }, blocked);
+    await edge.edit({ services: [at(C, "v2", { namespace: route.typo })] });
+    await route.settles({ a: `${B},${C}`, ...rules }, blocked);
+    await edge.edit({ services: [at(C, "v2")] });
+    await route.settles({ a: C, ...rules });
+  },
+
   async "a policy stays while its replacement is refused"(route) {
     const deny = (name, app, namespace) =>
       route.manifest("AuthorizationPolicy", name, {
