@@ -32,7 +32,7 @@ export class DeferredSaves {
   /** Takes over the save of a publication, or returns false if the caller must save it now. */
   defer({ snapshot, routine }: Publication): boolean {
     if (!routine || (this.#waiting === undefined && this.#bucket.spend(this.#clock.now()))) {
-      this.#cancel();
+      this.cancel();
       return false;
     }
     if (this.#waiting !== undefined) this.#waiting.snapshot = snapshot;
@@ -47,12 +47,13 @@ export class DeferredSaves {
   flush(): void {
     const snapshot = this.#waiting?.snapshot;
     if (snapshot === undefined) return;
-    this.#cancel();
+    this.cancel();
     this.#bucket.spend(this.#clock.now());
     this.#save(snapshot);
   }
 
-  #cancel(): void {
+  /** Drops the waiting snapshot, because a newer one is saved. */
+  cancel(): void {
     this.#waiting?.timer.abort();
     this.#waiting = undefined;
   }

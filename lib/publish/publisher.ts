@@ -9,6 +9,7 @@ import { runToCompletion } from "../base/run_to_completion.ts";
 import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
 import {
   collectionsId,
+  differInOrigins,
   localCollections,
   makeSnapshot,
   type Snapshot,
@@ -63,6 +64,8 @@ export class Publisher implements AsyncDisposable {
   readonly #local: LocalConfigState;
   /** The changes since the last publication. */
   #pending: PendingChange | undefined;
+  /** The published snapshot, with the current origins. */
+  #newest: Snapshot | undefined;
   readonly #createdAt: number;
   #publishedAt = 0;
   #restoreFailed: Alert | undefined;
@@ -274,8 +277,19 @@ export class Publisher implements AsyncDisposable {
     const parts = { collections, services, ...(manifests && { manifests }), settings };
     const snapshot = makeSnapshot(origins === undefined ? parts : { ...parts, origins });
     const before = this.#cache.current?.snapshot;
-    if (snapshot.id === before?.id) return undefined;
+    if (snapshot.id === before?.id) {
+      this.#saveNewOwners(snapshot);
+      return undefined;
+    }
     return { snapshot, ...due, ...(isRoutineSnapshot(before, snapshot) && { routine: true }) };
+  }
+
+  /** An object that passes to a source with an equal one changes no id, but a restart must know. */
+  #saveNewOwners(snapshot: Snapshot): void {
+    if (!differInOrigins(snapshot, this.#newest!)) return;
+    this.#newest = snapshot;
+    this.#deferred.cancel();
+    void this.#saver.enqueue(snapshot);
   }
 
   get #merged(): Merger {
@@ -285,6 +299,7 @@ export class Publisher implements AsyncDisposable {
   #publish(publication: Publication, outcome: SaveOutcome | "deferred"): void {
     const save = this.#store.durable ? outcome : "memory";
     const before = this.#cache.current?.snapshot;
+    this.#newest = publication.snapshot;
     this.#publishedAt = this.#clock.now();
     this.#cache.publish(publication);
     this.#onEvent({ kind: "published", publication, save, ...(before && { before }) });

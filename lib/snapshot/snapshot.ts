@@ -40,6 +40,14 @@ export function sourceOf(
   return origins?.get(kind)?.get(name)?.version;
 }
 
+/** Whether a resource has another source in one snapshot than in the other, as far as both know. */
+export function differInOrigins({ origins: a }: Snapshot, { origins: b }: Snapshot): boolean {
+  if (a === undefined || b === undefined) return false;
+  return KINDS.some(({ kind }) =>
+    (a.get(kind) ?? NO_ORIGINS).version !== (b.get(kind) ?? NO_ORIGINS).version
+  );
+}
+
 /** The `anyType` of the services collection. Never sent to peers. */
 export const SERVICES_ANY_TYPE = "pinnace/Service";
 

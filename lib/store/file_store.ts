@@ -14,7 +14,7 @@ import { type Lineage, missingBasesMessage, planSave } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
 import { nextRestorePoints, withinHistory } from "./restore_points.ts";
 import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
+import { differInOrigins, type Snapshot } from "../snapshot/snapshot.ts";
 import {
   decodeHead,
   decodeInSteps,
@@ -190,7 +190,9 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   async #save(snapshot: Snapshot, signal: AbortSignal): Promise<SaveReport> {
     signal.throwIfAborted();
-    if (snapshot.id === this.#newest) return { written: false, bytes: 0 };
+    const isStored = snapshot.id === this.#newest &&
+      !differInOrigins(snapshot, this.#previous!.snapshot);
+    if (isStored) return { written: false, bytes: 0 };
     const sequence = ++this.#sequence;
     const name = `${String(sequence).padStart(12, "0")}-${snapshot.id}.snapshot`;
     const { patch, lineage } = planSave(await this.#intactLineage(), snapshot, name);
