@@ -5,6 +5,7 @@
 import { Multimap } from "../../base/indexes/multimap.ts";
 import { decideHost } from "../../hosts/decide_host.ts";
 import type { HostPolicy, HostState, Presence, SiteName } from "../../hosts/offer.ts";
+import { nameKey } from "../../hosts/ranking.ts";
 import { ruleOwnerOf } from "../../hosts/rules.ts";
 import type {
   Conflict,
@@ -29,6 +30,14 @@ import { type ClaimOffer, type EntryClaim, entryClaimOf, offerOf, stateOf } from
 import { RuleOwners } from "./rule_owners.ts";
 import type { LostClaims } from "./lost_claims.ts";
 import { SharedEntry } from "./shared_entry.ts";
+import {
+  mayBeSubstitute,
+  mayUseSubstitute,
+  namesakeOf,
+  renamesOwnEntry,
+  substituteNameOf,
+  withName,
+} from "./substitute_names.ts";
 
 export interface HostTableOptions {
   /** Call {@link HostTable.invalidate} after its answers have changed. */
@@ -41,8 +50,10 @@ export class HostTable implements ClaimTable {
   readonly ruleOwners: RuleOwners = new RuleOwners();
   readonly #options: HostTableOptions;
   #index = new ClaimIndex();
-  /** The claims that are served, by their name. */
+  /** The claims that are served, by the name that they are served under. */
   readonly #owners = new Map<string, EntryClaim>();
+  /** That name, where it is not the claim's own. */
+  readonly #substitutes = new WeakMap<EntryClaim, string>();
   #ownersByHost = new Multimap<EntryClaim>();
   readonly #shared = new Map<string, SharedEntry>();
   /** The claims that have a host or name in common with another source's. */
@@ -78,6 +89,9 @@ export class HostTable implements ClaimTable {
     const claim = entryClaimOf({ source, resource });
     this.#index.add(claim);
     this.#changes.claims.add(claim);
+    // The index does not connect a claim to the one that has its name as a substitute.
+    const holder = this.#owners.get(name);
+    if (holder && this.#substitutes.has(holder)) this.#changes.claims.add(holder);
   }
 
   /** Has the contested claims of a source, or of all, decided again by the next {@link resolve}. */
@@ -98,13 +112,18 @@ export class HostTable implements ClaimTable {
       : [...left, ...this.#statesOf(contested)];
     const { entries, verdicts } = this.#decide(current, contested.map(this.#offerOf));
 
-    const owners = new Set([...alone, ...entries.map(({ owner }) => owner.claim)]);
-    for (const claim of contested.filter((one) => !owners.has(one))) this.#stopServing(claim);
+    const names = new Map(entries.map(({ owner }) => [owner.claim, owner.entry]));
+    for (const claim of alone) names.set(claim, claim.resource.name);
+    for (const claim of [...contested, ...alone]) {
+      if (names.get(claim) !== this.#nameOf(claim)) this.#stopServing(claim);
+    }
     for (const claim of alone) {
       this.#serve(claim, undefined);
       this.#setVerdict(claim, undefined);
     }
-    for (const entry of entries) this.#serve(entry.owner.claim, this.#share(entry));
+    for (const entry of entries) {
+      this.#serve(entry.owner.claim, this.#share(entry), entry.owner.entry);
+    }
     for (const [offer, verdict] of verdicts) this.#setVerdict(offer.claim, { offer, verdict });
     this.#changes = new Changes();
     return served;
@@ -132,7 +151,13 @@ export class HostTable implements ClaimTable {
     const others = rivals.filter((one) => one !== known)
       .map((one) => this.#pendingOfferOf(one, claim.source, pending));
     const current = this.#statesOf([...new Set([...rivals, known ?? claim])]);
-    const verdict = this.#decide(current, [candidate, ...others]).verdicts.get(candidate)!;
+    if (namesakeOf(candidate, current) && renamesOwnEntry(candidate, current)) {
+      // It could join one of its members instead, but a rename must not change the owner.
+      const rival = this.#owners.get(candidate.entry)!;
+      return { is: "conflict", claim, rival, host: undefined, obstacle: { is: "off" } };
+    }
+    const { verdicts } = this.#decide(current, [candidate, ...others]);
+    const [, verdict] = verdicts.entries().find(([offer]) => offer.claim === claim)!;
     if (verdict.is !== "blocked") return undefined;
     return verdict.cause.is === "minority" ? verdict.cause : lostClaimOf(claim, verdict.cause);
   }
@@ -165,23 +190,43 @@ export class HostTable implements ClaimTable {
   }
 
   #decide(current: readonly HostState[], offers: readonly ClaimOffer[]): HostDecision<ClaimOffer> {
-    return decideHost<ClaimOffer>(current, offers, this.#options.policy());
+    const policy = this.#options.policy();
+    const decision = decideHost<ClaimOffer>(current, offers, policy);
+    if (!policy.mergesSameName) return decision;
+    const renamed = offers.map((offer) => {
+      const isBlocked = decision.verdicts.get(offer)!.is === "blocked";
+      return isBlocked && mayUseSubstitute(offer, current) ? this.#withSubstitute(offer) : offer;
+    });
+    const isSame = renamed.every((offer, at) => offer === offers[at]);
+    return isSame ? decision : decideHost<ClaimOffer>(current, renamed, policy);
+  }
+
+  #withSubstitute(offer: ClaimOffer): ClaimOffer {
+    const entry = substituteNameOf(offer);
+    const [holder] = this.#index.at(nameKey(entry));
+    return holder === undefined ? { ...offer, entry } : offer;
+  }
+
+  #nameOf(claim: EntryClaim): string {
+    return this.#substitutes.get(claim) ?? claim.resource.name;
   }
 
   readonly #offerOf = (claim: EntryClaim): ClaimOffer =>
     offerOf(claim, this.#options.presenceOf(claim.source.name));
 
   #isOwner(claim: EntryClaim): boolean {
-    return this.#owners.get(claim.resource.name) === claim;
+    return this.#owners.get(this.#nameOf(claim)) === claim;
   }
 
-  #isShared({ resource }: EntryClaim): boolean {
-    return this.#shared.has(resource.name);
+  #isShared(claim: EntryClaim): boolean {
+    return this.#shared.has(this.#nameOf(claim));
   }
 
   #statesOf(claims: readonly EntryClaim[]): HostState[] {
-    return claims.filter((claim) => this.#isOwner(claim))
-      .map((claim) => this.#shared.get(claim.resource.name)?.state ?? stateOf(claim));
+    return claims.filter((claim) => this.#isOwner(claim)).map((claim) => {
+      const entry = this.#nameOf(claim);
+      return this.#shared.get(entry)?.state ?? { ...stateOf(claim), entry };
+    });
   }
 
   /** A restored entry belongs to the source that has its version, or else to its present owner. */
@@ -200,7 +245,9 @@ export class HostTable implements ClaimTable {
   #remove(claim: EntryClaim): void {
     const keys = this.#index.contestedKeys(claim);
     for (const key of keys) this.#changes.keys.add(key);
-    if (keys.length > 0) this.#changes.left.push(...this.#statesOf([claim]));
+    // After a restart, a source first offers its entries under the names that they were served under.
+    const isNeeded = keys.length > 0 || mayBeSubstitute(claim.resource.name);
+    if (isNeeded) this.#changes.left.push(...this.#statesOf([claim]));
     this.#index.delete(claim);
     this.#changes.claims.delete(claim);
     this.#stopServing(claim);
@@ -219,19 +266,24 @@ export class HostTable implements ClaimTable {
     return before;
   }
 
-  #serve(claim: EntryClaim, shared: SharedEntry | undefined): void {
-    const { name } = claim.resource;
+  #serve(
+    claim: EntryClaim,
+    shared: SharedEntry | undefined,
+    name: string = claim.resource.name,
+  ): void {
     if (this.#isOwner(claim) && this.#shared.get(name) === shared) return;
     this.#owners.set(name, claim);
+    if (name !== claim.resource.name) this.#substitutes.set(claim, name);
     for (const host of claim.hosts) this.#ownersByHost.add(host, claim);
     if (shared === undefined) this.#shared.delete(name);
     else this.#shared.set(name, shared);
-    this.#changes.served.set(name, shared ?? claim);
+    this.#changes.served.set(name, shared ?? { resource: withName(claim.resource, name) });
   }
 
   #stopServing(claim: EntryClaim): void {
     if (!this.#isOwner(claim)) return;
-    const { name } = claim.resource;
+    const name = this.#nameOf(claim);
+    this.#substitutes.delete(claim);
     this.#owners.delete(name);
     for (const host of claim.hosts) this.#ownersByHost.delete(host, claim);
     this.#shared.delete(name);

@@ -5,6 +5,7 @@ import { type ServedEntry, stateOf, type WithdrawalReason } from "../../hosts/ve
 import type { Resource } from "../../model/resource.ts";
 import { type ClaimOffer, type EntryClaim, hasEndpoints } from "./entry_claim.ts";
 import { collectEndpoints, mergeEndpoints } from "./merge_endpoints.ts";
+import { withName } from "./substitute_names.ts";
 
 interface Merged {
   readonly resource: Resource;
@@ -50,6 +51,7 @@ export class SharedEntry {
   /** Whether both give the same resource. */
   equals(other: SharedEntry): boolean {
     return this.owner === other.owner && this.state.definition === other.state.definition &&
+      this.state.entry === other.state.entry &&
       this.#isIsolated === other.#isIsolated && this.members.length === other.members.length &&
       this.members.every((member, index) => member === other.members[index]);
   }
@@ -60,8 +62,9 @@ export class SharedEntry {
     const endpoints = bySource.entries().flatMap(([{ name: site }, all]) =>
       all.map(({ address, network }) => ({ site, address, network }))
     );
+    const options = { resolution, isIsolated: this.#isIsolated };
     return {
-      resource: mergeEndpoints(this.owner, bySource, { resolution, isIsolated: this.#isIsolated }),
+      resource: withName(mergeEndpoints(this.owner, bySource, options), this.state.entry),
       sameAddresses: findSameAddresses(endpoints),
     };
   }
