@@ -76,12 +76,15 @@ export class SharedHosts {
     const isActive = after !== undefined && clock.now() - this.#startedAt >= after;
     const absences = isActive ? findAbsences(sites, directory.now, after) : NO_ABSENCES;
     const restoresAll = after === undefined && !this.#hasRestoredAll;
+    // A failing site may be absent too. Once that is known, assuming it would undo its withdrawal.
+    const mayBeAbsent = after !== undefined && !isActive;
     const mayStayWithdrawn = (site: string, why: WithdrawalReason): boolean =>
-      !restoresAll && (why === "absent" || after !== undefined) &&
+      !restoresAll && (why === "absent" || mayBeAbsent) &&
       !directory.siteRecord(site)?.isConnected;
     const away = sites.filter(({ disconnectedAt }) => disconnectedAt !== undefined);
     const state = JSON.stringify([
       after,
+      isActive,
       restoresAll,
       [...absences.absent],
       away.map(({ name }) => name),

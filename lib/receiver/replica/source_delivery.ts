@@ -41,6 +41,7 @@ import { sitePlanner } from "./sharing/site_plan.ts";
 import { EmptyStart } from "../../publish/empty_start.ts";
 import { formatRefused } from "../../fleet/blocked.ts";
 import type { ObjectName } from "../../model/blocks.ts";
+import { FollowedSites } from "./followed_sites.ts";
 import { LastingHold } from "./lasting_hold.ts";
 import { isWithdrawn, withWithdrawnKinds } from "./withdrawn.ts";
 
@@ -85,7 +86,8 @@ export class SourceDelivery implements RunningDelivery {
       log.warn("the Lease's record of recent removals is damaged; the guard counts from now");
     }
     this.#guard = new DeletionGuard(owner, this.#recent);
-    const sites = sitePlanner((site) => context.directory.siteRecord(site));
+    const followed = new FollowedSites(context.directory, () => this.#reconciler.wake());
+    const sites = sitePlanner((site) => followed.recordOf(site));
     this.#reconciler = new Reconciler<State>({
       cluster,
       owner,
@@ -130,6 +132,7 @@ export class SourceDelivery implements RunningDelivery {
     this.done = this.lost.then(async () => {
       this.#abort.abort();
       await Promise.allSettled(tasks);
+      followed[Symbol.dispose]();
       await this.#keeper.release();
     });
   }

@@ -38,7 +38,7 @@ export interface SpecSummary {
   readonly workloadLabels?: StringMap;
   /** The value of {@link SELECTOR_KEY} in a WorkloadEntry. */
   readonly selectedAs?: string;
-  /** Whether such a WorkloadEntry has {@link UNHEALTHY_LABEL}. */
+  /** Whether such a WorkloadEntry, or every endpoint of a ServiceEntry, has {@link UNHEALTHY_LABEL}. */
   readonly isUnhealthy?: boolean;
   readonly rule?: RuleSummary;
 }
@@ -81,10 +81,13 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
       .map(({ number }) => `${address}:${number}`)
   );
   const opaquePorts = opaquePortsOf(mappings(ports), list(addresses).length > 0);
+  const isUnhealthy = endpoints.length > 0 &&
+    endpoints.every(({ labels }) => isMapping(labels) && UNHEALTHY_LABEL in labels);
   return {
     digest,
     hosts: list(hosts).map((host) => intern(bareHost(String(host)))),
     hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
+    ...(isUnhealthy && { isUnhealthy }),
     ...(canSelectWorkloads(resolution) && hasSharedAddress(endpoints) && { sharesAddress: true }),
     ...(addresses !== undefined && { addresses: list(addresses).map(String).map(intern) }),
     ...(listeners.length > 0 && { listeners }),

@@ -25,7 +25,83 @@ const THREE_SITES: readonly Event[] = [
   { do: "join", site: "c", rule: 1 },
 ];
 
+const AGREES_AND_DISCONNECTS: readonly Event[] = [
+  { do: "join", site: "a" },
+  { do: "join", site: "b" },
+  { do: "edit", site: "b", port: 9900 },
+  { do: "disconnect", site: "b" },
+  { do: "edit", site: "a", port: 9900 },
+];
+
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "a disconnected member does not count towards a change": {
+    mode: "merge",
+    events: AGREES_AND_DISCONNECTS,
+    expected: { ports: [DEFAULT_PORT], endpoints: ["a1", "b1"] },
+  },
+  "a change passes when a member that agrees reconnects": {
+    mode: "merge",
+    events: [...AGREES_AND_DISCONNECTS, { do: "reconnect", site: "b" }],
+    expected: { ports: [9900], endpoints: ["a1", "b1"] },
+  },
+  "withdrawal settles when all sites are disconnected and most fail": {
+    mode: "withdraw",
+    events: [
+      ...THREE_SITES,
+      { do: "fail", site: "a" },
+      { do: "fail", site: "c" },
+      { do: "disconnect", site: "a" },
+      { do: "disconnect", site: "b" },
+      { do: "disconnect", site: "c" },
+    ],
+    expected: { endpoints: ["b1"] },
+  },
+  "an owner that renames its entry to a taken name stays the owner": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "c", name: "till", host: "new" },
+      { do: "join", site: "b" },
+      { do: "join", site: "a" },
+      { do: "rename", site: "b", name: "till" },
+    ],
+    expected: { owners: ["b"], endpoints: ["a1", "b1"] },
+  },
+  "a member whose entry name is taken keeps the host when its owner leaves": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "c", name: "till", host: "new" },
+      { do: "join", site: "a" },
+      { do: "join", site: "b", name: "till" },
+      { do: "leave", site: "a" },
+      { do: "restart" },
+      { do: "edit", site: "b", endpoints: [2] },
+    ],
+    partsByKnowledge: true,
+    expected: { owners: ["b"], endpoints: ["b2"] },
+  },
+  "a failing member keeps its vote while the owner fails too": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "fail", site: "a" },
+      { do: "join", site: "c" },
+      { do: "edit", site: "a", host: "new" },
+      { do: "fail", site: "c" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "c1"] },
+  },
+  "a rule that has passed to a site with an equal one stays there after a restart": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a", rule: 1 },
+      { do: "join", site: "c", rule: 1 },
+      { do: "edit", site: "a", rule: 0 },
+      { do: "edit", site: "a", rule: 1 },
+      { do: "restart" },
+      { do: "edit", site: "a", rule: 2 },
+    ],
+    expected: { rules: [1] },
+  },
   "a rename does not give the host to a blocked rival": {
     mode: "separate",
     events: [

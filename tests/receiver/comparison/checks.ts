@@ -128,16 +128,55 @@ export function differsByKnowledge(before: Views, now: Views, sites: Sites): boo
   return HOSTS.some((host) => {
     const [oldOwner] = before.replica.hosts[host].owners;
     const [owner] = now.single.hosts[host].owners;
-    if (owner === oldOwner) return false;
     const isAway = (site: SiteName) => !sites.get(site)!.isConnected;
+    if (owner === undefined && oldOwner === undefined) {
+      // The rule of a host that nobody serves has passed to a disconnected site.
+      const [rule] = now.single.hosts[host].rules;
+      const senders = claimantsOf(host, sites).filter((one) => sites.get(one)!.sent!.rule === rule);
+      const isMissing = rule !== undefined && !now.replica.hosts[host].rules.includes(rule);
+      return isMissing && senders.length > 0 && senders.every(isAway);
+    }
+    if (hasUnstoredChange(before, now, host, sites)) return true;
+    if (owner === oldOwner) return false;
     if (owner === undefined) return claimantsOf(host, sites).some(isAway);
     if (isAway(owner)) return true;
     // Nor does it hold a member's name for the entry, or the rules that go with its last definition.
-    const isNameTaken = sites.get(oldOwner!)?.sent?.name === sites.get(owner)!.sent?.name;
+    const namesakes = [...sites]
+      .filter(([site, { sent }]) => site !== owner && sent?.name === sites.get(owner)!.sent?.name);
+    const isNameTaken = namesakes.some(([site, { sent }]) =>
+      site === oldOwner || sent?.host !== host
+    );
+    // Like a free host, a free name goes to the site that claims it first.
+    const hasLostName = now.replica.hosts[host].owners.length === 0 &&
+      namesakes.some(([site]) => isNewOwner(site, before.replica, now.replica));
+    if (hasLostName) return true;
     const isWaiting = now.single.blocked.some((one) => one.startsWith(`${owner}: ServiceEntry`));
     if (oldOwner !== undefined && (isNameTaken || isWaiting)) return true;
     return heirsOf(before.replica, host, sites).length === 0 && claimantsOf(host, sites).length > 1;
   });
+}
+
+/**
+ * Whether a definition has come into force that a site had sent before it disconnected. A cluster has
+ * its WorkloadEntries for it, but a single receiver stores no blocked change.
+ */
+function hasUnstoredChange(before: Views, now: Views, host: Host, sites: Sites): boolean {
+  const { ports } = now.replica.hosts[host];
+  if (isDeepStrictEqual(before.replica.hosts[host].ports, ports)) return false;
+  if (!isDeepStrictEqual(now.single.hosts[host].ports, ports)) return false;
+  const isIn = ({ hosts, withdrawn }: View, site: SiteName) =>
+    [...servingSites(hosts, host), ...withdrawn[host]].includes(site);
+  return claimantsOf(host, sites).some((site) => {
+    const { isConnected, sent } = sites.get(site)!;
+    const agrees = !isConnected && ports.includes(sent!.port);
+    return agrees && isIn(now.replica, site) && !isIn(now.single, site);
+  });
+}
+
+function isNewOwner(site: SiteName, before: View, now: View): boolean {
+  return HOSTS.some((host) =>
+    now.hosts[host].owners.includes(site) && !before.hosts[host].owners.includes(site)
+  );
 }
 
 /** Whether several sites may take a host at once, so that both have it until one has seen the other. */

@@ -74,14 +74,18 @@ export function readSites(
   const proposals = proposed.filter(({ id }) => id !== state.definition.id).map((definition) => {
     return { definition, bySite: groupBySite(workloadsFor(objects, namespace, definition.id)) };
   });
+  const isChange = proposals.length === proposed.length;
   const offerOf = (site: SiteName, workloads: readonly LiveObject[]): ClusterOffer => {
-    const wanted = proposals.filter(({ bySite }) => bySite.has(site))
+    const record = records(site);
+    const isDisconnected = record?.isConnected === false;
+    // Its file may have changed again since it wrote these WorkloadEntries.
+    const hasLostVote = isChange && isDisconnected && serving.has(site);
+    const wanted = proposals.filter(({ bySite }) => bySite.has(site) && !hasLostVote)
       .map(({ definition }) => definition);
     if (serving.has(site) || site === owner.site) wanted.push(state.definition);
     const parent = workloads[0] && parentOf(workloads[0]);
-    const record = records(site);
     // Only its own replica can move a site's endpoints to another namespace.
-    const wouldLoseTraffic = record?.isConnected === false && workloads.some(isReachable);
+    const wouldLoseTraffic = isDisconnected && workloads.some(isReachable);
     const namespace = parent && !wouldLoseTraffic ? namespaceOf(parent) : undefined;
     return { ...owner, ...describeSite(workloads, record), site, namespace, wanted };
   };

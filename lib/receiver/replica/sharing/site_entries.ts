@@ -63,8 +63,8 @@ export interface EntryPlan {
   readonly inherited?: LiveObject | undefined;
   /** An inherited entry whose host the site has lost. */
   readonly evicted?: LiveObject | undefined;
-  /** Whether it waits for other sites to follow to another namespace, which they do by connecting. */
-  readonly awaitsMove?: boolean;
+  /** Whether it waits for other sites to agree, which they may do just by connecting. */
+  readonly awaitsVote?: boolean;
 }
 
 const AS_SENT: EntryAction = { is: "asSent" };
@@ -150,10 +150,11 @@ export class SiteEntries {
     if (verdict.is === "blocked") {
       const { cause } = verdict;
       if (cause.is === "minority") {
-        const awaitsMove = namespaceOf(cause.state.entry) !== namespaceOf(sent.name);
-        const describe = awaitsMove && served.inherited ? staysInherited : awaitsOtherSites;
+        const isMove = namespaceOf(cause.state.entry) !== namespaceOf(sent.name);
+        const describe = isMove && served.inherited ? staysInherited : awaitsOtherSites;
         const refusal = describe(sent.name, cause);
-        return { action: { is: "blocked", refusal }, steps: this.#keep(served, sent), awaitsMove };
+        const steps = this.#keep(served, sent);
+        return { action: { is: "blocked", refusal }, steps, awaitsVote: true };
       }
       const rival = cause.rival.live;
       if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
@@ -194,6 +195,10 @@ export class SiteEntries {
     const { name, current } = served;
     const { id, unshareable } = definitionOf(wanted);
     if (unshareable !== undefined) return { action: AS_SENT, steps: this.#keep(served, wanted) };
+    if (!current && this.#isNameTaken(name) && this.#replacesSharedEntry(wanted)) {
+      // The old entry would select a second set of its endpoints for as long as the conflict lasts.
+      return { action: AS_SENT, steps: this.#keep(served, wanted) };
+    }
     if (!current && this.#staysInlineForSibling(wanted)) {
       const problem = notShareable(name, HAS_SIBLING);
       return { action: AS_SENT, steps: this.#keep(served, wanted), problem };
@@ -289,6 +294,11 @@ export class SiteEntries {
   #hasResolutionOf(entry: LiveObject | undefined, form: Resource): boolean {
     return entry !== undefined &&
       JSON.parse(entry.spec).resolution === definitionOf(form).resolution;
+  }
+
+  #isNameTaken(name: string): boolean {
+    const found = this.#input.objects.get(SERVICE_ENTRY, name);
+    return found !== undefined && found.owner !== this.#label;
   }
 
   #replacesSharedEntry(wanted: Resource): boolean {

@@ -160,7 +160,7 @@ function* planSite(
       problems: plans.flatMap(({ problem }) => problem ?? []).concat(visible.problems),
     },
     results: { blocked, departures: new Map([...departures, ...handovers]), evictedBy },
-    needsRecheck: plans.some(({ awaitsMove }) => awaitsMove),
+    needsRecheck: plans.some(({ awaitsVote }) => awaitsVote),
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),
   };

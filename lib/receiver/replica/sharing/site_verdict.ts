@@ -1,7 +1,7 @@
 /** Has one entry of a site decided, together with the shared entries that have its hosts. No I/O. */
 import { decideHost } from "../../../hosts/decide_host.ts";
 import { findHeirs } from "../../../hosts/heirs.ts";
-import { accepts } from "../../../hosts/offer.ts";
+import { accepts, type Endpoints } from "../../../hosts/offer.ts";
 import type { SiteVerdict } from "../../../hosts/verdict.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
@@ -52,7 +52,7 @@ export function decideEntry(
     seniority: 0,
     wanted: forms.map(definitionOf),
     canWait: true,
-    endpoints: summarizeDesired(forms[0]!).hasEndpoints ? "healthy" : "none",
+    endpoints: endpointsOf(forms[0]!),
     presence: "connected",
   };
   const entries = new Set(entriesWithHosts(objects, offer.wanted[0]!.hosts));
@@ -80,6 +80,12 @@ export function decideEntry(
     },
   );
   return { offer, verdict: verdicts.get(offer)!, readsMembers: entries.values().some(mayChange) };
+}
+
+function endpointsOf(entry: Resource): Endpoints {
+  const { hasEndpoints, isUnhealthy } = summarizeDesired(entry);
+  if (!hasEndpoints) return "none";
+  return isUnhealthy ? "failing" : "healthy";
 }
 
 /**
