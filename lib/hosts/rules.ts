@@ -1,4 +1,5 @@
 /** Lets the owner of a shared host decide its DestinationRules and VirtualServices. */
+import { namespaceOf } from "../model/resource.ts";
 import type { Offer } from "./offer.ts";
 import { entryOf, type SiteVerdict } from "./verdict.ts";
 
@@ -17,6 +18,17 @@ export type RuleVerdict<Owner> =
 export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
   const owner = entryOf(verdict)?.owner ?? rivalToJoin(verdict);
   return owner?.site === offer.site ? undefined : owner;
+}
+
+/**
+ * Returns the offer in another namespace that has won this one's host. Clients look for subsets in the
+ * namespace of the service, so the loser's splits would fail, even where its other rules may stay.
+ */
+export function splitOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
+  if (verdict.is !== "blocked" || verdict.cause.is !== "conflict") return undefined;
+  const { rival } = verdict.cause;
+  const isElsewhere = namespaceOf(rival.entry) !== namespaceOf(offer.entry);
+  return isElsewhere && rival.site !== offer.site ? rival : undefined;
 }
 
 function rivalToJoin<O extends Offer>(verdict: SiteVerdict<O>): O | undefined {

@@ -4,8 +4,9 @@
  * 1. gives up a name, host or selector that the blocked change takes over (the old half of a rename);
  * 2. takes over a name or host that the blocked change gives up (the new half);
  * 3. starts to need something that the blocked change adds, as a route needs a subset;
- * 4. removes something that the blocked object needs until its own change is made; or
- * 5. could open access that a blocked security policy is meant to close.
+ * 4. removes something that the blocked object needs until its own change is made;
+ * 5. could open access that a blocked security policy is meant to close; or
+ * 6. is a new rule for a host that the blocked change adds to a service.
  */
 import { type BlockCause, keyOf, type ObjectName } from "../model/blocks.ts";
 import type { References } from "./references.ts";
@@ -50,7 +51,7 @@ export class Dependences<Change extends ObjectChange> {
   }
 
   /**
-   * Yields the changes that must not be made before `change`: all rules but the second. Calls that
+   * Yields the changes that must not be made before `change`: rules 1, 3, 4 and 5. Calls that
    * share `visited` may skip what an earlier one has yielded.
    */
   *dependentsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
@@ -88,7 +89,8 @@ export class Dependences<Change extends ObjectChange> {
     for (const [change, cause] of blocked) {
       const successors = cause.waitsFor === undefined ? this.#successorsOf(change, visited) : [];
       const waitsFor = cause.waitsFor ?? keyOf(change);
-      for (const dependent of [...this.dependentsOf(change, visited), ...successors]) {
+      const rules = this.#rulesForNewHosts(change, visited);
+      for (const dependent of [...this.dependentsOf(change, visited), ...successors, ...rules]) {
         if (!blocked.has(dependent)) blocked.set(dependent, { ...cause, waitsFor });
       }
     }
@@ -97,6 +99,12 @@ export class Dependences<Change extends ObjectChange> {
 
   #successorsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
     return this.#find(change, removed(change, "identities").map((one) => `takes ${one}`), visited);
+  }
+
+  /** They would act on the service that has the host now. */
+  #rulesForNewHosts(change: Change, visited: Set<string>): Iterable<Change> {
+    if (change.kind !== "ServiceEntry" || change.before === undefined) return [];
+    return this.#find(change, added(change, "needs").map((one) => `takes ${one}`), visited);
   }
 
   *#find(change: Change, keys: readonly string[], visited?: Set<string>): Generator<Change, void> {
@@ -112,7 +120,7 @@ export class Dependences<Change extends ObjectChange> {
   }
 }
 
-function added({ before, after }: ObjectChange, part: Part): readonly string[] {
+export function added({ before, after }: ObjectChange, part: Part): readonly string[] {
   return without(after?.[part], before?.[part]);
 }
 

@@ -3,10 +3,10 @@ import type { Resource } from "../model/resource.ts";
 import { type DecodedEntry, decodeEntry } from "../wire/decode_entry.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { isOfRegistry, isOutOfService } from "./instances.ts";
-import { hasAnyLabel } from "./kept_subsets.ts";
+import { withDeliveredLabels } from "./kept_labels.ts";
+import { hasAnyLabel, missingLabels } from "./kept_subsets.ts";
 import { serviceEntryCodec } from "../wire/messages.ts";
 import { encodeResource } from "../wire/encode_resource.ts";
-import { UNHEALTHY_LABEL } from "../model/shared_hosts.ts";
 
 interface Port {
   readonly name: string;
@@ -34,7 +34,7 @@ export interface FitOptions {
   readonly mayEmpty: boolean;
   /** No endpoint is added beyond this number. Default: no limit. */
   readonly limit?: number;
-  /** Delivered endpoints with one of these labels stay. See {@link hasAnyLabel}. */
+  /** Delivered endpoints stay if one of these labels would otherwise have none. */
   readonly keptLabels?: readonly string[] | undefined;
 }
 
@@ -60,11 +60,13 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
     .flatMap((one) => onPorts(one, newest.ports ?? [], ports, isOfRegistry) ?? []);
   const placeOf = (one: Endpoint) =>
     `${one.address} ${ports.map((port) => one.ports?.[port.name] ?? targetOf(port))}`;
-  // In a file, labels are configuration, by which the delivered subsets still select.
-  const before = new Map(isOfRegistry ? [] : current.map((one) => [placeOf(one), one]));
-  const listed = fitting.map((one) => withLabelsOf(before.get(placeOf(one)), one));
+  const listed = isOfRegistry ? fitting : withDeliveredLabels(fitting, current, placeOf);
   const wanted = new Set(listed.map(placeOf));
-  const kept = current.filter((one) => wanted.has(placeOf(one)) || hasAnyLabel(one, keptLabels));
+  const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
+  const staying = canAdd ? listed : current.filter((one) => wanted.has(placeOf(one)));
+  // A registry's lost instances are gone, and a list that would be empty is not written at all.
+  const missing = isOfRegistry || staying.length === 0 ? [] : missingLabels(keptLabels, staying);
+  const kept = current.filter((one) => wanted.has(placeOf(one)) || hasAnyLabel(one, missing));
   const retained = kept.filter((one) => !wanted.has(placeOf(one)));
   const hasRetained = retained.length > 0;
   const all = [...listed, ...retained];
@@ -80,18 +82,8 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
   const excess = new Set(added.slice(room));
   const most = all.filter((one) => !excess.has(one));
   const singles = added.slice(0, Math.min(room, MAX_SINGLE_TRIES));
-  const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
   const choices = canAdd ? [most, kept, ...singles.map((one) => [...kept, one])] : [kept];
   return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept, hasRetained };
-}
-
-function withLabelsOf<Endpoint extends EndpointFields>(
-  delivered: Endpoint | undefined,
-  newest: Endpoint,
-): Endpoint {
-  if (delivered?.labels === undefined) return newest;
-  const { [UNHEALTHY_LABEL]: _, ...configured } = delivered.labels;
-  return { ...newest, labels: { ...newest.labels, ...configured } };
 }
 
 export interface UpdatedEntry {

@@ -7,6 +7,7 @@ import { Dependences } from "./dependence.ts";
 import { referencesOfResource } from "./references.ts";
 import { KeptSubsets } from "./kept_subsets.ts";
 import { SERVICE_ENTRY } from "./instances.ts";
+import { hostsOfEntry } from "./entry_hosts.ts";
 import { type UpdatedEntry, withNewestEndpoints } from "./endpoints.ts";
 
 type Collections = ReadonlyMap<string, Collection>;
@@ -37,7 +38,7 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
     after: change.desired && referencesOfResource(change.kind, change.desired),
   })));
   const blocked = dependences.block(({ cause }) => cause);
-  const subsets = new KeptSubsets(blocked.keys());
+  const subsets = new KeptSubsets(blocked);
   for (const [change, cause] of blocked) {
     const { kind, name, delivered } = change;
     const newest = dependences.newestOf(change);
@@ -62,7 +63,7 @@ function update(
   subsets: KeptSubsets,
   may: { readonly add: boolean; readonly empty: boolean },
 ): UpdatedEntry {
-  const labels = may.add ? subsets.labelsMissingFrom(newest) : [];
+  const labels = may.add && !subsets.isEmpty ? subsets.labelsFor(hostsOfEntry(delivered)) : [];
   const input = `${delivered.name} ${delivered.version} ${may.add} ${may.empty} ${labels}`;
   const known = updates.get(newest);
   if (known?.input === input) return known;

@@ -2,43 +2,49 @@
  * An edit that ends a version removes its endpoints, its subset and its share of a split. While the
  * old split is served, those endpoints must stay, or its requests would have no backend.
  */
-import type { Resource } from "../model/resource.ts";
-import { decodeEntry } from "../wire/decode_entry.ts";
-import { type ObjectChange, removed } from "./dependence.ts";
-import { isOfRegistry } from "./instances.ts";
 import { Multimap } from "../base/indexes/multimap.ts";
+import type { BlockCause } from "../model/blocks.ts";
+import { type ObjectChange, removed } from "./dependence.ts";
+import { hostsOfSubsets, type Labelled, labelPairsOf } from "./references.ts";
 
 export class KeptSubsets {
-  /** By host: the labels that blocked changes would stop using, as `key,value`. */
+  /** By host: the labels of the subsets in blocked rules. */
   readonly #labels = new Multimap<string>();
   /** The hosts with a subset that a blocked route would stop using. */
   readonly #routed = new Set<string>();
 
-  constructor(blocked: Iterable<ObjectChange>) {
-    for (const change of blocked) {
-      for (const reference of removed(change, "uses")) {
-        const [type, host = "", label = ""] = reference.split(" ");
-        if (type === "endpoint") this.#labels.add(host, label);
-        if (type === "subset") this.#routed.add(host);
+  constructor(blocked: Iterable<readonly [ObjectChange, BlockCause]>) {
+    for (const [change, { code }] of blocked) {
+      for (const reference of change.before?.uses ?? []) {
+        if (!reference.startsWith("endpoint ")) continue;
+        const [, host = "", label = ""] = reference.split(" ");
+        this.#labels.add(host, label);
       }
+      for (const host of hostsOfSubsets(removed(change, "uses"))) this.#routed.add(host);
+      if (code !== "deferred") continue;
+      // The end of a subset is deferred because clients may still have the route to it.
+      for (const host of hostsOfSubsets(removed(change, "roles"))) this.#routed.add(host);
     }
   }
 
-  /** Returns the labels in use that an entry no longer has. A registry's lost instances are gone. */
-  labelsMissingFrom(newest: Resource): string[] {
-    if (this.#routed.size === 0 || isOfRegistry(newest)) return [];
-    const { hosts = [], endpoints = [] } = decodeEntry(newest)?.entry ?? {};
-    return hosts.map((host) => host.toLowerCase())
-      .filter((host) => this.#routed.has(host))
-      .flatMap((host) => [...this.#labels.get(host)])
-      .filter((label) => !endpoints.some((one) => hasAnyLabel(one, [label])));
+  get isEmpty(): boolean {
+    return this.#routed.size === 0;
+  }
+
+  /** Returns the labels that must keep an endpoint. `hosts` are the served ones, in lower case. */
+  labelsFor(hosts: readonly string[]): string[] {
+    return hosts.filter((host) => this.#routed.has(host))
+      .flatMap((host) => [...this.#labels.get(host)]);
   }
 }
 
-/** `wanted` come from {@link KeptSubsets.labelsMissingFrom}. */
-export function hasAnyLabel(
-  { labels = {} }: { readonly labels?: Readonly<Record<string, string>> },
-  wanted: readonly string[],
-): boolean {
-  return wanted.length > 0 && Object.entries(labels).some((pair) => wanted.includes(String(pair)));
+/** Returns the labels that none of the endpoints has. */
+export function missingLabels(labels: readonly string[], endpoints: readonly Labelled[]): string[] {
+  if (labels.length === 0) return [];
+  const present = new Set(endpoints.flatMap(labelPairsOf));
+  return labels.filter((label) => !present.has(label));
+}
+
+export function hasAnyLabel(endpoint: Labelled, labels: readonly string[]): boolean {
+  return labels.length > 0 && labelPairsOf(endpoint).some((pair) => labels.includes(pair));
 }

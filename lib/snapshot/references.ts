@@ -32,6 +32,10 @@ export interface ReferringSpec {
   readonly action?: string;
 }
 
+export interface Labelled {
+  readonly labels?: StringMap;
+}
+
 export interface References {
   /** Its name without the namespace, and its hosts or address. A renamed object keeps one of them. */
   readonly identities: readonly string[];
@@ -71,7 +75,7 @@ export function referencesOf(
     Object.entries(labels).map(([key, value]) => `workload ${namespace} ${key}=${value}`);
 
   const endpointLabels = (holders: ReferringSpec["endpoints"] = []) => {
-    const pairs = new Set(holders.flatMap((one) => Object.entries(one.labels ?? {}).map(String)));
+    const pairs = new Set(holders.flatMap(labelPairsOf));
     return Array.from(pairs, (pair) => `endpoint ${hosts[0]} ${pair}`);
   };
   if (kind === "ServiceEntry") {
@@ -100,6 +104,19 @@ export function referencesOf(
     selector,
     denies: spec.action === "DENY",
   };
+}
+
+export function labelPair([key, value]: readonly [string, string]): string {
+  return `${key}=${value}`;
+}
+
+export function labelPairsOf({ labels = {} }: Labelled): string[] {
+  return Object.entries(labels).map(labelPair);
+}
+
+/** Returns the host of each subset among these references. */
+export function hostsOfSubsets(references: readonly string[]): string[] {
+  return references.filter((one) => one.startsWith("subset ")).map((one) => one.split(" ")[1]!);
 }
 
 function* routeNeeds(

@@ -51,6 +51,10 @@ const WAITS = {
     entry("x/a", _, hosts("h")),
     route("x/a", _, to("v1")),
   ],
+  "a rule for a host that a service would gain": [
+    entry("n/a", hosts("g"), hosts("h")),
+    rule("n/r", _, subset("v1")),
+  ],
   "the rule of a kept service": [entry("n/a", hosts("h")), rule("n/r", subset("v1"))],
   "the workloads of a kept service": [
     entry("n/a", { workloadSelector: { labels: { app: "a" } } }, {}),

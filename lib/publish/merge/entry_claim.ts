@@ -3,10 +3,10 @@ import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 import { define, type Definition } from "../../hosts/definition.ts";
 import type { Endpoints, HostState, Offer, Presence } from "../../hosts/offer.ts";
 import { keysOf } from "../../hosts/ranking.ts";
-import { bareHost } from "../../model/full_host.ts";
 import type { Resource } from "../../model/resource.ts";
 import { UNHEALTHY_LABEL } from "../../model/shared_hosts.ts";
 import { RESOLVED_AT_SITE_ANNOTATION } from "../../model/tunnel.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
 import type { Claim } from "./claim.ts";
@@ -33,12 +33,6 @@ const UNDECODABLE: Definition = {
   location: "",
   unshareable: "one of them cannot be decoded",
 };
-
-export const hostsOfEntry: (resource: Resource) => readonly string[] = cachedByIdentity(
-  (resource: Resource) => {
-    return [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))];
-  },
-);
 
 /** Only entries that compete with another source's are read this far. */
 const summarize = cachedByIdentity((resource: Resource): Summary => {

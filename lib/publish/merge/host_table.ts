@@ -1,12 +1,11 @@
 /**
- * Settles the claims of ServiceEntries: it reads their offers, has {@link decideHost} decide those
+ * Settles the claims of ServiceEntries: it reads their offers, has `decideHost` decide those
  * that a change concerns, and keeps the result.
  */
 import { Multimap } from "../../base/indexes/multimap.ts";
-import { decideHost } from "../../hosts/decide_host.ts";
 import type { HostPolicy, HostState, Presence, SiteName } from "../../hosts/offer.ts";
 import { nameKey } from "../../hosts/ranking.ts";
-import { ruleOwnerOf } from "../../hosts/rules.ts";
+import { ruleOwnerOf, splitOwnerOf } from "../../hosts/rules.ts";
 import type {
   Conflict,
   HostDecision,
@@ -31,11 +30,10 @@ import { RuleOwners } from "./rule_owners.ts";
 import type { LostClaims } from "./lost_claims.ts";
 import { SharedEntry } from "./shared_entry.ts";
 import {
+  decideWithSubstitutes,
   mayBeSubstitute,
-  mayUseSubstitute,
   namesakeOf,
   renamesOwnEntry,
-  substituteNameOf,
   withName,
 } from "./substitute_names.ts";
 
@@ -190,21 +188,8 @@ export class HostTable implements ClaimTable {
   }
 
   #decide(current: readonly HostState[], offers: readonly ClaimOffer[]): HostDecision<ClaimOffer> {
-    const policy = this.#options.policy();
-    const decision = decideHost<ClaimOffer>(current, offers, policy);
-    if (!policy.mergesSameName) return decision;
-    const renamed = offers.map((offer) => {
-      const isBlocked = decision.verdicts.get(offer)!.is === "blocked";
-      return isBlocked && mayUseSubstitute(offer, current) ? this.#withSubstitute(offer) : offer;
-    });
-    const isSame = renamed.every((offer, at) => offer === offers[at]);
-    return isSame ? decision : decideHost<ClaimOffer>(current, renamed, policy);
-  }
-
-  #withSubstitute(offer: ClaimOffer): ClaimOffer {
-    const entry = substituteNameOf(offer);
-    const [holder] = this.#index.at(nameKey(entry));
-    return holder === undefined ? { ...offer, entry } : offer;
+    const isFree = (name: string): boolean => this.#index.at(nameKey(name)).next().done === true;
+    return decideWithSubstitutes<ClaimOffer>(current, offers, this.#options.policy(), isFree);
   }
 
   #nameOf(claim: EntryClaim): string {
@@ -299,7 +284,8 @@ export class HostTable implements ClaimTable {
     lost.set(claim, cause?.is === "conflict" ? lostClaimOf(claim, cause) : undefined);
     const isIsolated = decided !== undefined && policy().isIsolated(claim.source.name);
     const owner = isIsolated ? ruleOwnerOf(decided.offer, decided.verdict) : undefined;
-    this.ruleOwners.set(claim, owner?.claim);
+    const splitOwner = decided && splitOwnerOf(decided.offer, decided.verdict);
+    this.ruleOwners.set(claim, (owner ?? splitOwner)?.claim, owner ? "rules" : "splits");
   }
 }
 

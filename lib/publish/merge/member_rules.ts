@@ -8,7 +8,11 @@ import type { Resource } from "../../model/resource.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { withEitherExport } from "../../snapshot/default_export.ts";
-import type { ReferringSpec } from "../../snapshot/references.ts";
+import {
+  hostsOfSubsets,
+  referencesOfResource,
+  type ReferringSpec,
+} from "../../snapshot/references.ts";
 import { contentHash } from "../../wire/hash.ts";
 import type { Claim, MergeSource } from "./claim.ts";
 import type { RuleOwners } from "./rule_owners.ts";
@@ -70,9 +74,10 @@ export class MemberRules {
   judge({ source, resource }: Claim): RuleVerdict<MergeSource> {
     if (!this.#owners.isMember(source)) return { is: "own" };
     const { hosts } = this.#summarize(resource);
+    const splitHosts = hostsOfSubsets(referencesOfResource(this.kind, resource).needs);
     return judgeRule(
       hosts,
-      (host) => this.#owners.ownerFor(source, host),
+      (host) => this.#owners.ownerFor(source, host, splitHosts.includes(host)),
       (owner) => {
         const hashes = this.#specHashes(this.#sent.get(owner) ?? EMPTY);
         return withEitherExport(resource, (form) => hashes.has(this.#summarize(form).specHash));

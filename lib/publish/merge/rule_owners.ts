@@ -3,7 +3,11 @@ import { Multimap } from "../../base/indexes/multimap.ts";
 import type { MergeSource } from "./claim.ts";
 import type { EntryClaim } from "./entry_claim.ts";
 
+/** What gives way: all rules, or only the routes to subsets. */
+type Scope = "rules" | "splits";
+
 interface Link {
+  readonly scope: Scope;
   readonly member: MergeSource;
   readonly owner: MergeSource;
   readonly hosts: readonly string[];
@@ -19,14 +23,16 @@ export class RuleOwners {
   #changed = new Set<MergeSource>();
 
   /** Sets the entry of another source that a claim has joined, or would join. */
-  set(claim: EntryClaim, owner: EntryClaim | undefined): void {
+  set(claim: EntryClaim, owner: EntryClaim | undefined, scope: Scope): void {
     const before = this.#byClaim.get(claim);
-    if (before?.owner === owner?.source && `${before?.hosts}` === `${owner?.hosts}`) return;
+    const hasSameOwner = before?.owner === owner?.source &&
+      `${before?.hosts}` === `${owner?.hosts}`;
+    if (hasSameOwner && (before?.scope ?? scope) === scope) return;
     this.#changed.add(claim.source);
     this.#byClaim.delete(claim);
     if (before !== undefined) this.#update(before, "delete");
     if (owner === undefined) return;
-    const link = { member: claim.source, owner: owner.source, hosts: owner.hosts };
+    const link = { scope, member: claim.source, owner: owner.source, hosts: owner.hosts };
     this.#byClaim.set(claim, link);
     this.#update(link, "add");
   }
@@ -39,9 +45,9 @@ export class RuleOwners {
     return this.#byOwner.has(name);
   }
 
-  ownerFor(member: MergeSource, host: string): MergeSource | undefined {
-    const [link] = this.#byMemberHost.get(keyOf(member, host));
-    return link?.owner;
+  ownerFor(member: MergeSource, host: string, isSplit: boolean): MergeSource | undefined {
+    const links = this.#byMemberHost.get(keyOf(member, host));
+    return links.values().find(({ scope }) => isSplit || scope === "rules")?.owner;
   }
 
   membersOf(owner: MergeSource, host: string): MergeSource[] {

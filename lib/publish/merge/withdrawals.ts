@@ -13,7 +13,7 @@ import type { SitePresence } from "../../model/shared_hosts.ts";
 import { editEntry } from "../../snapshot/endpoints.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { hostsOfEntry } from "./entry_claim.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { collectEndpoints, placeOf } from "./merge_endpoints.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 import type { Union } from "./union.ts";

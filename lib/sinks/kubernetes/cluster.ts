@@ -16,6 +16,7 @@ import { type LiveObject, OWNER_KEY, summarizeLive } from "./objects.ts";
 import { LabelSearch } from "./api/label_search.ts";
 import { untilAborted } from "../../base/until_aborted.ts";
 import type { TunnelPlaces } from "./placement.ts";
+import type { Recovery } from "./recovery.ts";
 
 /** Gets the old and the new state of a changed object, each with the keys that find it. */
 export type ChangeListener = (object: LiveObject, keys: readonly string[]) => void;
@@ -51,6 +52,8 @@ export class Cluster implements Disposable {
   readonly signal: AbortSignal;
   /** Set by a replica that has tunnels. */
   tunnels: TunnelPlaces | undefined;
+  /** Set if the connection follows an outage. */
+  recovery: Recovery | undefined;
   readonly #abort = new AbortController();
   readonly #owners: LabelSearch;
   readonly #watches = new Map<string, Watch>();

@@ -17,7 +17,7 @@ import {
   unmanagedCopy,
 } from "./findings.ts";
 import { mustLoseLabel } from "./emptied_entries.ts";
-import { type ConflictInput, findHostConflict } from "./host_conflicts.ts";
+import { type ConflictInput, findHostConflict, splitsOf } from "./host_conflicts.ts";
 import {
   hasMetadata,
   isAsStored,
@@ -146,7 +146,9 @@ export function plan(input: PlanInput): Plan {
         : findHostConflict(write, input);
       if (conflict?.problem.severity === "error") {
         refuse(conflict.displaces ? { ...write, live: undefined } : write, conflict.problem);
-        if (conflict.displaces && !live!.isTerminating) displaced.push(live!);
+        if (conflict.displaces && !live!.isTerminating) {
+          displaced.push(live!, ...splitsOf(live!, conflict.rival!, objects));
+        }
         continue;
       }
       if (conflict !== undefined) problems.push(conflict.problem);

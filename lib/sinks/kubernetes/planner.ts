@@ -119,7 +119,7 @@ export class Planner {
     const hasRefusals = (confinement?.refused.size ?? 0) > (refused?.size ?? 0);
     return {
       plan: result,
-      workloads: { ...shaped, ...site?.results, inlineOf },
+      workloads: { ...shaped, ...site?.results, objects: cluster.objects, inlineOf },
       tolerated: confinement?.tolerated ?? [],
       needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true,
       reads,

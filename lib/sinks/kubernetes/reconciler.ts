@@ -3,8 +3,9 @@ import { inBatches } from "../../base/slices.ts";
 import type { Logger } from "../../log/log.ts";
 import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import { isSummarized, type LiveObject, summarizeDesired } from "./objects.ts";
+import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
+import { RecoveryDelays } from "./recovery.ts";
 import { OwnerScopes } from "./scopes.ts";
 import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
 import { Writer } from "./writer.ts";
@@ -50,6 +51,7 @@ export class Reconciler<State extends DesiredState> {
   readonly #scopes: OwnerScopes;
   readonly #runner: StepRunner;
   readonly #planner: Planner;
+  readonly #delays: RecoveryDelays;
   #state: State | undefined;
   #dependsOn: OwnerPlan["dependsOn"] | undefined;
   /** Aborted when there may be work. */
@@ -63,6 +65,7 @@ export class Reconciler<State extends DesiredState> {
     this.#scopes = new OwnerScopes(options.cluster, options.owner, options.namespaces);
     this.#runner = new StepRunner(options.cluster.clock, options.log, () => this.wake());
     this.#planner = new Planner(options, this.#runner);
+    this.#delays = new RecoveryDelays(options.cluster.objects, ownerLabel(options.owner));
   }
 
   set(state: State): void {
@@ -111,6 +114,7 @@ export class Reconciler<State extends DesiredState> {
       const { plan, workloads } = planned;
       this.#scopes.watchServices(plan.hosts, this.#planner.clusterDomain);
       const review = this.#options.review(plan, state);
+      const delayOf = this.#delaysIn(plan);
       const steps = new Steps({
         plan,
         workloads,
@@ -119,6 +123,7 @@ export class Reconciler<State extends DesiredState> {
         progress,
         describeHold,
         sourceOf,
+        delayOf,
         time,
       });
       const ready = steps.ready();
@@ -133,13 +138,23 @@ export class Reconciler<State extends DesiredState> {
         const isWaiting = unwatched.length + review.problems.length > 0 ||
           review.hold !== undefined;
         const idle = planned.needsRecheck ? OPTIONAL_RECHECK_INTERVAL : Infinity;
-        return Math.min(steps.nextDue, clock.now() + (isWaiting ? RECHECK_INTERVAL : idle));
+        const due = Math.min(steps.nextDue, delayOf ? cluster.recovery!.end : Infinity);
+        return Math.min(due, clock.now() + (isWaiting ? RECHECK_INTERVAL : idle));
       }
       const isSuperseded = () =>
         this.#state !== state && (batch !== ready || clock.now() - time > SUPERSEDE_AFTER);
       const writer = new Writer(cluster, owner, signal, fence?.());
       if (!await progress.run(batch, writer, time, isSuperseded)) return -Infinity;
     }
+  }
+
+  /** Returns undefined unless the cluster is recovering from an outage. */
+  #delaysIn({ hosts }: Plan): StepsInput["delayOf"] {
+    const { recovery, clock, resources } = this.#options.cluster;
+    if (recovery === undefined || clock.now() >= recovery.end) return undefined;
+    const start = resources.client.serverTime - (clock.now() - recovery.start);
+    this.#delays.follow(hosts, start);
+    return (change) => this.#delays.causeOf(change);
   }
 
   #plan(state: State, grantsOf: GrantsOf | undefined, signal: AbortSignal): Promise<OwnerPlan> {

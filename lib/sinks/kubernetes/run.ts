@@ -9,6 +9,11 @@ import { readAccess } from "./api/kubeconfig.ts";
 import { Cluster } from "./cluster.ts";
 import { runSingleOwner } from "./single_owner.ts";
 import { warningLog } from "./api/warnings.ts";
+import { OutageError } from "./api/errors.ts";
+import { Outages } from "./recovery.ts";
+import { cachedByIdentity } from "../../base/cached_by_identity.ts";
+
+const outagesOf = cachedByIdentity((_: SinkContext): Outages => new Outages());
 
 const BUFFERED = "a watch got no answer, so Pinnace now uses short watches and may notice " +
   "changes late; if a proxy is in front of the API server, turn off its response buffering " +
@@ -45,6 +50,14 @@ export async function runConnected(
   });
   const serviceRanges = serviceRangesOf(cluster);
   serviceRanges.onChange = (ranges) => context.onServiceRanges(config.name, ranges);
-  if (needsServiceRanges(context.settings())) await serviceRanges.follow();
-  await work(config, context, cluster);
+  const outages = outagesOf(context);
+  cluster.recovery = outages.connecting(clock.now());
+  try {
+    if (needsServiceRanges(context.settings())) await serviceRanges.follow();
+    await work(config, context, cluster);
+  } catch (error) {
+    const isDown = error instanceof OutageError && error.outage.step !== "authentication";
+    if (isDown) outages.failed(clock.now(), client.hasAnswered);
+    throw error;
+  }
 }

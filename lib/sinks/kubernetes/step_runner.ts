@@ -1,7 +1,8 @@
 /** Sends the requests of one owner, and remembers their results for the next plans. */
 import { compact } from "../../base/compact.ts";
 import { keyOf } from "../../model/blocks.ts";
-import { createsFurtherPort, MAX_SLOW, type Progress, type Step } from "./steps.ts";
+import { createsFurtherPort } from "./phases.ts";
+import { MAX_SLOW, type Progress, type Step } from "./steps.ts";
 import { attemptKey, Retries } from "./retries.ts";
 import type { Resource } from "../../model/resource.ts";
 import { isCreatedDuringHold, type LiveObject, VERSION_KEY } from "./objects.ts";

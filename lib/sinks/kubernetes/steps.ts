@@ -9,15 +9,18 @@ import {
 import type { ClusterHold } from "./deletion_guard.ts";
 import { isCreatedDuringHold, isGone, type LiveObject, selectsGenerated } from "./objects.ts";
 import { blockCauseOf, type Problem, removalDeferred, RULES } from "./findings.ts";
-import { attemptKey, type Change, Retries } from "./retries.ts";
+import { attemptKey, Retries } from "./retries.ts";
 import { type ClusterChange, endpointUpdates, withReferences } from "./blocked_objects.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
+import { firstPhase, type PhasedStep, positionOf } from "./phases.ts";
 import type { Plan, Write } from "./plan.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { Dependences } from "../../snapshot/dependence.ts";
-import { hasAnyLabel, KeptSubsets } from "../../snapshot/kept_subsets.ts";
+import { KeptSubsets } from "../../snapshot/kept_subsets.ts";
 import type { Collections } from "../../publish/source_states.ts";
+import type { ObjectIndex } from "./object_index.ts";
+import { findRetained } from "./workloads/retained.ts";
 import type { Departure } from "./departure.ts";
 
 /** The decision on what a plan would remove. */
@@ -39,13 +42,9 @@ export interface Outcome {
 }
 
 /** One request. It writes `endpoints` if they are set, or else `resource`, or else deletes `live`. */
-export interface Step extends Change, ClusterChange {
-  /** Set if the write is only tested, because other writes must not precede its rejection. */
-  readonly isDryRun?: boolean;
+export interface Step extends PhasedStep {
   readonly isDuringHold?: boolean;
-  /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
-  readonly parent?: string;
-  /** Set if such a WorkloadEntry shows what a blocked site offers, so it needs no entry. */
+  /** Set if a generated WorkloadEntry shows what a blocked site offers, so it needs no entry. */
   readonly isOffer?: boolean;
   /** Set on the deletion of an entry that stays for other sites. */
   readonly departure?: Departure | undefined;
@@ -69,6 +68,7 @@ export interface StepsInput {
   readonly review: Review;
   readonly workloads?: {
     readonly desired: Collections;
+    readonly objects: ObjectIndex;
     readonly steps: readonly Step[];
     readonly problems: readonly Problem[];
     readonly blocked?: readonly BlockedObject[];
@@ -82,33 +82,17 @@ export interface StepsInput {
   readonly progress: Progress;
   readonly describeHold: (hold: ClusterHold) => BlockCause;
   readonly sourceOf?: ((object: ObjectName) => string | undefined) | undefined;
+  /** Returns why a change that could be made must wait. */
+  readonly delayOf?: ((change: ClusterChange) => BlockCause | undefined) | undefined;
   /** Steps are due if their time has come by then. */
   readonly time: number;
 }
 
 interface Planned extends ClusterChange {
-  /** Absent if the change is refused or held. */
+  /** Absent if the change is refused, held or delayed. */
   readonly step?: Step;
   readonly cause: BlockCause | undefined;
 }
-
-export const ROUTE_KIND = "VirtualService";
-
-/** Each phase ends before the next begins, so that no object ever refers to one that is missing. */
-const PHASES = [
-  // An entry that selects them must not be empty for a moment.
-  "writeWorkloads",
-  // A write that would be rejected must be known before those that depend on it are made.
-  "dryRuns",
-  "writeOthers",
-  // See {@link createsFurtherPort}.
-  "createFurtherPorts",
-  // Routes refer to hosts and subsets, so they come after them, and go before them.
-  "writeRoutes",
-  "deleteRoutes",
-  "deleteOthers",
-  "deleteWorkloads",
-] as const;
 
 /** The slow requests that may outlast their batch. The other connections stay free for new changes. */
 export const MAX_SLOW = MAX_IN_FLIGHT / 2;
@@ -204,13 +188,10 @@ export class Steps {
     for (const one of workloads?.blocked ?? []) this.#blocked.push(one);
     const absent = new Set(plan.refused.filter(({ live }) => !live).map(keyOf));
     const blocked = new Set(this.#blocked.map(keyOf));
-    for (const [name, steps] of Map.groupBy(workloads?.steps ?? [], ({ parent }) => parent!)) {
+    for (const [name, steps] of Map.groupBy(this.#withoutRetained(), ({ parent }) => parent!)) {
       const entry = { kind: SERVICE_ENTRY, name };
-      const labels = this.#keptLabelsOf(entry);
-      const mustStay = ({ spec }: LiveObject): boolean =>
-        labels.length > 0 && hasAnyLabel(JSON.parse(spec), labels);
-      const needed = steps.filter(({ verb, isOffer, live }) =>
-        verb === "delete" ? !mustStay(live!) : isOffer || !absent.has(keyOf(entry))
+      const needed = steps.filter(({ verb, isOffer }) =>
+        verb === "delete" || isOffer || !absent.has(keyOf(entry))
       );
       for (const step of needed) this.#schedule(step);
       const isPending = needed.length > 0 && !needed.some((step) => retries.problemOf(step));
@@ -218,13 +199,30 @@ export class Steps {
     }
   }
 
-  /** Returns the labels whose endpoints stay in an entry, unless its endpoints have been refused. */
-  #keptLabelsOf(entry: ObjectName): readonly string[] {
+  /** Returns the steps of WorkloadEntries without those that would empty a kept subset. */
+  #withoutRetained(): readonly Step[] {
+    if (this.#input.workloads === undefined) return [];
+    const { steps, objects } = this.#input.workloads;
+    const retained = new Set(
+      findRetained(steps, this.#subsets, objects).filter(({ parent }) => this.#mayRetain(parent!)),
+    );
+    if (retained.size === 0) return steps;
+    const stale = new Set(retained.values().map(({ parent }) => parent));
+    for (const [at, one] of this.#blocked.entries()) {
+      const isStale = one.kind === SERVICE_ENTRY && stale.has(one.name);
+      if (isStale) this.#blocked[at] = { ...one, staleEndpoints: true };
+    }
+    return steps.filter((step) => !retained.has(step));
+  }
+
+  /** Whether an entry may keep endpoints that its newest version lacks. */
+  #mayRetain(name: string): boolean {
     const { plan, workloads } = this.#input;
-    const newest = this.#newest.get(keyOf(entry));
-    const resource = newest?.resource ?? workloads?.desired.get(entry.kind)?.get(entry.name);
-    if (!resource || newest?.hasRefusedEndpoints || plan.frozen?.has(keyOf(entry))) return [];
-    return this.#subsets.labelsMissingFrom(workloads?.inlineOf(resource) ?? resource);
+    const key = keyOf({ kind: SERVICE_ENTRY, name });
+    const newest = this.#newest.get(key);
+    const resource = newest?.resource ?? workloads?.desired.get(SERVICE_ENTRY)?.get(name);
+    if (resource === undefined || isOfRegistry(resource)) return false;
+    return !newest?.hasRefusedEndpoints && !plan.frozen?.has(key);
   }
 
   #removal(live: LiveObject): Step {
@@ -237,7 +235,7 @@ export class Steps {
   }
 
   #listChanges(): Planned[] {
-    const { plan, review: { hold, removable }, unwatched, describeHold } = this.#input;
+    const { plan, review: { hold, removable }, unwatched, describeHold, delayOf } = this.#input;
     const held = hold && describeHold(hold);
     const writes = hold ? plan.writes : [...plan.writes, ...plan.marked];
     const steps = [
@@ -252,11 +250,10 @@ export class Steps {
         ...write,
         cause: write.cause ?? scopes.get(`${write.kind} ${namespaceOf(write.name)}`) ?? UNCONFIRMED,
       })),
-      ...steps.map((step) =>
-        hold?.changes.has(keyOf(step))
-          ? { ...step, cause: held }
-          : { ...step, step, cause: this.#causeOf(step) }
-      ),
+      ...steps.map((step) => {
+        const cause = hold?.changes.has(keyOf(step)) ? held : delayOf?.(step);
+        return cause ? { ...step, cause } : { ...step, step, cause: this.#causeOf(step) };
+      }),
     ];
   }
 
@@ -292,7 +289,7 @@ export class Steps {
       );
       for (const [change, cause] of apartFromHold) blocked.set(change, cause);
     }
-    this.#subsets = new KeptSubsets(blocked.keys());
+    this.#subsets = new KeptSubsets(blocked);
     const visited = new Set<string>();
     const waiting = new Set(
       blocked.keys().flatMap((one) => dependences.dependentsOf(one, visited)),
@@ -333,7 +330,7 @@ export class Steps {
     const resource = this.#input.workloads?.inlineOf(newest.resource) ?? newest.resource;
     const isFrozen = this.#input.plan.frozen?.has(keyOf({ kind, name }));
     const change = { ...newest, resource, ...(isFrozen && { hasRefusedEndpoints: true }) };
-    const labels = this.#keptLabelsOf({ kind, name });
+    const labels = change.hasRefusedEndpoints ? [] : this.#subsets.labelsFor(live.hosts);
     const { choices, isStale } = endpointUpdates(live, change, code, labels);
     const { retries, unchangedBy } = this.#input.progress;
     const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;
@@ -345,37 +342,6 @@ export class Steps {
     }
     return isStale;
   }
-}
-
-function firstPhase(steps: readonly Step[]): Step[] {
-  const first = steps.reduce((lowest, step) => Math.min(lowest, positionOf(step)), Infinity);
-  // Updates come first, so that a backlog of creates does not delay an edit.
-  const { create = [], other = [] } = Object.groupBy(
-    steps.filter((step) => positionOf(step) === first),
-    ({ verb }) => verb === "create" ? verb : "other",
-  );
-  return [...other, ...create];
-}
-
-function positionOf(step: Step): number {
-  return PHASES.indexOf(phaseOf(step));
-}
-
-function phaseOf(step: Step): typeof PHASES[number] {
-  const { kind, verb, isDryRun, parent } = step;
-  if (parent !== undefined) return verb === "delete" ? "deleteWorkloads" : "writeWorkloads";
-  if (isDryRun) return "dryRuns";
-  if (verb === "delete") return kind === ROUTE_KIND ? "deleteRoutes" : "deleteOthers";
-  if (createsFurtherPort(step)) return "createFurtherPorts";
-  return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
-}
-
-/**
- * Whether a step creates a second entry for a registry's host. Ambient mode keeps only the oldest,
- * by whole seconds, which must be that of the main port.
- */
-export function createsFurtherPort({ verb, name, resource, isDryRun }: Step): boolean {
-  return verb === "create" && !isDryRun && /\.\d+$/.test(name) && isOfRegistry(resource!);
 }
 
 export function writeStep(write: Write, isHeld: boolean): Step {

@@ -186,3 +186,20 @@ Deno.test("withdrawals: follow connections, endpoints and the setting", async ()
   gone.a = gone.c = clock.now();
   assertEquals(await after(5000), "9 2 withdrawal-suspended");
 });
+
+Deno.test("lost host: its splits are not served until it returns, but other routes are", () => {
+  const routes = Object.entries({ split: "v1", plain: "" }).map(([name, subset]) => {
+    const http = [{ route: [{ destination: { host: "h", subset } }] }];
+    const body = specCodec("VirtualService").pack({ hosts: ["h"], http });
+    return encodeResource({ namespace: "n", name, labels: {}, annotations: {} }, body);
+  });
+  const union = new Union({ merge: "refuse" });
+  union.set(
+    "a",
+    entries(pos("1")).set("VirtualService", Collection.of(MCP_RESOURCE_TYPE_URL, routes)),
+  );
+  union.set("", entries(shared("hq/pos", ["2"])));
+  assertEquals(owners(union, "VirtualService"), ["n/plain a"]);
+  union.set("", entries());
+  assertEquals(owners(union, "VirtualService").sort(), ["n/plain a", "n/split a"]);
+});

@@ -79,6 +79,20 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     partsByKnowledge: true,
     expected: { owners: ["b"], endpoints: ["b2"] },
   },
+  "an heir stays the owner when the name of its entry becomes free": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "c", host: "new" },
+      { do: "join", site: "a", name: "till" },
+      { do: "join", site: "b" },
+      { do: "forget", site: "a" },
+      { do: "join", site: "a" },
+      { do: "rename", site: "c", name: "till" },
+      { do: "restart" },
+    ],
+    partsByKnowledge: true,
+    expected: { owners: ["b"], endpoints: ["a1", "b1"] },
+  },
   "a failing member keeps its vote while the owner fails too": {
     mode: "merge",
     events: [

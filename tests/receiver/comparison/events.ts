@@ -7,10 +7,12 @@
 
 export type SiteName = "a" | "b" | "c" | "d";
 export type Host = "pos" | "new";
-export type Kind = "ServiceEntry" | "WorkloadEntry" | "DestinationRule";
+export type Kind = "ServiceEntry" | "WorkloadEntry" | "DestinationRule" | "VirtualService";
 
 export const HOSTS: readonly Host[] = ["pos", "new"];
-export const KINDS: readonly Kind[] = ["ServiceEntry", "WorkloadEntry", "DestinationRule"];
+/** The kinds that events change. */
+export const EDITED_KINDS: readonly Kind[] = ["ServiceEntry", "WorkloadEntry", "DestinationRule"];
+export const KINDS: readonly Kind[] = [...EDITED_KINDS, "VirtualService"];
 
 /** The part of a site's file that concerns the contested hosts. */
 export interface Service {

@@ -1,11 +1,7 @@
 /** Guarantees of docs/safety.md that need a whole receiver, on a simulated clock. */
 import { assertEquals } from "@std/assert";
-import type { BackEnd } from "./back_end.ts";
-import { prepareThread } from "./process.ts";
-import { memoryCluster, Replica } from "./replica.ts";
-import { Simulation } from "./simulation.ts";
-import { Single } from "./single.ts";
-import { type IstioObject, SiteStream } from "./streams.ts";
+import type { IstioObject } from "./streams.ts";
+import { World } from "./world.ts";
 
 function service(name: string, host = name): IstioObject {
   const spec = {
@@ -19,40 +15,6 @@ function service(name: string, host = name): IstioObject {
 
 function many(count: number): IstioObject[] {
   return Array.from({ length: count }, (_, at) => service(`s${at}`));
-}
-
-class World extends AsyncDisposableStack {
-  readonly time = this.use(new Simulation());
-  readonly cluster = memoryCluster();
-  readonly receiver: BackEnd;
-
-  constructor(kind: "single" | "replica") {
-    super();
-    this.use(prepareThread());
-    this.receiver = this.use(
-      kind === "single"
-        ? new Single(this.time, "separate")
-        : new Replica(this.time, "separate", this.cluster),
-    );
-  }
-
-  async connect(name: string, objects: readonly IstioObject[]): Promise<SiteStream> {
-    const stream = this.adopt(new SiteStream(name, objects), (one) => one.leave());
-    this.receiver.process.accept(stream);
-    await this.#settle(stream);
-    return stream;
-  }
-
-  async publish(stream: SiteStream, objects: readonly IstioObject[]): Promise<void> {
-    stream.publish(objects);
-    await this.#settle(stream);
-  }
-
-  async #settle(stream: SiteStream): Promise<void> {
-    await this.time.sleep(100);
-    await this.time.until("the push is acknowledged", () => stream.isAcknowledged());
-    await this.time.sleep(200);
-  }
 }
 
 for (const kind of ["single", "replica"] as const) {

@@ -8,9 +8,9 @@ import {
   applyEvent,
   type Case,
   DEFAULT_PORT,
+  EDITED_KINDS,
   type Event,
   HOSTS,
-  KINDS,
   type SiteEvent,
   type SiteName,
   type Sites,
@@ -55,7 +55,7 @@ class CaseDrawer {
     while (events.length < length) {
       const drawn = this.#eventOf(this.#pick(names));
       const share = HANDOVERS.includes(drawn.do) ? REFUSED_SHARE.handovers : REFUSED_SHARE.others;
-      const event = this.#chance(share) ? { ...drawn, refusing: this.#pick(KINDS) } : drawn;
+      const event = this.#chance(share) ? { ...drawn, refusing: this.#pick(EDITED_KINDS) } : drawn;
       const next = applyEvent(this.#sites, event);
       const hasEffect = JSON.stringify([...next]) !== JSON.stringify([...this.#sites]);
       if (hasEffect || event.do === "restart") events.push(event);

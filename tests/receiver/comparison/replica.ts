@@ -27,6 +27,7 @@ const PLURALS: Readonly<Record<Kind, string>> = {
   ServiceEntry: "serviceentries",
   WorkloadEntry: "workloadentries",
   DestinationRule: "destinationrules",
+  VirtualService: "virtualservices",
 };
 
 const OWNER_LABEL = "pinnace/owner";

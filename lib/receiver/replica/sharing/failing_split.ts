@@ -4,7 +4,7 @@ import { hasLabels } from "../../../model/in_service.ts";
 import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { mappings } from "../../../sinks/kubernetes/spec_summary.ts";
-import { ROUTE_KIND } from "../../../sinks/kubernetes/steps.ts";
+import { ROUTE_KIND } from "../../../sinks/kubernetes/phases.ts";
 import type { StringMap } from "../../../wire/messages/common.ts";
 import { isReachable } from "./members.ts";
 

@@ -161,7 +161,8 @@ export class SiteEntries {
         return this.#differ(served, forms, rival);
       }
       // The plan reports the conflict, and finds out whether the site's own entry must go.
-      if (!served.own && !served.current) {
+      // An empty list may be part of the mistake, so it removes no endpoints.
+      if (served.own ? isEmpty(sent) : !served.current) {
         return { action: AS_SENT, steps: this.#keep(served, sent) };
       }
     }

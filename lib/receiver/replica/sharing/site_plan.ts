@@ -148,12 +148,13 @@ function* planSite(
   });
   const { departures, staying } = planDepartures(planned, input, plans);
   const elsewhere = new Set([...staying, ...evicted]);
+  const orphans = [...planned.orphans, ...rules.outdated].filter((one) => !elsewhere.has(one));
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
   const owners = new Set(plans.map(({ ruleOwner }) => ruleOwner?.owner));
   return {
-    plan: { ...planned, orphans: planned.orphans.filter((one) => !elsewhere.has(one)) },
+    plan: { ...planned, orphans },
     shaped: {
       desired,
       steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),

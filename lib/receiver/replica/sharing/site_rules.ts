@@ -18,7 +18,9 @@ import { differentRule } from "./findings.ts";
 
 export interface RulePlan {
   /** The keys of the rules that are in force already. */
-  readonly satisfied: readonly string[];
+  readonly satisfied: ReadonlySet<string>;
+  /** The site's earlier versions of those rules, which are for other hosts. */
+  readonly outdated: readonly LiveObject[];
   readonly refusals: readonly Problem[];
   /** Maps each rule that the site wrote before it joined to the other owner's entry. */
   readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
@@ -36,7 +38,7 @@ export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): 
   const hasRule = (site: string, rule: Resource): boolean =>
     [summarizeDesired(rule).digest, rule.version]
       .some((mark) => objects.find(ruleContentKey(site, mark)).size > 0);
-  const satisfied: string[] = [];
+  const satisfied = new Set<string>();
   const refusals: Problem[] = [];
   for (const kind of RULE_KINDS) {
     for (const resource of desired.get(kind) ?? []) {
@@ -47,15 +49,17 @@ export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): 
         ownerOf,
         (entry) => withEitherExport(resource, (form) => hasRule(entry.owner!, form)),
       );
-      if (verdict.is === "equal") satisfied.push(keyOf(rule));
+      if (verdict.is === "equal") satisfied.add(keyOf(rule));
       if (verdict.is === "blocked") refusals.push(differentRule(rule, verdict.owner));
     }
   }
   const evictedBy = new Map<LiveObject, LiveObject>();
+  const outdated: LiveObject[] = [];
   for (const live of objects.ownedBy(ownerLabel(owner))) {
     if (!RULE_KINDS.includes(live.kind) || !live.isWritten) continue;
     const entry = liveClaims(live, clusterDomain).hosts.map(ownerOf).find(Boolean);
     if (entry !== undefined) evictedBy.set(live, entry);
+    else if (satisfied.has(keyOf(live)) && !live.isTerminating) outdated.push(live);
   }
-  return { satisfied, refusals, evictedBy };
+  return { satisfied, outdated, refusals, evictedBy };
 }

@@ -88,6 +88,8 @@ const MAX_MESSAGE = 1000;
 export class ApiClient implements Disposable {
   readonly access: ClusterAccess;
   readonly replies: Replies;
+  /** Whether any request has succeeded. */
+  hasAnswered = false;
   readonly #clock: Clock;
   #route: HttpRoute;
   readonly #pool: HttpPool;
@@ -201,6 +203,7 @@ export class ApiClient implements Disposable {
     if (warning !== undefined) this.#onWarning(warning);
     const text = this.#read(response, deadline, idleTimeout, endsAt);
     if (!response.ok) return this.#classify(response, await this.replies.read(text), isWrite);
+    this.hasAnswered = true;
     const open = stack.move();
     return { text, [Symbol.dispose]: () => open.dispose() };
   }

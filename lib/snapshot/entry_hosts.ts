@@ -1,0 +1,10 @@
+/** Reads the hosts of a ServiceEntry. */
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
+import { bareHost } from "../model/full_host.ts";
+import type { Resource } from "../model/resource.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
+
+/** Returns each once, in lower case. There are none if the entry cannot be decoded. */
+export const hostsOfEntry: (resource: Resource) => readonly string[] = cachedByIdentity(
+  (resource: Resource) => [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))],
+);

@@ -1,0 +1,110 @@
+/** Every subset that a served route uses has endpoints, while an edit is blocked or deferred. */
+import { assertEquals } from "@std/assert";
+import { World } from "./world.ts";
+
+/** `versions` maps the last byte of each address to its version. The split uses them all. */
+function split(versions, { host = "pos", port = 80, name = "shop/pos", routed = undefined } = {}) {
+  const hosts = [`${host}.example.org`];
+  const endpoints = Object.entries(versions)
+    .map(([byte, version]) => ({ address: `10.200.0.${byte}`, labels: { version } }));
+  const ports = [{ number: port, targetPort: 80, name: "http", protocol: "HTTP" }];
+  const used = routed ?? [...new Set(Object.values(versions))].sort();
+  const subsets = used.map((version) => ({ name: version, labels: { version } }));
+  const route = used.map((subset) => ({ destination: { host: hosts[0], subset }, weight: 50 }));
+  return [
+    { kind: "ServiceEntry", name, spec: { hosts, ports, resolution: "STATIC", endpoints } },
+    { kind: "DestinationRule", name, spec: { host: hosts[0], subsets } },
+    { kind: "VirtualService", name, spec: { hosts, http: [{ route }] } },
+  ];
+}
+
+/** Returns the port, the routed subsets and the endpoints of the host `pos`. */
+async function served({ receiver }) {
+  const all = await receiver.objects();
+  const specOf = (kind) =>
+    all.find((one) => one.kind === kind && one.spec.hosts[0] === "pos.example.org")?.spec;
+  const entry = specOf("ServiceEntry");
+  if (entry === undefined) return "nothing";
+  const id = entry.workloadSelector?.labels["pinnace-entry"];
+  const selected = all.map(({ spec }) => spec).filter((one) =>
+    id && one.labels?.["pinnace-entry"] === id
+  );
+  const endpoints = (entry.endpoints ?? selected)
+    .map(({ address, labels }) => `${address.at(-1)}=${labels.version}`);
+  const subsets = specOf("VirtualService")?.http[0].route.map((one) => one.destination.subset);
+  return `${entry.ports[0].number} ${subsets}: ${endpoints.sort().join(" ")}`;
+}
+
+const BEFORE = { 1: "v1", 2: "v2" };
+const TAKEN = { host: "taken" };
+
+const BLOCKED_EDITS = {
+  "ends a version": [split({ 3: "v1" }, TAKEN), "2=v2 3=v1"],
+  "relabels one endpoint and removes the other": [split({ 1: "v2" }, TAKEN), "1=v1 2=v2"],
+  "relabels one endpoint and replaces it": [split({ 1: "v2", 3: "v1" }, TAKEN), "1=v2 3=v1"],
+  "has no endpoints": [split({}, { ...TAKEN, routed: ["v1"] }), "1=v1 2=v2"],
+};
+
+for (
+  const [kind, mode] of [["single", "separate"], ["replica", "separate"], ["replica", "merge"]]
+) {
+  for (const [title, [edit, endpoints]] of Object.entries(BLOCKED_EDITS)) {
+    Deno.test(`${kind} receiver, ${mode}: a split keeps working if a blocked edit ${title}`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", port: 81 }));
+      const site = await world.connect("a", split(BEFORE));
+      await world.publish(site, edit);
+      assertEquals(await served(world), `80 v1,v2: ${endpoints}`);
+      const { staleEndpoints = false } = site.blocks.get("ServiceEntry shop/pos");
+      if (edit[0].spec.endpoints.length > 0) assertEquals(staleEndpoints, endpoints.includes("2="));
+      await world.publish(site, split({ 4: "v3" }));
+      assertEquals(await served(world), "80 v3: 4=v3");
+    });
+  }
+}
+
+/** Each has the edit, what is served during the recovery, and what after it if that differs. */
+const AFTER_OUTAGE = {
+  "a new subset waits": [split({ 3: "v3" }), "80 v1,v2: 1=v1 2=v2 3=v3", "80 v3: 3=v3"],
+  "a new subset waits despite a rename": [
+    split({ ...BEFORE, 3: "v3" }, { name: "shop/till" }),
+    "80 v1,v2: 1=v1 2=v2 3=v3",
+    "80 v1,v2,v3: 1=v1 2=v2 3=v3",
+  ],
+  "an ended subset keeps its endpoints": [split({ 1: "v1" }), "80 v1: 1=v1 2=v2", "80 v1: 1=v1"],
+  "a new port waits": [split(BEFORE, { port: 81 }), "80 v1,v2: 1=v1 2=v2", "81 v1,v2: 1=v1 2=v2"],
+  "endpoints do not wait": [split({ 3: "v1", 2: "v2" }), "80 v1,v2: 2=v2 3=v1"],
+  "a removal does not wait": [[], "nothing"],
+};
+
+const OTHERS = ["x", "y", "z"].flatMap((host) => split(BEFORE, { host, name: `shop/${host}` }));
+
+async function editDuringOutage(world, before, after) {
+  await world.receiver.start();
+  const site = await world.connect("a", [...OTHERS, ...before]);
+  site.leave();
+  await world.time.sleep(1000);
+  const { send } = world.cluster;
+  world.cluster.send = () => Promise.reject(new Deno.errors.ConnectionRefused("refused"));
+  await world.time.sleep(15_000);
+  world.cluster.send = send;
+  await world.time.sleep(20_000);
+  await world.connect("a", [...OTHERS, ...after]);
+}
+
+for (const [title, [edit, during, after = during]] of Object.entries(AFTER_OUTAGE)) {
+  Deno.test(`replica after an outage: ${title}`, async () => {
+    await using world = new World("replica", "merge");
+    await editDuringOutage(world, split(BEFORE), edit);
+    assertEquals(await served(world), during);
+    await world.time.sleep(60_000);
+    assertEquals(await served(world), after);
+  });
+}
+
+Deno.test("replica after an outage: a new service gets its split at once", async () => {
+  await using world = new World("replica", "merge");
+  await editDuringOutage(world, [], split(BEFORE));
+  assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+});
