@@ -38,7 +38,7 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
     after: change.desired && referencesOfResource(change.kind, change.desired),
   })));
   const blocked = dependences.block(({ cause }) => cause);
-  const subsets = new KeptSubsets(blocked);
+  const subsets = new KeptSubsets(blocked.keys());
   for (const [change, cause] of blocked) {
     const { kind, name, delivered } = change;
     const newest = dependences.newestOf(change);

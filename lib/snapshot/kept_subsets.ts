@@ -3,7 +3,6 @@
  * old split is served, those endpoints must stay, or its requests would have no backend.
  */
 import { Multimap } from "../base/indexes/multimap.ts";
-import type { BlockCause } from "../model/blocks.ts";
 import { type ObjectChange, removed } from "./dependence.ts";
 import { hostsOfSubsets, type Labelled, labelPairsOf } from "./references.ts";
 
@@ -13,17 +12,14 @@ export class KeptSubsets {
   /** The hosts with a subset that a blocked route would stop using. */
   readonly #routed = new Set<string>();
 
-  constructor(blocked: Iterable<readonly [ObjectChange, BlockCause]>) {
-    for (const [change, { code }] of blocked) {
+  constructor(blocked: Iterable<ObjectChange>) {
+    for (const change of blocked) {
       for (const reference of change.before?.uses ?? []) {
         if (!reference.startsWith("endpoint ")) continue;
         const [, host = "", label = ""] = reference.split(" ");
         this.#labels.add(host, label);
       }
       for (const host of hostsOfSubsets(removed(change, "uses"))) this.#routed.add(host);
-      if (code !== "deferred") continue;
-      // The end of a subset is deferred because clients may still have the route to it.
-      for (const host of hostsOfSubsets(removed(change, "roles"))) this.#routed.add(host);
     }
   }
 

@@ -114,9 +114,13 @@ export function labelPairsOf({ labels = {} }: Labelled): string[] {
   return Object.entries(labels).map(labelPair);
 }
 
+export function subsetsAmong(references: readonly string[]): string[] {
+  return references.filter((one) => one.startsWith("subset "));
+}
+
 /** Returns the host of each subset among these references. */
 export function hostsOfSubsets(references: readonly string[]): string[] {
-  return references.filter((one) => one.startsWith("subset ")).map((one) => one.split(" ")[1]!);
+  return subsetsAmong(references).map((one) => one.split(" ")[1]!);
 }
 
 function* routeNeeds(

@@ -242,8 +242,10 @@ export class FileStore implements SnapshotStore, WatchedStore {
 
   list(): Promise<readonly StoreEntry[]> {
     const usable = this.#entries.filter((one) => !one.bases || this.#basesOf(one).length > 0);
+    // A snapshot is saved again when only its origins change.
+    const distinct = usable.filter(({ id }, at) => id !== usable[at + 1]?.id);
     return Promise.resolve(
-      usable.reverse().map(({ id, savedAt, sequence, resources }) => ({
+      distinct.reverse().map(({ id, savedAt, sequence, resources }) => ({
         id,
         savedAt,
         sequence,

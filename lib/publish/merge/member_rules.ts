@@ -62,7 +62,8 @@ export class MemberRules {
     const aside: string[] = [];
     const blocked: BlockedRule[] = [];
     for (const resource of this.#owners.isMember(source) ? sent : []) {
-      const verdict = this.judge({ source, resource });
+      const splitHosts = hostsOfSubsets(referencesOfResource(this.kind, resource).needs);
+      const verdict = this.judge({ source, resource }, splitHosts);
       if (verdict.is !== "own") aside.push(resource.name);
       if (verdict.is === "blocked") blocked.push({ ...verdict, kind: this.kind, source, resource });
     }
@@ -71,10 +72,13 @@ export class MemberRules {
     return aside.length === 0 ? sent : sent.patch([], aside);
   }
 
-  judge({ source, resource }: Claim): RuleVerdict<MergeSource> {
+  /**
+   * `splitHosts` are those whose subsets the rule uses. A prediction leaves them out, because a new
+   * split must wait for its entry instead of entering the union with a conflict of its own.
+   */
+  judge({ source, resource }: Claim, splitHosts: readonly string[] = []): RuleVerdict<MergeSource> {
     if (!this.#owners.isMember(source)) return { is: "own" };
     const { hosts } = this.#summarize(resource);
-    const splitHosts = hostsOfSubsets(referencesOfResource(this.kind, resource).needs);
     return judgeRule(
       hosts,
       (host) => this.#owners.ownerFor(source, host, splitHosts.includes(host)),

@@ -5,7 +5,7 @@ import type { NamespaceRecord } from "../../plugin/sink_host.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
-import { RecoveryDelays } from "./recovery.ts";
+import { RecoveryDelays } from "./recovery_delays.ts";
 import { OwnerScopes } from "./scopes.ts";
 import { type Outcome, type Review, Steps, type StepsInput } from "./steps.ts";
 import { Writer } from "./writer.ts";
@@ -114,7 +114,7 @@ export class Reconciler<State extends DesiredState> {
       const { plan, workloads } = planned;
       this.#scopes.watchServices(plan.hosts, this.#planner.clusterDomain);
       const review = this.#options.review(plan, state);
-      const delayOf = this.#delaysIn(plan);
+      const delayOf = this.#delaysIn(plan, state);
       const steps = new Steps({
         plan,
         workloads,
@@ -149,11 +149,10 @@ export class Reconciler<State extends DesiredState> {
   }
 
   /** Returns undefined unless the cluster is recovering from an outage. */
-  #delaysIn({ hosts }: Plan): StepsInput["delayOf"] {
-    const { recovery, clock, resources } = this.#options.cluster;
+  #delaysIn(plan: Plan, { collections }: State): StepsInput["delayOf"] {
+    const { recovery, clock } = this.#options.cluster;
     if (recovery === undefined || clock.now() >= recovery.end) return undefined;
-    const start = resources.client.serverTime - (clock.now() - recovery.start);
-    this.#delays.follow(hosts, start);
+    this.#delays.follow(plan, collections);
     return (change) => this.#delays.causeOf(change);
   }
 

@@ -20,7 +20,7 @@ import { Dependences } from "../../snapshot/dependence.ts";
 import { KeptSubsets } from "../../snapshot/kept_subsets.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { ObjectIndex } from "./object_index.ts";
-import { findRetained } from "./workloads/retained.ts";
+import { entriesSelecting, findRetained } from "./workloads/retained.ts";
 import type { Departure } from "./departure.ts";
 
 /** The decision on what a plan would remove. */
@@ -204,7 +204,7 @@ export class Steps {
     if (this.#input.workloads === undefined) return [];
     const { steps, objects } = this.#input.workloads;
     const retained = new Set(
-      findRetained(steps, this.#subsets, objects).filter(({ parent }) => this.#mayRetain(parent!)),
+      findRetained(steps, this.#subsets, objects).filter((step) => this.#mayRetain(step)),
     );
     if (retained.size === 0) return steps;
     const stale = new Set(retained.values().map(({ parent }) => parent));
@@ -215,14 +215,20 @@ export class Steps {
     return steps.filter((step) => !retained.has(step));
   }
 
-  /** Whether an entry may keep endpoints that its newest version lacks. */
-  #mayRetain(name: string): boolean {
+  /** Whether the entry of a WorkloadEntry may keep endpoints that its newest version lacks. */
+  #mayRetain({ parent, live }: Step): boolean {
     const { plan, workloads } = this.#input;
-    const key = keyOf({ kind: SERVICE_ENTRY, name });
-    const newest = this.#newest.get(key);
-    const resource = newest?.resource ?? workloads?.desired.get(SERVICE_ENTRY)?.get(name);
-    if (resource === undefined || isOfRegistry(resource)) return false;
-    return !newest?.hasRefusedEndpoints && !plan.frozen?.has(key);
+    const { desired, objects } = workloads!;
+    // After a rename, an entry of another name selects it.
+    const names = [parent!, ...entriesSelecting(live!, objects).map(({ name }) => name)];
+    for (const name of names) {
+      const key = keyOf({ kind: SERVICE_ENTRY, name });
+      const newest = this.#newest.get(key);
+      const resource = newest?.resource ?? desired.get(SERVICE_ENTRY)?.get(name);
+      if (resource === undefined) continue;
+      return !isOfRegistry(resource) && !newest?.hasRefusedEndpoints && !plan.frozen?.has(key);
+    }
+    return false;
   }
 
   #removal(live: LiveObject): Step {
@@ -289,7 +295,7 @@ export class Steps {
       );
       for (const [change, cause] of apartFromHold) blocked.set(change, cause);
     }
-    this.#subsets = new KeptSubsets(blocked);
+    this.#subsets = new KeptSubsets(blocked.keys());
     const visited = new Set<string>();
     const waiting = new Set(
       blocked.keys().flatMap((one) => dependences.dependentsOf(one, visited)),
@@ -312,7 +318,8 @@ export class Steps {
       this.#newest.set(keyOf(change), newest);
       const isStale = this.#updateEndpoints(change, newest, cause.code);
       this.#blocked.push({ kind, name, ...cause, ...(isStale && { staleEndpoints: true }) });
-      if (!resource && !change.cause && cause.code !== "slow") deferred.push(change);
+      const needsFix = cause.code !== "slow" && cause.code !== "deferred";
+      if (!resource && !change.cause && needsFix) deferred.push(change);
     }
     for (const one of removalDeferred(deferred, "a change that it depends on is blocked")) {
       this.#problems.add(one);

@@ -3,11 +3,19 @@ import { assertEquals } from "@std/assert";
 import { World } from "./world.ts";
 
 /** `versions` maps the last byte of each address to its version. The split uses them all. */
-function split(versions, { host = "pos", port = 80, name = "shop/pos", routed = undefined } = {}) {
+function split(
+  versions,
+  { host = "pos", ports: numbers = [80], name = "shop/pos", routed = undefined } = {},
+) {
   const hosts = [`${host}.example.org`];
   const endpoints = Object.entries(versions)
     .map(([byte, version]) => ({ address: `10.200.0.${byte}`, labels: { version } }));
-  const ports = [{ number: port, targetPort: 80, name: "http", protocol: "HTTP" }];
+  const ports = numbers.map((number) => ({
+    number,
+    targetPort: 80,
+    name: `http-${number}`,
+    protocol: "HTTP",
+  }));
   const used = routed ?? [...new Set(Object.values(versions))].sort();
   const subsets = used.map((version) => ({ name: version, labels: { version } }));
   const route = used.map((subset) => ({ destination: { host: hosts[0], subset }, weight: 50 }));
@@ -32,7 +40,7 @@ async function served({ receiver }) {
   const endpoints = (entry.endpoints ?? selected)
     .map(({ address, labels }) => `${address.at(-1)}=${labels.version}`);
   const subsets = specOf("VirtualService")?.http[0].route.map((one) => one.destination.subset);
-  return `${entry.ports[0].number} ${subsets}: ${endpoints.sort().join(" ")}`;
+  return `${entry.ports.map(({ number }) => number)} ${subsets}: ${endpoints.sort().join(" ")}`;
 }
 
 const BEFORE = { 1: "v1", 2: "v2" };
@@ -52,7 +60,7 @@ for (
     Deno.test(`${kind} receiver, ${mode}: a split keeps working if a blocked edit ${title}`, async () => {
       await using world = new World(kind, mode);
       await world.receiver.start();
-      await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", port: 81 }));
+      await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] }));
       const site = await world.connect("a", split(BEFORE));
       await world.publish(site, edit);
       assertEquals(await served(world), `80 v1,v2: ${endpoints}`);
@@ -66,14 +74,23 @@ for (
 
 /** Each has the edit, what is served during the recovery, and what after it if that differs. */
 const AFTER_OUTAGE = {
-  "a new subset waits": [split({ 3: "v3" }), "80 v1,v2: 1=v1 2=v2 3=v3", "80 v3: 3=v3"],
-  "a new subset waits despite a rename": [
-    split({ ...BEFORE, 3: "v3" }, { name: "shop/till" }),
+  "a further subset waits": [
+    split({ ...BEFORE, 3: "v3" }),
     "80 v1,v2: 1=v1 2=v2 3=v3",
     "80 v1,v2,v3: 1=v1 2=v2 3=v3",
   ],
-  "an ended subset keeps its endpoints": [split({ 1: "v1" }), "80 v1: 1=v1 2=v2", "80 v1: 1=v1"],
-  "a new port waits": [split(BEFORE, { port: 81 }), "80 v1,v2: 1=v1 2=v2", "81 v1,v2: 1=v1 2=v2"],
+  "a further port waits": [
+    split({ 3: "v1", 2: "v2" }, { ports: [80, 81] }),
+    "80 v1,v2: 2=v2 3=v1",
+    "80,81 v1,v2: 2=v2 3=v1",
+  ],
+  "a further port with another split does not wait": [
+    split({ 1: "v1" }, { ports: [80, 81] }),
+    "80,81 v1: 1=v1",
+  ],
+  "a replaced version does not wait": [split({ 3: "v3" }), "80 v3: 3=v3"],
+  "an ended version does not wait": [split({ 1: "v1" }), "80 v1: 1=v1"],
+  "a replaced port does not wait": [split(BEFORE, { ports: [81] }), "81 v1,v2: 1=v1 2=v2"],
   "endpoints do not wait": [split({ 3: "v1", 2: "v2" }), "80 v1,v2: 2=v2 3=v1"],
   "a removal does not wait": [[], "nothing"],
 };
@@ -107,4 +124,30 @@ Deno.test("replica after an outage: a new service gets its split at once", async
   await using world = new World("replica", "merge");
   await editDuringOutage(world, [], split(BEFORE));
   assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+});
+
+Deno.test("replica after an outage: a subset that had no traffic gets it at once", async () => {
+  await using world = new World("replica", "merge");
+  await editDuringOutage(world, split(BEFORE).with(2, split({ 1: "v1" })[2]), split(BEFORE));
+  assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+});
+
+Deno.test("replica: a renamed service keeps the endpoints of a route that cannot be replaced", async () => {
+  await using world = new World("replica", "merge");
+  await world.receiver.start();
+  const site = await world.connect("a", split(BEFORE));
+  world.receiver.refusing = "VirtualService";
+  await world.publish(site, split({ 3: "v1" }, { name: "shop/till" }));
+  await world.time.sleep(5000);
+  assertEquals(await served(world), "80 v1,v2: 2=v2 3=v1");
+});
+
+Deno.test("single receiver: a blocked split stays out when the owner moves to its namespace", async () => {
+  await using world = new World("single");
+  await world.receiver.start();
+  const plain = (name) => split({ 1: "v1" }, { name }).slice(0, 1);
+  const owner = await world.connect("a", plain("depot/a"));
+  await world.connect("b", split({ 2: "v2" }));
+  await world.publish(owner, plain("shop/a"));
+  assertEquals(await served(world), "80 undefined: 1=v1");
 });

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { Outages, RecoveryDelays } from "../../../lib/sinks/kubernetes/recovery.ts";
+import { Outages } from "../../../lib/sinks/kubernetes/recovery.ts";
+import { RecoveryDelays } from "../../../lib/sinks/kubernetes/recovery_delays.ts";
 import { entry, indexOf, planOf, stored } from "./objects.ts";
 
 Deno.test("recovery: it follows an outage of any length, and no other connection", () => {
@@ -22,13 +23,16 @@ Deno.test("recovery: one ends within five minutes on a link that keeps failing",
   assertEquals(seconds, [60, 60, 60, 60, 60, 60, 60, 20, 60]);
 });
 
-Deno.test("recovery: a move to another namespace waits, and a rename does not", () => {
-  const live = [stored(entry("shop/a"))];
-  const codeOf = (name) => {
-    const { hosts, writes } = planOf([entry(name, { hosts: ["a.example.org"] })], live);
+Deno.test("recovery: only a working service waits to move to another namespace", () => {
+  const codeOf = (name, servedSpec = {}) => {
+    const live = [stored(entry("shop/a", servedSpec))];
+    const plan = planOf([entry(name, { hosts: ["a.example.org"] })], live);
     const delays = new RecoveryDelays(indexOf(live), "edge");
-    delays.follow(hosts, Date.parse("2026-01-02"));
-    return delays.causeOf(writes[0])?.code;
+    delays.follow(plan, new Map());
+    return delays.causeOf(plan.writes[0])?.code;
   };
-  assertEquals([codeOf("depot/a"), codeOf("shop/b")], ["deferred", undefined]);
+  assertEquals(codeOf("depot/a"), "deferred");
+  assertEquals(codeOf("shop/b"), undefined);
+  assertEquals(codeOf("depot/a", { endpoints: [] }), undefined);
+  assertEquals(codeOf("depot/a", { resolution: "DNS" }), undefined);
 });

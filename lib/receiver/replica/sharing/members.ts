@@ -1,9 +1,10 @@
 /** Finds the generated WorkloadEntries of shared entries, and the reverse. Does no I/O. */
 import { namespaceOf } from "../../../model/resource.ts";
-import { selectorKey, WITHDRAWN, workloadsKey } from "../../../sinks/kubernetes/index_keys.ts";
+import { WITHDRAWN, workloadsKey } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { isGone, type LiveObject, parentOf } from "../../../sinks/kubernetes/objects.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
+import { entriesSelecting } from "../../../sinks/kubernetes/workloads/retained.ts";
 import { sharedIdOf } from "./definition.ts";
 
 /** Yields the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
@@ -40,12 +41,8 @@ export function belongsTo(workload: LiveObject, entry: LiveObject): boolean {
 }
 
 /** Returns the shared entries that a WorkloadEntry serves. There are two during a rename. */
-export function entriesOf(
-  objects: ObjectIndex,
-  { name, selectedAs = "" }: LiveObject,
-): LiveObject[] {
-  const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
-  return [...objects.find(key)].filter(sharedIdOf);
+export function entriesOf(objects: ObjectIndex, workload: LiveObject): LiveObject[] {
+  return entriesSelecting(workload, objects).filter(sharedIdOf);
 }
 
 /** Returns the shared entries that have one of these hosts. */

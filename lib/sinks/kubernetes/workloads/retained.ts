@@ -18,13 +18,23 @@ export function findRetained<Change extends ClusterChange>(
   if (subsets.isEmpty) return [];
   return [...Map.groupBy(changes, selectionOf)].flatMap(([key, group]) => {
     const sample = group.find(({ live }) => live)?.live;
-    const labels = sample ? subsets.labelsFor(hostsServedBy(sample, objects)) : [];
+    const entries = sample ? entriesSelecting(sample, objects) : [];
+    const labels = subsets.labelsFor(entries.flatMap(({ hosts }) => hosts));
     if (labels.length === 0) return [];
     const changed = new Set(group.map(({ name }) => name));
     const unchanged = [...objects.find(key)]
       .filter((one) => one.owner === sample!.owner && !isGone(one) && !changed.has(one.name));
     return retainedIn(group, unchanged.map(endpointOf), labels);
   });
+}
+
+/** Returns the entries that select a generated WorkloadEntry, or would if it were not withdrawn. */
+export function entriesSelecting(
+  { name, selectedAs = "" }: LiveObject,
+  objects: ObjectIndex,
+): LiveObject[] {
+  const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
+  return [...objects.find(key)];
 }
 
 /** An endpoint that keeps its old label lacks its new one, so the search repeats. */
@@ -49,11 +59,6 @@ function retainedIn<Change extends ClusterChange>(
 function selectionOf({ name, live, resource }: ClusterChange): string {
   const { selectedAs = "" } = live ?? summarizeDesired(resource!);
   return workloadsKey(namespaceOf(name), selectedAs);
-}
-
-function hostsServedBy({ name, selectedAs = "" }: LiveObject, objects: ObjectIndex): string[] {
-  const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
-  return [...objects.find(key)].flatMap(({ hosts }) => hosts);
 }
 
 function endpointOf({ spec }: LiveObject): Labelled {
