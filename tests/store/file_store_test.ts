@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { disk, type FileSystem } from "../../lib/store/file_system.ts";
 import { FileStore, type FileStoreOptions } from "../../lib/store/file_store.ts";
 import { StoreError } from "../../lib/store/store.ts";
+import { NO_ORIGINS, sourceOf } from "../../lib/snapshot/snapshot.ts";
 import { cpuTime } from "../cpu_time.ts";
 import { fullTest } from "../scale.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
@@ -339,4 +340,18 @@ Deno.test("file store: prunes history to fit the next snapshot on a full disk", 
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("file store: saves new origins of a snapshot, and lists it once", async () => {
+  const files = new SimulatedDisk();
+  await using store = await open(files);
+  const save = async (source: string) => {
+    const owned = NO_ORIGINS.patch([{ name: "a/b", version: source, bytes: new Uint8Array() }], []);
+    const origins = new Map([["ServiceEntry", owned]]);
+    return (await store.save({ ...numbered(0), origins }, { signal })).written;
+  };
+  assertEquals([await save("fra"), await save("fra"), await save("ams")], [true, false, true]);
+  assertEquals((await store.list()).length, 1);
+  await using reopened = await open(files.afterKill());
+  assertEquals(sourceOf((await reopened.load())!.snapshot.origins, "ServiceEntry", "a/b"), "ams");
 });
