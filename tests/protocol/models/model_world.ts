@@ -264,6 +264,12 @@ export class World<Request> {
     const state = applied(push, peer.held, complete);
     const answer = peer.take(push, accept);
     if (!accept) {
+      if (push.content.kind === "delta" && item.epoch !== peer.epoch) {
+        // The NACKed version, which must not be sent again, includes what the client has since dropped.
+        for (const { name, version } of push.content.diff.to) {
+          if (!state.has(name)) state.set(name, version);
+        }
+      }
       this.#refusals.set(push.nonce, { version: push.version, state });
     } else if (this.#options.strict && complete && item.epoch === peer.epoch) {
       const held = collectionOf(Object.fromEntries(peer.held));
