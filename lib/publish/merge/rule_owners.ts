@@ -3,7 +3,7 @@ import { Multimap } from "../../base/indexes/multimap.ts";
 import type { MergeSource } from "./claim.ts";
 import type { EntryClaim } from "./entry_claim.ts";
 
-/** What gives way: all rules, or only the routes to subsets. */
+/** The rules of a source that give way to the owner's: all, or only its routes to subsets. */
 type Scope = "rules" | "splits";
 
 interface Link {

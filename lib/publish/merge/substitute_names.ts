@@ -16,7 +16,7 @@ import { editEntry } from "../../snapshot/endpoints.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import { contentHash } from "../../wire/hash.ts";
 
-/** Of `namespace/name`. It leaves room for the suffix in a name that Kubernetes allows. */
+/** The length of `namespace/name` that a substitute keeps, so that Kubernetes allows the result. */
 const MAX_PREFIX_LENGTH = 200;
 
 const SUFFIX = /-shared-[0-9a-f]+$/;
