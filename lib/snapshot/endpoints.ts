@@ -22,8 +22,10 @@ export interface EndpointFields {
 
 /** The fields of a ServiceEntry that are alike in a decoded message and in Istio's JSON. */
 export interface EntryFields<Endpoint extends EndpointFields = EndpointFields> {
+  readonly hosts?: readonly string[];
   readonly ports?: readonly Port[];
   readonly resolution?: unknown;
+  readonly workloadSelector?: unknown;
   readonly endpoints?: readonly Endpoint[];
 }
 
@@ -62,7 +64,8 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
     `${one.address} ${ports.map((port) => one.ports?.[port.name] ?? targetOf(port))}`;
   const listed = isOfRegistry ? fitting : withDeliveredLabels(fitting, current, placeOf);
   const wanted = new Set(listed.map(placeOf));
-  const canAdd = delivered.resolution === newest.resolution && (current.length > 0 || isOfRegistry);
+  const takesEndpoints = current.length > 0 || isOfRegistry || mayRefill(delivered, newest);
+  const canAdd = delivered.resolution === newest.resolution && takesEndpoints;
   const staying = canAdd ? listed : current.filter((one) => wanted.has(placeOf(one)));
   // A registry's lost instances are gone, and a list that would be empty is not written at all.
   const missing = isOfRegistry || staying.length === 0 ? [] : missingLabels(keptLabels, staying);
@@ -84,6 +87,16 @@ export function fitEndpoints<Endpoint extends EndpointFields>(
   const singles = added.slice(0, Math.min(room, MAX_SINGLE_TRIES));
   const choices = canAdd ? [most, kept, ...singles.map((one) => [...kept, one])] : [kept];
   return { choices: choices.filter((list) => mayEmpty || list.length > 0), kept, hasRetained };
+}
+
+/**
+ * Whether an entry without endpoints may get some. With a selector or another resolution, it has its
+ * backends elsewhere. After a change of hosts, the endpoints may be those of another service.
+ */
+function mayRefill(delivered: EntryFields, newest: EntryFields): boolean {
+  const { resolution, workloadSelector, hosts = [] } = delivered;
+  if (resolution !== "STATIC" || workloadSelector) return false;
+  return hosts.every((host) => newest.hosts?.includes(host));
 }
 
 export interface UpdatedEntry {

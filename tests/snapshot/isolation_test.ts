@@ -101,6 +101,17 @@ for (const [title, [blocked, other]] of Object.entries({ ...WAITS, ...PASSES }))
   });
 }
 
+Deno.test("endpoints: an empty kept service gets some only if it has no other backends", () => {
+  const fitted = (fields) => {
+    const entry = { hosts: ["h"], ports: [{ name: "http", number: 80 }], ...fields };
+    const newest = { ...entry, workloadSelector: undefined, endpoints: [{ address: "a" }] };
+    return fitEndpoints(entry, newest, {}).choices[0];
+  };
+  assertEquals(fitted({ resolution: "STATIC" }), [{ address: "a" }]);
+  assertEquals(fitted({ resolution: "STATIC", workloadSelector: { labels: {} } }), undefined);
+  assertEquals(fitted({ resolution: "DNS" }), undefined);
+});
+
 Deno.test("endpoints: a kept service gets only those that can be its own", () => {
   const spec = (addresses, more) => ({
     hosts: ["h"],

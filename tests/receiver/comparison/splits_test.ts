@@ -70,6 +70,23 @@ for (
       assertEquals(await served(world), "80 v3: 4=v3");
     });
   }
+
+  Deno.test(`${kind} receiver, ${mode}: an emptied service gets endpoints while its edit is blocked`, async () => {
+    await using world = new World(kind, mode);
+    await world.receiver.start();
+    await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] }));
+    const other = split({ 8: "v1" }, { host: "other", name: "shop/other" });
+    const site = await world.connect("a", [...other, ...split({ 1: "v1" })]);
+    await world.publish(site, [...other, ...split({}, { routed: ["v1"] })]);
+    assertEquals(await served(world), "80 v1: ");
+    await world.publish(site, [...other, ...split({ 2: "v1" }, TAKEN)]);
+    assertEquals(await served(world), "80 v1: ", "these endpoints are for another host");
+    const [entry, ...rules] = split({ 3: "v1" });
+    const spec = { ...entry.spec, hosts: ["pos.example.org", "taken.example.org"] };
+    await world.publish(site, [...other, { ...entry, spec }, ...rules]);
+    assertEquals(site.blocks.get("ServiceEntry shop/pos").code, "conflict");
+    assertEquals(await served(world), "80 v1: 3=v1");
+  });
 }
 
 /** Each has the edit, what is served during the recovery, and what after it if that differs. */

@@ -97,7 +97,7 @@ export class SiteWorkloads {
     const spec = JSON.parse(current.spec);
     const ports = configuredPorts(selected) ?? spec.ports;
     const endpoints = selected.map((one) => JSON.parse(one.spec));
-    const delivered = { ports, endpoints, resolution: spec.resolution };
+    const delivered = { hosts: spec.hosts, ports, endpoints, resolution: spec.resolution };
     const { choices: [best], kept } = fitEndpoints(
       delivered,
       decoded.entry,
