@@ -442,7 +442,7 @@ export class Daemon implements AsyncDisposable {
   }
 
   #listedSnapshot(): Snapshot | undefined {
-    const published = this.#cache.current?.snapshot;
+    const published = this.#publisher.newest;
     return published && this.#sources.backend.listed(published);
   }
 

@@ -88,7 +88,7 @@ export class Intake {
       merge,
       blockedEntry: (source, name) => this.sources.sources.blockedEntry(source, name),
       sinkBlocks: hooks.sinkBlocks,
-      sourceOf: (kind, name) => sourceOf(shared.cache.current?.snapshot.origins, kind, name),
+      sourceOf: (kind, name) => sourceOf(publisher.newest?.origins, kind, name),
       waiting: (source) => [
         ...this.sources.tunnelling?.routes.blocksOf(source) ?? [],
         ...this.sources.sources.heldObjects(source),

@@ -64,7 +64,6 @@ export class Publisher implements AsyncDisposable {
   readonly #local: LocalConfigState;
   /** The changes since the last publication. */
   #pending: PendingChange | undefined;
-  /** The published snapshot, with the current origins. */
   #newest: Snapshot | undefined;
   readonly #createdAt: number;
   #publishedAt = 0;
@@ -145,6 +144,11 @@ export class Publisher implements AsyncDisposable {
     if (!load.usable || load.settings === undefined || this.#closed) return;
     yield* this.#local.takeInSlices(load, options);
     this.#start();
+  }
+
+  /** The published snapshot with the current origins, which can change without a publication. */
+  get newest(): Snapshot | undefined {
+    return this.#newest;
   }
 
   /** The value of `push.guard` in the newest settings. Before there are any, nothing is held. */

@@ -28,7 +28,9 @@ export class ReplicaListing {
     }
     this.#sets = sets;
     const { collections, origins } = this.#merger;
-    if (this.#last?.published !== published || this.#last.listed.collections !== collections) {
+    const listed = this.#last?.listed;
+    const hasChanged = listed?.collections !== collections || listed.origins !== origins;
+    if (this.#last?.published !== published || hasChanged) {
       this.#last = {
         published,
         listed: { ...published, collections, ...(origins && { origins }) },

@@ -32,6 +32,22 @@ for (const kind of ["single", "replica"] as const) {
     });
   }
 
+  Deno.test(`${kind} receiver: the API names the source that takes over an equal object`, async () => {
+    await using world = new World(kind);
+    await world.receiver.start();
+    const source = async () => {
+      await world.time.sleep(15_000);
+      const listing = await world.receiver.process.admin("GET", "/api/v1/resources");
+      const lines = listing.trim().split("\n").map((line) => JSON.parse(line));
+      return lines.find(({ name }) => name === "shop/pos").source;
+    };
+    const a = await world.connect("a", [...many(2), service("pos")]);
+    await world.connect("b", [service("pos")]);
+    assertEquals(await source(), "a");
+    await world.publish(a, many(2));
+    assertEquals(await source(), "b");
+  });
+
   Deno.test(`${kind} receiver: two sources swap hosts only if one gives up its host first`, async () => {
     await using world = new World(kind);
     await world.receiver.start();
