@@ -170,7 +170,8 @@ export class BlockedChanges {
 
 /**
  * A contested object that has no served version enters the set, where it takes over as soon as its
- * rival goes. It still keeps the changes that depend on it waiting.
+ * rival goes. It still keeps the changes that depend on it waiting. One that depends on a change
+ * outside the set stays out too, or it would take over without that change.
  */
 function judge(
   stored: Collections,
@@ -201,9 +202,20 @@ function judge(
     changes.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
   const admission = changes.length === 0 ? undefined : restrict?.(stored, changes);
-  const isolated = isolate(admission ? changes.map((one) => withRefusal(one, admission)) : changes);
-  for (const key of entering) if (!admission?.refused.has(key)) isolated.delete(key);
+  const judged = admission ? changes.map((one) => withRefusal(one, admission)) : changes;
+  const isolated = isolate(judged);
+  if (entering.length === 0) return isolated;
+  const contested = [...entering, ...unserved.keys()].filter((key) => !admission?.refused.has(key));
+  const outside = isolate(withoutCauses(judged, new Set(contested)));
+  for (const key of entering) if (!outside.has(key)) isolated.delete(key);
   return isolated;
+}
+
+function withoutCauses(
+  changes: readonly ResourceChange[],
+  keys: ReadonlySet<string>,
+): ResourceChange[] {
+  return changes.map((one) => keys.has(keyOf(one)) ? { ...one, cause: undefined } : one);
 }
 
 function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean {

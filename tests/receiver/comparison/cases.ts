@@ -44,6 +44,26 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     events: [...AGREES_AND_DISCONNECTS, { do: "reconnect", site: "b" }],
     expected: { ports: [9900], endpoints: ["a1", "b1"] },
   },
+  "a rule whose name becomes free still waits for the edit that adds its host": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "b", host: "new", rule: 2 },
+      { do: "join", site: "a", host: "new" },
+      { do: "edit", site: "b", host: "pos" },
+      { do: "join", site: "c", rule: 1 },
+      { do: "edit", site: "c", rule: 0 },
+    ],
+    expected: { owners: [], rules: [] },
+  },
+  "a site is told of the rule of a host that it cannot join": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "pos-a" },
+      { do: "join", site: "b", host: "new", port: 9900, rule: 1 },
+      { do: "edit", site: "b", host: "pos" },
+    ],
+    expected: { endpoints: ["a1"], rules: [] },
+  },
   "withdrawal settles when all sites are disconnected and most fail": {
     mode: "withdraw",
     events: [

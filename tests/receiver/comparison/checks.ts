@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Event, type Host, HOSTS, type SiteName, type Sites } from "./events.ts";
-import type { Hosts, View } from "./view.ts";
+import { type Hosts, isRuleFor, type View } from "./view.ts";
 
 export type ReceiverName = "single" | "replica";
 export type Views = Readonly<Record<ReceiverName, View>>;
@@ -100,8 +100,11 @@ export function differsByPolicy(before: Views, now: Views, sites: Sites): boolea
       ...new Set([owner, ...servingSites(before.replica.hosts, host), ...wasWithdrawn]),
     ]
       .filter((site) => site === owner || sites.get(site)?.sent?.endpoints.length);
+    // The endpoints of an owner that was empty count on a replica, but are not yet served.
+    const isRefilled = wanted.endpoints.length > 0 && !wanted.isFailing &&
+      !servingSites(now.single.hosts, host).includes(owner);
     const isWithdrawn = (site: SiteName) =>
-      site !== owner && !servingSites(now.single.hosts, host).includes(site) &&
+      site !== owner && (isRefilled || !servingSites(now.single.hosts, host).includes(site)) &&
       (!sites.get(site)!.isConnected || sites.get(site)!.sent!.isFailing);
     const agrees = (site: SiteName) => {
       const { isConnected, sent } = sites.get(site)!;
@@ -130,11 +133,11 @@ export function differsByKnowledge(before: Views, now: Views, sites: Sites): boo
     const [owner] = now.single.hosts[host].owners;
     const isAway = (site: SiteName) => !sites.get(site)!.isConnected;
     if (owner === undefined && oldOwner === undefined) {
-      // The rule of a host that nobody serves has passed to a disconnected site.
-      const [rule] = now.single.hosts[host].rules;
-      const senders = claimantsOf(host, sites).filter((one) => sites.get(one)!.sent!.rule === rule);
-      const isMissing = rule !== undefined && !now.replica.hosts[host].rules.includes(rule);
-      return isMissing && senders.length > 0 && senders.every(isAway);
+      // To a replica, the blocked edit of an empty member is a new service, whose rule does not wait.
+      return [...now.replica.holders].some(([key, site]) =>
+        isRuleFor(key, host) && sites.get(site)?.sent?.endpoints.length === 0 &&
+        now.single.blocked.includes(`${site}: ${key} conflict`)
+      );
     }
     if (hasUnstoredChange(before, now, host, sites)) return true;
     if (owner === oldOwner) return false;
@@ -154,6 +157,32 @@ export function differsByKnowledge(before: Views, now: Views, sites: Sites): boo
     if (oldOwner !== undefined && (isNameTaken || isWaiting)) return true;
     return heirsOf(before.replica, host, sites).length === 0 && claimantsOf(host, sites).length > 1;
   });
+}
+
+/**
+ * Whether a name has become free, and the receivers have given it to different sites. A single
+ * receiver takes the next in order, and a replica the connected one that claims it first.
+ */
+export function differsByFreeName(before: Views, now: Views, sites: Sites): boolean {
+  return [...now.single.holders].some(([key, next]) => {
+    const last = before.single.holders.get(key);
+    const first = now.replica.holders.get(key);
+    if (last === undefined || last === next || first === next || first === last) return false;
+    if (!sites.get(next)!.isConnected) return true;
+    // The rules of a shared host are never free: they pass with it.
+    const host = HOSTS.find((one) => isRuleFor(key, one));
+    if (host === undefined || heirsOf(before.replica, host, sites).length > 0) return false;
+    return first !== undefined && claimantsOf(host, sites).includes(first);
+  });
+}
+
+/**
+ * Whether the site of an event has written a rule for a host before the host's owner did. The owner
+ * can create a rule of that name only after this one has gone.
+ */
+export function holdsForeignRule({ hosts, holders }: View, host: Host, event: Event): boolean {
+  if (event.do === "restart" || hosts[host].owners.includes(event.site)) return false;
+  return [...holders].some(([key, site]) => site === event.site && isRuleFor(key, host));
 }
 
 /**

@@ -9,8 +9,10 @@ import {
   checkOwnership,
   checkRestart,
   compare,
+  differsByFreeName,
   differsByKnowledge,
   differsByPolicy,
+  holdsForeignRule,
   isContested,
   isCreatedAnew,
   type ReceiverName,
@@ -30,7 +32,7 @@ import { type Cluster, Replica } from "./replica.ts";
 import type { Time } from "./simulation.ts";
 import { Single } from "./single.ts";
 import { SiteStream } from "./streams.ts";
-import { hostsOf, objectsOf, sourceOf, type View, withdrawnOf } from "./view.ts";
+import { holdersOf, hostsOf, objectsOf, sourceOf, type View, withdrawnOf } from "./view.ts";
 
 export interface Outcome {
   /** The number of events that were run. The last has caused the violations, if there are any. */
@@ -112,11 +114,9 @@ class Comparison implements AsyncDisposable {
       const { replica } = last.views;
       const settled = HOSTS.filter((host) => !isContested(replica, host, sites));
       const now = hostsOf(objects);
-      // Without merging, a rule belongs to its first sender, who cannot know of another's copy.
-      const mayLoseRule = this.#case.mode === "separate" && event.do !== "restart" &&
-        HOSTS.every((host) => !replica.hosts[host].owners.includes(event.site));
       const faults = settled.flatMap((host) => {
         const found = checkOwnership("replica", replica.hosts, now, sites, [host]);
+        const mayLoseRule = holdsForeignRule(replica, host, event);
         if (!mayLoseRule && !isCreatedAnew(replica, host, event, sites)) return found;
         return found.filter(({ check }) => check !== "replica keeps the rule");
       });
@@ -149,7 +149,8 @@ class Comparison implements AsyncDisposable {
       ...event.do === "restart" ? checkRestart(name, last.views[name], views[name]) : [],
     ]);
     const hasParted = last.hasParted || differsByPolicy(last.views, views, this.#sites) ||
-      differsByKnowledge(last.views, views, this.#sites);
+      differsByKnowledge(last.views, views, this.#sites) ||
+      differsByFreeName(last.views, views, this.#sites);
     if (!hasParted) violations.push(...compare(views));
     return { length: last.length + 1, violations, views, hasParted };
   }
@@ -231,14 +232,19 @@ class Comparison implements AsyncDisposable {
     const backEnd = this.#backEnds[name];
     const objects = await backEnd.objects();
     const { findings } = JSON.parse(await backEnd.process.admin("GET", "/api/v1/status"));
+    const holders = holdersOf(objects);
     const blocked = [...this.#streams].flatMap(([site, streams]) =>
       // Which removals wait for a block depends on what each receiver has stored of a site.
-      streams[name].blocks.listed.filter(({ waitsFor }) => waitsFor === undefined)
+      streams[name].blocks.listed
+        .filter((block) =>
+          block.waitsFor === undefined || (streams[name].has(block) && !holders.has(keyOf(block)))
+        )
         .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
     );
     return {
       hosts: hostsOf(objects),
       withdrawn: withdrawnOf(objects, findings),
+      holders,
       blocked: blocked.sort(),
       versions: objects.map((object) => `${keyOf(object)} ${object.version}`),
     };

@@ -77,6 +77,10 @@ export class SiteStream extends FakeStream {
     throw new Error(`the stream of ${this.metadata[INSTANCE_HEADER]} has ended: ${reason}`);
   }
 
+  has({ kind, name }: { kind: string; name: string }): boolean {
+    return this.#objects.some((one) => one.kind === kind && one.name === name);
+  }
+
   publish(objects: readonly IstioObject[]): void {
     this.#objects = objects;
     const changes = [...this.#known.keys()].map((collection) => this.#changeOf(collection))

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { keyOf } from "../../../lib/model/blocks.ts";
 import { UNHEALTHY_LABEL } from "../../../lib/model/shared_hosts.ts";
 import { type Host, HOSTS, type Service, type SiteName } from "./events.ts";
 import type { Json } from "./memory_api.ts";
@@ -23,6 +24,8 @@ export type Hosts = Readonly<Record<Host, HostView>>;
 /** The state of one receiver when it is quiet. */
 export interface View {
   readonly hosts: Hosts;
+  /** The site that has each object, by its key. */
+  readonly holders: ReadonlyMap<string, SiteName>;
   /** The sites that status reports as withdrawn. */
   readonly withdrawn: Readonly<Record<Host, readonly SiteName[]>>;
   /** The site, kind, name and code of each block that a connected site has been told of. */
@@ -101,6 +104,14 @@ export function hostsOf(objects: readonly ServedObject[]): Hosts {
       rules: rules.map((spec) => spec.trafficPolicy.connectionPool.tcp.maxConnections).sort(),
     };
   });
+}
+
+export function holdersOf(objects: readonly ServedObject[]): View["holders"] {
+  return new Map(objects.map((one) => [keyOf(one), siteOf(one.owner!)]));
+}
+
+export function isRuleFor(key: string, host: Host): boolean {
+  return key.startsWith("DestinationRule ") && key.endsWith(`-${host}`);
 }
 
 /** `findings` are those of the receiver's status. */
