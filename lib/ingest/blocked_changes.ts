@@ -13,6 +13,7 @@ import type {
   SourceSet,
 } from "./received.ts";
 import type { Resource } from "../model/resource.ts";
+import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { isolate, type IsolatedObject, type ResourceChange } from "../snapshot/isolation.ts";
@@ -170,8 +171,9 @@ export class BlockedChanges {
 
 /**
  * A contested object that has no served version enters the set, where it takes over as soon as its
- * rival goes. It still keeps the changes that depend on it waiting. One that depends on a change
- * outside the set stays out too, or it would take over without that change.
+ * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
+ * change outside the set stays out too, or it would take over without that change. A security policy
+ * does not, because a failover without it could open access.
  */
 function judge(
   stored: Collections,
@@ -207,7 +209,10 @@ function judge(
   if (entering.length === 0) return isolated;
   const contested = [...entering, ...unserved.keys()].filter((key) => !admission?.refused.has(key));
   const outside = isolate(withoutCauses(judged, new Set(contested)));
-  for (const key of entering) if (!outside.has(key)) isolated.delete(key);
+  for (const key of entering) {
+    const waits = outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind);
+    if (!waits && !admission?.refused.has(key)) isolated.delete(key);
+  }
   return isolated;
 }
 
