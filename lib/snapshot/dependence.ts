@@ -44,6 +44,10 @@ export class Dependences<Change extends ObjectChange> {
         this.#index.add("policy", change);
         this.#index.add(`policy ${namespaceOf(change.name)}`, change);
       }
+      if (changesSubsets(change)) {
+        const { identities } = change.after ?? change.before!;
+        for (const one of identities) this.#index.add(`subsets of ${one}`, change);
+      }
       // A new service does no harm without its rules, or with only some of its workloads.
       if (change.kind === "ServiceEntry" && change.before === undefined) continue;
       for (const one of added(change, "needs")) this.#index.add(`needs ${one}`, change);
@@ -68,6 +72,17 @@ export class Dependences<Change extends ObjectChange> {
     if (this.#index.count("policy") > MAX_COMPARED_POLICIES) {
       yield* this.#find(change, keys, visited);
     } else yield* this.#find(change, keys).filter((other) => mayShareWorkloads(other, after));
+  }
+
+  /**
+   * Also yields the rules that a refusal of an edited service could hold back: by rule 6, for a route
+   * that waits by that rule, or for lack of endpoints (`empty_subsets.ts`).
+   */
+  *possibleDependentsOf(change: Change): Generator<Change, void> {
+    yield* this.dependentsOf(change);
+    yield* this.#rulesForNewHosts(change);
+    if (change.kind !== "ServiceEntry" || change.before === undefined) return;
+    yield* this.#find(change, change.before.needs.map((one) => `subsets of ${one}`));
   }
 
   /** Returns the change that has the newest version of an object: its own, or its only successor. */
@@ -102,7 +117,7 @@ export class Dependences<Change extends ObjectChange> {
   }
 
   /** They would act on the service that has the host now. */
-  #rulesForNewHosts(change: Change, visited: Set<string>): Iterable<Change> {
+  #rulesForNewHosts(change: Change, visited?: Set<string>): Iterable<Change> {
     if (change.kind !== "ServiceEntry" || change.before === undefined) return [];
     return this.#find(change, added(change, "needs").map((one) => `takes ${one}`), visited);
   }
@@ -132,6 +147,11 @@ function without(all: readonly string[] = [], others?: readonly string[]): reado
   if (others === undefined) return all;
   const excluded = new Set(others);
   return all.filter((one) => !excluded.has(one));
+}
+
+function changesSubsets(change: ObjectChange): boolean {
+  if (change.kind !== "DestinationRule") return false;
+  return added(change, "uses").length > 0 || removed(change, "uses").length > 0;
 }
 
 function isPolicy({ kind }: ObjectName): boolean {

@@ -3,7 +3,9 @@ import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../
 import { Collection } from "./collection.ts";
 import type { Resource } from "../model/resource.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
-import { Dependences } from "./dependence.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
+import { Dependences, type ObjectChange } from "./dependence.ts";
+import { findEmptySubsets, type KeptService } from "./empty_subsets.ts";
 import { referencesOfResource } from "./references.ts";
 import { KeptSubsets } from "./kept_subsets.ts";
 import { SERVICE_ENTRY } from "./instances.ts";
@@ -20,6 +22,8 @@ export interface ResourceChange extends ObjectName {
   readonly hasRefusedEndpoints?: boolean | undefined;
 }
 
+type ReferringChange = ResourceChange & ObjectChange;
+
 export interface IsolatedObject {
   readonly block: BlockedObject;
   /** The delivered version, with the newest endpoints that fit it. */
@@ -30,14 +34,35 @@ const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 /** Returns the objects whose change is blocked or depends on a blocked one, by key. */
 export function isolate(changes: readonly ResourceChange[]): Map<string, IsolatedObject> {
-  const isolated = new Map<string, IsolatedObject>();
-  if (changes.every(({ cause }) => cause === undefined)) return isolated;
-  const dependences = new Dependences(changes.map((change) => ({
+  if (changes.every(({ cause }) => cause === undefined)) return new Map();
+  const referring = changes.map((change): ReferringChange => ({
     ...change,
     before: change.delivered && referencesOfResource(change.kind, change.delivered),
     after: change.desired && referencesOfResource(change.kind, change.desired),
-  })));
-  const blocked = dependences.block(({ cause }) => cause);
+  }));
+  const dependences = new Dependences(referring);
+  const isolated = keepBlocked(dependences, ({ cause }) => cause);
+  const passing = referring.filter((change) => !isolated.has(keyOf(change)));
+  const waiting = findEmptySubsets(passing, keptServices(isolated.values()));
+  if (waiting.size === 0) return isolated;
+  return keepBlocked(dependences, (change) => change.cause ?? waiting.get(change));
+}
+
+function* keptServices(objects: Iterable<IsolatedObject>): Generator<KeptService, void> {
+  for (const { block, served } of objects) {
+    const { kind, name, staleEndpoints: _, ...cause } = block;
+    const entry = kind === SERVICE_ENTRY && served ? decodeEntry(served)?.entry : undefined;
+    if (entry === undefined || entry.workloadSelector) continue;
+    yield { name, cause, hosts: entry.hosts, endpoints: entry.endpoints };
+  }
+}
+
+function keepBlocked(
+  dependences: Dependences<ReferringChange>,
+  causeOf: (change: ReferringChange) => BlockCause | undefined,
+): Map<string, IsolatedObject> {
+  const isolated = new Map<string, IsolatedObject>();
+  const blocked = dependences.block(causeOf);
   const subsets = new KeptSubsets(blocked.keys());
   for (const [change, cause] of blocked) {
     const { kind, name, delivered } = change;

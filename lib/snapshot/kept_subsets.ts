@@ -4,7 +4,7 @@
  */
 import { Multimap } from "../base/indexes/multimap.ts";
 import { type ObjectChange, removed } from "./dependence.ts";
-import { hostsOfSubsets, type Labelled, labelPairsOf } from "./references.ts";
+import { endpointLabelsAmong, hostsOfSubsets, type Labelled, labelPairsOf } from "./references.ts";
 
 export class KeptSubsets {
   /** By host: the labels of the subsets in blocked rules. */
@@ -14,9 +14,7 @@ export class KeptSubsets {
 
   constructor(blocked: Iterable<ObjectChange>) {
     for (const change of blocked) {
-      for (const reference of change.before?.uses ?? []) {
-        if (!reference.startsWith("endpoint ")) continue;
-        const [, host = "", label = ""] = reference.split(" ");
+      for (const { host, label } of endpointLabelsAmong(change.before?.uses ?? [])) {
         this.#labels.add(host, label);
       }
       for (const host of hostsOfSubsets(removed(change, "uses"))) this.#routed.add(host);

@@ -114,6 +114,16 @@ export function labelPairsOf({ labels = {} }: Labelled): string[] {
   return Object.entries(labels).map(labelPair);
 }
 
+/** Returns the labels by which the subsets among these references select endpoints. */
+export function endpointLabelsAmong(
+  references: readonly string[],
+): { readonly host: string; readonly label: string }[] {
+  return references.filter((one) => one.startsWith("endpoint ")).map((one) => {
+    const [, host = "", label = ""] = one.split(" ");
+    return { host, label };
+  });
+}
+
 export function subsetsAmong(references: readonly string[]): string[] {
   return references.filter((one) => one.startsWith("subset "));
 }

@@ -28,6 +28,9 @@ const RECOVERING: BlockCause = {
   remedy: `it is applied automatically within ${RECOVERY_TIME / 1000} s`,
 };
 
+/** They decide which clients reach a service, and how. */
+const REACH_FIELDS = ["resolution", "location", "addresses", "exportTo", "subjectAltNames"];
+
 /** Decides which changes of one owner wait for the end of a recovery. */
 export class RecoveryDelays {
   readonly #objects: ObjectIndex;
@@ -93,12 +96,16 @@ export class RecoveryDelays {
   }
 }
 
-/** Whether the new version keeps the resolution and every port, so that its endpoints fit the old. */
+/** Whether the new version keeps every port and {@link REACH_FIELDS}, so that the old works as well. */
 function isPartOf(entry: LiveObject, newest: Resource): boolean {
   const before = JSON.parse(entry.spec);
   const after = renderResource(newest).spec;
   const ports = new Set(mappings(after["ports"]).map((port) => canonicalJson(port)));
-  return before.resolution === after["resolution"] &&
+  const isKept = (field: string): boolean =>
+    canonicalJson(before[field] ?? null) === canonicalJson(after[field] ?? null);
+  const isMove = namespaceOf(entry.name) !== namespaceOf(newest.name);
+  if (isMove && before.exportTo?.includes(".")) return false;
+  return REACH_FIELDS.every(isKept) &&
     mappings(before.ports).every((port) => ports.has(canonicalJson(port)));
 }
 

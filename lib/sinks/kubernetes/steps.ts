@@ -16,7 +16,9 @@ import { firstPhase, type PhasedStep, positionOf } from "./phases.ts";
 import type { Plan, Write } from "./plan.ts";
 import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { Dependences } from "../../snapshot/dependence.ts";
+import { Dependences, type ObjectChange } from "../../snapshot/dependence.ts";
+import { findEmptySubsets } from "../../snapshot/empty_subsets.ts";
+import { keptServices } from "./kept_services.ts";
 import { KeptSubsets } from "../../snapshot/kept_subsets.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { ObjectIndex } from "./object_index.ts";
@@ -118,7 +120,7 @@ export class Steps {
     this.#input = input;
     const planned = this.#listChanges();
     const isSimple = planned.every(({ cause }) => cause === undefined) &&
-      (planned.length < 2 || planned.every(({ kind, live }) => kind === SERVICE_ENTRY && !live));
+      planned.every(({ kind, live }) => kind === SERVICE_ENTRY && (!live || planned.length < 2));
     if (isSimple) { for (const { step } of planned) this.#ready.push(step!); }
     else this.#isolate(planned);
     this.#scheduleDisplaced();
@@ -287,7 +289,7 @@ export class Steps {
     const { sourceOf, progress: { tested } } = this.#input;
     const changes = planned.map((one) => ({ ...withReferences(one), source: sourceOf?.(one) }));
     const dependences = new Dependences(changes);
-    const blocked = dependences.block(({ cause }) => cause);
+    const blocked = this.#block(changes, dependences);
     if (this.#input.review.hold !== undefined) {
       // A confirmation would not remove the old half of a refused rename, so it shows that cause.
       const apartFromHold = dependences.block(({ cause }) =>
@@ -306,7 +308,7 @@ export class Steps {
       const cause = blocked.get(change);
       if (cause === undefined) {
         const isDryRun = resource !== undefined && !tested.has(resource) &&
-          dependences.dependentsOf(change).some((other) =>
+          dependences.possibleDependentsOf(change).some((other) =>
             other.step && positionOf(other.step) <= positionOf(step!)
           );
         this.#ready.push({ ...step!, isDryRun });
@@ -324,6 +326,24 @@ export class Steps {
     for (const one of removalDeferred(deferred, "a change that it depends on is blocked")) {
       this.#problems.add(one);
     }
+  }
+
+  #block<Change extends Planned & ObjectChange>(
+    changes: readonly Change[],
+    dependences: Dependences<Change>,
+  ): Map<Change, BlockCause> {
+    const { workloads, progress: { retries } } = this.#input;
+    const blocked = dependences.block(({ cause }) => cause);
+    if (workloads === undefined) return blocked;
+    const failed = workloads.steps.filter((step) => step.resource && !this.#isReady(step));
+    const unwritten = failed.map((step): [Step, BlockCause] => {
+      const problem = retries.problemOf(step);
+      return [step, problem ? blockCauseOf(problem) : UNCONFIRMED];
+    });
+    const kept = keptServices([...blocked, ...unwritten], workloads.objects);
+    const waiting = findEmptySubsets(changes.filter((one) => !blocked.has(one)), kept);
+    if (waiting.size === 0) return blocked;
+    return dependences.block((change) => change.cause ?? waiting.get(change));
   }
 
   /** Schedules the newest endpoints for a blocked entry. Returns whether it has outdated ones. */

@@ -132,13 +132,8 @@ export function differsByKnowledge(before: Views, now: Views, sites: Sites): boo
     const [oldOwner] = before.replica.hosts[host].owners;
     const [owner] = now.single.hosts[host].owners;
     const isAway = (site: SiteName) => !sites.get(site)!.isConnected;
-    if (owner === undefined && oldOwner === undefined) {
-      // To a replica, the blocked edit of an empty member is a new service, whose rule does not wait.
-      return [...now.replica.holders].some(([key, site]) =>
-        isRuleFor(key, host) && sites.get(site)?.sent?.endpoints.length === 0 &&
-        now.single.blocked.includes(`${site}: ${key} conflict`)
-      );
-    }
+    if (hasUnstoredMember(now, host, sites)) return true;
+    if (owner === undefined && oldOwner === undefined) return false;
     if (hasUnstoredChange(before, now, host, sites)) return true;
     if (owner === oldOwner) return false;
     if (owner === undefined) return claimantsOf(host, sites).some(isAway);
@@ -199,6 +194,18 @@ function hasUnstoredChange(before: Views, now: Views, host: Host, sites: Sites):
     const { isConnected, sent } = sites.get(site)!;
     const agrees = !isConnected && ports.includes(sent!.port);
     return agrees && isIn(now.replica, site) && !isIn(now.single, site);
+  });
+}
+
+/** To a replica, the blocked edit of an empty member is a new service, whose rule does not wait. */
+function hasUnstoredMember({ single, replica }: Views, host: Host, sites: Sites): boolean {
+  return claimantsOf(host, sites).some((site) => {
+    const blocks = ({ blocked }: View, kind: string) =>
+      blocked.some((one) => one.startsWith(`${site}: ${kind}`));
+    const isOwner = HOSTS.some((one) => replica.hosts[one].owners.includes(site));
+    if (isOwner || sites.get(site)!.sent!.endpoints.length > 0) return false;
+    return blocks(single, "ServiceEntry") && blocks(replica, "ServiceEntry") &&
+      blocks(single, "DestinationRule") && !blocks(replica, "DestinationRule");
   });
 }
 

@@ -51,6 +51,8 @@ export class Replica implements BackEnd {
   activity = 0;
   /** The kind that cannot be created or updated. */
   refusing: Kind | undefined;
+  /** Limits that to the requests with this text, as an admission policy would. */
+  refusedText = "";
   /** The `activity` above which every write is refused, which ends a loop of writes. */
   maxActivity = Infinity;
   /** Called with all objects after each write of an Istio object. */
@@ -130,7 +132,8 @@ export class Replica implements BackEnd {
     if (kind === undefined || method === "GET") return await this.#cluster.send(request, forward);
     this.activity++;
     const isDeletion = method === "DELETE";
-    const isRefused = (kind === this.refusing && !isDeletion) || this.activity > this.maxActivity;
+    const isMatch = kind === this.refusing && json.includes(this.refusedText);
+    const isRefused = (isMatch && !isDeletion) || this.activity > this.maxActivity;
     if (isRefused) return jsonResponse(500, { message: REFUSAL });
     const response = await this.#cluster.send(request, forward);
     const isDryRun = query.has("dryRun") || JSON.parse(json).dryRun !== undefined;

@@ -43,8 +43,14 @@ async function served({ receiver }) {
   return `${entry.ports.map(({ number }) => number)} ${subsets}: ${endpoints.sort().join(" ")}`;
 }
 
+function withEntryFields([entry, ...rules], fields) {
+  return [{ ...entry, spec: { ...entry.spec, ...fields } }, ...rules];
+}
+
 const BEFORE = { 1: "v1", 2: "v2" };
 const TAKEN = { host: "taken" };
+
+const BOTH_HOSTS = { hosts: ["pos.example.org", "taken.example.org"] };
 
 const BLOCKED_EDITS = {
   "ends a version": [split({ 3: "v1" }, TAKEN), "2=v2 3=v1"],
@@ -81,11 +87,62 @@ for (
     assertEquals(await served(world), "80 v1: ");
     await world.publish(site, [...other, ...split({ 2: "v1" }, TAKEN)]);
     assertEquals(await served(world), "80 v1: ", "these endpoints are for another host");
-    const [entry, ...rules] = split({ 3: "v1" });
-    const spec = { ...entry.spec, hosts: ["pos.example.org", "taken.example.org"] };
-    await world.publish(site, [...other, { ...entry, spec }, ...rules]);
+    await world.publish(site, [...other, ...withEntryFields(split({ 3: "v1" }), BOTH_HOSTS)]);
     assertEquals(site.blocks.get("ServiceEntry shop/pos").code, "conflict");
     assertEquals(await served(world), "80 v1: 3=v1");
+    await world.publish(site, [...other, ...split({}, { routed: ["v1"] })]);
+    await world.time.sleep(65_000);
+    assertEquals(await served(world), "80 v1: ");
+    const renamed = split({ 4: "v1" }, { name: "shop/till" });
+    await world.publish(site, [...other, ...withEntryFields(renamed, BOTH_HOSTS)]);
+    assertEquals(await served(world), "80 v1: 4=v1");
+  });
+
+  Deno.test(`${kind} receiver, ${mode}: a new subset waits only while a blocked service lacks its endpoints`, async () => {
+    await using world = new World(kind, mode);
+    await world.receiver.start();
+    await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] }));
+    const site = await world.connect("a", split(BEFORE));
+    // An endpoint of a blocked service keeps its labels.
+    await world.publish(site, withEntryFields(split({ 1: "v3", 2: "v2" }), BOTH_HOSTS));
+    assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+    await world.publish(site, withEntryFields(split({ 3: "v3", 2: "v2" }), BOTH_HOSTS));
+    assertEquals(await served(world), "80 v2,v3: 2=v2 3=v3");
+  });
+}
+
+const REPLACED = split({ 2: "v2", 3: "v3" });
+
+/** Each has the mode, the refused kind and text, the edit, and what is served during the refusal. */
+const REFUSED_WRITES = {
+  "every write of the entry": ["separate", "ServiceEntry", "", REPLACED, "1=v1 2=v2"],
+  "the new version's address": ["separate", "ServiceEntry", "10.200.0.3", REPLACED, "1=v1 2=v2"],
+  "the new version's WorkloadEntry": ["merge", "WorkloadEntry", "", REPLACED, "1=v1 2=v2 9=v2"],
+  "a further host": [
+    "separate",
+    "ServiceEntry",
+    "taken",
+    REPLACED.map((one) => one.spec.hosts ? withEntryFields([one], BOTH_HOSTS)[0] : one),
+    "1=v1 2=v2 3=v3",
+  ],
+};
+
+for (const [title, [mode, kind, text, edit, endpoints]] of Object.entries(REFUSED_WRITES)) {
+  Deno.test(`replica: a split keeps its versions while the cluster refuses ${title}`, async () => {
+    await using world = new World("replica", mode);
+    await world.receiver.start();
+    const site = await world.connect("a", split(BEFORE));
+    if (mode === "merge") await world.connect("b", split({ 9: "v2" }).slice(0, 1));
+    world.receiver.refusing = kind;
+    world.receiver.refusedText = text;
+    await world.publish(site, edit);
+    await world.time.sleep(30_000);
+    assertEquals(await served(world), `80 v1,v2: ${endpoints}`);
+    const rule = (await world.receiver.objects()).find((one) => one.kind === "DestinationRule");
+    assertEquals(rule.spec.subsets.map(({ name }) => name), ["v1", "v2"]);
+    world.receiver.refusing = undefined;
+    await world.time.sleep(30_000);
+    assertEquals(await served(world), `80 v2,v3: 2=v2 3=v3${mode === "merge" ? " 9=v2" : ""}`);
   });
 }
 
@@ -104,6 +161,10 @@ const AFTER_OUTAGE = {
   "a further port with another split does not wait": [
     split({ 1: "v1" }, { ports: [80, 81] }),
     "80,81 v1: 1=v1",
+  ],
+  "a further port with another export does not wait": [
+    withEntryFields(split(BEFORE, { ports: [80, 81] }), { exportTo: ["shop", "depot"] }),
+    "80,81 v1,v2: 1=v1 2=v2",
   ],
   "a replaced version does not wait": [split({ 3: "v3" }), "80 v3: 3=v3"],
   "an ended version does not wait": [split({ 1: "v1" }), "80 v1: 1=v1"],

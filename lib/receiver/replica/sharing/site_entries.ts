@@ -89,8 +89,14 @@ export class SiteEntries {
     }
   }
 
-  get namesWithWorkloads(): Iterable<string> {
-    return this.#existing.keys();
+  /** The names under which the site has endpoints, or a shared entry without endpoints of its own. */
+  *servedNames(): Generator<string, void> {
+    const { objects } = this.#input;
+    yield* this.#existing.keys();
+    for (const live of objects.ownedBy(this.#label)) {
+      if (sharedIdOf(live) === undefined || this.#existing.has(live.name)) continue;
+      if (workloadsOf(objects, live).every(({ owner }) => owner !== this.#label)) yield live.name;
+    }
   }
 
   plan(name: string): EntryPlan {

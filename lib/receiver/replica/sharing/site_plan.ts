@@ -106,7 +106,7 @@ function* planSite(
   generator.startPlan();
   const entries = input.desired.get(SERVICE_ENTRY)!;
   const site = new SiteEntries(input, generator);
-  const names = new Set([...Array.from(entries, ({ name }) => name), ...site.namesWithWorkloads]);
+  const names = new Set([...Array.from(entries, ({ name }) => name), ...site.servedNames()]);
   const plans: (EntryPlan & ObjectName)[] = [];
   for (const name of names) {
     const entry = site.plan(name);

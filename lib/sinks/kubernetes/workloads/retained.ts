@@ -30,7 +30,7 @@ export function findRetained<Change extends ClusterChange>(
 
 /** Returns the entries that select a generated WorkloadEntry, or would if it were not withdrawn. */
 export function entriesSelecting(
-  { name, selectedAs = "" }: LiveObject,
+  { name, selectedAs = "" }: Pick<LiveObject, "name" | "selectedAs">,
   objects: ObjectIndex,
 ): LiveObject[] {
   const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
