@@ -63,14 +63,14 @@ export class Replica implements BackEnd {
   /** The results of all writes, by kind and name. */
   readonly #written = new Map<string, ServedObject>();
 
-  constructor(time: Time, mode: Case["mode"], cluster: Cluster) {
+  constructor(time: Time, mode: Case["mode"], cluster: Cluster, settings: object = {}) {
     const { namespace, server, token } = this.#cluster = cluster;
     const kubernetes = { kubeconfig: "kubeconfig", namespaces: [namespace] };
     const sinks = [{ name: "cluster", kubernetes }];
     this.#time = time;
     this.process = new Process(time, {
       instance: "replica",
-      receive: receiveSettings(mode),
+      receive: { ...receiveSettings(mode), ...settings },
       sinks,
     });
     const kubeconfig = {

@@ -14,10 +14,11 @@ export class Single implements BackEnd {
   readonly #time: Time;
   #reader = new ReaderStream();
 
-  constructor(time: Time, mode: Case["mode"]) {
+  constructor(time: Time, mode: Case["mode"], settings: object = {}) {
     const receive = {
       ...receiveSettings(mode),
       ...(mode !== "separate" && { mergeSameName: true }),
+      ...settings,
     };
     this.#time = time;
     this.process = new Process(time, { instance: "single", receive });

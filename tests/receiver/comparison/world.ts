@@ -12,11 +12,14 @@ export class World extends AsyncDisposableStack {
   readonly cluster = memoryCluster();
   readonly receiver: BackEnd;
 
-  constructor(kind: "single" | "replica", mode: Case["mode"] = "separate") {
+  /** `settings` are further keys of `receive`. */
+  constructor(kind: "single" | "replica", mode: Case["mode"] = "separate", settings: object = {}) {
     super();
     this.use(prepareThread());
     this.receiver = this.use(
-      kind === "single" ? new Single(this.time, mode) : new Replica(this.time, mode, this.cluster),
+      kind === "single"
+        ? new Single(this.time, mode, settings)
+        : new Replica(this.time, mode, this.cluster, settings),
     );
   }
 

@@ -19,7 +19,11 @@ import {
 } from "../../../sinks/kubernetes/objects.ts";
 import { HAS_SIBLING, staysInline } from "../../../sinks/kubernetes/sibling_entries.ts";
 import type { Step } from "../../../sinks/kubernetes/steps.ts";
-import { type Obstacle, successorOf } from "../../../sinks/kubernetes/workloads/changes.ts";
+import {
+  hasRefusedEndpoints,
+  type Obstacle,
+  successorOf,
+} from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, sharedIdOf, tunnelledIdOf, withDnsResolution } from "./definition.ts";
@@ -129,8 +133,7 @@ export class SiteEntries {
     }
     const newest = refusal?.resource ??
       (served.current && successorOf(served.current, this.#input));
-    const steps = this.#keep(served, newest, refusal?.hasRefusedEndpoints);
-    return { action: AS_SENT, steps, ruleOwner: joined };
+    return { action: AS_SENT, steps: this.#keep(served, newest), ruleOwner: joined };
   }
 
   #served(name: string): Served {
@@ -292,10 +295,11 @@ export class SiteEntries {
     return workloadsOf(this.#input.objects, rival).some(({ tunnel }) => tunnel !== undefined);
   }
 
-  #keep(served: Served, newest: Resource | undefined, hasRefusedEndpoints = false): Step[] {
+  #keep(served: Served, newest: Resource | undefined): Step[] {
     const form = newest &&
       this.#formsOf(newest).find((one) => this.#hasResolutionOf(served.current, one));
-    return this.#workloads.keep(served, form ?? newest, hasRefusedEndpoints);
+    const isRefused = newest !== undefined && hasRefusedEndpoints(newest, this.#input);
+    return this.#workloads.keep(served, form ?? newest, isRefused);
   }
 
   #hasResolutionOf(entry: LiveObject | undefined, form: Resource): boolean {

@@ -42,7 +42,12 @@ export function existingWorkloads(input: PlanInput): Map<string, LiveObject[]> {
   return Map.groupBy(own, (live) => parentOf(live)!);
 }
 
-/** Finds the new name of an entry whose rename is blocked. */
+/** Whether an older version of an entry may only lose endpoints by this one. */
+export function hasRefusedEndpoints({ name }: Resource, { refused }: PlanInput): boolean {
+  return refused?.get(keyOf({ kind: SERVICE_ENTRY, name }))?.hasRefusedEndpoints === true;
+}
+
+/** Finds the new half of a blocked rename. Check it with {@link hasRefusedEndpoints}. */
 export function successorOf(live: LiveObject, input: ShapeInput): Resource | undefined {
   const { entries, positions } = newEntriesOf(input);
   if (entries.length === 0) return undefined;
@@ -54,8 +59,11 @@ export function successorOf(live: LiveObject, input: ShapeInput): Resource | und
 const newEntriesOf = cachedByIdentity((input: ShapeInput) => {
   const label = ownerLabel(input.owner);
   const refused = [...input.refused?.values() ?? []]
-    .filter(({ kind, hasRefusedEndpoints }) => kind === SERVICE_ENTRY && !hasRefusedEndpoints);
-  const entries = [...input.desired.get(SERVICE_ENTRY)!, ...refused.map(({ resource }) => resource)]
+    .filter(({ kind }) => kind === SERVICE_ENTRY);
+  // The desired version of a refused entry still has the addresses that the source may not use.
+  const accepted = [...input.desired.get(SERVICE_ENTRY)!]
+    .filter(({ name }) => !input.refused?.has(keyOf({ kind: SERVICE_ENTRY, name })));
+  const entries = [...accepted, ...refused.map(({ resource }) => resource)]
     .filter(({ name }) => input.objects.get(SERVICE_ENTRY, name)?.owner !== label);
   const positions = new Map<string, number>();
   for (const [position, entry] of entries.entries()) {

@@ -35,6 +35,7 @@ import {
   deletesFor,
   existingWorkloads,
   findObstacle,
+  hasRefusedEndpoints,
   type Obstacle,
   type ShapeInput,
   successorOf,
@@ -125,7 +126,7 @@ export class Shapes {
     if (unsafe && live === undefined) return { steps: deletesFor(existing), obstacle: unsafe };
     const isSelectable = canSelect(generated, live);
     const isFrozen = live !== undefined && input.frozen?.has(keyOf(live));
-    const mayWrite = !unsafe && !isFrozen && isSelectable && !refused?.hasRefusedEndpoints;
+    const mayWrite = !unsafe && !isFrozen && isSelectable && !hasRefusedEndpoints(newest!, input);
     const writes = mayWrite ? writesFor(generated, input) : [];
     const stale = existing.filter((one) => !generated.workloads.has(one.name));
     // The last endpoints go with a change of the entry, which the guard reviews.

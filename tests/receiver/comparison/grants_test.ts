@@ -1,0 +1,40 @@
+/** The old half of a refused rename gets no endpoint that the source's grants forbid, but loses some. */
+import { assertEquals } from "@std/assert";
+import { World } from "./world.ts";
+
+function service(name, bytes) {
+  const spec = {
+    hosts: ["pos.example.org"],
+    ports: [{ number: 80, name: "http", protocol: "HTTP" }],
+    resolution: "STATIC",
+    endpoints: bytes.map((byte) => ({ address: `10.200.0.${byte}` })),
+  };
+  return [{ kind: "ServiceEntry", name, spec }];
+}
+
+const RANGES = { endpointRanges: ["10.200.0.0/25"] };
+
+/** Each has the grants, and the last address bytes before the rename, in it, and served after it. */
+const RENAMES = {
+  "an address outside its ranges": [RANGES, [1, 4], [1, 200], [1]],
+  "such an address for an empty service": [RANGES, [], [200], []],
+  "endpoints beyond its quota": [{ quota: { endpoints: 2 } }, [1, 4], [1, 2, 3], [1]],
+};
+
+for (const kind of ["single", "replica"]) {
+  for (const mode of ["separate", "merge"]) {
+    for (const [title, [grants, before, sent, served]] of Object.entries(RENAMES)) {
+      Deno.test(`${kind} receiver, ${mode}: a rename gives no source ${title}`, async () => {
+        await using world = new World(kind, mode, { from: [{ source: "*", ...grants }] });
+        await world.receiver.start();
+        const site = await world.connect("a", service("shop/pos", before));
+        await world.publish(site, service("shop/till", sent));
+        await world.time.sleep(5000);
+        assertEquals(site.blocks.get("ServiceEntry shop/till").code, "rejected");
+        const endpoints = (await world.receiver.objects())
+          .flatMap(({ kind, spec }) => kind === "WorkloadEntry" ? spec : spec.endpoints ?? []);
+        assertEquals(endpoints.map(({ address }) => Number(address.split(".")[3])), served);
+      });
+    }
+  }
+}
