@@ -233,6 +233,7 @@ function withRefusal(change: ResourceChange, admission: Admission): ResourceChan
   const { cause, desired, hasRefusedEndpoints } = change;
   return {
     ...change,
+    sent: desired,
     desired: desired && withoutAddresses(desired, admission.refusedAddresses.get(key)),
     cause: cause?.code === "rejected" ? cause : admission.refused.get(key) ?? cause,
     hasRefusedEndpoints: hasRefusedEndpoints || admission.refusedEndpoints.has(key) ||

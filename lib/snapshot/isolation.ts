@@ -17,6 +17,8 @@ type Collections = ReadonlyMap<string, Collection>;
 export interface ResourceChange extends ObjectName {
   readonly delivered: Resource | undefined;
   readonly desired: Resource | undefined;
+  /** `desired` with the endpoints that were left out of it. Default: `desired`. */
+  readonly sent?: Resource | undefined;
   /** Set if the change itself is blocked. */
   readonly cause?: BlockCause | undefined;
   readonly hasRefusedEndpoints?: boolean | undefined;
@@ -43,7 +45,9 @@ export function isolate(changes: readonly ResourceChange[]): Map<string, Isolate
   const dependences = new Dependences(referring);
   const isolated = keepBlocked(dependences, ({ cause }) => cause);
   const passing = referring.filter((change) => !isolated.has(keyOf(change)));
-  const waiting = findEmptySubsets(passing, keptServices(isolated.values()));
+  const entries = changes.filter(({ kind }) => kind === SERVICE_ENTRY);
+  const sent = entries.flatMap((one) => one.sent ?? one.desired ?? []);
+  const waiting = findEmptySubsets(passing, keptServices(isolated.values()), sent);
   if (waiting.size === 0) return isolated;
   return keepBlocked(dependences, (change) => change.cause ?? waiting.get(change));
 }

@@ -49,6 +49,8 @@ export interface References {
    * subsets.
    */
   readonly uses: readonly string[];
+  /** The endpoint labels among its uses, by the role of their subset. Absent without subsets. */
+  readonly subsets?: ReadonlyMap<string, readonly string[]>;
   /** The labels of the workloads that it applies to. */
   readonly selector: StringMap;
   /** Whether it is an AuthorizationPolicy that can only close access. */
@@ -78,6 +80,9 @@ export function referencesOf(
     const pairs = new Set(holders.flatMap(labelPairsOf));
     return Array.from(pairs, (pair) => `endpoint ${hosts[0]} ${pair}`);
   };
+  const subsets = new Map(
+    spec.subsets?.map((one) => [`subset ${hosts[0]} ${one.name}`, endpointLabels([one])]),
+  );
   if (kind === "ServiceEntry") {
     for (const label of endpointLabels(spec.endpoints)) provides.push(label);
     for (const host of hosts) {
@@ -90,7 +95,7 @@ export function referencesOf(
     identities.push(`${kind} at ${spec.address} ${canonicalJson(all)}`);
     for (const label of workloads(all)) provides.push(label);
   } else if (kind === "DestinationRule") {
-    for (const subset of spec.subsets ?? []) roles.push(`subset ${hosts[0]} ${subset.name}`);
+    for (const subset of subsets.keys()) roles.push(subset);
   } else if (kind === "VirtualService") {
     for (const need of routeNeeds(spec, namespace, hosts)) needs.push(need);
   } else roles.push(`${kind} selecting ${canonicalJson(selector)}`);
@@ -103,6 +108,7 @@ export function referencesOf(
     uses: needs.concat(endpointLabels(spec.subsets)),
     selector,
     denies: spec.action === "DENY",
+    ...(subsets.size > 0 && { subsets }),
   };
 }
 

@@ -1,6 +1,7 @@
 /** Reads from a cluster the services whose newest endpoints may be missing there. Does no I/O. */
 import type { BlockCause } from "../../model/blocks.ts";
-import { namespaceOf } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
+import type { Collections } from "../../publish/source_states.ts";
 import type { KeptService } from "../../snapshot/empty_subsets.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import type { Labelled } from "../../snapshot/references.ts";
@@ -27,6 +28,19 @@ export function* keptServices(
       if (endpoints === undefined) continue;
       yield { name: change.parent ?? change.name, cause, hosts: entry.hosts, endpoints };
     }
+  }
+}
+
+/** Yields the new entries of these changes. Only `desired` has the addresses that grants refuse. */
+export function* plannedEntries(
+  changes: readonly BlockedChange[],
+  desired: Collections,
+): Generator<Resource, void> {
+  for (const { kind, name, resource, parent } of changes) {
+    if (kind !== SERVICE_ENTRY && parent === undefined) continue;
+    const entry = desired.get(SERVICE_ENTRY)?.get(parent ?? name);
+    if (entry !== undefined) yield entry;
+    if (resource !== undefined && parent === undefined) yield resource;
   }
 }
 

@@ -18,7 +18,7 @@ import { MAX_IN_FLIGHT } from "./api/client.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { Dependences, type ObjectChange } from "../../snapshot/dependence.ts";
 import { findEmptySubsets } from "../../snapshot/empty_subsets.ts";
-import { keptServices } from "./kept_services.ts";
+import { keptServices, plannedEntries } from "./kept_services.ts";
 import { KeptSubsets } from "../../snapshot/kept_subsets.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { ObjectIndex } from "./object_index.ts";
@@ -214,7 +214,11 @@ export class Steps {
       const isStale = one.kind === SERVICE_ENTRY && stale.has(one.name);
       if (isStale) this.#blocked[at] = { ...one, staleEndpoints: true };
     }
-    return steps.filter((step) => !retained.has(step));
+    // A failed write may be why the subset is kept, so it is tested to learn when its cause ends.
+    const { retries } = this.#input.progress;
+    const tests = [...retained].filter((step) => step.resource && retries.hasFailed(step))
+      .map((step) => ({ ...step, isDryRun: true }));
+    return [...steps.filter((step) => !retained.has(step)), ...tests];
   }
 
   /** Whether the entry of a WorkloadEntry may keep endpoints that its newest version lacks. */
@@ -332,16 +336,21 @@ export class Steps {
     changes: readonly Change[],
     dependences: Dependences<Change>,
   ): Map<Change, BlockCause> {
-    const { workloads, progress: { retries } } = this.#input;
+    const { workloads, progress: { retries, running } } = this.#input;
     const blocked = dependences.block(({ cause }) => cause);
     if (workloads === undefined) return blocked;
-    const failed = workloads.steps.filter((step) => step.resource && !this.#isReady(step));
+    const failed = workloads.steps.filter((step) =>
+      step.resource && (retries.hasFailed(step) || running.has(attemptKey(step)))
+    );
     const unwritten = failed.map((step): [Step, BlockCause] => {
       const problem = retries.problemOf(step);
       return [step, problem ? blockCauseOf(problem) : UNCONFIRMED];
     });
     const kept = keptServices([...blocked, ...unwritten], workloads.objects);
-    const waiting = findEmptySubsets(changes.filter((one) => !blocked.has(one)), kept);
+    const sent = plannedEntries([...blocked.keys(), ...failed], workloads.desired).map(
+      workloads.inlineOf,
+    );
+    const waiting = findEmptySubsets(changes.filter((one) => !blocked.has(one)), kept, sent);
     if (waiting.size === 0) return blocked;
     return dependences.block((change) => change.cause ?? waiting.get(change));
   }

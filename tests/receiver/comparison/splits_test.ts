@@ -146,6 +146,43 @@ for (const [title, [mode, kind, text, edit, endpoints]] of Object.entries(REFUSE
   });
 }
 
+Deno.test("replica: new labels of endpoints arrive after their writes have failed", async () => {
+  await using world = new World("replica", "merge");
+  await world.receiver.start();
+  const site = await world.connect("a", split(BEFORE));
+  world.receiver.refusing = "WorkloadEntry";
+  await world.publish(site, split({ 1: "v3", 2: "v4" }));
+  assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+  world.receiver.refusing = undefined;
+  await world.time.sleep(30_000);
+  assertEquals(await served(world), "80 v3,v4: 1=v3 2=v4");
+});
+
+/** Each has an edit whose address 200 is refused, and the subsets that are then routed. */
+const REFUSED_ADDRESSES = {
+  "waits for the refused version": [split({ 1: "v1", 200: "v3" }), "v1"],
+  "moves to another site's version": [split({ 1: "v1", 200: "v1" }, { routed: ["v9"] }), "v9"],
+  "does not wait for a subset without traffic": [
+    split({ 2: "v2", 200: "v3" }).with(2, split({ 2: "v2" })[2]),
+    "v2",
+  ],
+};
+
+for (const kind of ["single", "replica"]) {
+  for (const [title, [edit, subsets]] of Object.entries(REFUSED_ADDRESSES)) {
+    Deno.test(`${kind} receiver: the route of a service with a refused address ${title}`, async () => {
+      const from = [{ source: "*", endpointRanges: ["10.200.0.0/25"] }];
+      await using world = new World(kind, "merge", { from });
+      await world.receiver.start();
+      const site = await world.connect("a", split({ 1: "v1" }));
+      await world.connect("b", split({ 9: "v9" }).slice(0, 1));
+      await world.publish(site, edit);
+      assertEquals(site.blocks.get("ServiceEntry shop/pos").code, "rejected");
+      assertEquals((await served(world)).split(":")[0], `80 ${subsets}`);
+    });
+  }
+}
+
 /** Each has the edit, what is served during the recovery, and what after it if that differs. */
 const AFTER_OUTAGE = {
   "a further subset waits": [
