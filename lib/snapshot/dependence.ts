@@ -75,8 +75,8 @@ export class Dependences<Change extends ObjectChange> {
   }
 
   /**
-   * Also yields the rules that a refusal of an edited service could hold back: by rule 6, for a route
-   * that waits by that rule, or for lack of endpoints (`empty_subsets.ts`).
+   * Yields {@link dependentsOf}, and the rules that may have to wait if an edited service is refused:
+   * those for its new hosts, and those that change its subsets (see `empty_subsets.ts`).
    */
   *possibleDependentsOf(change: Change): Generator<Change, void> {
     yield* this.dependentsOf(change);

@@ -92,7 +92,7 @@ function update(
   subsets: KeptSubsets,
   may: { readonly add: boolean; readonly empty: boolean },
 ): UpdatedEntry {
-  const labels = may.add && !subsets.isEmpty ? subsets.labelsFor(hostsOfEntry(delivered)) : [];
+  const labels = subsets.isEmpty ? [] : subsets.labelsFor(hostsOfEntry(delivered));
   const input = `${delivered.name} ${delivered.version} ${may.add} ${may.empty} ${labels}`;
   const known = updates.get(newest);
   if (known?.input === input) return known;

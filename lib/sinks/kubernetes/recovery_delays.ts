@@ -28,7 +28,7 @@ const RECOVERING: BlockCause = {
   remedy: `it is applied automatically within ${RECOVERY_TIME / 1000} s`,
 };
 
-/** They decide which clients reach a service, and how. */
+/** The fields that decide which clients reach a service, and how. */
 const REACH_FIELDS = ["resolution", "location", "addresses", "exportTo", "subjectAltNames"];
 
 /** Decides which changes of one owner wait for the end of a recovery. */

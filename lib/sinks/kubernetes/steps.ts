@@ -223,8 +223,7 @@ export class Steps {
 
   /** Whether the entry of a WorkloadEntry may keep endpoints that its newest version lacks. */
   #mayRetain({ parent, live }: Step): boolean {
-    const { plan, workloads } = this.#input;
-    const { desired, objects } = workloads!;
+    const { desired, objects } = this.#input.workloads!;
     // After a rename, an entry of another name selects it.
     const names = [parent!, ...entriesSelecting(live!, objects).map(({ name }) => name)];
     for (const name of names) {
@@ -232,7 +231,7 @@ export class Steps {
       const newest = this.#newest.get(key);
       const resource = newest?.resource ?? desired.get(SERVICE_ENTRY)?.get(name);
       if (resource === undefined) continue;
-      return !isOfRegistry(resource) && !newest?.hasRefusedEndpoints && !plan.frozen?.has(key);
+      return !isOfRegistry(resource);
     }
     return false;
   }
@@ -332,6 +331,7 @@ export class Steps {
     }
   }
 
+  /** Returns the blocked changes and their dependents, with the rules whose subsets would be empty. */
   #block<Change extends Planned & ObjectChange>(
     changes: readonly Change[],
     dependences: Dependences<Change>,
@@ -347,9 +347,8 @@ export class Steps {
       return [step, problem ? blockCauseOf(problem) : UNCONFIRMED];
     });
     const kept = keptServices([...blocked, ...unwritten], workloads.objects);
-    const sent = plannedEntries([...blocked.keys(), ...failed], workloads.desired).map(
-      workloads.inlineOf,
-    );
+    const entries = plannedEntries([...blocked.keys(), ...failed], workloads.desired);
+    const sent = entries.map(workloads.inlineOf);
     const waiting = findEmptySubsets(changes.filter((one) => !blocked.has(one)), kept, sent);
     if (waiting.size === 0) return blocked;
     return dependences.block((change) => change.cause ?? waiting.get(change));
@@ -366,7 +365,7 @@ export class Steps {
     const resource = this.#input.workloads?.inlineOf(newest.resource) ?? newest.resource;
     const isFrozen = this.#input.plan.frozen?.has(keyOf({ kind, name }));
     const change = { ...newest, resource, ...(isFrozen && { hasRefusedEndpoints: true }) };
-    const labels = change.hasRefusedEndpoints ? [] : this.#subsets.labelsFor(live.hosts);
+    const labels = this.#subsets.labelsFor(live.hosts);
     const { choices, isStale } = endpointUpdates(live, change, code, labels);
     const { retries, unchangedBy } = this.#input.progress;
     const isOwnWritePending = code === "slow" && newest.name === name && newest.cause !== undefined;

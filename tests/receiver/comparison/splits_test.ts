@@ -169,9 +169,18 @@ const REFUSED_ADDRESSES = {
 };
 
 for (const kind of ["single", "replica"]) {
+  const from = [{ source: "*", endpointRanges: ["10.200.0.0/25"] }];
+  for (const mode of ["separate", "merge"]) {
+    Deno.test(`${kind} receiver, ${mode}: a split keeps working if a rename has a refused address`, async () => {
+      await using world = new World(kind, mode, { from });
+      await world.receiver.start();
+      const site = await world.connect("a", split(BEFORE));
+      await world.publish(site, split({ 2: "v2", 200: "v3" }, { name: "shop/till" }));
+      assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+    });
+  }
   for (const [title, [edit, subsets]] of Object.entries(REFUSED_ADDRESSES)) {
     Deno.test(`${kind} receiver: the route of a service with a refused address ${title}`, async () => {
-      const from = [{ source: "*", endpointRanges: ["10.200.0.0/25"] }];
       await using world = new World(kind, "merge", { from });
       await world.receiver.start();
       const site = await world.connect("a", split({ 1: "v1" }));

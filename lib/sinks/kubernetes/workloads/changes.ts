@@ -42,7 +42,7 @@ export function existingWorkloads(input: PlanInput): Map<string, LiveObject[]> {
   return Map.groupBy(own, (live) => parentOf(live)!);
 }
 
-/** Whether an older version of an entry may only lose endpoints by this one. */
+/** Whether this entry's new endpoints must not reach its older version either. */
 export function hasRefusedEndpoints({ name }: Resource, { refused }: PlanInput): boolean {
   return refused?.get(keyOf({ kind: SERVICE_ENTRY, name }))?.hasRefusedEndpoints === true;
 }
