@@ -36,7 +36,7 @@ const PURE_MODULES = [
   "lib/base/text.ts",
   "lib/snapshot/collection.ts",
   "lib/snapshot/instances.ts",
-  "lib/snapshot/isolation.ts",
+  "lib/snapshot/resolve/resolve_set.ts",
   "lib/wire/utf8.ts",
 ];
 

@@ -5,6 +5,8 @@ import type { Consumer } from "./consumer.ts";
 import { timestampOf } from "../base/monotonic_time.ts";
 import { Meters, type Reading } from "./meters.ts";
 import { truncateLabel } from "./counters.ts";
+import type { Finding } from "../model/finding.ts";
+import { leftOutFinding } from "../snapshot/grants/dns_notes.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { readEndpointAddresses } from "../wire/entry_head.ts";
 
@@ -25,6 +27,13 @@ export function blocksOf(consumers: readonly Consumer[]): BlockedAt[] {
     const { blocks } = consumer;
     return blocks?.size ? [{ destination: nameOf(consumer), blocks }] : [];
   });
+}
+
+/** Returns a finding for each object that a destination serves with something left out. */
+export function alteredAt(consumers: readonly Consumer[]): Finding[] {
+  return consumers.flatMap((consumer) =>
+    consumer.blocks?.altered.map((one) => leftOutFinding(one, `at ${nameOf(consumer)}`)) ?? []
+  );
 }
 
 function nameOf(consumer: Consumer): string {

@@ -26,6 +26,8 @@ export interface CheckResults {
   summary(): HealthSummary | undefined;
   /** Returns the checked endpoints of one service, or of all. */
   endpoints(service?: string): EndpointHealth[];
+  /** Returns the first new endpoints that are not served because they have not passed yet. */
+  waiting(): EndpointHealth[];
   /** Returns those that have been ailing longest first. */
   ailing(): readonly AilingService[];
   counters(): CheckCounters;
@@ -39,6 +41,7 @@ export function describeHealth(one: EndpointHealth): string {
   const notes = [
     state === "unhealthy" && (awaited ?? (withdrawn ? "withdrawn" : "not withdrawn")),
     state !== "unhealthy" && failures > 0 && "failing",
+    one.waiting === true && "new: not served until it passes",
     dampedUntil !== undefined && "flapping",
     blocked !== undefined && "check blocked",
   ];

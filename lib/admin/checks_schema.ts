@@ -10,11 +10,14 @@ export const endpointHealthSchema = z.object({
   port: z.int().describe("The port that is checked."),
   check: z.string().describe("The kind of check, with its path or gRPC service."),
   state: z.enum(["healthy", "unhealthy", "unknown"]).describe(
-    "An endpoint is unknown until it passes one check or fails enough. It is served meanwhile.",
+    "An endpoint is unknown until it passes one check or fails enough.",
   ),
   since: time,
   withdrawn: z.boolean().describe(
     "False for an unhealthy endpoint whose service fails open, or while `withdrawingFrom` is set.",
+  ),
+  waiting: z.boolean().optional().describe(
+    "True for an endpoint that an edit has added, and that is not served until its check passes.",
   ),
   withdrawingFrom: z.array(z.string()).optional().describe(
     "The first sinks and Istio peers that have not confirmed the withdrawal.",
@@ -32,7 +35,7 @@ export const healthSummarySchema = z.object({
   unknown: z.int(),
   withdrawn: z.int(),
   endpoints: z.array(endpointHealthSchema).describe(
-    "The first 100 endpoints that are unhealthy or did not pass their latest check.",
+    "The first 100 endpoints that are unhealthy, are waiting or did not pass their latest check.",
   ),
 });
 

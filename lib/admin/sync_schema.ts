@@ -3,9 +3,9 @@ import * as z from "zod";
 
 const obstacle = z.object({
   kind: z.string().describe(
-    "One of instance, config, held, withheld, pinned, wave, sink or peer. More may be added.",
+    "One of instance, config, held, withheld, pinned, wave, check, sink or peer. More may be added.",
   ),
-  subject: z.string().optional().describe("The source, wave, sink or peer."),
+  subject: z.string().optional().describe("The source, wave, service, sink or peer."),
   message: z.string(),
 });
 

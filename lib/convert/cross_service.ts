@@ -81,9 +81,10 @@ function describe({ claim, earlier, address }: PortConflict): ServiceFinding {
   const finding = toFinding(TCP_PORT_RULE, `${service.namespace}/${service.name}`, [], {
     path: ["ports", portIndex],
     message: address === ""
-      ? `TCP port ${port} without an address is already used by ${other}`
-      : `TCP port ${port} on ${address} is already used by ${other}`,
-    hint: "sidecars send all traffic to one of the two; give each its own addresses or port" +
+      ? `TCP port ${port} without an address is also used by ${other}`
+      : `TCP port ${port} on ${address} is also used by ${other}`,
+    hint: "proxies send all connections to the one that had the port first; " +
+      "give each its own addresses or port" +
       (address === "" ? ", as `defaults.addresses: auto` does for `services`" : ""),
   });
   return { service: index, finding };

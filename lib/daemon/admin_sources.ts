@@ -35,6 +35,8 @@ export interface AdminServiceSources {
   readonly publisher: () => Pick<Publisher, "status" | "flushed">;
   readonly holds: () => Holds;
   readonly blocked: () => readonly BlockedAt[];
+  /** Whether a stage waits for an istiod that has disconnected. */
+  readonly isStageInterrupted: () => boolean;
   readonly rollout: () => Rollout;
   readonly checks: () => CheckResults | undefined;
   readonly served: NonNullable<AdminSources["served"]>;

@@ -39,7 +39,7 @@ import { Intake, type IntakeOptions } from "./intake.ts";
 import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { Holds } from "../publish/holds.ts";
-import { blocksOf } from "../admin/blocked.ts";
+import { alteredAt, blocksOf } from "../admin/blocked.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { ConfigProblems } from "./fleet/config_problems.ts";
 import { buildReport, type EdgeState } from "./fleet/edge_report.ts";
@@ -72,6 +72,8 @@ export class Daemon implements AsyncDisposable {
   readonly #holds: Holds;
   readonly #rollouts: RolloutController;
   readonly #live: LiveEndpoints;
+  readonly #stages: Delivery["stages"];
+  readonly #retainedTargets: Delivery["retainedTargets"];
   readonly #alerting: Alerting;
   readonly #alerts = () => [
     ...this.#publisher.status().alerts,
@@ -149,17 +151,25 @@ export class Daemon implements AsyncDisposable {
         this.#sources.sources.review();
       },
       onBlocked: () => this.#sources.sources.review(),
+      onStaged: (names) => this.#sources.sources.review(names),
+      // The stored snapshot is published before its sources are loaded.
+      isWithdrawn: (name, object) =>
+        this.#isRestored && !this.#sources.sources.mayHave(name, object),
       report: (audience) => buildReport(this.#edgeState(), audience),
       pulledFrom: (server) => this.#configState.pulledFrom(server),
     });
     this.#rollouts = delivery.rollouts;
     this.#live = delivery.live;
+    this.#stages = delivery.stages;
+    this.#retainedTargets = delivery.retainedTargets;
     this.#discovery = delivery.discovery;
     this.#sinks = delivery.sinks;
     this.#consumers = delivery.consumers;
     const intake = new Intake(shared, options, {
       sessions: this.#discovery.sessions,
       overlay: this.#live.overlay,
+      stages: this.#stages,
+      signal: this.#stopping.signal,
       consumers: this.#consumers,
       sinks: () => this.sinks,
       isStoreCopied: options.record?.copied ?? false,
@@ -250,6 +260,7 @@ export class Daemon implements AsyncDisposable {
     this.#shared.serving.set(false);
     if (this.#sources.tunnelling) await this.#sources.backend.handOver();
     this.#clientCertificates[Symbol.dispose]();
+    this.#stages[Symbol.dispose]();
     await Promise.all([
       this.#rollouts[Symbol.asyncDispose](),
       this.#live[Symbol.asyncDispose](),
@@ -279,6 +290,7 @@ export class Daemon implements AsyncDisposable {
     await this.#files.first();
     await this.#configState.flush();
     await this.#publisher.idle();
+    await this.#live.caughtUp();
     const current = this.#cache.current;
     if (current === undefined) {
       await this.#files.settled();
@@ -313,7 +325,12 @@ export class Daemon implements AsyncDisposable {
    * are used only if the files are unchanged.
    */
   async #restore(): Promise<Snapshot | undefined> {
-    await Promise.all([this.#rollouts.rollout.restore(), this.#live.restore()]);
+    await Promise.all([
+      this.#rollouts.rollout.restore(),
+      this.#live.restore(),
+      this.#stages.restore(),
+      this.#retainedTargets.restore(),
+    ]);
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);
     {
@@ -324,6 +341,7 @@ export class Daemon implements AsyncDisposable {
     // A push may have been ACKed before any snapshot included it. Publish it before serving, so
     // that no peer sees older data.
     await this.#publisher.idle();
+    await this.#live.caughtUp();
     if (stored === undefined || !this.#configState.isUnchanged(stored.snapshot)) return undefined;
     // A port that cannot be opened is retried after the first load.
     try {
@@ -399,7 +417,12 @@ export class Daemon implements AsyncDisposable {
       snapshot: () => this.#listedSnapshot(),
       publisher: () => this.#publisher,
       holds: () => this.#holds,
-      blocked: () => [...blocksOf(consumers()), ...this.#sources.blocks()],
+      blocked: () => [
+        ...blocksOf(consumers()),
+        ...this.#stages.blocks().map((blocks) => ({ destination: "istiod", blocks })),
+        ...this.#sources.blocks(),
+      ],
+      isStageInterrupted: () => this.#stages.isInterrupted,
       backend: () => this.#sources.backend,
       rollout: () => this.#rollouts.rollout,
       checks: () => this.#live.results,
@@ -426,11 +449,14 @@ export class Daemon implements AsyncDisposable {
         ...this.#ranges.findings(),
         ...this.#rules.findings(),
         ...this.#sinks.findings(),
+        ...alteredAt(consumers()),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),
         ...this.#options.health.findings(),
         ...this.#options.fleet.findings(),
         ...this.#options.views.findings(),
+        ...this.#options.stages.findings(),
+        ...this.#options.retained.findings(),
         ...this.#options.tunnelPorts.findings(),
         ...this.#sources.tunnelling?.findings() ?? [],
         ...this.#discovery.findings(),

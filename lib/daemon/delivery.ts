@@ -3,9 +3,15 @@ import { monotonicClock } from "../base/clock.ts";
 import { resolveHost } from "../net/dial/dial_target.ts";
 import type { NamespaceRecord, StatefulSinkServices } from "../plugin/sink_host.ts";
 import type { RolloutStore } from "../rollout/rollout_store.ts";
+import { IstiodStages, type IstiodStagesOptions } from "../rollout/stages/istiod_stages.ts";
+import type { StoredStages } from "../rollout/stages/stored.ts";
 import { collectionsFor } from "../server/collections.ts";
 import { DiscoveryServer } from "../server/discovery_server.ts";
-import { combineObservers } from "../server/session/session_info.ts";
+import {
+  combineObservers,
+  isIstiod,
+  type SessionObserver,
+} from "../server/session/session_info.ts";
 import type { SnapshotStore } from "../store/store.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
@@ -17,6 +23,7 @@ import type { Consumer } from "../admin/consumer.ts";
 import { lackingWithdrawals } from "../admin/blocked.ts";
 import type { ReportAudience, SiteReport } from "../model/fleet.ts";
 import type { UsedView } from "../server/session/wave_assignments.ts";
+import { RetainedTargets, type StoredTargets } from "../tunnel/retained_targets.ts";
 import type { Backend } from "../receiver/backend.ts";
 
 export interface DeliveryOptions {
@@ -26,6 +33,8 @@ export interface DeliveryOptions {
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
   readonly views: StateFile<UsedView>;
+  readonly stages: StateFile<StoredStages>;
+  readonly retained: StateFile<StoredTargets>;
 }
 
 interface DeliveryHooks
@@ -33,6 +42,8 @@ interface DeliveryHooks
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
   readonly onBlocked: () => void;
+  readonly onStaged: IstiodStagesOptions["onReport"];
+  readonly isWithdrawn: IstiodStagesOptions["isWithdrawn"];
   readonly report: (audience: ReportAudience) => SiteReport;
   readonly pulledFrom: (server: string) => readonly string[];
 }
@@ -40,6 +51,8 @@ interface DeliveryHooks
 /** Holds the rollout, its overlay, the discovery server and the sinks. The daemon runs them. */
 export class Delivery {
   readonly rollouts: RolloutController;
+  readonly stages: IstiodStages;
+  readonly retainedTargets: RetainedTargets;
   readonly live: LiveEndpoints;
   readonly discovery: DiscoveryServer;
   readonly sinks: SinkManager;
@@ -56,14 +69,32 @@ export class Delivery {
       history: options.store,
       sessions: () => this.discovery.sessions.list(),
       sinks: () => this.sinks.members(),
+      firstChecks: () => this.live.firstChecks,
       cache: shared.cache,
       folder,
     });
+    const stages = this.stages = new IstiodStages({
+      file: options.stages,
+      clock: monotonicClock,
+      refresh: () => this.live.overlay.refresh([], monotonicClock.now()),
+      isWithdrawn: hooks.isWithdrawn,
+      onReport: hooks.onStaged,
+      onUnconfirmed: () =>
+        log.logger("rollout").warn("a route's change continues without istiod's ACK of its stage", {
+          hint: "keep the old machines until istiod is connected and current",
+        }),
+    });
+    this.retainedTargets = new RetainedTargets(options.retained);
+    const istiods: Partial<SessionObserver> = {
+      sent: (session) => isIstiod(session.peer) && stages.serves(session),
+      closed: (session) => isIstiod(session.peer) && stages.closed(session),
+    };
     this.live = new LiveEndpoints(
       shared,
       rollout,
       options.health,
       () => lackingWithdrawals(this.consumers(), this.sinks.status()),
+      (snapshots) => stages.follow(snapshots),
     );
     const { sessions } = this.discovery = new DiscoveryServer({
       ...portOptions(shared, "listen"),
@@ -72,7 +103,7 @@ export class Delivery {
       targets: this.live.overlay,
       sender: shared.sender,
       usedViews: options.views,
-      observer: combineObservers(telemetry.sessions, observer),
+      observer: combineObservers(telemetry.sessions, observer, istiods),
       collections,
       state: shared.serving,
     });
@@ -100,6 +131,7 @@ export class Delivery {
         resolve: resolveHost,
         storeFolder: options.storeFolder,
         limiter: shared.limiter,
+        retainedTargets: this.retainedTargets,
         collections,
         pulledFrom: hooks.pulledFrom,
         reports: {

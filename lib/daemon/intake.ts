@@ -15,6 +15,10 @@ import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 import type { StateFile, WarmupMarker } from "../store/state_file.ts";
 import type { Block } from "../model/blocks.ts";
 import type { Overlay } from "../rollout/overlay.ts";
+import { PendingRoutes } from "../receiver/single/pending_routes.ts";
+import type { IstiodStages } from "../rollout/stages/istiod_stages.ts";
+import { kubernetesSinks } from "../model/kubernetes_sinks.ts";
+import { stagePauseOf } from "../model/settings.ts";
 import { UnionConflicts } from "../receiver/single/union_conflicts.ts";
 import type { TunnelHost } from "./receiver_tunnels.ts";
 import { sourceOf } from "../snapshot/snapshot.ts";
@@ -36,6 +40,9 @@ interface IntakeHooks extends Pick<TunnelHost, "consumers" | "sinks" | "isStoreC
   /** The discovery streams, whose responses a warm-up withholds. */
   readonly sessions: Sessions;
   readonly overlay: Overlay;
+  readonly stages: IstiodStages;
+  /** Aborted at shutdown. */
+  readonly signal: AbortSignal;
   readonly onEvent: (event: PublisherEvent) => void;
   /** The objects that the sinks without a stream have not written. */
   readonly sinkBlocks: () => readonly Block[];
@@ -80,16 +87,21 @@ export class Intake {
       store: options.store,
       clock: monotonicClock,
       createMerger: merge.createMerger,
+      isWarmingUp: () => hooks.sessions.withholding.reasons.some(({ key }) => key === "warmup"),
+      settle: () => this.sources.sources.reviewWinners(),
       onEvent,
     });
     this.ranges = new MeshRanges(shared.settings, log);
+    const pendingRoutes = this.#createPendingRoutes(shared, hooks);
     const conflicts = new UnionConflicts({
       network: () => this.ranges.network,
       merge,
-      blockedEntry: (source, name) => this.sources.sources.blockedEntry(source, name),
+      blockedEntries: (source) => this.sources.sources.blockedEntries(source),
       sinkBlocks: hooks.sinkBlocks,
       sourceOf: (kind, name) => sourceOf(publisher.newest?.origins, kind, name),
       waiting: (source) => [
+        ...pendingRoutes.blocksOf(source),
+        ...hooks.stages.blocksOf(source),
         ...this.sources.tunnelling?.routes.blocksOf(source) ?? [],
         ...this.sources.sources.heldObjects(source),
       ],
@@ -107,12 +119,18 @@ export class Intake {
       },
       workerUrl: options.workerUrl,
       sender: shared.sender,
-      offer: (name, collections, options) => publisher.offer(name, collections, options),
+      offer: (name, collections, options) => {
+        publisher.offer(name, collections, options);
+        pendingRoutes.offered(name, collections);
+      },
       guardLimit: () => publisher.guardLimit,
       onHold: onEvent,
       pause: () => publisher.pause(),
       allowed: (name, namespaces, isConfined) => {
         if (merge.allow(name, namespaces, isConfined)) publisher.mergeSettingsChanged();
+      },
+      granted: (name, grants) => {
+        if (merge.setGrants(name, grants)) publisher.mergeSettingsChanged();
       },
       verdicts: {
         held: () => this.sources.sources.holds(),
@@ -140,6 +158,22 @@ export class Intake {
         identified: hooks.identified,
         hasClient: (node, address) => hasAdsClient(hooks.sessions.list(), node, address),
       },
+    });
+  }
+
+  #createPendingRoutes({ cache }: SharedParts, hooks: IntakeHooks): PendingRoutes {
+    const clusters = () => {
+      const settings = cache.current?.snapshot.settings;
+      return settings && stagePauseOf(settings.push) > 0 ? kubernetesSinks(settings) : [];
+    };
+    return new PendingRoutes({
+      clock: monotonicClock,
+      signal: hooks.signal,
+      hasStages: () => hooks.stages.isActive || clusters().length > 0,
+      published: () => this.publisher.flushed(),
+      sinks: () =>
+        hooks.consumers().filter(({ sink }) => clusters().some(({ name }) => name === sink)),
+      onReport: (source) => this.sources.sources.review([source]),
     });
   }
 }

@@ -138,7 +138,9 @@ function subscribedCollections(
   const kinds = new Set(session.subscriptions().map(({ type }) => kindByTypeUrl(type)?.kind));
   const subscribed = view.collections.entries().filter(([kind]) => kinds.has(kind));
   if (!isIstiod(session.peer)) return new Map(subscribed);
-  return new Map(subscribed.map(([kind, objects]) => [kind, forIstiod(kind, objects)]));
+  return new Map(
+    subscribed.map(([kind, objects]) => [kind, forIstiod(kind, objects, view.portOrder)]),
+  );
 }
 
 function parseConfigz(response: unknown): PeerObject[] | undefined {

@@ -5,8 +5,13 @@ import { mayHaveCheck } from "../health/check_marker.ts";
 import type { HealthChecks } from "../health/health_checks.ts";
 import { explain } from "../log/log.ts";
 import { NewestInstances } from "../rollout/newest_instances.ts";
-import { type EndpointEditor, Overlay, type OverlayInput } from "../rollout/overlay.ts";
-import type { Rollout } from "../rollout/rollout.ts";
+import {
+  type EndpointEditor,
+  Overlay,
+  type OverlayInput,
+  type OverlayOptions,
+} from "../rollout/overlay.ts";
+import type { FirstChecks, Rollout } from "../rollout/rollout.ts";
 import type { SharedParts } from "./shared_parts.ts";
 import type { Alert } from "../model/alerts.ts";
 import type { HealthFile } from "../store/state_file.ts";
@@ -21,6 +26,11 @@ export class LiveEndpoints implements AsyncDisposable {
   #loading: Promise<void> | undefined;
   /** The services that had a check before the checks were loaded. */
   readonly #waiting = new Set<string>();
+  /** The last input that was served before the checks were loaded. */
+  #served: OverlayInput | undefined;
+  /** Whether a later input waits for the checks. */
+  #isBehind = false;
+  #hasFailed = false;
   #closed = false;
 
   constructor(
@@ -28,17 +38,25 @@ export class LiveEndpoints implements AsyncDisposable {
     rollout: Rollout,
     file: HealthFile,
     withdrawals: () => WithdrawalCheck,
+    stage: NonNullable<OverlayOptions["stage"]>,
   ) {
     this.#withdrawals = withdrawals;
     this.#shared = shared;
     this.#file = file;
     const health: EndpointEditor = {
-      follow: (input, names) => this.#follow(input, names),
+      follow: (input, names) => this.#closed ? [] : this.#checks?.editor.follow(input, names),
       edit: (name, snapshot) => this.#checks?.editor.edit(name, snapshot),
       editWorkloads: (snapshot) => this.#checks?.editor.editWorkloads(snapshot) ?? [],
     };
     const editors = [health, new NewestInstances()];
-    this.overlay = new Overlay({ rollout, cache: shared.cache, editors, isEditable: mayHaveCheck });
+    this.overlay = new Overlay({
+      rollout,
+      cache: shared.cache,
+      editors,
+      isEditable: mayHaveCheck,
+      isReady: (input, names) => this.#isReady(input, names),
+      stage,
+    });
   }
 
   /** Undefined until a service has had a check. */
@@ -46,10 +64,19 @@ export class LiveEndpoints implements AsyncDisposable {
     return this.#checks?.report;
   }
 
+  get firstChecks(): FirstChecks | undefined {
+    return this.#checks?.editor.firstChecks;
+  }
+
   /** Reads the saved health. Await it before the first publication. */
   async restore(): Promise<void> {
     const saved = await this.#file.load() ?? [];
     if (saved.length > 0) await (this.#loading ??= this.#load(saved));
+  }
+
+  /** Resolves when the overlay has the latest publication. Await it before opening ports. */
+  async caughtUp(): Promise<void> {
+    if (this.#isBehind) await this.#loading;
   }
 
   /** Call it once, when the first load of the configuration has been published. */
@@ -67,21 +94,31 @@ export class LiveEndpoints implements AsyncDisposable {
     await this.#checks?.[Symbol.asyncDispose]();
   }
 
-  /** Without saved state every endpoint starts as healthy, so serving need not wait for the load. */
-  #follow(input: OverlayInput, names: ReadonlySet<string>): void {
-    if (this.#closed) return;
-    if (this.#checks !== undefined) return this.#checks.editor.follow(input, names);
+  /**
+   * Without saved state, all endpoints of the first input are served, so it need not wait for the
+   * checks to load. A later input does, because its new endpoints must pass first.
+   */
+  #isReady(input: OverlayInput, names: ReadonlySet<string>): boolean {
+    if (this.#closed || this.#hasFailed || this.#checks !== undefined) return true;
     for (const services of new Set([input.newest, ...input.served].map((one) => one.services))) {
       for (const name of names) {
         const record = services.get(name);
         if (record !== undefined && mayHaveCheck(record)) this.#waiting.add(name);
       }
     }
-    if (this.#waiting.size === 0) return;
-    this.#loading ??= this.#load([]).catch((error) => {
-      const logger = this.#shared.log.logger("health");
-      logger.error("cannot start health checks; serving all endpoints", { error: explain(error) });
-    });
+    if (this.#waiting.size > 0) {
+      this.#loading ??= this.#load([]).catch((error) => this.#fail(error));
+    }
+    this.#isBehind = this.#waiting.size > 0 && this.#served !== undefined;
+    if (!this.#isBehind) this.#served = input;
+    return !this.#isBehind;
+  }
+
+  #fail(error: unknown): void {
+    const logger = this.#shared.log.logger("health");
+    logger.error("cannot start health checks; serving all endpoints", { error: explain(error) });
+    this.#hasFailed = true;
+    if (this.#isBehind) this.overlay.refresh([], monotonicClock.now());
   }
 
   async #load(saved: readonly unknown[]): Promise<void> {
@@ -96,7 +133,10 @@ export class LiveEndpoints implements AsyncDisposable {
       withdrawals: this.#withdrawals,
       refresh: (names, changedAt) => this.overlay.refresh(names, changedAt),
     });
-    if (this.#waiting.size > 0) this.overlay.refresh(this.#waiting, monotonicClock.now());
+    if (this.#served === undefined) return;
+    this.#checks.editor.follow(this.#served, this.#waiting);
+    this.overlay.refresh(this.#waiting, monotonicClock.now());
+    this.#served = undefined;
     this.#waiting.clear();
   }
 }

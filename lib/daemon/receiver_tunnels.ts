@@ -236,7 +236,9 @@ function hasCurrentEndpoints(consumer: Consumer): boolean {
   return TUNNEL_KINDS.every((kind) => {
     const wanted = consumer.desired!.view.collections.get(kind);
     const keepsOld = consumer.blocks?.ofKind(kind).listed
-      .some(({ name, staleEndpoints }) => staleEndpoints || wanted?.get(name) === undefined);
+      .some(({ name, code, staleEndpoints }) =>
+        code === "staged" || staleEndpoints || wanted?.get(name) === undefined
+      );
     const accepted = consumer.accepted?.(kind);
     // A stream need not subscribe to both kinds.
     if (accepted === undefined) return consumer.key !== undefined;

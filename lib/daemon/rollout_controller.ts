@@ -12,7 +12,7 @@ import { httpTarget } from "../net/http/target.ts";
 import type { Alert } from "../model/alerts.ts";
 
 export interface RolloutControllerOptions
-  extends Pick<RolloutOptions, "cache" | "store" | "history" | "suggest"> {
+  extends Pick<RolloutOptions, "cache" | "store" | "history" | "suggest" | "firstChecks"> {
   readonly log: Log;
   /** Absolute base folder for relative paths. */
   readonly folder: string;

@@ -29,7 +29,8 @@ export function reportServing(
   if (standing === undefined) return undefined;
   const { site, differing } = standing;
   const refused = standing.refused && truncate(standing.refused.message, MAX_TEXT);
-  const blocked = standing.blocks && truncate(standing.blocks.describe(), 4 * MAX_TEXT);
+  const { blocks } = standing;
+  const blocked = blocks?.hasFault ? truncate(blocks.describe(), 4 * MAX_TEXT) : undefined;
   const standby = site === undefined || differing === undefined ? undefined : { site, differing };
   // The site's holds and conflicts concern another member's resources unless the two sets are equal.
   if (differing) return { refused, standby, conflicts: [] };

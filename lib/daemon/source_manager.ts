@@ -64,6 +64,7 @@ export interface SourceManagerOptions
   readonly pause: SourcesOptions["pause"];
   /** Called with the namespaces that a source may write to. */
   readonly allowed: SourcesOptions["allowed"];
+  readonly granted: SourcesOptions["granted"];
   readonly onEvent: (event: SourceEvent) => void;
   readonly suggest: Suggest;
   /** Builds commands that read the configuration. */
@@ -138,6 +139,7 @@ export class SourceManager implements AsyncDisposable {
       takeChanges: options.takeChanges,
       pause: options.pause,
       allowed: options.allowed,
+      granted: options.granted,
       onEvent: (event) => {
         options.onEvent(event);
         if (event.kind === "synced") this.#warmup.synced(event.name);

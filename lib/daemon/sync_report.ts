@@ -1,5 +1,7 @@
 /** Works out what keeps the files on disk from having reached every sink and peer. */
+import type { EndpointHealth } from "../admin/checks_schema.ts";
 import type { Obstacle, Sync } from "../admin/sync_schema.ts";
+import { formatHostPort } from "../base/host_port.ts";
 import type { Suggest } from "../base/shell.ts";
 import { truncate, withoutPrefix } from "../base/text.ts";
 import { FILE_MOUNT_RULE, findStaleMount } from "../config/files/file_mounts.ts";
@@ -98,6 +100,7 @@ function* deliveryObstacles(
   const rollout = sources.rollout();
   const members = rollout.members();
   yield* waveObstacles(newest, rollout, members, commands.admin);
+  yield* sources.checks()?.waiting().map(checkObstacle) ?? [];
   const sessions = new Map(sources.sessions().map((one) => [one.key, one]));
   const lags = new Map<string, string>();
   for (const member of members) {
@@ -111,11 +114,23 @@ function* deliveryObstacles(
       yield { kind: "peer", subject: member.name, message };
     }
   }
+  if (sources.isStageInterrupted()) {
+    const message = "a route changes in stages, which wait for istiod to reconnect";
+    yield { kind: "peer", subject: "istiod", message };
+  }
   const running = new Map(sources.sinks().map((one) => [one.name, one]));
   for (const { name } of newest.settings.sinks) {
     const reason = problemOf(running.get(name), commands) ?? lags.get(name);
     if (reason) yield { kind: "sink", subject: name, message: `sink ${name}: ${reason}` };
   }
+}
+
+function checkObstacle({ service, address, port, failures, lastError }: EndpointHealth): Obstacle {
+  const endpoint = formatHostPort(address, port);
+  const failure = failures > 0 ? ` (${lastError}); start it, or remove it from the service` : "";
+  const message = `${service}: the new endpoint ${endpoint} is not served until its health check ` +
+    `passes${failure}`;
+  return { kind: "check", subject: service, message };
 }
 
 function* waveObstacles(
@@ -162,6 +177,7 @@ function lagOf(
 ): string | undefined {
   const shortfall = shortfallOf(refusal, blocks);
   if (shortfall !== undefined) return truncate(shortfall, MAX_PEER_TEXT);
+  if (blocks?.isOnlyStaged) return truncate(blocks.describe(), MAX_PEER_TEXT);
   const { step = 1, snapshot } = rollout.of(wave) ?? {};
   // A change of `peers` alters a stream's view without starting a new step.
   const isStreamCurrent = session === undefined ||

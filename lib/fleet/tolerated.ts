@@ -1,4 +1,4 @@
-/** The fleet's warnings about objects that stay served although they exceed their site's grants. */
+/** The fleet's warnings about objects that stay served although they exceed their site's grants, or are altered. */
 import { plural } from "../base/text.ts";
 import { type BlockedObject, keyOf } from "../model/blocks.ts";
 import type { SiteProblem } from "../model/fleet.ts";
@@ -8,13 +8,13 @@ import { readProblem } from "./report.ts";
 const MAX_NAMED = 10;
 
 /** The result does not depend on the order of the objects, so an idle replica writes nothing. */
-export function toleratedProblems(objects: readonly BlockedObject[]): SiteProblem[] {
-  const named = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_NAMED);
+export function toleratedProblems(objects: readonly Omit<BlockedObject, "code">[]): SiteProblem[] {
+  const named = objects.toSorted((a, b) => orderOf(a) < orderOf(b) ? -1 : 1).slice(0, MAX_NAMED);
   const problems = named.map((object): SiteProblem => ({
     kind: "alert",
     severity: "warning",
     subject: keyOf(object),
-    message: `stays served, but needs a grant: ${object.reason}`,
+    message: object.isAltered ? object.reason : `stays served, but needs a grant: ${object.reason}`,
     remedy: object.remedy,
   }));
   const others = objects.length - named.length;
@@ -23,6 +23,11 @@ export function toleratedProblems(objects: readonly BlockedObject[]): SiteProble
     problems.push({ kind: "alert", severity: "warning", message });
   }
   return readTolerated({ problems });
+}
+
+/** An entry can be both tolerated and altered. */
+function orderOf(object: Omit<BlockedObject, "code">): string {
+  return `${keyOf(object)} ${object.reason}`;
 }
 
 /** Returns the JSON that replicas share, or undefined if there is nothing to say. */

@@ -20,7 +20,7 @@ export interface CheckedService {
   readonly isBorrowed: boolean;
   /** Whether a wave has this version. Otherwise it is checked so that it is known when released. */
   isServed: boolean;
-  /** Set while the version is served and has unhealthy endpoints. */
+  /** Set while the version is served and has unhealthy or waiting endpoints. */
   decision: Decision | undefined;
 }
 

@@ -7,6 +7,7 @@ import { summarizeNames } from "../rollout/rollout_status.ts";
 import { HealthEditor, type HealthEditorOptions } from "./health_editor.ts";
 import { HealthMonitor } from "./monitor.ts";
 import type { Monitor, MonitorOptions, SavedTarget } from "./monitor_types.ts";
+import { isSavedWaiting } from "./new_endpoints.ts";
 import { HealthReport } from "./report.ts";
 import { addressOfKey } from "./target.ts";
 import type { Alert } from "../model/alerts.ts";
@@ -52,8 +53,9 @@ export class HealthChecks implements AsyncDisposable {
         this.#blocked = { since: this.#stillBlocked(at)?.since ?? at, at, reason };
       },
     });
+    const waiting = saved.filter(isSavedWaiting);
     const onServed = (keys: readonly string[]) => keys.forEach((key) => this.#record(key));
-    this.editor = new HealthEditor({ ...options, monitor, onServed });
+    this.editor = new HealthEditor({ ...options, monitor, onServed, waiting });
     this.report = new HealthReport(this.editor, monitor, options.withdrawals);
   }
 

@@ -1,6 +1,7 @@
 /**
- * Withdraws unhealthy endpoints from the served snapshots. The monitor's results are collected
- * briefly, saved, and only then served, so that a restart resumes with the state that peers have.
+ * Leaves unhealthy endpoints, and new ones that have not passed, out of the served snapshots. The
+ * monitor's results are collected briefly, saved, and only then served, so that a restart resumes
+ * with the state that peers have.
  */
 import { type Clock, waitAtMost } from "../base/clock.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
@@ -11,14 +12,18 @@ import {
   type ServiceEdit,
   workloadsOf,
 } from "../rollout/overlay.ts";
+import type { FirstChecks } from "../rollout/rollout.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Resource } from "../model/resource.ts";
 import { type CheckedService, CheckedServices } from "./checked_services.ts";
-import { decide } from "./fail_open.ts";
+import { decide, neededAtOnce } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
+import { NewEndpoints, type SavedWaiting } from "./new_endpoints.ts";
+import { RoutedSubsets } from "./routed_subsets.ts";
 import { SelectedWorkloads } from "./selected_workloads.ts";
-import { labelIfAllFailed, parseRecord, withdraw } from "./withdraw.ts";
+import { labelIfAllFailed, parseRecord, withdraw, withMerged } from "./withdraw.ts";
 import { agreeOnWithdrawals, asWithdrawn, type Proposal } from "./withdraw_workloads.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
 import type { HealthFile } from "../store/state_file.ts";
 
 /** Milliseconds for which results are collected into one save and one push. */
@@ -34,6 +39,8 @@ export interface HealthEditorOptions {
   readonly monitor: Monitor;
   readonly file: Pick<HealthFile, "save">;
   readonly clock: Clock;
+  /** The endpoints that were waiting before a restart. */
+  readonly waiting: readonly SavedWaiting[];
   /** Makes the overlay ask again about these services. */
   readonly refresh: (names: Iterable<string>, changedAt: number) => void;
   /** Called with the keys of the targets whose new state has just been served. */
@@ -42,13 +49,16 @@ export interface HealthEditorOptions {
 
 export class HealthEditor implements EndpointEditor, AsyncDisposable {
   readonly services: CheckedServices;
+  readonly newEndpoints: NewEndpoints;
   readonly #options: HealthEditorOptions;
   /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
   readonly #unhealthy = new Map<string, number>();
   readonly #ailing = new Set<string>();
   readonly #selected = new SelectedWorkloads();
+  readonly #routed = new RoutedSubsets();
   readonly #closed = new AbortController();
   #pending = new Set<string>();
+  #passes = 0;
   /** When the first unsaved change happened. */
   #unsavedSince: number | undefined;
   #loop: Promise<void> | undefined;
@@ -56,12 +66,18 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
 
   constructor(options: HealthEditorOptions) {
     this.#options = options;
-    this.services = new CheckedServices(options.monitor, this.#selected);
+    const { monitor, waiting } = options;
+    this.services = new CheckedServices(monitor, this.#selected);
+    this.newEndpoints = new NewEndpoints(this.services, this.#selected, monitor, waiting);
   }
 
   /** The services with an unhealthy endpoint in some version, in the order in which they got it. */
   get ailing(): ReadonlySet<string> {
     return this.#ailing;
+  }
+
+  get firstChecks(): FirstChecks {
+    return { isRunning: this.newEndpoints.isChecking(), passes: this.#passes };
   }
 
   /** Whether a target is unhealthy in the state that is served. */
@@ -76,7 +92,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     if (!this.#closed.signal.aborted) this.#loop ??= this.#run();
   }
 
-  follow(input: OverlayInput, changed: ReadonlySet<string>): void {
+  follow(input: OverlayInput, changed: ReadonlySet<string>): readonly string[] {
     const names = changed.union(this.#selected.follow([input.newest, ...input.served]));
     // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
     const keys = this.services.update(input, names);
@@ -88,17 +104,27 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       if (isAiling) this.#ailing.add(name);
       else this.#ailing.delete(name);
     }
+    const { changes } = this.newEndpoints;
+    const waiting = this.newEndpoints.follow(input, names);
+    for (const name of waiting) {
+      for (const version of this.services.versionsOf(name)) version.decision = undefined;
+      for (const snapshot of new Set(input.served)) this.#admitNeeded(name, snapshot);
+      for (const key of this.newEndpoints.keysOf(name)) this.#options.monitor.expedite(key);
+    }
+    if (this.newEndpoints.changes !== changes) this.changed([]);
+    return waiting;
   }
 
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined {
-    if (!this.#ailing.has(name)) return undefined;
+    if (!this.#ailing.has(name) && this.newEndpoints.keysOf(name).size === 0) return undefined;
     const record = snapshot.services.get(name);
     const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
     const failed = this.#failedOf(service);
-    if (failed.size === 0) return undefined;
+    const unproven = this.newEndpoints.indexesOf(service);
+    if (failed.size + unproven.size === 0) return undefined;
     const { check } = service!.endpoints[0]!.target;
     const entry = entriesOf(snapshot).get(name);
-    const { decision, edit } = withdraw(record!, entry, failed, check);
+    const { decision, edit } = withdraw(record!, entry, failed, check, unproven);
     service!.decision = decision;
     const hasReceiver = snapshot.settings.sinks.some((sink) => !("kubernetes" in sink));
     if (!hasReceiver) return edit;
@@ -108,15 +134,16 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   editWorkloads(snapshot: Snapshot): readonly Resource[] {
     if (workloadsOf(snapshot).size === 0) return [];
     const proposals = new Map<string, Proposal & { readonly service: CheckedService }>();
-    for (const name of this.#ailing) {
+    for (const name of new Set([...this.#ailing, ...this.newEndpoints.names()])) {
       const record = this.#selected.recordOf(snapshot, name);
       if (record?.workloads === undefined) continue;
       const service = this.services.versionsOf(name).find((one) => one.version === record.version);
       if (service === undefined) continue;
       const healthCheck = service.endpoints[0]!.target.check;
       const checked = { ...parseRecord(record).service, healthCheck };
-      const decision = decide(checked, this.#failedOf(service));
-      proposals.set(name, { service, decision, workloads: record.workloads });
+      const failed = this.#failedOf(service);
+      const decision = decide(checked, failed, this.newEndpoints.indexesOf(service));
+      proposals.set(name, { service, decision, workloads: record.workloads, failed });
     }
     const decisions = agreeOnWithdrawals(
       proposals,
@@ -145,6 +172,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       if (signal.aborted) break;
       const changedAt = this.#unsavedSince!;
       const batch = Array.from(this.#pending, (key) => [key, this.#goodUntilOf(key)] as const);
+      const proven = new Set([...this.#pending].filter((key) => !this.newEndpoints.mustWait(key)));
       this.#pending = new Set();
       await this.#save(SAVE_TIMEOUT);
       if (signal.aborted) break;
@@ -152,7 +180,12 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       const keys = batch.filter(([key, goodUntil]) => this.#adopt(key, goodUntil)).map(([key]) =>
         key
       );
-      const names = new Set(keys.flatMap((key) => [...this.services.usersOf(key)]));
+      const names = this.#usersOf(keys);
+      for (const name of this.#usersOf([...proven])) {
+        if (!this.newEndpoints.admit(name, proven)) continue;
+        names.add(name);
+        this.#passes++;
+      }
       if (names.size > 0) refresh(names, changedAt);
       onServed(keys.filter((key) => wereUnhealthy.has(key) !== this.isUnhealthy(key)));
     } while (this.#unsavedSince !== undefined);
@@ -163,13 +196,31 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   async #save(budget: number): Promise<void> {
     const { clock, file, monitor } = this.#options;
     this.#unsavedSince = undefined;
-    const unhealthy = monitor.saved();
+    const items = [...monitor.saved(), ...this.newEndpoints.saved()];
     const saving: Promise<void> = this.#saving = file.save(
-      unhealthy.length > 0 ? unhealthy : undefined,
+      items.length > 0 ? items : undefined,
     ).then(() => {
       if (this.#saving === saving) this.#saving = undefined;
     });
     await waitAtMost(clock, budget, saving);
+  }
+
+  /** Ends the wait of the new endpoints without which a served version would lack endpoints. */
+  #admitNeeded(name: string, snapshot: Snapshot): void {
+    const record = this.#selected.recordOf(snapshot, name);
+    const checked = this.services.versionsOf(name).find((one) => one.version === record?.version);
+    const unproven = this.newEndpoints.indexesOf(checked);
+    if (unproven.size === 0) return;
+    const entry = entriesOf(snapshot).get(name);
+    const service = withMerged(parseRecord(record!).service, entry && decodeEntry(entry));
+    const routed = this.#routed.of(snapshot, service.hosts);
+    const needed = neededAtOnce(service, this.#failedOf(checked), unproven, routed);
+    const endpoints = checked!.endpoints.filter(({ index = -1 }) => needed.has(index));
+    this.newEndpoints.admit(name, new Set(endpoints.map(({ target }) => target.key)));
+  }
+
+  #usersOf(keys: readonly string[]): Set<string> {
+    return new Set(keys.flatMap((key) => [...this.services.usersOf(key)]));
   }
 
   /** Returns the `goodUntil` of each unhealthy endpoint, by index. */

@@ -60,6 +60,7 @@ class Entry implements Job {
   lastError: string | undefined;
   lastErrorAt: number | undefined;
   blocked: string | undefined;
+  isExpedited = false;
 
   constructor(
     readonly target: CheckTarget,
@@ -136,6 +137,13 @@ export class HealthMonitor implements Monitor {
     this.#inherit(entry, this.#unhealthy.get(address));
     if (entry.isUnhealthy) this.#index(key, entry);
     if (!this.#isClosed) this.#schedule.add(entry);
+  }
+
+  expedite(key: string): void {
+    const entry = this.#entries.get(key);
+    if (entry === undefined || entry.isExpedited) return;
+    entry.isExpedited = true;
+    this.#schedule.expedite(entry);
   }
 
   remove(key: string): void {
@@ -229,7 +237,9 @@ export class HealthMonitor implements Monitor {
 
   #record(entry: Entry, result: ProbeResult): void {
     this.#totals[result.outcome]++;
+    const { key } = entry.target;
     if (result.outcome === "blocked") {
+      if (entry.isExpedited && entry.blocked === undefined) this.#changed.add(key);
       this.#blockedBy = entry.blocked = oneLine(result.error);
       return;
     }
@@ -245,7 +255,10 @@ export class HealthMonitor implements Monitor {
       if (wasPassing) entry.goodUntil = this.#wallTime(now) - entry.timing.interval;
     } else if (!entry.isUnhealthy) entry.goodUntil = this.#wallTime(now);
     else if (entry.state.passes >= entry.timing.healthyAfter) entry.goodUntil = STILL_PASSING;
-    const { key } = entry.target;
+    if (entry.isExpedited && entry.state.state === "healthy") {
+      entry.isExpedited = false;
+      this.#changed.add(key);
+    }
     if (wasPassing !== (entry.goodUntil === STILL_PASSING)) this.#changed.add(key);
     if (entry.state.state === before) return;
     entry.since = this.#wallTime(now);

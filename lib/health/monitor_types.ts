@@ -4,7 +4,7 @@ import type { CheckTarget } from "./target.ts";
 
 /** The state of a target. Times are milliseconds since the epoch. */
 export interface TargetHealth {
-  /** `unknown` lasts until the first pass, or `unhealthyAfter` failures. It counts as healthy. */
+  /** `unknown` lasts until the first pass, or `unhealthyAfter` failures. */
   readonly state: "unknown" | "healthy" | "unhealthy";
   /** When the target entered this state. */
   readonly since: number;
@@ -55,7 +55,10 @@ export interface MonitorOptions {
   readonly folder: string;
   /** The result of `saved` before a restart. Each applies when its key is added. */
   readonly restored?: readonly SavedTarget[];
-  /** Receives the targets that became or stopped being unhealthy. It is never called from `add`. */
+  /**
+   * Receives the targets that became or stopped being unhealthy, and the expedited ones that have
+   * passed or become blocked. It is never called from `add`.
+   */
   changed(keys: readonly string[]): void;
   /** Receives the cause when checks cannot run because of a fault on our side. It may repeat. */
   blocked?(reason: string): void;
@@ -71,6 +74,8 @@ export interface Monitor {
    * cannot connect. So, when a check is edited, add the new targets before removing the old ones.
    */
   add(target: CheckTarget): void;
+  /** Checks a target at once, and reports its first pass. Until then, further calls do nothing. */
+  expedite(key: string): void;
   /** Undoes one `add`. The last one stops the checks and forgets the state. */
   remove(key: string): void;
   /** Forgets the restored targets that have not been added. Call it once the config is loaded. */

@@ -21,6 +21,8 @@ const NOTHING_TO_WITHDRAW = "it has no endpoints that could be withdrawn";
 interface Row {
   readonly target: CheckTarget;
   readonly withdrawn: boolean;
+  /** Whether it is new, and left out until it passes. */
+  readonly waiting: boolean;
   /** The destinations that have not confirmed its withdrawal. */
   readonly awaited: readonly string[];
 }
@@ -55,7 +57,9 @@ export class HealthReport implements CheckResults {
         const state = this.#stateOf(row.target);
         counts[state]++;
         if (row.withdrawn) counts.withdrawn++;
-        const list = state === "unhealthy" ? unhealthy : (failures > 0 || blocked) && failing;
+        const list = state === "unhealthy"
+          ? unhealthy
+          : (failures > 0 || blocked || row.waiting) && failing;
         if (list && list.length < MAX_LISTED) list.push(this.#describe(name, row));
       }
     }
@@ -68,6 +72,18 @@ export class HealthReport implements CheckResults {
     return names.flatMap((name) =>
       this.#rowsOf(name, check).map((row) => this.#describe(name, row))
     );
+  }
+
+  waiting(): EndpointHealth[] {
+    const found: EndpointHealth[] = [];
+    for (const name of this.#editor.newEndpoints.names()) {
+      const rows = this.#rowsOf(name).filter((row) => row.waiting);
+      for (const row of rows.slice(0, MAX_LISTED - found.length)) {
+        found.push(this.#describe(name, row));
+      }
+      if (found.length === MAX_LISTED) break;
+    }
+    return found;
   }
 
   ailing(): AilingService[] {
@@ -130,11 +146,14 @@ export class HealthReport implements CheckResults {
     for (const { endpoints, workloads, decision } of this.#editor.services.versionsOf(name)) {
       for (const { target, index = -1 } of endpoints) {
         if (rows.has(target.key)) continue;
-        const isLeftOut = decision?.withdrawn.has(index) ?? false;
+        const isLeftOut = this.#editor.isUnhealthy(target.key) &&
+          (decision?.withdrawn.has(index) ?? false);
         const awaited = isLeftOut && check
           ? check(name, this.#monitor.healthOf(target.key)!.since, workloads?.[index])
           : [];
-        rows.set(target.key, { target, withdrawn: isLeftOut && awaited.length === 0, awaited });
+        const withdrawn = isLeftOut && awaited.length === 0;
+        const waiting = decision?.waiting.has(index) ?? false;
+        rows.set(target.key, { target, withdrawn, waiting, awaited });
       }
     }
     return [...rows.values()];
@@ -146,7 +165,7 @@ export class HealthReport implements CheckResults {
     return this.#monitor.healthOf(key)!.state === "healthy" ? "healthy" : "unknown";
   }
 
-  #describe(service: string, { target, withdrawn, awaited }: Row): EndpointHealth {
+  #describe(service: string, { target, withdrawn, waiting, awaited }: Row): EndpointHealth {
     const { key, address, port, check } = target;
     const { since, failures, lastError, lastErrorAt, dampedUntil, blocked } = this.#monitor
       .healthOf(key)!;
@@ -159,6 +178,7 @@ export class HealthReport implements CheckResults {
       state: this.#stateOf(target),
       since: timestampOf(since),
       withdrawn,
+      ...(waiting && { waiting }),
       ...(awaited.length > 0 && { withdrawingFrom: awaited.slice(0, MAX_AWAITED) }),
       failures,
       ...(lastError !== undefined && { lastError }),

@@ -136,6 +136,16 @@ export class Schedule {
     this.#loop ??= this.#runLoop();
   }
 
+  /** Makes a job's next check due now, unless it is already queued or running. */
+  expedite(job: Job): void {
+    const slot = this.#slots.get(job);
+    if (slot === undefined || slot.lane !== undefined) return;
+    this.#added.delete(slot);
+    this.#due.delete(slot, slot.due);
+    this.#plan(slot, this.#options.clock.now());
+    if (this.#isIdle) this.#wake.abort();
+  }
+
   /** The job gets no further report. */
   remove(job: Job): void {
     const slot = this.#slots.get(job);

@@ -1,4 +1,4 @@
-/** Removes unhealthy endpoints from a service's record and from its ServiceEntry. */
+/** Removes unhealthy and waiting endpoints from a service's record and from its ServiceEntry. */
 import { canonicalJson } from "../base/canonical_json.ts";
 import { endpointsInService } from "../convert/drain.ts";
 import { withFailoverLabels } from "../convert/failover.ts";
@@ -30,26 +30,21 @@ export function parseRecord({ bytes }: Resource): ServiceRecord {
 }
 
 /**
- * `failed` is as for {@link decide}, and comes from `check`, by default the service's own. `entry` is
- * absent if another source's service hides it.
+ * `failed` and `unproven` are as for {@link decide}, and come from `check`, by default the service's
+ * own. `entry` is absent if another source's service hides it.
  */
 export function withdraw(
   record: Resource,
   entry: Resource | undefined,
   failed: ReadonlyMap<number, number>,
   check?: HealthCheck,
+  unproven?: ReadonlySet<number>,
 ): Withdrawal {
   const { file, service } = parseRecord(record);
   const decoded = entry && decodeEntry(entry);
-  // Endpoints that were merged in from other sources are not checked, but they do take traffic.
-  const own = new Set(service.endpoints.map(({ address }) => address));
-  const merged = (decoded?.entry.endpoints ?? []).filter(({ address }) => !own.has(address))
-    .map((one) => onAllPorts(toEndpoint(one), service.ports));
   const healthCheck = check ?? service.healthCheck;
-  const decision = decide(
-    { ...service, ...healthCheck && { healthCheck }, endpoints: [...service.endpoints, ...merged] },
-    failed,
-  );
+  const checked = { ...withMerged(service, decoded), ...healthCheck && { healthCheck } };
+  const decision = decide(checked, failed, unproven);
   if (decision.withdrawn.size === 0) return { decision, edit: undefined };
   const endpoints = service.endpoints.filter((_, index) => !decision.withdrawn.has(index))
     .map((one) => decision.ignoresDrain ? withoutDrain(one) : one);
@@ -60,6 +55,14 @@ export function withdraw(
     entry: decoded && editEntry(decoded, service, endpoints),
   };
   return { decision, edit };
+}
+
+/** Appends the endpoints that other sources have in the entry. They take traffic, but have no check. */
+export function withMerged(service: Service, decoded: DecodedEntry | undefined): Service {
+  const own = new Set(service.endpoints.map(({ address }) => address));
+  const merged = (decoded?.entry.endpoints ?? []).filter(({ address }) => !own.has(address))
+    .map((one) => onAllPorts(toEndpoint(one), service.ports));
+  return { ...service, endpoints: [...service.endpoints, ...merged] };
 }
 
 /** Labels the endpoints if none is healthy, so that a receiver can prefer those of other sites. */

@@ -14,6 +14,8 @@ export interface Proposal {
   readonly decision: Decision;
   /** The names of the entries, by the indexes that `decision` uses. */
   readonly workloads: readonly string[];
+  /** The unhealthy entries, by index. The other withdrawn ones are new, and wait for their check. */
+  readonly failed: ReadonlyMap<number, number>;
 }
 
 /**
@@ -29,7 +31,7 @@ export function agreeOnWithdrawals(
     for (const index of decision.withdrawn) proposed.add(`${service} ${workloads[index]}`);
   }
   const decisions = new Map<string, Decision>();
-  for (const [service, { decision, workloads }] of proposals) {
+  for (const [service, { decision, workloads, failed }] of proposals) {
     const withdrawn = new Set(decision.withdrawn);
     let { failOpen } = decision;
     for (const index of decision.withdrawn) {
@@ -37,10 +39,12 @@ export function agreeOnWithdrawals(
       const user = selecting(workload).find((other) => !proposed.has(`${other} ${workload}`));
       if (user === undefined) continue;
       withdrawn.delete(index);
+      if (!failed.has(index)) continue;
       failOpen ??= `WorkloadEntry ${workload} stays in service, because ${user} still uses it ` +
         "(give both services the same check, or WorkloadEntries of their own)";
     }
-    decisions.set(service, { ...decision, withdrawn, failOpen });
+    const waiting = decision.waiting.intersection(withdrawn);
+    decisions.set(service, { ...decision, withdrawn, waiting, failOpen });
   }
   return decisions;
 }

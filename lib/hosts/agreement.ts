@@ -7,6 +7,7 @@ import {
   type HostState,
   isRemoved,
   type Offer,
+  servesIn,
   type SiteName,
 } from "./offer.ts";
 import type { Minority } from "./verdict.ts";
@@ -28,11 +29,17 @@ export function findMinorities<O extends Offer>(
   for (const state of current) {
     if (![state.owner, ...state.members].some(policy.isIsolated)) continue;
     for (const change of changesOf(state, bySite.get(state.owner) ?? [], current)) {
-      const voters = votersOf(state, bySite, policy);
       const isMove = !isInNamespaceOf(state, change);
       const agrees = (offer: O): boolean =>
+        (offer.site === state.owner || !servesOther(offer, state, current)) &&
         change.wanted.some((one) => accepts(offer, one)) &&
         !(isMove && isInNamespaceOf(state, offer));
+      // A rename frees the name for which such a member waits, so it loses nothing by the change.
+      const abstains = (offers: readonly O[]): boolean =>
+        change.entry !== state.entry && !offers.some(agrees) &&
+        offers.some((offer) => needsNameElsewhere(offer, state));
+      const voters = votersOf(state, bySite, policy)
+        .filter((site) => site === state.owner || !abstains(bySite.get(site)!));
       const agreeing = voters.filter((site) => bySite.get(site)!.some(agrees)).length;
       if (2 * agreeing > voters.length) continue;
       minorities.set(change, { is: "minority", state, agreeing, sites: voters.length });
@@ -63,6 +70,20 @@ function changesOf<O extends Offer>(
   const isKept = own.some((one) => accepts(one, state.definition) && isInNamespaceOf(state, one));
   if (isKept) return [];
   return replacementsOf(state, own, current).filter(({ canWait, isLocal }) => canWait && !isLocal);
+}
+
+/** Whether a member has moved its entry to other hosts, under the name of the one that it serves. */
+function needsNameElsewhere(offer: Offer, { entry, definition }: HostState): boolean {
+  if (offer.needsNameElsewhere !== undefined) return offer.needsNameElsewhere;
+  return offer.entry === entry && !isRemoved(offer) &&
+    !hostsOf(offer).some((host) => definition.hosts.includes(host));
+}
+
+/** An offer that serves another entry is another service of its site, and no change of this one. */
+function servesOther(offer: Offer, state: HostState, current: readonly HostState[]): boolean {
+  return current.some((other) =>
+    other !== state && servesIn(other, offer.site) && accepts(offer, other.definition)
+  );
 }
 
 function isInNamespaceOf(state: HostState, { entry, namespace }: Offer): boolean {

@@ -31,6 +31,10 @@ export interface Offer {
   readonly wanted: readonly Definition[];
   /** Whether the back end can keep the site's previous version while this one is blocked. */
   readonly canWait?: boolean;
+  /** Whether it is identical to the entry that another site has been serving. */
+  readonly isCopy?: boolean;
+  /** Whether it wants `entry` for other hosts. Set by a back end that cannot tell it by `wanted`. */
+  readonly needsNameElsewhere?: boolean;
   readonly endpoints: Endpoints;
   readonly presence: Presence;
   /** Its size, for {@link HostPolicy.bounds}. */

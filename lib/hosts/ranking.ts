@@ -36,6 +36,8 @@ export interface Ranked<O extends Offer> extends Candidate<O> {
   readonly role: Role;
   /** See {@link findOverreaching}. */
   readonly overreaches: boolean;
+  /** Whether it is a member without endpoints, which ranks as the last of the newcomers. */
+  readonly isIdle: boolean;
 }
 
 type MayWrite = HostPolicy["mayWrite"];
@@ -44,7 +46,7 @@ type MayWrite = HostPolicy["mayWrite"];
 export function rankOffers<O extends Offer>(
   current: readonly HostState[],
   candidates: readonly Candidate<O>[],
-  policy: Pick<HostPolicy, "mayWrite" | "isIsolated" | "merges">,
+  policy: Pick<HostPolicy, "mayWrite" | "isIsolated" | "merges" | "mergesSameName">,
 ): Ranked<O>[] {
   const { mayWrite, merges } = policy;
   const heirs = findHeirs(current, candidates, policy);
@@ -52,11 +54,12 @@ export function rankOffers<O extends Offer>(
   const displaces = (one: Offer): boolean =>
     !claims.lacksName(one) && !(merges && claims.addsNothing(one));
   const overreaching = findOverreaching(candidates, displaces, mayWrite);
-  const ranked = candidates.map((one) => ({
-    ...one,
-    role: claims.roleOf(one, heirs.has(one)),
-    overreaches: overreaching.has(one),
-  }));
+  const ranked = candidates.map((one): Ranked<O> => {
+    const role = claims.roleOf(one, heirs.has(one));
+    // A replica cannot see such a member. Where equal names conflict, it must keep its name.
+    const isIdle = role === "member" && one.endpoints === "none" && policy.mergesSameName;
+    return { ...one, role: isIdle ? "newcomer" : role, isIdle, overreaches: overreaching.has(one) };
+  });
   return ranked.sort((a, b) => compareReach(a, b) || compareRank(a, b));
 }
 
@@ -78,7 +81,9 @@ function compareRank<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
 /** A replica cannot see a member without endpoints, so such a member comes last everywhere. */
 function compareLiveness<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
   const byPresence = PRESENCES.indexOf(a.presence) - PRESENCES.indexOf(b.presence);
-  if (a.role === "newcomer") return byPresence;
+  // An identical entry stays as long as any site has it.
+  const byCopy = Number(!a.isCopy) - Number(!b.isCopy);
+  if (a.role === "newcomer") return byCopy || byPresence || Number(a.isIdle) - Number(b.isIdle);
   const byHealth = HEALTH.indexOf(a.endpoints) - HEALTH.indexOf(b.endpoints);
   const isOneEmpty = a.endpoints === "none" || b.endpoints === "none";
   return isOneEmpty ? byHealth || byPresence : byPresence || byHealth;

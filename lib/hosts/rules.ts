@@ -1,5 +1,4 @@
-/** Lets the owner of a shared host decide its DestinationRules and VirtualServices. */
-import { namespaceOf } from "../model/resource.ts";
+/** Lets the owner of a host decide its DestinationRules and VirtualServices. */
 import type { Offer } from "./offer.ts";
 import { entryOf, type SiteVerdict } from "./verdict.ts";
 
@@ -20,24 +19,13 @@ export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>):
   return owner?.site === offer.site ? undefined : owner;
 }
 
-/**
- * Returns the offer in another namespace that has won this one's host. Clients look for subsets in the
- * namespace of the service, so the loser's splits would fail, even where its other rules may stay.
- */
-export function splitOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
-  if (verdict.is !== "blocked" || verdict.cause.is !== "conflict") return undefined;
-  const { rival } = verdict.cause;
-  const isElsewhere = namespaceOf(rival.entry) !== namespaceOf(offer.entry);
-  return isElsewhere && rival.site !== offer.site ? rival : undefined;
-}
-
 function rivalToJoin<O extends Offer>(verdict: SiteVerdict<O>): O | undefined {
   if (verdict.is !== "blocked" || verdict.cause.is !== "conflict") return undefined;
   const { rival, obstacle } = verdict.cause;
   return ["differs", "full", "limited"].includes(obstacle.is) ? rival : undefined;
 }
 
-/** `ownerOf` gives the results of {@link ruleOwnerOf} for the rule's site, by host. */
+/** `ownerOf` gives the owner of each host that the rule's site has joined or lost. */
 export function judgeRule<Owner>(
   hosts: readonly string[],
   ownerOf: (host: string) => Owner | undefined,

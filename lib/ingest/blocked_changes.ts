@@ -2,7 +2,6 @@
  * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
  * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
  */
-import { withoutAddresses } from "../snapshot/endpoints.ts";
 import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type {
@@ -15,8 +14,19 @@ import type {
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
+import { isPolicy } from "../snapshot/dependence.ts";
+import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
+import { findPlaceholders, type SentObject } from "./placeholders.ts";
+import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { isolate, type IsolatedObject, type ResourceChange } from "../snapshot/isolation.ts";
+import {
+  type KeptObject,
+  resolveChanges,
+  type ResourceChange,
+  type Surroundings,
+} from "../snapshot/resolve/resolve_set.ts";
+import { trafficObjectOf } from "../snapshot/resolve/host_changes.ts";
+import { findByHost } from "../snapshot/resolve/host_index.ts";
 import type { Admission } from "../snapshot/grants/admission.ts";
 
 /** The newest state of an object at its source. It is removed if both fields are absent. */
@@ -25,19 +35,30 @@ interface SentChange extends ObjectName {
   readonly refused?: RefusedResource;
 }
 
+export interface PredictedConflict extends BlockedObject {
+  /** The name of its previous version, if that is only a copy of the winner's, or blocks the winner. */
+  readonly drops?: string;
+  /** The hosts that the source gives up with that version. Its rules for them go too. */
+  readonly yieldedHosts?: readonly string[];
+}
+
 /** The conflicts of one source with the others. */
-export interface Conflicts {
+export interface Conflicts extends Pick<Surroundings, "othersFor"> {
   /** The objects of its set that are not served. */
   readonly lost: readonly BlockedObject[];
   /**
    * Returns the conflict that a resource would lose. `isRemoved` tells which of the source's
-   * ServiceEntries go in the same change, so that a rename is recognized.
+   * ServiceEntries go in the same change, so that a rename is recognized. For a rule,
+   * `refusedHosts` are those of the source's new entries that are refused.
    */
   predict(
     kind: string,
     resource: Resource,
     isRemoved?: (name: string) => boolean,
-  ): BlockedObject | undefined;
+    refusedHosts?: readonly string[],
+  ): PredictedConflict | undefined;
+  /** Whether an equal object is served already, for any source. */
+  readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;
   /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */
@@ -52,10 +73,13 @@ export interface AppliedPushes {
 /** An immutable list of the blocked changes of one stream. */
 export class BlockedChanges {
   static readonly NONE: BlockedChanges = new BlockedChanges([], []);
+  #entries: ReadonlyMap<string, Resource> | undefined;
 
   private constructor(
     private readonly changes: readonly SentChange[],
     readonly objects: readonly BlockedObject[],
+    /** The changes that compete in the union, although they are not in the set. */
+    readonly placeholders: readonly SentObject[] = [],
   ) {}
 
   /** An estimate of the memory that the changes take, in bytes. */
@@ -67,10 +91,13 @@ export class BlockedChanges {
     return this.objects.some(({ code }) => code === "conflict");
   }
 
-  /** Returns the blocked version of a ServiceEntry, if it is valid. */
-  entry(name: string): Resource | undefined {
-    return this.changes.find((one) => one.kind === SERVICE_ENTRY && one.name === name)?.received
-      ?.resource;
+  /** The blocked versions of ServiceEntries that are valid, by name. */
+  get entries(): ReadonlyMap<string, Resource> {
+    return this.#entries ??= new Map(
+      this.changes.flatMap(({ kind, name, received }) =>
+        kind === SERVICE_ENTRY && received ? [[name, received.resource]] : []
+      ),
+    );
   }
 
   /** The objects that validation has refused, by key. */
@@ -98,15 +125,17 @@ export class BlockedChanges {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
     const sent = allSent();
-    const isolated = conflicts ? judge(set.collections, sent, conflicts) : onlyRefused(sent);
+    const { kept, entering = new Set<string>(), yielded = [] }: Judgement = conflicts
+      ? judge(set.collections, sent, conflicts)
+      : { kept: onlyRefused(sent) };
     const waiting: SentChange[] = [];
     let next = set;
     for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {
       const resources: ReceivedResource[] = [];
       const removed: string[] = [];
       for (const change of changes) {
-        const object = isolated.get(keyOf(change));
-        if (object === undefined) {
+        const object = kept.get(keyOf(change));
+        if (object === undefined || entering.has(keyOf(change))) {
           if (change.received) resources.push(change.received);
           else removed.push(change.name);
           continue;
@@ -119,10 +148,23 @@ export class BlockedChanges {
       }
       next = applyPush(next, { head: { incremental: true }, kindName, resources, removed });
     }
+    let held: SentChange[] = [];
+    if (conflicts !== undefined) {
+      next = withoutStrandedRules(next, waiting, yielded, conflicts);
+      const added = [...entering].map((key) => sent.get(key)!)
+        .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
+      held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
+    }
     const known = new Set(this.changes);
-    const changes = waiting.map((change) => known.has(change) ? change : copyOf(change));
-    const objects = waiting.map((change) => isolated.get(keyOf(change))!.block);
-    return { set: next, blocked: new BlockedChanges(changes, objects) };
+    const changes = [...waiting, ...held].map((one) => known.has(one) ? one : copyOf(one));
+    const objects = changes.map((change) => kept.get(keyOf(change))!.block);
+    const placeholders = changes.slice(waiting.length).map(({ kind, name, received }) => {
+      return { kind, name, resource: conflicts!.complete(kind, received!.resource) };
+    });
+    return {
+      set: without(next, held),
+      blocked: new BlockedChanges(changes, objects, placeholders),
+    };
   }
 
   /**
@@ -138,6 +180,13 @@ export class BlockedChanges {
     if (removals.length === 0) return { set, blocked: this };
     return new BlockedChanges([...removals, ...this.changes], [])
       .apply(withCollections(set, collections), [], conflicts);
+  }
+
+  /** Returns the rules in the set that give way because a refused entry has another source's host. */
+  rulesForRefusedHosts({ collections }: SourceSet, { predict }: Conflicts): ObjectName[] {
+    const changes = this.changes
+      .map((change, at) => ({ ...change, desired: resourceOf(change), cause: this.objects[at] }));
+    return refusedHostsOf(changes, collections, predict).storedRules();
   }
 
   /** Takes objects out of the set, and judges them as if they had just been sent. */
@@ -169,6 +218,14 @@ export class BlockedChanges {
   }
 }
 
+interface Judgement {
+  readonly kept: ReadonlyMap<string, KeptObject>;
+  /** The keys in `kept` of the objects that enter the set nonetheless. */
+  readonly entering?: ReadonlySet<string>;
+  /** The hosts that the source gives up with the previous versions that are dropped. */
+  readonly yielded?: readonly string[];
+}
+
 /**
  * A contested object that has no served version enters the set, where it takes over as soon as its
  * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
@@ -178,42 +235,161 @@ export class BlockedChanges {
 function judge(
   stored: Collections,
   sent: ReadonlyMap<string, SentChange>,
-  { lost, predict, complete, restrict }: Conflicts,
-): Map<string, IsolatedObject> {
+  { lost, predict, complete, restrict, othersFor, isServed }: Conflicts,
+): Judgement {
   const unserved = new Map(lost.map((object) => [keyOf(object), object]));
-  const changes: ResourceChange[] = [];
-  const entering: string[] = [];
+  const asStored: ResourceChange[] = [];
+  const losing: string[] = [];
+  const dropped = new Set<string>();
+  const yields = new Map<string, readonly string[]>();
   const isRemoved = (name: string): boolean => removes(sent, name);
+  // If a shared entry continues under a new name, its old one is free for another service.
+  const isRenamed = (entry: Resource): boolean => {
+    const hosts = hostsOfEntry(complete(SERVICE_ENTRY, entry));
+    const isGone = (name: string): boolean => name === entry.name || isRemoved(name);
+    return sent.values().some(({ kind, name, received }) => {
+      if (kind !== SERVICE_ENTRY || !received || stored.get(kind)?.get(name)) return false;
+      const successor = complete(kind, received.resource);
+      return hostsOfEntry(successor).some((host) => hosts.includes(host)) &&
+        predict(kind, successor, isGone) === undefined;
+    });
+  };
   for (const [key, change] of sent) {
     const { kind, name, refused } = change;
     const before = unserved.delete(key) ? undefined : stored.get(kind)?.get(name);
     const after = resourceOf(change);
     if (refused === undefined && before?.version === after?.version) continue;
-    const delivered = before && complete(kind, before);
     const desired = after && complete(kind, after);
-    const conflict = refused || !desired ? undefined : predict(kind, desired, isRemoved);
-    if (conflict && !conflict.awaitsOtherSites && delivered === undefined) entering.push(key);
+    const predicted = refused || !desired ? undefined : predict(kind, desired, isRemoved);
+    const conflict = predicted?.awaitsOtherSites && before && isRenamed(before)
+      ? undefined
+      : predicted;
+    const delivered = before && complete(kind, before);
+    if (conflict && !conflict.awaitsOtherSites) losing.push(key);
+    if (conflict?.yieldedHosts) yields.set(key, conflict.yieldedHosts);
+    if (conflict?.drops) dropped.add(keyOf({ kind, name: conflict.drops }));
     const cause = refused?.cause ?? (conflict && causeOf(conflict));
     const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
-    changes.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
+    asStored.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
   }
+  // `resolve` keeps only what it is given as delivered. A kept copy of an entry would hide from the
+  // union that the source has lost the host. A member's kept rule would be outdated when it takes over.
+  const changes = asStored.map((one) =>
+    dropped.has(keyOf(one)) ? { ...one, delivered: undefined } : one
+  );
+  const keeping = new Set(changes.filter(({ delivered }) => delivered).map(keyOf));
+  const entering = losing.filter((key) => !keeping.has(key));
+  const incumbents: ResourceChange[] = [];
   for (const object of changes.length === 0 ? [] : unserved.values()) {
     const { kind, name } = object;
     const resource = stored.get(kind)?.get(name);
     const desired = resource && complete(kind, resource);
-    changes.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
+    incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
-  const admission = changes.length === 0 ? undefined : restrict?.(stored, changes);
-  const judged = admission ? changes.map((one) => withRefusal(one, admission)) : changes;
-  const isolated = isolate(judged);
-  if (entering.length === 0) return isolated;
-  const contested = [...entering, ...unserved.keys()].filter((key) => !admission?.refused.has(key));
-  const outside = isolate(withoutCauses(judged, new Set(contested)));
-  for (const key of entering) {
-    const waits = outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind);
-    if (!waits && !admission?.refused.has(key)) isolated.delete(key);
-  }
-  return isolated;
+  // Losers in the set get the quota first. Two would otherwise evict each other at every review.
+  const admission = changes.length === 0
+    ? undefined
+    : restrict?.(stored, [...incumbents, ...changes]);
+  const all = [...changes, ...incumbents];
+  const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
+  const refusedHosts = refusedHostsOf(admitted, stored, predict);
+  const barred = new Set<string>();
+  const judged = admitted.filter((one) => !isCopyOfServed(one, isServed)).map((one) => {
+    const conflict = refusedHosts.conflictOf(one);
+    if (conflict === undefined) return one;
+    barred.add(keyOf(one));
+    return { ...one, cause: causeOf(conflict) };
+  });
+  const staysOut = (key: string): boolean =>
+    barred.has(key) || admission?.refused.has(key) === true;
+  const surroundings = { othersFor, limitsOf: admission?.limitsOf };
+  const kept = resolveChanges(stored, judged, surroundings);
+  if (entering.length === 0) return { kept };
+  const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
+  const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
+  const waits = (key: string): boolean =>
+    outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind);
+  const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
+  return { kept, entering: entered, yielded: [...entered].flatMap((key) => yields.get(key) ?? []) };
+}
+
+/** `set` has the objects of `added`, and the kept versions of `waiting`. */
+function placeholdersAmong(
+  added: readonly ObjectName[],
+  waiting: readonly ObjectName[],
+  { collections }: SourceSet,
+  { complete }: Conflicts,
+): ObjectName[] {
+  if (added.length === 0) return [];
+  const find = ({ kind, name }: ObjectName): SentObject[] => {
+    const resource = collections.get(kind)?.get(name);
+    return resource ? [{ kind, name, resource: complete(kind, resource) }] : [];
+  };
+  return findPlaceholders(added.flatMap(find), waiting.flatMap(find));
+}
+
+/**
+ * Drops the outdated version of a waiting rule that has lost or yielded its host. Once the set has no
+ * entry for that host, or one that equals the winner's, it would be served for the winner.
+ */
+function withoutStrandedRules(
+  set: SourceSet,
+  waiting: readonly SentChange[],
+  yielded: readonly string[],
+  { lost, predict, complete }: Conflicts,
+): SourceSet {
+  const lostKeys = new Set(lost.map(keyOf));
+  const entries = set.collections.get(SERVICE_ENTRY);
+  const isLoser = (entry: Resource): boolean => {
+    const conflict = predict(SERVICE_ENTRY, complete(SERVICE_ENTRY, entry));
+    return conflict !== undefined && !conflict.awaitsOtherSites;
+  };
+  const isStranded = (change: SentChange): boolean => {
+    const { kind, name } = change;
+    if (!RULE_KINDS.includes(kind)) return false;
+    const stored = set.collections.get(kind)?.get(name);
+    if (stored === undefined || stored.version === resourceOf(change)?.version) return false;
+    const { host = "", hosts = [host] } = trafficObjectOf(kind, stored).spec;
+    if (hosts.every((one) => yielded.includes(one.toLowerCase()))) return true;
+    // The new half of a rename is in the set already if it is blocked for the host.
+    const newest = change.received
+      ? [change.received.resource]
+      : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one.toLowerCase()));
+    if (newest.some((one) => predict(kind, complete(kind, one))?.drops)) return true;
+    const own = hosts
+      .flatMap((one) => entries ? findByHost(SERVICE_ENTRY, entries, one.toLowerCase()) : []);
+    return own.length === 0 ? lostKeys.has(keyOf(change)) : own.every(isLoser);
+  };
+  return without(set, waiting.filter(isStranded));
+}
+
+function without(set: SourceSet, objects: readonly ObjectName[]): SourceSet {
+  const head = { incremental: true };
+  return Map.groupBy(objects, ({ kind }) => kind).entries().reduce((rest, [kindName, all]) => {
+    return applyPush(rest, { head, kindName, resources: [], removed: all.map(({ name }) => name) });
+  }, set);
+}
+
+function refusedHostsOf(
+  changes: readonly JudgedChange[],
+  stored: Collections,
+  predict: Conflicts["predict"],
+): RefusedHosts {
+  return new RefusedHosts(
+    changes,
+    stored,
+    (kind, rule, hosts) => predict(kind, rule, undefined, hosts),
+  );
+}
+
+/**
+ * A policy that another source has had served changes nothing now, so it waits for nothing. Without
+ * it in the set, that source's departure would open access.
+ */
+function isCopyOfServed(change: ResourceChange, isServed: Conflicts["isServed"]): boolean {
+  const { kind, delivered, desired, cause } = change;
+  if (!isPolicy(change) || delivered !== undefined || cause !== undefined) return false;
+  return desired !== undefined && isServed?.(kind, desired) === true;
 }
 
 function withoutCauses(
@@ -228,25 +404,17 @@ function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean 
   return change !== undefined && resourceOf(change) === undefined;
 }
 
-function withRefusal(change: ResourceChange, admission: Admission): ResourceChange {
-  const key = keyOf(change);
-  const { cause, desired, hasRefusedEndpoints } = change;
-  return {
-    ...change,
-    sent: desired,
-    desired: desired && withoutAddresses(desired, admission.refusedAddresses.get(key)),
-    cause: cause?.code === "rejected" ? cause : admission.refused.get(key) ?? cause,
-    hasRefusedEndpoints: hasRefusedEndpoints || admission.refusedEndpoints.has(key) ||
-      admission.frozen.has(key),
-  };
+function withRefusal(change: ResourceChange, { refused }: Admission): ResourceChange {
+  if (change.cause?.code === "rejected") return change;
+  return { ...change, cause: refused.get(keyOf(change)) ?? change.cause };
 }
 
-function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, IsolatedObject> {
-  const isolated = new Map<string, IsolatedObject>();
+function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, KeptObject> {
+  const kept = new Map<string, KeptObject>();
   for (const [key, { kind, name, refused }] of sent) {
-    if (refused) isolated.set(key, { block: { kind, name, ...refused.cause }, served: undefined });
+    if (refused) kept.set(key, { block: { kind, name, ...refused.cause }, served: undefined });
   }
-  return isolated;
+  return kept;
 }
 
 function causeOf({ code, reason, remedy }: BlockedObject): BlockCause {

@@ -9,6 +9,8 @@ export class DeliveryRecord {
   tolerated: Blocks = Blocks.NONE;
   /** On a replica, the set on which the cluster has last reported. */
   confirmed: SourceSet["collections"] = new Map();
+  #admitted: readonly BlockedObject[] = [];
+  #notes: readonly BlockedObject[] = [];
   readonly #clock: Clock;
   readonly #onRefusal: (message: string) => void;
 
@@ -35,11 +37,19 @@ export class DeliveryRecord {
     if (this.blocks.refusesMoreThan(before)) this.#onRefusal(this.blocks.describe());
   }
 
+  /** Takes the tolerated and the altered objects that admission has found. */
   setTolerated(objects: readonly BlockedObject[]): void {
-    this.tolerated = this.tolerated.next(objects, this.#clock.now());
+    this.#admitted = objects;
+    this.#updateTolerated();
   }
 
-  status(): Pick<SourceStatus, "refused" | "blocks" | "tolerated"> {
+  /** Takes those that the union has found. */
+  setNotes(objects: readonly BlockedObject[]): void {
+    this.#notes = objects;
+    this.#updateTolerated();
+  }
+
+  status(): Pick<SourceStatus, "refused" | "blocks" | "tolerated" | "altered"> {
     const { blocks, tolerated } = this;
     const [first] = blocks.listed;
     const isRejected = first?.code === "rejected" || first?.code === "unwritable";
@@ -47,6 +57,16 @@ export class DeliveryRecord {
       ...(isRejected && { refused: { at: first.since, message: blocks.describe() } }),
       ...(blocks.size > 0 && { blocks }),
       ...(tolerated.size > 0 && { tolerated }),
+      ...(blocks.altered.length > 0 && { altered: blocks.altered }),
     };
+  }
+
+  #updateTolerated(): void {
+    const { altered = [], tolerated = [] } = Object.groupBy(
+      [...this.#notes, ...this.#admitted],
+      ({ isAltered }) => isAltered ? "altered" : "tolerated",
+    );
+    this.tolerated = this.tolerated.next(tolerated, this.#clock.now());
+    this.blocks = this.blocks.withAltered(altered);
   }
 }

@@ -2,10 +2,12 @@
 import { type BlockedObject, keyOf } from "../model/blocks.ts";
 import type { Resource } from "../model/resource.ts";
 import type { ExistingHosts } from "../snapshot/grants/rights.ts";
+import type { TrafficObject } from "../snapshot/resolve/needs.ts";
 import type { Conflicts } from "./blocked_changes.ts";
 
 /** The queries that a judgement can make about the other sources. */
-export interface OtherSources extends Pick<Conflicts, "lost" | "predict"> {
+export interface OtherSources
+  extends Pick<Conflicts, "lost" | "predict" | "othersFor" | "isServed"> {
   /** The result adds the keys that it reads to `reads`. */
   readonly existingHosts: (domain: string, reads: Set<string>) => ExistingHosts;
 }
@@ -15,7 +17,15 @@ interface Prediction {
   readonly resource: Resource;
   /** The entries that went in the same change, as far as the prediction has asked. */
   readonly removed: ReadonlySet<string>;
+  readonly refusedHosts: readonly string[] | undefined;
   readonly conflict: BlockedObject | undefined;
+}
+
+/** The other sources' objects of one kind for a host, as a judgement has read them. */
+interface Surrounding {
+  readonly kind: string;
+  readonly host: string;
+  readonly objects: readonly TrafficObject[];
 }
 
 export class JudgementInputs {
@@ -23,6 +33,10 @@ export class JudgementInputs {
   readonly keys = new Set<string>();
   readonly #conflicts: OtherSources;
   #predictions: Prediction[] = [];
+  /** The objects of which no other source had a copy served. */
+  #unserved: Pick<Prediction, "kind" | "resource">[] = [];
+  /** By kind and host. */
+  readonly #surroundings = new Map<string, Surrounding>();
 
   constructor(conflicts: OtherSources) {
     this.#conflicts = conflicts;
@@ -33,7 +47,19 @@ export class JudgementInputs {
   }
 
   get hasPredictions(): boolean {
-    return this.#predictions.length > 0;
+    return this.#predictions.length + this.#surroundings.size > 0;
+  }
+
+  othersFor(kind: string, host: string): readonly TrafficObject[] {
+    const objects = this.#conflicts.othersFor?.(kind, host) ?? [];
+    this.#surroundings.set(`${kind} ${host}`, { kind, host, objects });
+    return objects;
+  }
+
+  isServed(kind: string, resource: Resource): boolean {
+    const isServed = this.#conflicts.isServed?.(kind, resource) === true;
+    if (!isServed) this.#unserved.push({ kind, resource });
+    return isServed;
   }
 
   existingHosts(domain: string): ExistingHosts {
@@ -44,32 +70,52 @@ export class JudgementInputs {
     kind: string,
     resource: Resource,
     isRemoved?: (name: string) => boolean,
+    refusedHosts?: readonly string[],
   ): BlockedObject | undefined {
     // The callback is not kept, because it holds the whole push.
     const removed = new Set<string>();
     const conflict = this.#conflicts.predict(kind, resource, (name) => {
       if (isRemoved?.(name)) removed.add(name);
       return removed.has(name);
-    });
-    this.#predictions.push({ kind, resource, removed, conflict });
+    }, refusedHosts);
+    this.#predictions.push({ kind, resource, removed, refusedHosts, conflict });
     return conflict;
   }
 
-  /** Drops the predictions for the changes that have entered the set. The union follows those. */
+  /**
+   * Drops the predictions for the changes that have entered the set. The union follows those, unless
+   * they depend on refused hosts.
+   */
   finish(blocked: readonly BlockedObject[]): void {
+    // Only an endpoint that stays for a route can go because another source changes.
+    if (!blocked.some(({ staleEndpoints }) => staleEndpoints)) this.#surroundings.clear();
     const keys = new Set(blocked.map(keyOf));
-    this.#predictions = this.#predictions.filter(({ kind, resource: { name }, conflict }) =>
-      conflict !== undefined || keys.has(keyOf({ kind, name }))
+    this.#unserved = this.#unserved.filter(({ kind, resource: { name } }) =>
+      keys.has(keyOf({ kind, name }))
     );
+    this.#predictions = this.#predictions.filter((
+      { kind, resource: { name }, refusedHosts, conflict },
+    ) => conflict !== undefined || refusedHosts !== undefined || keys.has(keyOf({ kind, name })));
   }
 
   /**
-   * Whether a blocked change now has another conflict, or none. That can depend on what other sites
-   * have sent and nothing serves, so no key stands for it. Asking costs far less than a judgement.
+   * Whether a blocked change now has another conflict or none, or its stale endpoints have other
+   * routes around them. That can depend on what other sites have sent and nothing serves, so no key
+   * stands for it. Asking costs far less than a judgement.
    */
   hasOtherConflicts(): boolean {
-    return this.#predictions.some(({ kind, resource, removed, conflict }) => {
-      const now = this.#conflicts.predict(kind, resource, (name) => removed.has(name));
+    const { isServed, othersFor } = this.#conflicts;
+    const hasChanged = ({ kind, host, objects }: Surrounding): boolean =>
+      JSON.stringify(othersFor?.(kind, host) ?? []) !== JSON.stringify(objects);
+    if (this.#surroundings.values().some(hasChanged)) return true;
+    if (this.#unserved.some(({ kind, resource }) => isServed?.(kind, resource))) return true;
+    return this.#predictions.some(({ kind, resource, removed, refusedHosts, conflict }) => {
+      const now = this.#conflicts.predict(
+        kind,
+        resource,
+        (name) => removed.has(name),
+        refusedHosts,
+      );
       return JSON.stringify(now) !== JSON.stringify(conflict);
     });
   }

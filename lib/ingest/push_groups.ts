@@ -9,6 +9,9 @@ import { MORE_FOLLOWS } from "../protocol/verdicts.ts";
 /** How long a push waits for the others, in milliseconds. */
 const GROUP_TIMEOUT = 3000;
 
+/** The pushes of one type that may wait for the first pushes of the others. */
+const MAX_EARLY_PUSHES = 4;
+
 export interface PushGroupsOptions {
   /** The types whose first pushes form the first group. */
   readonly types: readonly string[];
@@ -34,11 +37,13 @@ export class PushGroups {
   async add(push: AcceptedPush | RejectedPush): Promise<void> {
     const { type, nonce } = push.head;
     const group = this.#group;
-    const isRepeat = group.some(({ head }) => head.type === type);
     this.#unheard.delete(type);
+    // An edit during the first sync is whole only with the types that are still to come.
+    const limit = this.#unheard.size > 0 ? MAX_EARLY_PUSHES : 1;
+    const isFull = group.filter(({ head }) => head.type === type).length >= limit;
     if (push.kind === "accepted") group.push(push);
     const isComplete = this.#unheard.size === 0 && !nonce.endsWith(MORE_FOLLOWS);
-    if (isComplete || isRepeat) return await this.#flush();
+    if (isComplete || isFull) return await this.#flush();
     if (group[0] !== push) return;
     const { clock, signal } = this.#options;
     void clock.sleep(GROUP_TIMEOUT, signal).then(() => {

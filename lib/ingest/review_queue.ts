@@ -7,9 +7,15 @@ import type { UnionChanges } from "./source_context.ts";
 /** Milliseconds. Many changes share one review. */
 const REVIEW_DELAY = 200;
 
+/** A review can make another placeholder win. This bounds the delay of a publication. */
+const MAX_ROUNDS = 8;
+
 export interface Reviewed {
   /** Whether it has objects that are blocked or only tolerated. */
   readonly hasVerdicts: boolean;
+  /** See `placeholders.ts`. */
+  readonly hasPlaceholders: boolean;
+  readonly hasWinningPlaceholder: boolean;
   review(): void;
 }
 
@@ -70,6 +76,21 @@ export class ReviewQueue<Source extends Reviewed> {
     this.#collect();
     if (this.#due.delete(source) || this.#waiting.get(source)?.hasOtherConflicts()) {
       source.review();
+    }
+    if (this.#due.size > 0) this.schedule();
+  }
+
+  /** Reviews at once the sources with a placeholder that the union would serve. */
+  reviewWinners(): void {
+    if (!this.#waiting.keys().some(({ hasPlaceholders }) => hasPlaceholders)) return;
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      this.#collect();
+      const winners = [...this.#due].filter((source) => source.hasWinningPlaceholder);
+      if (winners.length === 0) break;
+      for (const source of winners) {
+        this.#due.delete(source);
+        source.review();
+      }
     }
     if (this.#due.size > 0) this.schedule();
   }

@@ -1,4 +1,5 @@
 /** The connection of one source: its stream, its grants, and the admission of its pushes. */
+import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
 import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
 import { ActiveStream } from "./active_stream.ts";
 import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
@@ -13,13 +14,16 @@ import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
 import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { JudgementInputs } from "./judgement_inputs.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
+import { matchesAny } from "../base/pattern.ts";
+import { keyOf, type ObjectName } from "../model/blocks.ts";
+import { namespaceOf } from "../model/resource.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { describeGrants } from "../model/grants.ts";
 import { withEarlierHosts } from "../snapshot/grants/earlier_hosts.ts";
-import { admitPushes, frozenBetween, prepareAdmission } from "./source_admission.ts";
+import { admitPushes, prepareAdmission, surroundingsOfHold } from "./source_admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
-import { maxBytesOf } from "../snapshot/grants/admission.ts";
+import { maxBytesOf } from "../snapshot/grants/quota.ts";
 import { SourceResources } from "./source_resources.ts";
 import { systemSlices } from "../base/slices.ts";
 import { runToCompletion } from "../base/run_to_completion.ts";
@@ -70,6 +74,16 @@ export class KnownSource extends SourceResources {
     return !this.#record.isEmpty;
   }
 
+  get hasPlaceholders(): boolean {
+    return this.blocked.placeholders.length > 0;
+  }
+
+  get hasWinningPlaceholder(): boolean {
+    if (!this.hasPlaceholders) return false;
+    const lost = new Set(this.#conflicts()?.lost.map(keyOf));
+    return this.blocked.placeholders.some((one) => !lost.has(keyOf(one)));
+  }
+
   get stream(): ActiveStream | undefined {
     return this.#stream;
   }
@@ -103,9 +117,16 @@ export class KnownSource extends SourceResources {
       // An evicted object can return at once. Adopting that would cause the next review.
       const idOf = ({ collections }: SourceSet) => collectionsId(this.name, collections);
       if (set !== this.set && idOf(set) !== idOf(this.set)) void this.adopt(set, false);
+      this.offerPlaceholders(this.blocked.placeholders);
     } else this.#context.judged(this, undefined);
     this.#updateBlocks();
     if (this.#record.blocks !== before) stream?.onBlocks?.();
+  }
+
+  mayHave({ kind, name }: ObjectName): boolean {
+    const { namespaces, kinds } = this.#grants;
+    return kinds?.includes(kind) !== false &&
+      (namespaces.length === 0 || matchesAny(namespaces, namespaceOf(name)));
   }
 
   /** Drops the resources of namespaces and kinds that are not allowed. */
@@ -119,6 +140,7 @@ export class KnownSource extends SourceResources {
     this.#grants = grants;
     this.recordGrantedHosts(grants.hosts);
     this.#context.allowed(this.name, rankingNamespaces(grants), grants.confined);
+    this.#context.granted?.(this.name, grants);
     if (keep !== this.#keep) {
       this.#keep = keep;
       this.#updateExpiry();
@@ -218,10 +240,10 @@ export class KnownSource extends SourceResources {
     this.#context.changed(this);
   }
 
-  protected override findFrozen(before: Collections, after: Collections): ReadonlySet<string> {
-    const others = isRestricted(this.#grants) ? this.#conflicts() : undefined;
-    if (others === undefined) return new Set();
-    return frozenBetween(before, after, this.#grantsWithHistory, others, this.hosts);
+  protected override surroundingsOf(before: Collections, after: Collections): Surroundings {
+    const others = this.#conflicts();
+    if (others === undefined) return {};
+    return surroundingsOfHold(before, after, this.#grantsWithHistory, others, this.hosts);
   }
 
   get #grantsWithHistory(): SourceGrants {
@@ -269,6 +291,7 @@ export class KnownSource extends SourceResources {
     this.follow(stream, set);
     // A trusted offer would release a hold that a change of the settings has caused.
     const saving = this.adopt(set, isManaged && !this.isHeld, signal);
+    this.offerPlaceholders(blocked.placeholders);
     if (!isManaged) this.#updateBlocks();
     for (const { head: { type, version }, kindName = "", resources, removed } of pushes) {
       if (
@@ -336,6 +359,7 @@ export class KnownSource extends SourceResources {
   #updateBlocks(): void {
     const conflicts = this.#conflicts();
     if (conflicts === undefined) return;
+    this.#record.setNotes(conflicts.notes ?? []);
     this.#record.setBlocked([
       ...conflicts.undelivered,
       ...conflicts.lost,
@@ -367,6 +391,7 @@ export class KnownSource extends SourceResources {
     stream.progress?.[Symbol.dispose]();
     stream.tunnel?.[Symbol.dispose]();
     this.#setConnected(stream, false);
+    this.offerPlaceholders([]);
     this.#context.changed(this);
     this.#updateExpiry();
   }

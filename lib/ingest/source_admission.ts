@@ -1,5 +1,5 @@
 /** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
-import { type Admission, admit, type Candidate, findFrozen } from "../snapshot/grants/admission.ts";
+import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
@@ -12,6 +12,7 @@ import type { Resource } from "../model/resource.ts";
 import { claimsOfResource } from "../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
+import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
 import { keyOf } from "../model/blocks.ts";
 
 export interface AdmissionInput extends AppliedPushes {
@@ -63,7 +64,9 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   };
   const checks: Conflicts = {
     lost: conflicts.lost,
-    predict: (kind, one, isRemoved) => conflicts.predict(kind, one, isRemoved),
+    predict: (...args) => conflicts.predict(...args),
+    othersFor: (kind, host) => conflicts.othersFor(kind, host),
+    isServed: (kind, one) => conflicts.isServed(kind, one),
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
@@ -75,35 +78,54 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   const { evicted = [], tolerated = [], refused } = passed ??
     checks.restrict?.(collections, []) ?? {};
   // The loser of a conflict would be served, unchecked, as soon as its rival goes.
-  const leaving = [...evicted, ...conflicts.lost.filter((one) => refused?.has(keyOf(one)))];
+  const lost = conflicts.lost.filter((one) => refused?.has(keyOf(one)));
+  const leaving = [
+    ...evicted,
+    ...lost,
+    ...applied.blocked.rulesForRefusedHosts(applied.set, checks),
+  ];
   if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
   conflicts.finish(applied.blocked.objects);
   return { ...applied, tolerated };
 }
 
-/**
- * Returns the keys of the served objects that may only lose endpoints while the guard holds a
- * change. The change was admitted as a whole, but the guard would serve a part of it.
- */
-export function frozenBetween(
+/** A held change was admitted as a whole, so the part that the guard serves is judged again. */
+export function surroundingsOfHold(
   served: Collections,
   wanted: Collections,
   grants: SourceGrants,
   others: OtherSources,
   { domain = SERVICE_DOMAIN }: HostCompletion,
-): ReadonlySet<string> {
-  const candidates: Candidate[] = [];
-  for (const [kind, collection] of served) {
-    for (const before of collection) {
+): Surroundings {
+  const { othersFor } = others;
+  if (!isRestricted(grants)) return { othersFor };
+  let admission: Admission | undefined;
+  const limitsOf: Admission["limitsOf"] = (entry, newest) => {
+    const existing = others.existingHosts(domain, new Set());
+    admission ??= admit([...changesBetween(served, wanted, domain)], grants, existing);
+    return admission.limitsOf(entry, newest);
+  };
+  return { othersFor, limitsOf };
+}
+
+/** Also yields the objects that do not change. */
+function* changesBetween(
+  served: Collections,
+  wanted: Collections,
+  domain: string,
+): Generator<Candidate, void> {
+  for (const kind of new Set([...served.keys(), ...wanted.keys()])) {
+    const claims = (one?: Resource) => one && claimsOfResource(kind, one, domain);
+    for (const before of served.get(kind) ?? []) {
       const sent = wanted.get(kind)?.get(before.name);
       const after = sent?.version === before.version ? before : sent;
-      candidates.push({
-        served: claimsOfResource(kind, before, domain),
-        wanted: after && claimsOfResource(kind, after, domain),
-      });
+      yield { served: claims(before), wanted: claims(after) };
+    }
+    for (const sent of wanted.get(kind) ?? []) {
+      if (served.get(kind)?.get(sent.name)) continue;
+      yield { served: undefined, wanted: claims(sent), isBlocked: true };
     }
   }
-  return findFrozen(candidates, grants, others.existingHosts(domain, new Set()));
 }
 
 function restrictionOf(

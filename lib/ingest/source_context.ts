@@ -6,11 +6,14 @@ import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
+import type { SourceGrants } from "../snapshot/grants/rights.ts";
 import type { SourceTunnels } from "./tunnelled.ts";
 
 export interface SourceConflicts extends OtherSources {
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
   readonly undelivered: readonly BlockedObject[];
+  /** The entries that the union alters, or serves although they exceed the grants. */
+  readonly notes?: readonly BlockedObject[];
 }
 
 /** The changes to the {@link SourceConflicts} of all sources, except for predictions. */
@@ -41,6 +44,8 @@ export interface SourceServices {
    * allows all.
    */
   readonly allowed: (name: string, namespaces: readonly string[], isConfined?: boolean) => void;
+  /** Called with the grants of a source before its set is offered, and with none when it is forgotten. */
+  readonly granted?: ((name: string, grants: SourceGrants | undefined) => void) | undefined;
   /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
   readonly conflictsOf?: (name: string) => SourceConflicts | undefined;
   /** Returns the changes since the last call. */

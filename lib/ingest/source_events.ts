@@ -65,6 +65,8 @@ export interface SourceStatus {
   readonly blocks?: Blocks;
   /** The served objects that would be refused if they were new. */
   readonly tolerated?: Blocks;
+  /** The objects that are served with something left out. */
+  readonly altered?: Blocks["altered"];
   /** Whether the latest set is waiting for confirmation. */
   readonly held: boolean;
   /** The error of the last save, until a save succeeds. */

@@ -1,4 +1,5 @@
 /** The resources of one source: its accepted and held sets, their offers and their persistence. */
+import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
 import type { SourceSet, SourceState, StoredSource } from "./received.ts";
 import { HostCompletion } from "./host_completion.ts";
 import type { BlockedObject } from "../model/blocks.ts";
@@ -7,6 +8,7 @@ import type { GuardOptions } from "../publish/guard.ts";
 import { type Collections, GuardedSet } from "../publish/source_states.ts";
 import type { HeldCandidate } from "../publish/types.ts";
 import { isAuthenticated } from "./source_rules.ts";
+import { areSameObjects, type SentObject, withPlaceholders } from "./placeholders.ts";
 import { SetSaver } from "./store/set_saver.ts";
 import { addMissing, byteLengthOf, withCollections } from "./source_set.ts";
 import type { SourceContext } from "./source_context.ts";
@@ -44,6 +46,8 @@ export abstract class SourceResources {
   #start: EmptyStart;
   /** Holds only the stream that `#start` follows, and lets it be collected once it has ended. */
   #followed = new WeakSet<ActiveStream>();
+  /** They are offered with the set, but not saved. */
+  #placeholders: readonly SentObject[] = [];
   #retired = false;
   #site: string | undefined;
 
@@ -168,6 +172,7 @@ export abstract class SourceResources {
   replace(set: SourceSet, stream: ActiveStream | undefined): void {
     this.follow(stream, set);
     if (set !== this.#set) void this.adopt(set, false);
+    this.offerPlaceholders(stream?.blocked.placeholders ?? []);
   }
 
   /** Saves a set that has no file: one rebuilt from the snapshot, or taken over. */
@@ -210,8 +215,8 @@ export abstract class SourceResources {
   /** Called when a new set has been offered. */
   protected abstract onAdopted(): void;
 
-  /** See `OfferOptions.findFrozen`. */
-  protected abstract findFrozen(before: Collections, after: Collections): ReadonlySet<string>;
+  /** See `OfferOptions.surroundingsOf`. */
+  protected abstract surroundingsOf(before: Collections, after: Collections): Surroundings;
 
   protected get grantedHosts(): readonly string[] {
     return this.#grantedHosts;
@@ -282,6 +287,14 @@ export abstract class SourceResources {
     return this.#saver.commit(this.#state, pause, signal);
   }
 
+  /** Call it after {@link adopt}, or one that has entered the set would lose its place in between. */
+  protected offerPlaceholders(placeholders: readonly SentObject[]): void {
+    if (areSameObjects(placeholders, this.#placeholders)) return;
+    this.#placeholders = placeholders;
+    this.#publish(undefined);
+    this.onAdopted();
+  }
+
   #offerLatest(options: Guarding): void {
     const before = this.#guarded.served;
     // The set of a site member is offered, and guarded, by its site.
@@ -310,7 +323,7 @@ export abstract class SourceResources {
         ...options,
         limit: guardLimit(),
         now: clock.now(),
-        findFrozen: (before, after) => this.findFrozen(before, after),
+        surroundingsOf: (before, after) => this.surroundingsOf(before, after),
       });
     }
     this.#publish(causes);
@@ -318,7 +331,9 @@ export abstract class SourceResources {
 
   #publish(causes: readonly Cause[] | undefined): void {
     const { clock, offer } = this.#context;
-    offer(this.name, this.#guarded.served, { changedAt: clock.now(), ...(causes && { causes }) });
+    const { served } = this.#guarded;
+    const offered = served && withPlaceholders(served, this.#placeholders);
+    offer(this.name, offered, { changedAt: clock.now(), ...(causes && { causes }) });
   }
 
   get #state(): SourceState {

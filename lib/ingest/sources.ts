@@ -24,7 +24,7 @@ import type { SitePresence } from "../model/shared_hosts.ts";
 import type { Resource } from "../model/resource.ts";
 import { ReviewQueue } from "./review_queue.ts";
 import { waitAtMost } from "../base/clock.ts";
-import type { BlockedObject } from "../model/blocks.ts";
+import type { BlockedObject, ObjectName } from "../model/blocks.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -211,6 +211,11 @@ export class Sources implements PullRegistry, AsyncDisposable {
     this.#reviews.schedule([...names].flatMap((name) => this.#servedAs(name)));
   }
 
+  /** Call it before each publication. See {@link ReviewQueue.reviewWinners}. */
+  reviewWinners(): void {
+    this.#reviews.reviewWinners();
+  }
+
   /** Offers every accepted set again, after the process has become a replica or stopped being one. */
   offerAll(): void {
     for (const source of this.#sources.values()) {
@@ -289,10 +294,15 @@ export class Sources implements PullRegistry, AsyncDisposable {
     return !(this.#sites.activeOf(source) ?? source).isConnected;
   }
 
-  /** Returns the blocked version of an entry of a source, or of a site's active member. */
-  blockedEntry(name: string, entry: string): Resource | undefined {
+  /** Whether a source is known, and may write objects of this kind to this namespace. */
+  mayHave(name: string, object: ObjectName): boolean {
+    return this.#sources.get(name)?.mayHave(object) ?? false;
+  }
+
+  /** Returns the blocked versions of the entries of a source, or of a site's active member. */
+  blockedEntries(name: string): ReadonlyMap<string, Resource> {
     const source = this.#sources.get(name);
-    return source && (this.#sites.activeOf(source) ?? source).blocked.entry(entry);
+    return source ? (this.#sites.activeOf(source) ?? source).blocked.entries : new Map();
   }
 
   /** Returns the newest set of each site, and of each inbound source outside a site. */
@@ -384,6 +394,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
   #restore(stored: StoredSource): KnownSource {
     const policy = policyOf(stored, this.#rules);
     if (policy) this.#options.allowed(stored.name, rankingNamespaces(policy), policy.confined);
+    this.#options.granted?.(stored.name, policy);
     return this.#add(stored);
   }
 
@@ -492,6 +503,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
     this.#reviews.delete(source);
     this.#updateSiteOf(source);
     allowed(name, []); // clears its namespace limit
+    this.#options.granted?.(name, undefined);
     onEvent({ kind: "forgotten", name, why });
     const before = this.#removing.get(name);
     const removing = Promise.all([before, source.saved()]).then(() => store.remove(name)).then(

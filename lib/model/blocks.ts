@@ -17,6 +17,7 @@ export const BLOCK_CODES = {
   unsupported: { wave: "passes", isRefusal: false },
   terminating: { wave: "passes", isRefusal: false },
   deferred: { wave: "passes", isRefusal: false },
+  staged: { wave: "waits", isRefusal: false },
 } as const;
 
 export type BlockCode = keyof typeof BLOCK_CODES;
@@ -42,7 +43,15 @@ export interface BlockCause {
 export interface BlockedObject extends ObjectName, BlockCause {
   /** Whether the destination still has endpoints of this service that its source has withdrawn. */
   readonly staleEndpoints?: boolean | undefined;
+  /** In a list of tolerated objects, set for one that is served with something left out. */
+  readonly isAltered?: boolean;
 }
+
+/** An object that is served with something left out. It counts as delivered. */
+export interface AlteredObject extends ObjectName, Pick<BlockCause, "reason" | "remedy"> {}
+
+/** The altered objects of one source that are reported. */
+export const MAX_ALTERED = 50;
 
 export interface Block extends BlockedObject {
   /** Milliseconds since the epoch. */
@@ -58,6 +67,15 @@ export function keyOf({ kind, name }: ObjectName): string {
   return `${kind} ${name}`;
 }
 
+/** Returns the cause for an object that a stage still keeps back. `stage` says what it does. */
+export function stagedCause(stage: string): BlockCause {
+  return {
+    code: "staged",
+    reason: `a route changes in stages: ${stage}`,
+    remedy: "it continues by itself, at the pace of push.stagePause",
+  };
+}
+
 /** Returns the cause and the remedy of a block. */
 export function explainBlock({ reason, remedy, waitsFor }: Omit<BlockCause, "code">): string {
   return `${waitsFor === undefined ? "" : `waits for ${waitsFor}: `}${reason}; ${remedy}`;
@@ -69,7 +87,11 @@ export class Blocks {
   readonly #byKey: ReadonlyMap<string, Block>;
 
   /** `omitted` counts the blocks that did not fit into a receiver's report. */
-  constructor(readonly listed: readonly Block[], readonly omitted = 0) {
+  constructor(
+    readonly listed: readonly Block[],
+    readonly omitted = 0,
+    readonly altered: readonly AlteredObject[] = [],
+  ) {
     this.#byKey = new Map(listed.map((block) => [keyOf(block), block]));
   }
 
@@ -84,7 +106,17 @@ export class Blocks {
 
   /** Whether the result of a write is still unknown. */
   get isPending(): boolean {
-    return this.listed.some(({ code }) => BLOCK_CODES[code].wave === "waits");
+    return this.listed.some(({ code }) => code === "slow");
+  }
+
+  /** Whether there are blocks, and all of them are stages, which are no fault. */
+  get isOnlyStaged(): boolean {
+    return this.listed[0]?.code === "staged";
+  }
+
+  /** Whether an object is blocked for any other cause than a stage. */
+  get hasFault(): boolean {
+    return this.size > 0 && !this.isOnlyStaged;
   }
 
   get(key: string): Block | undefined {
@@ -111,10 +143,15 @@ export class Blocks {
 
   /**
    * Returns the list that follows this one, or this one if they are equal. A block that continues
-   * keeps its start time. Of several blocks of one object, the last counts.
+   * keeps its start time. Of several blocks of one object, the last counts, but a stage hides no
+   * other cause.
    */
   next(objects: readonly BlockedObject[], now: number): Blocks {
-    const distinct = new Map(objects.map((object) => [keyOf(object), object]));
+    const { stages = [], faults = [] } = Object.groupBy(
+      objects,
+      ({ code }) => code === "staged" ? "stages" : "faults",
+    );
+    const distinct = new Map([...stages, ...faults].map((object) => [keyOf(object), object]));
     const blocks = Array.from(distinct, ([key, object]): Block => {
       const known = this.get(key);
       if (known?.code !== object.code) return { ...object, since: now };
@@ -124,7 +161,17 @@ export class Blocks {
     });
     const isSame = blocks.length === this.size &&
       blocks.every((block) => this.get(keyOf(block)) === block);
-    return isSame ? this : new Blocks(blocks.sort((a, b) => rankOf(a) - rankOf(b)));
+    return isSame
+      ? this
+      : new Blocks(blocks.sort((a, b) => rankOf(a) - rankOf(b)), 0, this.altered);
+  }
+
+  /** Returns this list with other altered objects, or itself if they are equal. */
+  withAltered(objects: readonly AlteredObject[]): Blocks {
+    const altered = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_ALTERED)
+      .map(({ kind, name, reason, remedy }) => ({ kind, name, reason, remedy }));
+    const isSame = JSON.stringify(altered) === JSON.stringify(this.altered);
+    return isSame ? this : new Blocks(this.listed, this.omitted, altered);
   }
 
   /** Names the first objects, and explains each distinct cause once. */
@@ -139,7 +186,8 @@ export class Blocks {
     );
     const parts = Array.from(byCause, ([cause, all]) => `${all.map(keyOf).join(", ")}: ${cause}`);
     const lead = this.size > quoted.length ? ", among them " : ": ";
-    return `${plural(this.size, "object")} blocked${lead}${parts.join(" | ")}`;
+    const state = this.isOnlyStaged ? "staged" : "blocked";
+    return `${plural(this.size, "object")} ${state}${lead}${parts.join(" | ")}`;
   }
 }
 

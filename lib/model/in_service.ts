@@ -35,10 +35,10 @@ export function isWithin(locality: string, outer: string): boolean {
   return locality === outer || locality.startsWith(`${outer}/`);
 }
 
-/** Whether an endpoint has all these labels. */
+/** Whether an endpoint or workload has all the labels of a subset or selector. */
 export function hasLabels(
-  endpoint: Pick<Endpoint, "labels">,
-  labels: Readonly<Record<string, string>>,
+  { labels: own = {} }: Partial<Pick<Endpoint, "labels">>,
+  labels: Readonly<Record<string, string>> = {},
 ): boolean {
-  return Object.entries(labels).every(([key, value]) => endpoint.labels[key] === value);
+  return Object.entries(labels).every(([key, value]) => own[key] === value);
 }

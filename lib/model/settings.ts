@@ -180,6 +180,15 @@ export interface PushSettings {
   readonly guard: number;
   readonly waves?: WaveSettings;
   readonly rollback?: "auto";
+  /** Read it with {@link stagePauseOf}. */
+  readonly stagePause?: number;
+}
+
+const DEFAULT_STAGE_PAUSE = 2000;
+
+/** Returns the unit of the pauses between the stages of a route's change. 0 turns stages off. */
+export function stagePauseOf({ stagePause = DEFAULT_STAGE_PAUSE }: PushSettings): number {
+  return stagePause;
 }
 
 export interface WaveSettings {

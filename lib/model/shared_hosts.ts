@@ -1,7 +1,7 @@
 /** The labels, kinds and weights of hosts that several sites serve. `hosts/` has their rules. */
 
 /** The mean weight of each site's endpoints. */
-const MEAN_WEIGHT = 1000;
+export const MEAN_WEIGHT = 1000;
 
 /** The label of an endpoint that an edge serves only because its service has no healthy one. */
 export const UNHEALTHY_LABEL = "pinnace-unhealthy";

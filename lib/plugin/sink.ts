@@ -1,4 +1,5 @@
 /** The Sink interface, and the code that gives each sink its status, backoff and wave. */
+import type { RetainedTargets } from "../tunnel/retained_targets.ts";
 import type { Consumer } from "../admin/consumer.ts";
 import type { Finding } from "../model/finding.ts";
 import type { SinkSettings } from "../model/settings.ts";
@@ -62,6 +63,7 @@ export interface SinkStreams {
   readonly storeFolder: string;
   /** The connection limit of the process, which tunnelled connections count against. */
   readonly limiter?: ConnectionLimiter;
+  readonly retainedTargets?: Pick<RetainedTargets, "of">;
   /** Maps MCP collections to kinds, under the current settings. */
   readonly collections: () => Resolver;
   /** Returns the sources that are pulled from the instance with this name. */

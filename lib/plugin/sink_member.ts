@@ -62,7 +62,7 @@ export class SinkMember implements Disposable {
   waitingFor(obstacle: string | undefined): void {
     this.#obstacle = obstacle;
     if (obstacle !== undefined) this.#behindSince ??= this.#clock.now();
-    else if (this.#isAnswered && this.#nack === undefined && !this.#blocks?.size) {
+    else if (this.#isAnswered && this.#nack === undefined && !this.#blocks?.hasFault) {
       this.#behindSince = undefined;
     }
   }
@@ -92,7 +92,7 @@ export class SinkMember implements Disposable {
       this.#nack = undefined;
       this.#nacks ??= 0;
       // A sink that keeps up with constant changes is only as late as its last ACK.
-      if (this.#blocks?.size) this.#behindSince ??= this.#clock.now();
+      if (this.#blocks?.hasFault) this.#behindSince ??= this.#clock.now();
       else this.#behindSince = this.#isAnswered ? undefined : this.#clock.now();
       return;
     }

@@ -14,7 +14,7 @@ import type { Collection, Diff } from "../snapshot/collection.ts";
 import { hasPlaceholder, isPlaceholder, placeholderResource } from "./initial_versions.ts";
 import { outlineOf, SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { keyOf } from "../model/blocks.ts";
-import { isolateSet } from "../snapshot/isolation.ts";
+import { resolveSet } from "../snapshot/resolve/resolve_set.ts";
 
 /** Maximum number of rejected collection versions remembered. The oldest are evicted first. */
 const MAX_REJECTED_VERSIONS = 256;
@@ -243,7 +243,7 @@ function newEndpointsOf(accepted: Collection, offered: Collection, target: Colle
   const { removed } = target.diff(accepted);
   const blocked = [...parked.map(({ name }) => name), ...removed];
   const entries = (collection: Collection) => new Map([[SERVICE_ENTRY, collection]]);
-  const { served } = isolateSet(
+  const { served } = resolveSet(
     entries(accepted),
     entries(accepted.patch(changed, removed)),
     new Set(blocked.map((name) => keyOf({ kind: SERVICE_ENTRY, name }))),

@@ -130,7 +130,8 @@ function servedKinds(): ReadonlyMap<Kind, ServedType> {
       empty,
       wildcard: true,
       complete: true,
-      priority: 0,
+      // A route that is still queued must not overtake the entries and subsets of a newer snapshot.
+      priority: kind.kind === "VirtualService" ? 1 : 0,
     }];
   }));
 }

@@ -146,6 +146,9 @@ export interface StreamMachine<Request> {
   readonly blocks?: Blocks | undefined;
   /** The transition in progress, if any. Any method call can start or end one. */
   readonly transition?: TransitionStatus | undefined;
-  /** Ends the transition with this number after a timeout. Does nothing if it is already over. */
+  /**
+   * Times out the transition with this number, unless it is over. It then ends, or continues under
+   * the next number if routes still wait for their clusters to be sent.
+   */
   expire?(transition: number): void;
 }

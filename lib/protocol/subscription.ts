@@ -101,6 +101,11 @@ export class Subscription {
     return this.#pending?.nonce;
   }
 
+  /** The collection of the push that awaits its ACK. */
+  get inFlight(): Collection | undefined {
+    return this.#pending?.sent;
+  }
+
   /** The last collection that the peer accepted, if any. */
   get accepted(): Collection | undefined {
     return this.#parking.accepted;
@@ -352,7 +357,7 @@ export class Subscription {
       acks,
       nacks,
       ...(lastNack === undefined ? {} : { lastNack }),
-      parked: this.#parking.size + (this.#blocked?.size ?? 0),
+      parked: this.#parking.size + (this.#blocked?.hasFault ? this.#blocked.size : 0),
     };
   }
 

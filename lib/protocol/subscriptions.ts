@@ -56,7 +56,7 @@ export class Subscriptions {
   readonly #xds = new Map<XdsTypeName, Subscription>();
   #snapshot: Snapshot | undefined;
   #transition: Transition | undefined;
-  /** The number of the current or last transition. Each leg gets its own number. */
+  /** The number of the current or last transition. Each of its timeouts gets its own number. */
   #transitions = 0;
   #nonces = 0;
   /** The peer's latest report. */
@@ -174,14 +174,9 @@ export class Subscriptions {
     this.#advance();
   }
 
-  /** Ends the transition with this number if it is still in progress. */
+  /** Times out the transition with this number if it is still in progress. */
   expire(transition: number): void {
-    if (this.#transition === undefined || transition !== this.#transitions) return;
-    this.#transition.expire();
-    this.#transition = undefined;
-    for (const subscription of this.#xds.values()) {
-      this.#updateTarget(subscription, this.#snapshot!);
-    }
+    if (transition === this.#transitions) this.#advance("expire");
   }
 
   /** Returns the next push, ordered by lowest subscription priority value, then longest wait. */
@@ -268,12 +263,12 @@ export class Subscriptions {
   }
 
   /** Advances the transition and retargets the subscriptions that take part in it. */
-  #advance(): void {
+  #advance(step: "advance" | "expire" = "advance"): void {
     const transition = this.#transition;
     if (transition === undefined) return;
-    const { legs } = transition;
-    transition.advance();
-    this.#transitions += transition.legs - legs;
+    const { timeouts } = transition;
+    transition[step]();
+    this.#transitions += transition.timeouts - timeouts;
     if (transition.over) this.#transition = undefined;
     for (const subscription of this.#xds.values()) {
       this.#updateTarget(subscription, this.#snapshot!);

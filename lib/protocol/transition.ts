@@ -8,7 +8,8 @@
  * 3. Remove the old clusters once the client has the new routes and listeners, and update
  *    those that some of their hosts have left.
  *
- * This module has no clock. The caller signals a timeout with {@link Transition.expire}.
+ * This module has no clock. The caller signals a timeout with {@link Transition.expire}, which ends
+ * the wait for ACKs, but never releases a route before its clusters have been sent.
  */
 import type { XdsTypeName } from "../model/xds_type.ts";
 import { Collection } from "../snapshot/collection.ts";
@@ -74,8 +75,10 @@ export class Transition {
   #newest: XdsParts;
   /** The clusters and endpoints that the client's routes may still use, apart from `#newest`. */
   #kept: ClusterParts;
+  /** The clusters that were sent when the current timeout began, or could be sent at once. */
+  #timed: Collection;
   #over = false;
-  #legs = 1;
+  #timeouts = 1;
   /** Whether the client has reconnected and has not yet received routes on this stream. */
   #reconnected: boolean;
 
@@ -94,6 +97,7 @@ export class Transition {
     this.#rejecting = reconnected ? [] : this.#rejectingSubscriptions();
     this.#goal = this.#newest = after;
     this.#kept = parts;
+    this.#timed = this.#clustersInFlight() ?? after.Cluster;
   }
 
   /** Returns the transition between two snapshots, or undefined if the stream needs none. */
@@ -173,11 +177,11 @@ export class Transition {
   }
 
   /**
-   * The number of legs so far. A new leg starts when a goal is reached and a newer snapshot exists.
-   * Each leg has its own timeout.
+   * The number of timeouts that have begun. Each leg has its own, and a new leg starts when a goal is
+   * reached and a newer snapshot exists. A timeout that does not end the transition starts another.
    */
-  get legs(): number {
-    return this.#legs;
+  get timeouts(): number {
+    return this.#timeouts;
   }
 
   get phase(): TransitionPhase {
@@ -221,10 +225,45 @@ export class Transition {
     do this.#route(); while (this.#finishLeg());
   }
 
-  /** Ends the transition after a timeout, moving every type to the latest snapshot. */
+  /**
+   * Handles a timeout. Routes move to the latest state whose clusters the client has had for the
+   * whole timeout. The transition ends if that is the latest snapshot.
+   *
+   * Envoy withholds the ACK of a CDS push while any cluster is warming, which takes minutes if DNS
+   * does not answer. Newer clusters cannot be sent until then, so their routes keep waiting.
+   */
   expire(): void {
-    this.#base = this.#routed = this.#goal = this.#newest;
-    this.#over = true;
+    if (this.#isOverdue(this.#newest)) {
+      this.#base = this.#routed = this.#goal = this.#newest;
+      this.#over = true;
+      return;
+    }
+    if (this.#isOverdue(this.#goal)) {
+      // The goal's clusters count as delivered. The old ones stay until the routes are accepted.
+      const { Cluster, ClusterLoadAssignment } = this.#goal;
+      this.#base = { ...this.#base, Cluster, ClusterLoadAssignment };
+      this.#missing = NOTHING_MISSING;
+      this.#routed = this.#goal;
+      this.#goal = this.#newest;
+    }
+    this.#startTimeout();
+  }
+
+  /** Whether all clusters of `parts` were sent for the whole timeout, and still are. */
+  #isOverdue({ Cluster }: XdsParts): boolean {
+    // A client that subscribes by name gets a cluster only after the route that names it.
+    if (!this.#subscriptions.get("Cluster")?.subscribed.wildcard) return true;
+    const isWithin = (sent: Collection): boolean => nameChange(sent, Cluster).added.length === 0;
+    return isWithin(this.#timed) && isWithin(this.#clustersInFlight() ?? Cluster);
+  }
+
+  #clustersInFlight(): Collection | undefined {
+    return this.#subscriptions.get("Cluster")?.inFlight;
+  }
+
+  #startTimeout(): void {
+    this.#timed = this.#clustersInFlight() ?? this.#goal.Cluster;
+    this.#timeouts++;
   }
 
   /** Moves routes and listeners to the latest state that the client is ready for. */
@@ -251,7 +290,7 @@ export class Transition {
     }
     this.#kept = this.#base;
     this.#goal = this.#newest;
-    this.#legs++;
+    this.#startTimeout();
     return true;
   }
 

@@ -4,7 +4,13 @@
  * docs/contributing/wire-extensions.md specifies the format.
  */
 import type { Status } from "../wire/messages.ts";
-import { type Block, BLOCK_CODES, Blocks } from "../model/blocks.ts";
+import {
+  type AlteredObject,
+  type Block,
+  BLOCK_CODES,
+  Blocks,
+  MAX_ALTERED,
+} from "../model/blocks.ts";
 import { utf8Length } from "../wire/utf8.ts";
 import { truncate } from "../base/text.ts";
 
@@ -22,16 +28,19 @@ const MAX_REPORT_SIZE = 512 * 1024;
 /** The longest name, reason or remedy, in UTF-16 code units. */
 const MAX_TEXT = 1100;
 
-export function encodeVerdicts({ listed, size }: Blocks): Status {
+type WireBlock = Block & { readonly staged?: boolean };
+
+export function encodeVerdicts({ listed, size, altered }: Blocks): Status {
   const items: string[] = [];
-  let bytes = 0;
+  const notes = altered.length > 0 ? `,"altered":${JSON.stringify(altered.map(readAltered))}` : "";
+  let bytes = utf8Length(notes);
   for (const block of listed) {
-    const item = JSON.stringify(readBlock(block));
+    const item = JSON.stringify(toWire(readBlock(block)));
     bytes += utf8Length(item) + 1;
     if (bytes > MAX_REPORT_SIZE) break;
     items.push(item);
   }
-  const json = `{"blocks":[${items.join()}],"omitted":${size - items.length}}`;
+  const json = `{"blocks":[${items.join()}],"omitted":${size - items.length}${notes}}`;
   const details = [{ typeUrl: REPORT_URL, value: new TextEncoder().encode(json) }];
   return { code: FAILED_PRECONDITION, message: "", details };
 }
@@ -41,20 +50,29 @@ export function decodeVerdicts(status: Status | undefined): Blocks | undefined {
   const bytes = status?.details.find(({ typeUrl }) => typeUrl === REPORT_URL)?.value;
   if (bytes === undefined || bytes.length > 2 * MAX_REPORT_SIZE) return undefined;
   try {
-    const { blocks, omitted } = JSON.parse(new TextDecoder().decode(bytes));
+    const { blocks, omitted, altered = [] } = JSON.parse(new TextDecoder().decode(bytes));
     if (!Number.isSafeInteger(omitted) || omitted < 0) return undefined;
-    return new Blocks(blocks.map(readBlock), omitted);
+    return new Blocks(
+      blocks.map(fromWire).map(readBlock),
+      omitted,
+      altered.slice(0, MAX_ALTERED).map(readAltered),
+    );
   } catch {
     return undefined;
   }
 }
 
+/** Releases up to 0.4.0 take an unknown code for a rejection, but wait for `slow` without an alert. */
+function toWire(block: Block): WireBlock {
+  return block.code === "staged" ? { ...block, code: "slow", staged: true } : block;
+}
+
+function fromWire(block: WireBlock): Block {
+  return block.code === "slow" && block.staged === true ? { ...block, code: "staged" } : block;
+}
+
 /** Copies the known fields, and throws if one is invalid. A later release's code counts as a rejection. */
 function readBlock(block: Block): Block {
-  const text = (value: unknown): string => {
-    if (typeof value !== "string") throw new TypeError("expected a string");
-    return truncate(value, MAX_TEXT);
-  };
   const since = Math.round(block.since);
   if (!(since >= 0 && since < Date.UTC(9999))) throw new TypeError("expected a time");
   return {
@@ -67,6 +85,15 @@ function readBlock(block: Block): Block {
     ...(block.waitsFor !== undefined && { waitsFor: text(block.waitsFor) }),
     ...(block.staleEndpoints === true && { staleEndpoints: true }),
   };
+}
+
+function readAltered({ kind, name, reason, remedy }: AlteredObject): AlteredObject {
+  return { kind: text(kind), name: text(name), reason: text(reason), remedy: text(remedy) };
+}
+
+function text(value: unknown): string {
+  if (typeof value !== "string") throw new TypeError("expected a string");
+  return truncate(value, MAX_TEXT);
 }
 
 /** Returns the NACK of a push that the sink keeps. The source bases its next diff on that push. */

@@ -19,6 +19,7 @@ import type { Clock } from "../base/clock.ts";
 import { isRoutineSnapshot } from "../snapshot/routine_change.ts";
 import { DeferredSaves } from "./deferred_saves.ts";
 import { LocalConfigState, mergePending, type PendingChange } from "./local_config_state.ts";
+import { PortOrders } from "./ports/port_orders.ts";
 import { type Collections, LOCAL_PART, localOnlyMerger, type Merger } from "./source_states.ts";
 import type {
   Hold,
@@ -45,6 +46,10 @@ export interface PublisherOptions {
    * The default supports local resources only.
    */
   readonly createMerger?: (stored: Snapshot | undefined) => Merger;
+  /** Whether sources are still arriving after a start without a store. Their order is chance. */
+  readonly isWarmingUp?: () => boolean;
+  /** Called before the merged resources are read for a publication. It may offer and pause. */
+  readonly settle?: () => void;
   /** Called for each event. Must not throw. */
   readonly onEvent?: (event: PublisherEvent) => void;
 }
@@ -62,6 +67,9 @@ export class Publisher implements AsyncDisposable {
   readonly #createMerger: (stored: Snapshot | undefined) => Merger;
   #merger: Merger | undefined;
   readonly #local: LocalConfigState;
+  readonly #portOrders = new PortOrders();
+  readonly #isWarmingUp: () => boolean;
+  readonly #settle: (() => void) | undefined;
   /** The changes since the last publication. */
   #pending: PendingChange | undefined;
   #newest: Snapshot | undefined;
@@ -74,9 +82,10 @@ export class Publisher implements AsyncDisposable {
   #loop = Promise.resolve();
   #closed = false;
 
-  constructor(
-    { cache, store, clock, createMerger = localOnlyMerger, onEvent = () => {} }: PublisherOptions,
-  ) {
+  constructor(options: PublisherOptions) {
+    const { cache, store, clock, createMerger = localOnlyMerger, onEvent = () => {} } = options;
+    this.#isWarmingUp = options.isWarmingUp ?? (() => false);
+    this.#settle = options.settle;
     this.#cache = cache;
     this.#store = store;
     this.#clock = clock;
@@ -272,14 +281,18 @@ export class Publisher implements AsyncDisposable {
 
   /** Builds a publication from the current state. Returns undefined if nothing has changed. */
   #compose(): Publication | undefined {
+    if (this.#pending !== undefined) this.#settle?.();
+    if (this.#pauses > 0) return undefined;
     const due = this.#pending;
     this.#pending = undefined;
     const { inEffect, settings } = this.#local;
     if (due === undefined || inEffect === undefined || settings === undefined) return undefined;
     const { services, manifests } = inEffect;
     const { collections, origins } = this.#merged;
-    const parts = { collections, services, ...(manifests && { manifests }), settings };
-    const snapshot = makeSnapshot(origins === undefined ? parts : { ...parts, origins });
+    const optional = { ...(manifests && { manifests }), ...(origins && { origins }) };
+    const parts = { collections, services, settings, ...optional };
+    const portOrder = this.#portOrders.next(this.#isWarmingUp() ? undefined : this.#newest, parts);
+    const snapshot = makeSnapshot({ ...parts, ...(portOrder && { portOrder }) });
     const before = this.#cache.current?.snapshot;
     if (snapshot.id === before?.id) {
       this.#saveNewOwners(snapshot);

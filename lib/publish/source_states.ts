@@ -8,6 +8,7 @@ import { collectionsId } from "../snapshot/snapshot.ts";
 import { describeHold, Guard, type GuardOptions, heldCause, STARTED_EMPTY } from "./guard.ts";
 import type { HeldCandidate, HoldEvent } from "./types.ts";
 import type { BlockedObject } from "../model/blocks.ts";
+import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
 import { holdLosses, listLosses } from "../snapshot/loss.ts";
 
 /** Collections by Kubernetes kind. */
@@ -36,8 +37,8 @@ interface HeldUpdate extends HeldCandidate {
 }
 
 export interface OfferOptions extends GuardOptions {
-  /** Returns the keys of the objects that may only lose endpoints while this change is held. */
-  readonly findFrozen?: (before: Collections, after: Collections) => ReadonlySet<string>;
+  /** Returns what limits the part of this change that is served while it is held. */
+  readonly surroundingsOf?: (before: Collections, after: Collections) => Surroundings;
 }
 
 const NONE: Collections = new Map();
@@ -98,8 +99,10 @@ export class GuardedSet {
       : { id: collectionsId(name, after), since: options.now, firstRemoved: verdict.removed };
     const subject = collections ? `source ${name}` : `${name} is no longer configured, which`;
     const message = `${subject} ${describeHold(verdict, startedEmpty ? STARTED_EMPTY : undefined)}`;
-    const frozen = options.findFrozen?.(before, after);
-    const { served, blocks } = holdLosses(before, after, heldCause({ id, message }), { frozen });
+    const surroundings = options.surroundingsOf?.(before, after);
+    const { served, blocks } = holdLosses(before, after, heldCause({ id, message }), {
+      surroundings,
+    });
     this.#served = served;
     this.#held = { id, verdict, since, message, collections, firstRemoved, startedEmpty, blocks };
     if (!isSameHold) this.#onEvent({ kind: "held", id, part: name, verdict });

@@ -42,11 +42,11 @@ export function refusalOf({ refusal, blocks, hasOwnHolds }: Member): string | un
   return refusal?.message ?? (isRefusing ? blocks!.describe() : undefined);
 }
 
-/** Says why a peer lacks a part of what it has answered, if it does. */
+/** Says why a peer lacks a part of what it has answered, if it does. A stage is no lack. */
 export function shortfallOf(
   refusal: { readonly message: string } | undefined,
   blocks: Blocks | undefined,
 ): string | undefined {
   if (refusal !== undefined) return `it rejected a push: ${refusal.message}`;
-  return blocks?.size ? blocks.describe() : undefined;
+  return blocks?.hasFault ? blocks.describe() : undefined;
 }

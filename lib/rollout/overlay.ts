@@ -4,7 +4,7 @@
  * The work of an update is proportional to the services that it concerns.
  */
 import type { Resource } from "../model/resource.ts";
-import type { Publication, SnapshotCache } from "../snapshot/cache.ts";
+import type { Publication, SnapshotCache, Staged } from "../snapshot/cache.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../snapshot/instances.ts";
 import { NO_ORIGINS, type Snapshot } from "../snapshot/snapshot.ts";
@@ -25,8 +25,11 @@ export interface OverlayInput {
 
 /** A supplier of live endpoints. */
 export interface EndpointEditor {
-  /** Receives each new input before any `edit`. `names` are the services that may have changed. */
-  follow(input: OverlayInput, names: ReadonlySet<string>): void;
+  /**
+   * Receives each new input before any `edit`. `names` are the services that may have changed. It
+   * may return further services whose edits have changed.
+   */
+  follow(input: OverlayInput, names: ReadonlySet<string>): Iterable<string> | void;
   /** Returns the replacements for a service of one of the served snapshots, if it needs any. */
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined;
   /** Returns all replacements for a served snapshot's WorkloadEntries, which services may share. */
@@ -40,6 +43,13 @@ export interface OverlayOptions {
   readonly editors: readonly EndpointEditor[];
   /** Whether the editors must hear of this service record in the first snapshot. It must be fast. */
   readonly isEditable: (record: Resource) => boolean;
+  /** Takes the edited snapshot of each wave, and returns the stages that are running. */
+  readonly stage?: (snapshots: ReadonlyMap<number, Snapshot>) => ReadonlyMap<number, Staged>;
+  /**
+   * Whether the editors can follow this input, which must be true for the first. If not, the waves
+   * keep their publications until the next {@link Overlay.refresh}. Default: true.
+   */
+  readonly isReady?: (input: OverlayInput, names: ReadonlySet<string>) => boolean;
 }
 
 /** One publication of the rollout, and its edited form. */
@@ -56,7 +66,11 @@ export class Overlay {
   readonly #subscribers = new Set<() => void>();
   /** Keyed by wave. The key `-wave` holds its publication's variant. */
   #lanes = new Map<number, Lane>();
+  /** By wave, before their addresses are mapped. */
+  #stages: ReadonlyMap<number, Staged> | undefined;
   #newest: Snapshot | undefined;
+  /** The services of a refresh for which the editors were not ready. */
+  #postponed: Iterable<string> = [];
   #filter = (entry: Resource): Resource => entry;
   #mapAddresses = (snapshot: Snapshot): Snapshot => snapshot;
 
@@ -77,7 +91,8 @@ export class Overlay {
 
   /** Returns the snapshots that the waves are served, before their addresses are mapped. */
   unmapped(): Snapshot[] {
-    return Array.from(this.#lanes.values(), ({ edited }) => edited);
+    const staged = Array.from(this.#stages?.values() ?? [], ({ snapshot }) => snapshot);
+    return [...this.#lanes.values().map(({ edited }) => edited), ...staged];
   }
 
   /** Returns the services of which some wave is served another version than the newest. */
@@ -113,18 +128,32 @@ export class Overlay {
     const newest = this.#options.cache.current!.snapshot;
     const before = this.#lanes;
     const names = this.#changedNames(given, newest);
-    for (const name of stale) names.add(name);
+    for (const name of [...stale, ...this.#postponed]) names.add(name);
     const input = { newest, served: Array.from(given.values(), ({ snapshot }) => snapshot) };
-    for (const editor of this.#options.editors) editor.follow(input, names);
+    const isReady = this.#options.isReady?.(input, names) ?? true;
+    this.#postponed = isReady ? [] : names;
+    if (!isReady) return;
+    for (const editor of this.#options.editors) {
+      for (const name of editor.follow(input, names) ?? []) names.add(name);
+    }
     const edited = new Map<Snapshot, Snapshot>();
+    const byWave = new Map<number, Snapshot>();
+    for (const [key, { snapshot }] of given) {
+      const result = edited.get(snapshot) ??
+        this.#edit(snapshot, before.get(key) ?? before.get(1), names);
+      edited.set(snapshot, result);
+      if (key > 0) byWave.set(key, result);
+    }
+    this.#stages = this.#options.stage?.(byWave);
+
     const lanes = new Map<number, Lane>();
     for (const [key, publication] of given) {
-      const snapshot = edited.get(publication.snapshot) ??
-        this.#edit(publication.snapshot, before.get(key) ?? before.get(1), names);
-      edited.set(publication.snapshot, snapshot);
+      const snapshot = edited.get(publication.snapshot)!;
+      const staged = this.#stages?.get(key);
       const parts = {
         edited: snapshot,
         snapshot: this.#mapAddresses(snapshot),
+        staged: staged && { ...staged, snapshot: this.#mapAddresses(staged.snapshot) },
         variant: key > 0 ? lanes.get(-key) : undefined,
         changedAt,
       };
@@ -221,28 +250,30 @@ export function entriesOf({ collections }: Snapshot): Collection {
 interface LaneParts {
   readonly edited: Snapshot;
   readonly snapshot: Snapshot;
+  readonly staged: Staged | undefined;
   readonly variant: Lane | undefined;
   readonly changedAt: number;
 }
 
 /** Returns `before` itself if peers have nothing new to get. */
 function nextLane(before: Lane | undefined, given: Publication, parts: LaneParts): Lane {
-  const { snapshot, variant } = parts;
+  const { snapshot, staged, variant } = parts;
   const { served: last } = before ?? {};
-  if (before?.given === given && last!.snapshot === snapshot) {
+  const isSameStage = last?.staged?.snapshot === staged?.snapshot &&
+    last?.staged?.blocks === staged?.blocks;
+  if (before?.given === given && last!.snapshot === snapshot && isSameStage) {
     if (last!.variant === variant?.served) return before;
   }
-  // Without a new step, only live endpoints can have changed, and their latency starts later.
+  // Without a new step, only live endpoints or a stage can have changed, whose latency starts later.
   const isSameStep = last !== undefined && last.step === given.step;
-  const liveAt = isSameStep && EDITED.some((part) => part(last.snapshot) !== part(snapshot))
-    ? parts.changedAt
-    : isSameStep
-    ? last.changedAt
-    : -Infinity;
+  const isLive = isSameStep &&
+    (!isSameStage || EDITED.some((part) => part(last.snapshot) !== part(snapshot)));
+  const liveAt = isLive ? parts.changedAt : isSameStep ? last.changedAt : -Infinity;
   const served: Publication = {
     ...given,
     snapshot,
     changedAt: Math.max(given.changedAt, liveAt),
+    ...(staged && { staged }),
     ...(variant && { variant: variant.served }),
     ...(variant && !given.retrying && editsParked(given.snapshot, variant) &&
       { hasParkedEndpoints: true }),

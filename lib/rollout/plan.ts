@@ -95,9 +95,9 @@ export class Plan {
   }
 
   /** Evaluates all members and advances the changes that are ready. */
-  evaluate(members: readonly Member[], now: number): void {
+  evaluate(members: readonly Member[], now: number, isChecking = false): void {
     const byWave = Map.groupBy(members, ({ wave }) => wave);
-    for (const wave of this.#waves) wave.evaluate(byWave.get(wave.number) ?? [], now);
+    for (const wave of this.#waves) wave.evaluate(byWave.get(wave.number) ?? [], now, isChecking);
     this.#propagate(now);
   }
 

@@ -24,12 +24,22 @@ const POLL_INTERVAL = { busy: 100, idle: 1000 };
 /** Milliseconds that an operator action waits for its state to be saved. */
 const ACTION_SAVE_TIMEOUT = 5000;
 
+/** The health checks of the endpoints that edits have added. Members get those once they pass. */
+export interface FirstChecks {
+  /** Whether a first check has yet to end, or its pass has yet to be served. */
+  readonly isRunning: boolean;
+  /** Increases whenever members get endpoints that have passed. */
+  readonly passes: number;
+}
+
 export interface RolloutOptions {
   readonly cache: SnapshotCache;
   readonly store: RolloutStore;
   readonly history: Pick<SnapshotStore, "list" | "read">;
   readonly clock: Clock;
   readonly members: () => readonly Member[];
+  /** Returns undefined while no service has had a check. */
+  readonly firstChecks?: () => FirstChecks | undefined;
   /** Builds the commands in messages. Default: commands without flags. */
   readonly suggest?: Suggest;
   /** Called when a wave's content changes in a staged rollout. Must not throw. */
@@ -58,6 +68,8 @@ export class Rollout implements AsyncDisposable {
   #isIdle = true;
   #closed = false;
   #bypassed = false;
+  /** {@link FirstChecks.passes} at the last poll. */
+  #passes = 0;
   /** Counts snapshots served during a bypass. They supersede targets that are still being saved. */
   #bypasses = 0;
   #stored: RolloutState = NO_STATE;
@@ -266,7 +278,10 @@ export class Rollout implements AsyncDisposable {
 
   #poll(): void {
     if (this.#closed || this.#plan?.isStaged !== true) return;
-    this.#plan.evaluate(this.#options.members(), this.#now);
+    const { isRunning = false, passes = 0 } = this.#options.firstChecks?.() ?? {};
+    for (const wave of passes > this.#passes ? this.#plan.waves : []) wave.repeatTrial(this.#now);
+    this.#passes = passes;
+    this.#plan.evaluate(this.#options.members(), this.#now, isRunning);
     this.#commit();
   }
 

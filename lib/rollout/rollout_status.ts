@@ -68,9 +68,10 @@ export class RolloutReporter {
     const pin = plan.pinned && { ...plan.pinned, snapshot: plan.pinned.snapshot.id };
     const alerts = [
       ...generalAlerts(pin, input),
-      ...waves.flatMap((
-        one,
-      ) => [...waveAlerts(one, byWave.get(one.wave) ?? [], { since, now, suggest })]),
+      ...waves.flatMap((one, at) => {
+        const context = { since, now, suggest, awaited: plan.waves[at]!.awaited };
+        return [...waveAlerts(one, byWave.get(one.wave) ?? [], context)];
+      }),
     ];
     return { ...(pin && { pin }), waves, alerts };
   }
@@ -124,8 +125,9 @@ function* generalAlerts(
 function* waveAlerts(
   { wave, phase, parked, waitingFor, passed }: WaveStatus,
   members: readonly Member[],
-  { since, now, suggest }: Pick<RolloutStatusInput, "now" | "suggest"> & {
+  { since, now, suggest, awaited }: Pick<RolloutStatusInput, "now" | "suggest"> & {
     readonly since: (key: string) => number;
+    readonly awaited: readonly Member[];
   },
 ): Iterable<Alert> {
   const subject = `wave ${wave}`;
@@ -148,7 +150,8 @@ function* waveAlerts(
     const message = `a change in ${subject} is waiting for promotion; run: ${promote()}`;
     yield { kind: "waveWaiting", subject, since: since(`manual ${wave}`), message };
   }
-  if (phase !== "pushing") return;
+  const isStaging = awaited.length > 0 && awaited.every(({ blocks }) => blocks?.isOnlyStaged);
+  if (phase !== "pushing" || isStaging) return;
   const startedAt = since(`pushing ${wave} ${passed}`);
   if (now - startedAt < STALLED_AFTER) return;
   const message =

@@ -52,6 +52,11 @@ export class Trial {
       this.#intactIn = snapshot;
       return this;
     }
+    return this.restarted(next, hold, now);
+  }
+
+  /** Returns a new trial for `next`, or this one if restarts have delayed the wave for too long. */
+  restarted(next: TrialInput, hold: number, now: number): Trial {
     const span = Math.max(hold, MIN_HOLD);
     const isRecent = now - this.#startedAt < 2 * span + MIN_HOLD;
     if (isRecent && this.#startedAt - this.#restartingSince >= MAX_RESTART_HOLDS * span) {

@@ -230,7 +230,7 @@ export class Wave {
 
   /** Parks the changes of the objects that a member reports as blocked, and no others. */
   parkBlocked({ name, answered, blocks }: Member, now: number): void {
-    if (blocks === undefined || blocks.size === 0) return;
+    if (!blocks?.hasFault) return;
     this.#hasVerdicts = true;
     const parked = new Set(this.parked.keys);
     for (const key of parked) {
@@ -284,8 +284,19 @@ export class Wave {
     this.#updateTarget(now);
   }
 
-  /** Evaluates the members and passes the trial if it is ready. */
-  evaluate(members: readonly Member[], now: number): void {
+  /** Makes the members respond to the trial again, because they now get more of its endpoints. */
+  repeatTrial(now: number): void {
+    if (this.#trial === undefined) return;
+    const next = { snapshot: this.#candidate, base: this.#passed, step: ++this.#step };
+    this.#trial = this.#trial.restarted(next, this.#policy.hold, now);
+    this.#updateTarget(now);
+  }
+
+  /**
+   * Evaluates the members and passes the trial if it is ready. While `isChecking`, their ACKs do not
+   * count, because they may be about to get new endpoints.
+   */
+  evaluate(members: readonly Member[], now: number, isChecking = false): void {
     this.#releaseUnblocked(members, now);
     for (const member of members) {
       this.parkBlocked(member, now);
@@ -298,6 +309,7 @@ export class Wave {
     if (members.length < this.#members && now < (this.#reconnectDeadline ?? -Infinity)) return;
     this.#reconnectDeadline = undefined;
     this.#members = members.length;
+    if (isChecking && this.#trial !== undefined && this.#trial.answeredAt === undefined) return;
     if (this.#pendingMembers(members, this.#step).length === 0) {
       this.#acked = this.#candidate;
       this.#unanswered.clear();
@@ -305,7 +317,8 @@ export class Wave {
     const trial = this.#trial;
     const { advance, hold } = this.#policy;
     const step = advance === "auto" ? trial?.step : undefined;
-    this.#awaited = this.#pendingMembers(members, step ?? this.#step);
+    const pending = this.#pendingMembers(members, step ?? this.#step);
+    this.#awaited = [...new Set([...pending, ...this.#stagingMembers(members)])];
     if (trial === undefined || this.#awaited.length > 0) return;
     trial.answeredAt ??= now;
     if (advance === "auto" && now - trial.answeredAt >= hold) {
@@ -360,6 +373,14 @@ export class Wave {
     const stepCandidate = this.#unanswered.get(step);
     return stepCandidate !== undefined && !sameContent(this.#acked, stepCandidate) &&
       new Difference(this.#acked, stepCandidate).isIntactIn(this.#candidate);
+  }
+
+  /** Returns the members that are still applying a change of the trial in stages. */
+  #stagingMembers(members: readonly Member[]): readonly Member[] {
+    const staging = members.filter(({ blocks }) => blocks?.listed.at(-1)?.code === "staged");
+    if (this.#trial === undefined || staging.length === 0) return [];
+    const { keys } = new Difference(this.#passed, this.#trial.snapshot);
+    return staging.filter(({ blocks }) => keys.some((key) => blocks!.get(key)?.code === "staged"));
   }
 
   /** Returns the members whose response to `step` is still outstanding. */

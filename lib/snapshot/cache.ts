@@ -1,4 +1,5 @@
 /** Holds the published snapshot and notifies subscribers of a new one. Publishing never waits. */
+import type { Blocks } from "../model/blocks.ts";
 import type { Cause } from "../model/cause.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -19,6 +20,15 @@ export interface Publication {
   readonly retrying?: readonly string[];
   /** Set if endpoints of a parked service changed, which a peer that rejects it would miss. */
   readonly hasParkedEndpoints?: true;
+  /** Set while a route changes in stages for istiod. Other peers get `snapshot`. */
+  readonly staged?: Staged;
+}
+
+export interface Staged {
+  /** The snapshot that istiod is served. It keeps the ID of the publication's snapshot. */
+  readonly snapshot: Snapshot;
+  /** The objects that the stages keep back. */
+  readonly blocks: Blocks;
 }
 
 /** Called synchronously with each publication, in subscription order. Must not throw. */

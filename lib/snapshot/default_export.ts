@@ -16,6 +16,11 @@ export function withEitherExport(resource: Resource, test: (form: Resource) => b
   return test(resource) || otherForms(resource).some(test);
 }
 
+/** Returns an object, and its form with the other default of `exportTo` if it has one. */
+export function exportForms(resource: Resource): Resource[] {
+  return [resource, ...otherForms(resource)];
+}
+
 const otherForms = cachedByIdentity((resource: Resource): readonly Resource[] => {
   try {
     return swapDefault(resource);

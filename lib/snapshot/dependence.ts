@@ -6,12 +6,13 @@
  * 3. starts to need something that the blocked change adds, as a route needs a subset;
  * 4. removes something that the blocked object needs until its own change is made;
  * 5. could open access that a blocked security policy is meant to close; or
- * 6. is a new rule for a host that the blocked change adds to a service.
+ * 6. is a new or edited rule for a host that the blocked change adds to a service.
  */
 import { type BlockCause, keyOf, type ObjectName } from "../model/blocks.ts";
 import type { References } from "./references.ts";
 import { Multimap } from "../base/indexes/multimap.ts";
 import { namespaceOf } from "../model/resource.ts";
+import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { kindByName } from "../model/kind.ts";
 
 /** The difference between what a destination has and what it should have, for one object. */
@@ -28,7 +29,7 @@ const ROOT_NAMESPACE = "istio-system";
 /** Beyond this many changed policies, selectors are not compared, which takes quadratic time. */
 const MAX_COMPARED_POLICIES = 200;
 
-type Part = "identities" | "roles" | "provides" | "needs" | "uses";
+type Part = "identities" | "roles" | "provides" | "needs" | "uses" | "hosts";
 
 /** The dependences among a set of changes. */
 export class Dependences<Change extends ObjectChange> {
@@ -40,9 +41,14 @@ export class Dependences<Change extends ObjectChange> {
     for (const change of changes) {
       for (const one of removed(change, "provides")) this.#index.add(`removes ${one}`, change);
       for (const one of added(change, "identities")) this.#index.add(`takes ${one}`, change);
+      if (RULE_KINDS.includes(change.kind)) {
+        for (const one of change.after?.identities ?? []) this.#index.add(`writes ${one}`, change);
+      }
       if (isPolicy(change) && !(change.before === undefined && change.after?.denies)) {
-        this.#index.add("policy", change);
-        this.#index.add(`policy ${namespaceOf(change.name)}`, change);
+        for (const key of ["policy", `policy ${namespaceOf(change.name)}`]) {
+          this.#index.add(key, change);
+          if (change.before?.denies) this.#index.add(`denying ${key}`, change);
+        }
       }
       if (changesSubsets(change)) {
         const { identities } = change.after ?? change.before!;
@@ -62,21 +68,25 @@ export class Dependences<Change extends ObjectChange> {
     const kept = [...added(change, "roles"), ...removed(change, "uses")];
     yield* this.#find(change, kept.map((one) => `removes ${one}`), visited);
     yield* this.#find(change, added(change, "provides").map((one) => `needs ${one}`), visited);
-    const { name, after } = change;
-    if (!isPolicy(change) || after === undefined) return;
+    const { kind, name, before, after } = change;
+    const endsAllowance = kind === "AuthorizationPolicy" && after === undefined && !before?.denies;
+    const version = endsAllowance ? before : after;
+    if (!isPolicy(change) || version === undefined) return;
     // A workload's policies take effect together, so part of a change can allow what neither the old
     // nor the new set does. https://istio.io/latest/docs/concepts/security/#implicit-enablement
     const keys = namespaceOf(name) === ROOT_NAMESPACE
       ? ["policy"]
       : [`policy ${namespaceOf(name)}`, `policy ${ROOT_NAMESPACE}`];
+    // An allowance that stays opens access only if a denial is lifted.
+    const waiting = endsAllowance ? keys.map((key) => `denying ${key}`) : keys;
     if (this.#index.count("policy") > MAX_COMPARED_POLICIES) {
-      yield* this.#find(change, keys, visited);
-    } else yield* this.#find(change, keys).filter((other) => mayShareWorkloads(other, after));
+      yield* this.#find(change, waiting, visited);
+    } else yield* this.#find(change, waiting).filter((other) => mayShareWorkloads(other, version));
   }
 
   /**
    * Yields {@link dependentsOf}, and the rules that may have to wait if an edited service is refused:
-   * those for its new hosts, and those that change its subsets (see `empty_subsets.ts`).
+   * those for its new hosts, and those that change its subsets (see `resolve/resolve.ts`).
    */
   *possibleDependentsOf(change: Change): Generator<Change, void> {
     yield* this.dependentsOf(change);
@@ -85,11 +95,15 @@ export class Dependences<Change extends ObjectChange> {
     yield* this.#find(change, change.before.needs.map((one) => `subsets of ${one}`));
   }
 
-  /** Returns the change that has the newest version of an object: its own, or its only successor. */
-  newestOf(change: Change): Change | undefined {
-    if (change.after !== undefined) return change;
-    const [first] = this.#successorsOf(change);
-    return this.#successorsOf(change).every((one) => one === first) ? first : undefined;
+  /** Returns the changes that have the newest version of an object: its own, or its successors. */
+  newestOf(change: Change): Change[] {
+    if (change.after !== undefined && !this.#passesName(change)) return [change];
+    const successors = [...new Set(this.#successorsOf(change))];
+    if (successors.length === 0) return change.after === undefined ? [] : [change];
+    // Another service may have its name in another namespace. Requests follow the hosts.
+    const hosts = change.before!.hosts;
+    const heirs = successors.filter(({ after }) => after!.hosts.some((one) => hosts.includes(one)));
+    return heirs.length > 0 ? heirs : successors;
   }
 
   /** Returns the blocked changes and all that depend on them, each with the original cause. */
@@ -102,7 +116,7 @@ export class Dependences<Change extends ObjectChange> {
     const visited = new Set<string>();
     // The loop also visits the entries that it adds.
     for (const [change, cause] of blocked) {
-      const successors = cause.waitsFor === undefined ? this.#successorsOf(change, visited) : [];
+      const successors = this.#successorsOf(change, visited);
       const waitsFor = cause.waitsFor ?? keyOf(change);
       const rules = this.#rulesForNewHosts(change, visited);
       for (const dependent of [...this.dependentsOf(change, visited), ...successors, ...rules]) {
@@ -116,10 +130,19 @@ export class Dependences<Change extends ObjectChange> {
     return this.#find(change, removed(change, "identities").map((one) => `takes ${one}`), visited);
   }
 
+  /** Whether an entry's name passes to another service: it leaves all its hosts for another's. */
+  #passesName(change: Change): boolean {
+    const { kind, before, after } = change;
+    if (kind !== "ServiceEntry" || before === undefined) return false;
+    if (after!.hosts.some((host) => before.hosts.includes(host))) return false;
+    const keys = added(change, "identities").map((one) => `removes ${one}`);
+    return !this.#find(change, keys).next().done;
+  }
+
   /** They would act on the service that has the host now. */
   #rulesForNewHosts(change: Change, visited?: Set<string>): Iterable<Change> {
     if (change.kind !== "ServiceEntry" || change.before === undefined) return [];
-    return this.#find(change, added(change, "needs").map((one) => `takes ${one}`), visited);
+    return this.#find(change, added(change, "needs").map((one) => `writes ${one}`), visited);
   }
 
   *#find(change: Change, keys: readonly string[], visited?: Set<string>): Generator<Change, void> {
@@ -151,10 +174,11 @@ function without(all: readonly string[] = [], others?: readonly string[]): reado
 
 function changesSubsets(change: ObjectChange): boolean {
   if (change.kind !== "DestinationRule") return false;
-  return added(change, "uses").length > 0 || removed(change, "uses").length > 0;
+  return [...added(change, "uses"), ...removed(change, "uses")]
+    .some((one) => one.startsWith("endpoint "));
 }
 
-function isPolicy({ kind }: ObjectName): boolean {
+export function isPolicy({ kind }: ObjectName): boolean {
   return kindByName(kind)?.group === "security.istio.io";
 }
 

@@ -7,6 +7,7 @@ import { canonicalJson } from "../base/canonical_json.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "./collection.ts";
 import { sameButForInstances, SERVICE_ENTRY } from "./instances.ts";
+import { makePortOrder, NO_PORT_ORDER } from "./port_order.ts";
 import { makeSnapshot, NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "./snapshot.ts";
 import { keyOf } from "../model/blocks.ts";
 import { generatorsOf } from "../model/generated_names.ts";
@@ -89,11 +90,16 @@ export class Difference {
     const byKind = (make: (kind: string) => Collection) =>
       new Map(later.collections.keys().map((kind) => [kind, make(kind)]));
     const manifests = undo(MANIFESTS);
+    const portOrder = makePortOrder((client) =>
+      (later.portOrder ?? NO_PORT_ORDER)[client]
+        .revert(this.#names.get(SERVICE_ENTRY)!, from.portOrder?.[client])
+    );
     return makeSnapshot({
       collections: byKind(undo),
       services: undo(SERVICES),
       ...(manifests.size > 0 && { manifests }),
       ...((later.origins ?? from.origins) && { origins: byKind(undoOrigins) }),
+      ...(portOrder && { portOrder }),
       settings: { ...later.settings, ...(this.#settings && viewSettings(from.settings)) },
     });
   }

@@ -6,7 +6,7 @@ import { type EndpointSource, readEndpointSource, readEntryHead } from "../wire/
 import { WireError } from "../wire/wire_error.ts";
 import type { Collection } from "./collection.ts";
 import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "./instances.ts";
-import { isolateSet, type Isolation } from "./isolation.ts";
+import { type ResolvedSet, resolveSet, type Surroundings } from "./resolve/resolve_set.ts";
 import { ChangeSet, type Outline, type OutlineChange, type Selections } from "./loss_rules.ts";
 import { labelsOfWorkload, selectorIndexes, workloadIndexes } from "./selection_indexes.ts";
 
@@ -32,8 +32,7 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
 export interface HoldOptions {
   /** For a caller that reverts more than the blocked objects: adds the others' keys. */
   readonly widen?: (blocked: ReadonlySet<string>) => ReadonlySet<string>;
-  /** The keys of objects that wait too, and may only lose endpoints meanwhile. */
-  readonly frozen?: ReadonlySet<string> | undefined;
+  readonly surroundings?: Surroundings | undefined;
 }
 
 /** Applies the changes between two sets, except those that cause a loss and their dependents. */
@@ -41,13 +40,13 @@ export function holdLosses(
   before: Collections,
   after: Collections,
   cause: BlockCause,
-  { widen = (blocked) => blocked, frozen }: HoldOptions = {},
-): Isolation {
+  { widen = (blocked) => blocked, surroundings }: HoldOptions = {},
+): ResolvedSet {
   const held = changesBetween(before, after).changesToHold((keys) => {
-    const { blocks } = isolateSet(before, after, keys, cause, frozen);
+    const { blocks } = resolveSet(before, after, keys, cause, surroundings);
     return widen(new Set(blocks.map(keyOf)));
   });
-  return isolateSet(before, after, held, cause, frozen);
+  return resolveSet(before, after, held, cause, surroundings);
 }
 
 /** The result is valid until the next call, which moves the shared indexes. */

@@ -4,6 +4,7 @@ import type { ObjectName } from "../model/blocks.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { decodeObject } from "./decode_object.ts";
+import type { Labelled } from "./resolve/needs.ts";
 
 interface Destination {
   readonly host?: string;
@@ -32,10 +33,6 @@ export interface ReferringSpec {
   readonly action?: string;
 }
 
-export interface Labelled {
-  readonly labels?: StringMap;
-}
-
 export interface References {
   /** Its name without the namespace, and its hosts or address. A renamed object keeps one of them. */
   readonly identities: readonly string[];
@@ -45,12 +42,12 @@ export interface References {
   readonly provides: readonly string[];
   readonly needs: readonly string[];
   /**
-   * What must not go before it: its needs without {@link subsetHosts}, and the endpoint labels of its
-   * subsets.
+   * What must not go before it: its needs without {@link subsetHosts}, and for a DestinationRule
+   * the entry of its host and the endpoint labels of its subsets.
    */
   readonly uses: readonly string[];
-  /** The endpoint labels among its uses, by the role of their subset. Absent without subsets. */
-  readonly subsets?: ReadonlyMap<string, readonly string[]>;
+  /** The hosts of an entry or rule, or those whose subsets a route names. In lower case. */
+  readonly hosts: readonly string[];
   /** The labels of the workloads that it applies to. */
   readonly selector: StringMap;
   /** Whether it is an AuthorizationPolicy that can only close access. */
@@ -66,10 +63,7 @@ export function referencesOf(
   const selector = spec.selector?.matchLabels ?? spec.workloadSelector?.labels ?? {};
   const hosts = [...spec.hosts ?? [], spec.host]
     .flatMap((host) => host ? [host.toLowerCase()] : []);
-  const identities = [
-    `${kind} named ${name.slice(namespace.length + 1)}`,
-    ...hosts.map((host) => `${kind} for ${host}`),
-  ];
+  const identities = namesAndHostsOf({ kind, name, hosts });
   const roles: string[] = [];
   const provides = [`${kind} ${name}`];
   const needs: string[] = [];
@@ -80,9 +74,6 @@ export function referencesOf(
     const pairs = new Set(holders.flatMap(labelPairsOf));
     return Array.from(pairs, (pair) => `endpoint ${hosts[0]} ${pair}`);
   };
-  const subsets = new Map(
-    spec.subsets?.map((one) => [`subset ${hosts[0]} ${one.name}`, endpointLabels([one])]),
-  );
   if (kind === "ServiceEntry") {
     for (const label of endpointLabels(spec.endpoints)) provides.push(label);
     for (const host of hosts) {
@@ -95,21 +86,32 @@ export function referencesOf(
     identities.push(`${kind} at ${spec.address} ${canonicalJson(all)}`);
     for (const label of workloads(all)) provides.push(label);
   } else if (kind === "DestinationRule") {
-    for (const subset of subsets.keys()) roles.push(subset);
+    for (const { name } of spec.subsets ?? []) roles.push(`subset ${hosts[0]} ${name}`);
   } else if (kind === "VirtualService") {
     for (const need of routeNeeds(spec, namespace, hosts)) needs.push(need);
   } else roles.push(`${kind} selecting ${canonicalJson(selector)}`);
+  const ruledEntries = kind === "DestinationRule"
+    ? hosts.map((one) => `ServiceEntry for ${one}`)
+    : [];
   // The result is cached for each object. Unlike a spread, `slice` and `concat` leave no spare room.
   return {
     identities: identities.slice(),
     roles: identities.concat(roles),
     provides: identities.concat(roles, provides),
     needs: needs.concat(kind === "VirtualService" ? subsetHosts(spec, namespace) : []),
-    uses: needs.concat(endpointLabels(spec.subsets)),
+    uses: needs.concat(endpointLabels(spec.subsets), ruledEntries),
+    hosts: (kind === "VirtualService" ? [...new Set(hostsOfSubsets(needs))] : hosts).slice(),
     selector,
     denies: spec.action === "DENY",
-    ...(subsets.size > 0 && { subsets }),
   };
+}
+
+/** Returns the identities that an object of any kind has. `hosts` are in lower case. */
+export function namesAndHostsOf(
+  { kind, name, hosts }: ObjectName & { readonly hosts: readonly string[] },
+): string[] {
+  const shortName = name.slice(namespaceOf(name).length + 1);
+  return [`${kind} named ${shortName}`, ...hosts.map((host) => `${kind} for ${host}`)];
 }
 
 export function labelPair([key, value]: readonly [string, string]): string {
@@ -118,16 +120,6 @@ export function labelPair([key, value]: readonly [string, string]): string {
 
 export function labelPairsOf({ labels = {} }: Labelled): string[] {
   return Object.entries(labels).map(labelPair);
-}
-
-/** Returns the labels by which the subsets among these references select endpoints. */
-export function endpointLabelsAmong(
-  references: readonly string[],
-): { readonly host: string; readonly label: string }[] {
-  return references.filter((one) => one.startsWith("endpoint ")).map((one) => {
-    const [, host = "", label = ""] = one.split(" ");
-    return { host, label };
-  });
 }
 
 export function subsetsAmong(references: readonly string[]): string[] {

@@ -6,6 +6,7 @@ import type { ServiceRecord } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
 import { contentHash } from "../wire/hash.ts";
 import { Collection } from "./collection.ts";
+import type { PortOrder } from "./port_order.ts";
 
 /** The resources, services, manifests and settings at one point in time. */
 export interface Snapshot {
@@ -27,6 +28,8 @@ export interface Snapshot {
    * empty if there are no remote sources.
    */
   readonly origins?: ReadonlyMap<string, Collection>;
+  /** Which service keeps a shared TCP port. Not part of the id. Absent if names decide. */
+  readonly portOrder?: PortOrder | undefined;
 }
 
 export type SnapshotParts = Omit<Snapshot, "id">;

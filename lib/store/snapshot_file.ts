@@ -12,6 +12,8 @@
  * A patch (since format 5) lists `bases` in its head. Its first section lists the resources
  * `removed` from the bases, and the other sections hold only added or changed resources.
  *
+ * The order of shared TCP ports is optional within format 5: releases before 0.5.0 skip its sections.
+ *
  * Reading verifies the checksum, which covers every byte; each collection's version, recomputed
  * from resource names and versions; and the id, recomputed from the collection versions and the
  * settings. Resource versions are not recomputed from their bytes, because the checksum covers
@@ -25,6 +27,12 @@ import { KINDS } from "../model/kind.ts";
 import type { Resource } from "../model/resource.ts";
 import type { Settings } from "../model/settings.ts";
 import type { Collection } from "../snapshot/collection.ts";
+import {
+  makePortOrder,
+  NO_PORT_ORDER,
+  ORDERED_CLIENTS,
+  type OrderedClient,
+} from "../snapshot/port_order.ts";
 import type { RestorePoint } from "./restore_points.ts";
 import {
   CHECKSUM_LENGTH,
@@ -110,6 +118,8 @@ interface Summary {
   readonly manifests?: CollectionSummary;
   /** Origins of the resources from other sources, by kind. Absent if origins are unknown. */
   readonly origins?: readonly (readonly [string, CollectionSummary])[];
+  /** Absent if no service has a place in the order of shared TCP ports. */
+  readonly portOrder?: Readonly<Record<OrderedClient, CollectionSummary>>;
   /** Names of removed resources, by part. Set only in a patch. */
   readonly removed?: readonly (readonly [string, readonly string[]])[];
 }
@@ -118,13 +128,14 @@ const encoder = new TextEncoder();
 
 /** Returns every collection a snapshot can have, including empty ones, keyed by section name. */
 export function storedParts(
-  { collections, services, manifests = NO_MANIFESTS, origins }: Snapshot,
+  { collections, services, manifests = NO_MANIFESTS, origins, portOrder = NO_PORT_ORDER }: Snapshot,
 ): ReadonlyMap<string, Collection> {
   return new Map([
     ...collections,
     [SERVICE, services],
     [MANIFEST, manifests],
     ...KINDS.map(({ kind }) => [originSection(kind), origins?.get(kind) ?? NO_ORIGINS] as const),
+    ...ORDERED_CLIENTS.map((client) => [placeSection(client), portOrder[client]] as const),
   ]);
 }
 
@@ -171,19 +182,25 @@ function* encodePieces(
 
 function summaryOf(snapshot: Snapshot): Summary {
   const origins = [...snapshot.origins ?? []].filter(([, { size }]) => size > 0);
-  const manifests = snapshot.manifests ?? NO_MANIFESTS;
+  const { manifests = NO_MANIFESTS, portOrder } = snapshot;
   return {
     settings: snapshot.settings,
     collections: [...snapshot.collections].map(([kind, c]) => [kind, summarise(c)]),
     services: summarise(snapshot.services),
     ...(manifests.size === 0 ? {} : { manifests: summarise(manifests) }),
     ...(snapshot.origins && { origins: origins.map(([kind, c]) => [kind, summarise(c)]) }),
+    ...(portOrder &&
+      { portOrder: { envoy: summarise(portOrder.envoy), istiod: summarise(portOrder.istiod) } }),
   };
 }
 
 /** Returns the section name for the origins of a kind. */
 function originSection(kind: string): string {
   return `origin:${kind}`;
+}
+
+function placeSection(client: OrderedClient): string {
+  return `place:${client}`;
 }
 
 function summarise(collection: Collection): CollectionSummary {
@@ -306,12 +323,15 @@ function* assemble(
   const manifests = summary.manifests && fill(MANIFEST, summary.manifests);
   const origins = (summary.origins ?? [])
     .map(([kind, expected]) => [kind, fill(originSection(kind), expected)] as const);
+  const places = summary.portOrder;
+  const portOrder = places && makePortOrder((client) => fill(placeSection(client), places[client]));
   const snapshot = makeSnapshot({
     collections,
     services,
     ...(manifests && { manifests }),
     settings: summary.settings,
     ...(summary.origins && { origins: new Map(origins) }),
+    ...(portOrder && { portOrder }),
   });
   // A release with a different `KINDS` table computes a different id for the same content.
   // Everything else is still verified.

@@ -73,6 +73,26 @@ export const VIEWS_STATE: StateFormat = {
   damagedHint: "services are translated when the first client connects",
 };
 
+/** The waves that have an istiod, with the objects that their stages keep back. */
+export const STAGES_STATE: StateFormat = {
+  file: "stages.state",
+  name: "pinnace-stages",
+  format: 1,
+  key: "waves",
+  description: "the stages of changed routes",
+  damagedHint: "istiod gets the rest of a route's change at once",
+};
+
+/** On an edge, the removed tunnel targets that a receiver's stages or blocks still use. */
+export const RETAINED_STATE: StateFormat = {
+  file: "retained.state",
+  name: "pinnace-retained",
+  format: 1,
+  key: "sinks",
+  description: "the list of retained tunnel targets",
+  damagedHint: "the tunnel carries only the endpoints that are published now",
+};
+
 export type HealthFile = StateFile<unknown>;
 export type WarmupMarker = StateFile<string>;
 

@@ -15,6 +15,7 @@ import { Relation } from "../base/indexes/relation.ts";
 import { SortedMap } from "../base/sorted_map.ts";
 import type { Service } from "../model/service.ts";
 import type { Settings } from "../model/settings.ts";
+import { placeOf } from "../snapshot/port_order.ts";
 import { type Snapshot } from "../snapshot/snapshot.ts";
 import { routeHosts } from "./rules/route_hosts.ts";
 import type {
@@ -106,6 +107,8 @@ export class CatalogueBuilder {
     // Selected endpoints do not affect a service's callers, so it is not stale.
     for (const key of this.#workloads.update(snapshot)) this.#due.add(key);
     for (const key of changedServices(snapshot, this.#reading)) this.#unread.add(key);
+    const places = snapshot.portOrder?.envoy;
+    for (const key of changedNames(places, this.#reading?.portOrder?.envoy)) this.#due.add(key);
     this.#reading = snapshot;
     yield* drain(this.#unread, (key) => this.#update(key, snapshot));
     this.#scheduleStale(context);
@@ -176,6 +179,7 @@ export class CatalogueBuilder {
     this.#destinations.set(key, [...new Set(outside.flat())]);
     if (groups.length === 0) return undefined;
     const selected = this.#workloads.select(key, groups[0]!.service);
+    const place = placeOf(this.#reading!.portOrder?.envoy, key);
     const served = groups.map(({ service, traffic, ...rest }, index): ServedService => ({
       key,
       service: selected.length === 0 ? service : {
@@ -188,6 +192,7 @@ export class CatalogueBuilder {
       traffic: this.#link(traffic, outside[index]!),
       ...rest,
       ...(index === 0 ? {} : { secondary: true }),
+      ...(place !== undefined && { place }),
     }));
     return served.length === 1 ? served[0]! : { ...served[0]!, otherGroups: served.slice(1) };
   }

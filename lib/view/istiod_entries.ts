@@ -9,8 +9,10 @@
  * Every endpoint but the first of an address therefore gets a label, so the one that remains always
  * changes. Proxies never get the label, and keep their connections.
  */
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
 import type { Resource } from "../model/resource.ts";
 import { Collection } from "../snapshot/collection.ts";
+import { placeOf, type PortOrder } from "../snapshot/port_order.ts";
 import { readEndpointAddresses } from "../wire/entry_head.ts";
 import { contentHash } from "../wire/hash.ts";
 import { keepUnknownFields } from "../wire/keep_unknown_fields.ts";
@@ -25,9 +27,29 @@ const REPEATED_LABEL = "pinnace-repeated-address";
 
 const adaptEntries = Collection.mapper(adaptEntry);
 
+const entryDater = cachedByIdentity((places: Collection) =>
+  Collection.mapper((entry) => withCreateTime(entry, placeOf(places, entry.name)))
+);
+
 /** Returns the objects of a kind as istiod gets them. */
-export function forIstiod(kind: string, objects: Collection): Collection {
-  return kind === "ServiceEntry" ? adaptEntries(objects) : objects;
+export function forIstiod(kind: string, objects: Collection, order?: PortOrder): Collection {
+  if (kind !== "ServiceEntry") return objects;
+  const adapted = adaptEntries(objects);
+  return order?.istiod.size ? entryDater(order.istiod)(adapted) : adapted;
+}
+
+/** istiod gives a shared TCP port to the oldest entry, so a place becomes the creation time. */
+function withCreateTime(resource: Resource, place: number | undefined): Resource {
+  if (place === undefined) return resource;
+  const { metadata, ...rest } = mcpResourceCodec.decode(resource.bytes);
+  const seconds = Math.floor(place / 1000);
+  const createTime = { seconds, nanos: (place - seconds * 1000) * 1e6 };
+  const version = contentHash([resource.version, String(place)]);
+  const bytes = mcpResourceCodec.encode({
+    ...rest,
+    metadata: { ...metadata!, createTime, version },
+  });
+  return { name: resource.name, version, bytes };
 }
 
 function adaptEntry(resource: Resource): Resource {

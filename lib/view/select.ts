@@ -133,8 +133,12 @@ class SelectViews {
       this.#ofKind("ServiceEntry", this.#serviceFilter),
       baseOf(from?.services, view?.services),
     );
-    const { settings, manifests, origins } = snapshot;
-    const more = { ...(manifests && { manifests }), ...(origins && { origins }) };
+    const { settings, manifests, origins, portOrder } = snapshot;
+    const more = {
+      ...(manifests && { manifests }),
+      ...(origins && { origins }),
+      ...(portOrder && { portOrder }),
+    };
     const parts = { collections, services, settings, ...more };
     if (sameParts(parts, snapshot)) return snapshot;
     return view !== undefined && sameParts(parts, view) ? view : withId(parts);
@@ -196,10 +200,10 @@ function namesOf(collection: Collection, wanted: ResourceFilter): string[] {
 }
 
 function sameParts(parts: SnapshotParts, snapshot: Snapshot): boolean {
-  const { settings, services, manifests, origins } = snapshot;
+  const { settings, services, manifests, origins, portOrder } = snapshot;
   if (parts.settings !== settings || parts.services !== services) return false;
   if (parts.manifests !== manifests) return false;
-  if (parts.origins !== origins) return false;
+  if (parts.origins !== origins || parts.portOrder !== portOrder) return false;
   for (const [kind, collection] of parts.collections) {
     if (snapshot.collections.get(kind) !== collection) return false;
   }

@@ -18,6 +18,8 @@ export interface ServedService extends HostGroup {
   readonly otherGroups?: readonly ServedService[];
   /** Set on the members of `otherGroups`. The service's addresses lead to the first group. */
   readonly secondary?: true;
+  /** Its place among services that share a TCP port, unless it is the default. */
+  readonly place?: number;
 }
 
 /** Hosts of one service that have the same rules and ports. */

@@ -23,10 +23,14 @@ const BODY = 2;
 const VALUE = 2;
 const HOSTS = 1;
 const PORTS = 3;
+const RESOLUTION = 5;
 const ENDPOINTS = 6;
 const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
 const METADATA = 1;
+
+/** `DNS` and `DNS_ROUND_ROBIN` in ServiceEntry.Resolution. */
+const DNS_RESOLUTIONS: readonly number[] = [2, 3];
 
 /** The `address` field number in WorkloadEntry. */
 const ADDRESS = 1;
@@ -70,6 +74,22 @@ export function readEndpointAddresses(bytes: Uint8Array): string[] | undefined {
 /** Reads the protocols of a ServiceEntry's ports. Returns undefined for malformed bytes. */
 export function readProtocolNames(bytes: Uint8Array): string[] | undefined {
   return readFromEach(bytes, PORTS, PROTOCOL);
+}
+
+/** Whether a ServiceEntry has the resolution `DNS` or `DNS_ROUND_ROBIN`. False for malformed bytes. */
+export function isResolvedByDns(bytes: Uint8Array): boolean {
+  let resolution = 0;
+  try {
+    const reader = readerOf(specOf(bytes));
+    while (reader.pos < reader.len) {
+      const tag = reader.uint32();
+      if (tag === RESOLUTION << 3) resolution = reader.int32();
+      else reader.skipType(tag & 7);
+    }
+  } catch {
+    return false;
+  }
+  return DNS_RESOLUTIONS.includes(resolution);
 }
 
 function readFromEach(bytes: Uint8Array, list: number, member: number): string[] | undefined {

@@ -12,6 +12,7 @@ const EDGE = "spiffe://example.org/edge/fra";
 const CHECKS: CheckResults = {
   summary: () => ({ healthy: 1, unhealthy: 500, unknown: 0, withdrawn: 250, endpoints: [] }),
   endpoints: () => [],
+  waiting: () => [],
   ailing: () =>
     Array.from({ length: 250 }, (_, n) => (
       { name: `shop/s${n}`, unhealthy: 2, withdrawn: 1, isFailingOpen: n === 0 }

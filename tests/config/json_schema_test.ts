@@ -5,7 +5,7 @@ import { loadOnce } from "./testdata/load_once.ts";
 import { formatFinding } from "../../lib/model/finding.ts";
 import { istioConverter } from "../../lib/daemon/config/converter.ts";
 import { registerKinds } from "../../lib/daemon/config/kinds.ts";
-import { DEFAULT_WAVES, type McpSinkSettings } from "../../lib/model/settings.ts";
+import { DEFAULT_WAVES, type McpSinkSettings, stagePauseOf } from "../../lib/model/settings.ts";
 import { normalise } from "./testdata/settings_input.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 
@@ -92,7 +92,7 @@ Deno.test("all_keys.yaml: the settings are valid and show the defaults", () => {
   assertEquals(settings, {
     ...defaults,
     defaults: { ...defaults.defaults, clusterDomain: "cluster.local" },
-    push: { ...defaults.push, waves: DEFAULT_WAVES },
+    push: { ...defaults.push, waves: DEFAULT_WAVES, stagePause: stagePauseOf(defaults.push) },
   });
   const { url, tokenFile } = verify![0]!;
   assertEquals(verify, normalise(`verify: { istiod: "${url}", tokenFile: ${tokenFile} }`).verify);

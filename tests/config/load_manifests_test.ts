@@ -251,7 +251,7 @@ Deno.test("manifests: warns about a TCP port that a service already uses", () =>
   });
   conf.load();
   assertEquals(conf.findings().map((line) => line.replace(/; .*/, "")).slice(1), [
-    "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is already used " +
+    "istio/a.yaml:6:11: warning: default/a: TCP port 5432 without an address is also used " +
     "by default/ours",
   ]);
 });

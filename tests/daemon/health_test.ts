@@ -55,3 +55,51 @@ fullTest(
     assertMatch((await pinnace(...explain)).stdout, new RegExp(`:${dead} +tcp +healthy `));
   },
 );
+
+fullTest(
+  "health: a new endpoint is not served before it passes, and `status --wait` waits for it",
+  async () => {
+    const [first, second, third] = [freePort(), freePort(), freePort()];
+    const config = (ports: readonly number[], check = "") =>
+      `services:
+  - name: a
+    ports: [80]
+    endpoints: [${ports.map((port) => `"127.0.0.1:${port}"`)}]
+    ${check && `healthCheck: { ${check}, interval: 200ms, unhealthyAfter: 100 }`}`;
+    using _first = Deno.listen({ hostname: "127.0.0.1", port: first });
+    await using running = await Running.start(quickLaunch(), config([first]));
+    const wait = (timeout: string) =>
+      pinnace("status", "--wait", "--timeout", timeout, "--config", running.config);
+    const waiting = async () =>
+      statusSchema.parse(await running.status()).health?.endpoints
+        .flatMap(({ port, waiting }) => waiting ? port : []);
+    {
+      const seen = new Set<number>();
+      using peer = await Peer.open(running.address, {
+        ...PEER_PROTOCOLS.delta,
+        take(bytes, held) {
+          const reply = PEER_PROTOCOLS.delta.take(bytes, held);
+          seen.add(held.get("default/a")!.length);
+          return reply;
+        },
+      });
+      await peer.holds({ "default/a": ["127.0.0.1"] });
+      // The checks are loaded only now, and the edit must not overtake them.
+      await running.write(config([first, second], "tcp: true"));
+      const { code, stderr } = await wait("2s");
+      assertEquals([code, await waiting(), [...seen]], [1, [second], [1]]);
+      assertStringIncludes(stderr, `new endpoint 127.0.0.1:${second} is not served until its`);
+    }
+
+    await running.end("SIGTERM");
+    await running.write(config([first, second, third], "tcp: true"));
+    await running.run();
+    using peer = await Peer.open(running.address, PEER_PROTOCOLS.delta);
+    await running.process.expect("the peer has a response", () => peer.held.size > 0);
+    assertEquals([peer.held.get("default/a"), await waiting()], [["127.0.0.1"], [second, third]]);
+    using _second = Deno.listen({ hostname: "127.0.0.1", port: second });
+    using _third = Deno.listen({ hostname: "127.0.0.1", port: third });
+    assertEquals((await wait("30s")).code, 0);
+    assertEquals(peer.held.get("default/a")!.length, 3);
+  },
+);

@@ -122,8 +122,8 @@ Deno.test("health: an edit of the service or its check does not bring an endpoin
   await site.publish([checked("a", [1, 2])]);
   await site.fail(2);
   await site.publish([checked("a", [2, 1, 3], { healthCheck: { ...CHECK, interval: 2000 } })]);
-  assertEquals(site.served("a"), [1, 3]);
-  await site.restart(); // before the new check is saved
+  assertEquals(site.served("a"), [1]);
+  await site.restart(); // before the new check and the new endpoint are saved
   assertEquals(site.served("a"), [1, 3]);
   await site.publish([plain("a", [1, 2])]);
   site.checks.dropRestored();

@@ -4,7 +4,7 @@ import { REGISTRY_ANNOTATION } from "../../lib/model/registry_annotation.ts";
 import { convertService } from "../../lib/convert/convert.ts";
 import { HealthChecks } from "../../lib/health/health_checks.ts";
 import { HealthMonitor } from "../../lib/health/monitor.ts";
-import { CANNOT_CONNECT, failed, PASSED } from "../../lib/health/probe/result.ts";
+import { blocked, CANNOT_CONNECT, failed, PASSED } from "../../lib/health/probe/result.ts";
 import { parseRecord } from "../../lib/health/withdraw.ts";
 import { Log } from "../../lib/log/log.ts";
 import type { HealthCheck } from "../../lib/model/health_check.ts";
@@ -77,11 +77,15 @@ export class HealthSite implements AsyncDisposable {
   readonly history = new MemoryStore({ keep: 50, now: () => 0 });
   /** The last numbers of the addresses whose checks fail. */
   readonly dead = new Set<number>();
+  /** Those whose checks cannot run. */
+  readonly uncheckable = new Set<number>();
   readonly logged: string[] = [];
   members: readonly Member[] = [];
   /** The WorkloadEntries of the next snapshot, and the names of those that a source supplies. */
   workloads: readonly Resource[] = [];
   remoteWorkloads: readonly string[] = [];
+  /** The VirtualServices and DestinationRules of the next snapshot, by kind. */
+  rules: Readonly<Record<string, readonly Resource[]>> = {};
   disk = new SimulatedDisk();
   /** The number of times that the overlay has notified its subscribers. */
   pushes = 0;
@@ -119,9 +123,12 @@ export class HealthSite implements AsyncDisposable {
       ...resource(`default/${name}`, ""),
       version: source,
     }));
+    const rules = Object.entries(this.rules).map(([kind, some]) =>
+      [kind, empty.collections.get(kind)!.patch(some, [])] as const
+    );
     this.newest = makeSnapshot({
       ...empty,
-      collections: new Map(empty.collections).set(
+      collections: new Map([...empty.collections, ...rules]).set(
         "ServiceEntry",
         entriesOf(empty).patch(entries, []),
       ).set("WorkloadEntry", workloadsOf(empty).patch(this.workloads, [])),
@@ -180,7 +187,10 @@ export class HealthSite implements AsyncDisposable {
     const { clock, history, disk: files } = this;
     const cache = this.#cache = new SnapshotCache();
     const store = new RolloutStore("/store", { files, now: () => 0 });
-    this.rollout = rolloutOn(cache, { clock, history, store, members: () => this.members });
+    this.rollout = rolloutOn(cache, {
+      ...{ clock, history, store, members: () => this.members },
+      firstChecks: () => this.checks.editor.firstChecks,
+    });
     await this.rollout.restore();
     const file = this.file = new StateFile(HEALTH_STATE, "/store", { files });
     const log = new Log({
@@ -200,12 +210,11 @@ export class HealthSite implements AsyncDisposable {
         new HealthMonitor(options, {
           sockets: 1000,
           random: () => 0.5,
-          probe: ({ address }) =>
-            Promise.resolve(
-              this.dead.has(Number(address.split(".")[3]))
-                ? failed(`${CANNOT_CONNECT}refused`)
-                : PASSED,
-            ),
+          probe: ({ address }) => {
+            const n = Number(address.split(".")[3]);
+            if (this.uncheckable.has(n)) return Promise.resolve(blocked("too many open files"));
+            return Promise.resolve(this.dead.has(n) ? failed(`${CANNOT_CONNECT}refused`) : PASSED);
+          },
         }),
     });
     const spy = { follow() {}, edit: (name: string) => void this.asked.push(name) };

@@ -84,3 +84,16 @@ Deno.test("workloads: a shared one stays until every service withdraws it", asyn
   assertEquals(selected(site), [1, 3]);
   assertEquals(site.checks.alerts(), []);
 });
+
+Deno.test("workloads: a new one waits for its check, unless another service uses it", async () => {
+  await using site = await start();
+  site.dead.add(5);
+  site.workloads = [1, 2, 3, 4, 5].map(workload);
+  await site.publish([SERVICE]);
+  assertEquals(selected(site), [1, 2, 3]);
+  await site.clock.advance(200);
+  assertEquals(selected(site), [1, 2, 3, 4]);
+  await site.publish([SERVICE, plain("b", [], SELECTOR)]);
+  assertEquals(selected(site), [1, 2, 3, 4, 5]);
+  assertEquals([site.checks.alerts(), site.checks.report.waiting()], [[], []]);
+});

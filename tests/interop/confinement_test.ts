@@ -5,13 +5,14 @@ import fc from "../fast_check.ts";
 import { scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import { readConfig } from "./behind_istiod/proxy_config.ts";
+import { sparesIstiod } from "./confinement/dns_groups.ts";
 import { confinesEndpoints, servedAddresses, worksWithoutRanges } from "./confinement/endpoints.ts";
 import { keepsNewGrants } from "./confinement/older_release.ts";
 import { A, B, C, runScenarios } from "./kubernetes/scenario.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
-import { releasePeer } from "./lib/releases.ts";
+import { isStarted, releasePeer } from "./lib/releases.ts";
 import { until } from "./lib/wait.ts";
 
 const READ_SERVICES = { apiGroups: [""], resources: ["services"], verbs: ["list", "watch"] };
@@ -263,6 +264,11 @@ interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
     istiod ??= Istiod.inCluster(s.kube.kubeconfig).then((one) => stack.use(one));
   const scenarios = Object.entries(SINKS).flatMap(([route, sinksOf]) => [
     [`${route} confines a site`, async (s) => staysConfined(s, await sinksOf(s), clusterIstiod)],
+    [`${route} spares istiod`, async (s) => {
+      // Merged endpoints keep the label of `failover` only if no Service selects it.
+      await s.kube.grant(s.name, [READ_SERVICES]);
+      await sparesIstiod(s, await sinksOf(s), clusterIstiod);
+    }],
     [`${route} leaves a site its host`, async (s) => keepsItsHost(s, await sinksOf(s))],
     [`${route} keeps served values`, async (s) => keepsServedValues(s, await sinksOf(s))],
     [`${route} keeps what it served`, async (s) => keepsServedObjects(s, await sinksOf(s))],
@@ -278,4 +284,6 @@ interopTest("confinement", [...KUBE_PEERS, "istiod"], async (t) => {
   await runScenarios(t, Object.fromEntries(scenarios));
 });
 
-interopTest("confinement: 0.3.0 keeps newer grants", [releasePeer("0.3.0")], keepsNewGrants);
+if (isStarted("0.3.0")) {
+  interopTest("confinement: 0.3.0 keeps newer grants", [releasePeer("0.3.0")], keepsNewGrants);
+}

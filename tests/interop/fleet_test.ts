@@ -20,7 +20,9 @@ import {
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { freePort } from "./lib/ports.ts";
-import { releaseLaunch, releasePeer } from "./lib/releases.ts";
+import { isStarted, orLastRelease, releaseLaunch, releasePeer } from "./lib/releases.ts";
+
+const OLD = orLastRelease("0.2.0");
 
 async function fleetOf(receiver: Instance): Promise<Fleet> {
   return JSON.parse((await receiver.running.get("/api/v1/fleet")).text);
@@ -74,7 +76,7 @@ async function replicasAgree(s: Scenario): Promise<void> {
   const [fra, ams] = await Promise.all([
     s.start({ ...await dialling("fra", one.sink, 2), alerts }),
     s.start(await dialling("ams", two.sink)),
-    s.start(await dialling("old", two.sink), releaseLaunch("0.2.0")),
+    s.start(await dialling("old", two.sink), releaseLaunch(OLD)),
   ]);
   await s.holds({ fra: A, ams: A, old: A });
   const cluster = ["--kubeconfig", await s.kubeconfig()];
@@ -116,7 +118,7 @@ async function replicasAgree(s: Scenario): Promise<void> {
   const table = await succeeds("fleet", ...cluster);
   assertMatch(table, /^fra .* error .*yaml:\d+:\d+: .*bogus/m);
   assertMatch(table, new RegExp(`^ams +${VERSION} +disconnected`, "m"));
-  assertMatch(table, /^old +no report +ok/m);
+  assertMatch(table, new RegExp(`^old +${OLD === "0.2.0" ? "no report" : OLD} +ok`, "m"));
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
 
   await fra.edit(await dialling("fra", two.sink));
@@ -262,7 +264,7 @@ async function olderReceiverGetsNone(s: Scenario): Promise<void> {
   await fails(/upgrade that receiver/, "fleet", "--admin", receiver.running.admin);
 }
 
-interopTest("fleet", [...KUBE_PEERS, releasePeer("0.2.0")], (t) =>
+interopTest("fleet", [...KUBE_PEERS, releasePeer(OLD)], (t) =>
   runScenarios(t, {
     "every replica and the kubeconfig give one answer": replicasAgree,
     "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
@@ -270,5 +272,5 @@ interopTest("fleet", [...KUBE_PEERS, releasePeer("0.2.0")], (t) =>
       singleReceiverRemembers,
     "a report has every kind of problem, but no hidden service or server's message":
       reportsKeepSecrets,
-    "an older receiver gets no report": olderReceiverGetsNone,
+    ...(isStarted("0.2.0") && { "an older receiver gets no report": olderReceiverGetsNone }),
   }, { crds: ["ServiceEntry", "WorkloadEntry"] }));

@@ -63,14 +63,30 @@ interopTest("health: a mesh and a direct Envoy follow a backend", MESH_PEERS, as
     }
   };
 
+  await t.step("a new backend gets no request until it has started", async () => {
+    await trafficReaches("a", "b");
+    await backends.c[Symbol.asyncDispose]();
+    const loads = targets.map((target) => stack.use(new Load(target, { rate: 50 })));
+    await pinnace.write(configOf("a", "b", "c"));
+    await pinnace.process.expect(
+      "the new endpoint has failed two checks",
+      async () => (await status()).health!.endpoints.some((one) => one.waiting && one.failures > 1),
+    );
+    backends.c = start("c");
+    await trafficReaches("a", "b", "c");
+    await pinnace.write(configOf("a", "b"));
+    await trafficReaches("a", "b");
+    for (const load of loads) assertEquals(Object.fromEntries((await load.stop()).failures), {});
+  });
+
   await t.step("a killed backend is withdrawn during a pin, and no snapshot is made", async () => {
     await trafficReaches("a", "b");
-    const { id } = (await status()).snapshot!;
-    assertEquals((await pinnace.snapshots("pin", id)).code, 0);
+    const { snapshot, events } = await status();
+    assertEquals((await pinnace.snapshots("pin", snapshot!.id)).code, 0);
     await pinnace.write(configOf("a", "b", "c"));
     await backends.b[Symbol.asyncDispose]();
     await trafficReaches("a");
-    assertEquals((await status()).events.length, 2);
+    assertEquals((await status()).events.length, events.length + 1);
   });
 
   await t.step("it stays out while the edge is killed and restarted under traffic", async () => {

@@ -18,6 +18,7 @@ import { LEASES, pathOf, SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "./lib/kube_re
 import {
   ALL_RELEASES,
   CLUSTER_RELEASES,
+  isStarted,
   releaseLaunch,
   releasePeer,
   TUNNEL_RELEASES,
@@ -178,6 +179,11 @@ async function recordedSites(s, release) {
   );
   const { data } = objects.find(({ kind }) => kind === "Secret");
   await sites.assertIssuer(atob(data["enrolment-ca.pem"]));
+
+  await replica.stop();
+  for (const resource of [SERVICE_ENTRIES, WORKLOAD_ENTRIES]) {
+    await s.kube.request("DELETE", pathOf(resource, namespace));
+  }
 }
 
 /** One replica writes the endpoints that lead to the other's tunnel. */
@@ -197,18 +203,23 @@ async function mixedTunnels(s, release) {
 }
 
 const scenarios = { ...LIVENESS, ...SITE_RECORDS };
-for (const release of TUNNEL_RELEASES) {
+// The recordings have the same sites, which would own each other's objects if they ran together.
+scenarios[`sites, shared hosts and tunnel ports of ${TUNNEL_RELEASES.join(", ")} are taken over`] =
+  async (s) => {
+    for (const release of TUNNEL_RELEASES) await recordedSites(s, release);
+  };
+for (const release of CLUSTER_RELEASES) {
+  scenarios[`objects and a Lease of ${release} are taken over without a write`] = (s) =>
+    recordedObjects(s, release);
+}
+for (const release of TUNNEL_RELEASES.filter(isStarted)) {
   Object.assign(scenarios, {
-    [`sites, shared hosts and tunnel ports of ${release} are taken over`]: (s) =>
-      recordedSites(s, release),
     [`tunnels carry traffic between ends and replicas of ${release} and new ones`]: (s) =>
       mixedTunnels(s, release),
   });
 }
-for (const release of CLUSTER_RELEASES) {
+for (const release of CLUSTER_RELEASES.filter(isStarted)) {
   Object.assign(scenarios, {
-    [`objects and a Lease of ${release} are taken over without a write`]: (s) =>
-      recordedObjects(s, release),
     [`an edge moves between a replica of ${release} and a new one`]: (s) =>
       mixedReplicas(s, release),
     [`endpoints pass a rejection by a replica of ${release}`]: (s) =>
@@ -223,13 +234,13 @@ for (const release of CLUSTER_RELEASES) {
     [`upgrading a sink from ${release} rewrites nothing`]: (s) => upgradedSink(s, release),
   });
 }
-for (const release of ALL_RELEASES) {
+for (const release of ALL_RELEASES.filter(isStarted)) {
   scenarios[`a new replica serves an edge of ${release}`] = (s) => oldEdge(s, release);
 }
 
 interopTest(
   "kubernetes with mixed versions",
-  [...KUBE_PEERS, ...ALL_RELEASES.map(releasePeer)],
+  [...KUBE_PEERS, ...ALL_RELEASES.filter(isStarted).map(releasePeer)],
   (t) =>
     runScenarios(t, scenarios, {
       crds: ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"],

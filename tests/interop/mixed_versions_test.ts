@@ -10,7 +10,13 @@ import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
-import { ALL_RELEASES, releaseLaunch, releasePeer, TUNNEL_RELEASES } from "./lib/releases.ts";
+import {
+  ALL_RELEASES,
+  isStarted,
+  releaseLaunch,
+  releasePeer,
+  TUNNEL_RELEASES,
+} from "./lib/releases.ts";
 import { simple } from "./lib/services.ts";
 import { DEADLINE } from "./lib/wait.ts";
 import { writeAll } from "./tunnel/backends.ts";
@@ -29,7 +35,7 @@ async function isCurrent(pinnace) {
   return (await pinnace.status()).version === VERSION;
 }
 
-for (const release of ALL_RELEASES) {
+for (const release of ALL_RELEASES.filter(isStarted)) {
   for (const oldRole of ["edge", "receiver"]) {
     interopTest(
       `mixed versions: the ${oldRole} is ${release}, and is then upgraded`,
@@ -114,7 +120,7 @@ async function carriesTraffic(receiver, { tunnelAddress }) {
   return port;
 }
 
-for (const release of TUNNEL_RELEASES) {
+for (const release of TUNNEL_RELEASES.filter(isStarted)) {
   for (const oldRole of ["edge", "receiver"]) {
     interopTest(
       `mixed versions: a tunnel's ${oldRole} is ${release}, and is then upgraded`,

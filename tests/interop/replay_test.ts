@@ -93,6 +93,7 @@ function optionsFor({ steps }: Transcript): ServerOptions {
   return { asksForAll: all(first(".Cluster")), wildcard: all(first(".Listener") ?? steps[1]) };
 }
 
+/** Stages are off, because go-control-plane is given each edit whole. */
 function config(world: string) {
-  return { services: WORLDS[world]!, push: { quiet: "10ms", guard: 1 } };
+  return { services: WORLDS[world]!, push: { quiet: "10ms", guard: 1, stagePause: 0 } };
 }

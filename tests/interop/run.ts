@@ -13,8 +13,10 @@ import { fileURLToPath } from "node:url";
 import { print, runScript } from "../../scripts/script.ts";
 import type { Job } from "../runner/jobs.ts";
 import { runSuite } from "../runner/suite.ts";
-import { buildPeers } from "./lib/build.ts";
+import { FULL } from "../scale.ts";
+import { ALL, buildPeers } from "./lib/build.ts";
 import { missingForNode, NODE_PEERS } from "./lib/node_peers.ts";
+import { RELEASE_PEERS } from "./lib/releases.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
@@ -36,6 +38,7 @@ const WAITING = [
   "store_disk",
   "rollout",
   "health",
+  "envoy_warming",
   "source",
   "rollout_envoy",
   "h2spec",
@@ -43,7 +46,7 @@ const WAITING = [
 ];
 
 /** These send requests at a fixed rate, or time an outage. Two at once can leave too little CPU. */
-const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel"];
+const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel", "istiod_edits"];
 
 /** These do not depend on timing, and run on the CPU time that the two groups above leave. */
 const BACKGROUND = [
@@ -80,6 +83,7 @@ const BACKGROUND = [
   "envoy_random",
   "traffic",
   "side_services",
+  "tcp_port",
 ];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
@@ -136,9 +140,14 @@ async function leaveOutImpossible(names: string[], chosen: readonly string[]): P
   return names.filter((name) => name !== ON_NODE);
 }
 
-async function preparePeers(areRequired: boolean, hasNode: boolean): Promise<void> {
+async function preparePeers(
+  areRequired: boolean,
+  hasNode: boolean,
+  isFull: boolean,
+): Promise<void> {
+  const releases = isFull || FULL ? RELEASE_PEERS : RELEASE_PEERS.slice(-1);
   const failures = [
-    ...await buildPeers(print),
+    ...await buildPeers(print, { ...ALL, releases }),
     ...hasNode ? await buildPeers(print, NODE_PEERS) : [],
   ];
   for (const [reason, group] of Map.groupBy(failures, ({ reason }) => reason)) {
@@ -153,14 +162,14 @@ async function main(args: readonly string[]): Promise<void> {
   const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
   const names = await leaveOutImpossible(selectFiles(chosen), chosen);
   const isBuildOnly = args.includes("--build-only");
-  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), names.includes(ON_NODE));
+  const isFull = args.includes("--full");
+  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), names.includes(ON_NODE), isFull);
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
     addEventListener("unload", () => print(`not run: ${reason}`));
   }
-  const isFull = args.includes("--full");
   if (isFull) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
   const jobs = names.map((name): Job => ({

@@ -11,6 +11,7 @@ import { DURING_HOLD_KEY, manifestOf, summarizeLive } from "../../lib/sinks/kube
 import { Planner } from "../../lib/sinks/kubernetes/planner.ts";
 import { Removals } from "../../lib/sinks/kubernetes/removals.ts";
 import { Retries } from "../../lib/sinks/kubernetes/retries.ts";
+import { firstPhase } from "../../lib/sinks/kubernetes/phases.ts";
 import { Steps } from "../../lib/sinks/kubernetes/steps.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { type Objects, snapshotOf } from "../view/istio_objects.ts";
@@ -166,7 +167,7 @@ class Replica implements Route {
         time: 0,
       }).ready();
       if (steps.length === 0) return review.hold?.id;
-      for (const step of steps) this.#carryOut(step);
+      for (const step of firstPhase(steps)) this.#carryOut(step);
     }
     throw new Error("the cluster does not settle");
   }

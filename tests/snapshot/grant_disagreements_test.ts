@@ -30,12 +30,6 @@ function refused(candidates, grants) {
 }
 
 const CASES = [
-  ["ServiceEntry.endpoints.locality", [
-    entry("a", { resolution: "DNS" }),
-    rule("b", {
-      trafficPolicy: { loadBalancer: { zoneAwareLbSetting: { failoverPriority: ["a"] } } },
-    }),
-  ], entry("new", { resolution: "DNS", endpoints: [{ address: "a.example", locality: "eu" }] })],
   ["ServiceEntry.hosts", [BOTH], entry("new", { hosts: [CAPITAL] })],
   ["ServiceEntry.resolution", [entry("a", ROUND_ROBIN)], entry("new", { resolution: "DNS" })],
   ["VirtualService.hosts", [BOTH], routes("new", [CAPITAL, STOCK])],
@@ -62,6 +56,16 @@ for (const [field, served, wanted] of CASES) {
     assertMatch(upgraded.tolerated[0].reason, /another object/);
   });
 }
+
+Deno.test("disagreements: an empty entry, which others can fill, shares no port with a DNS entry", () => {
+  const on = (name, number) => ({ ports: [{ name, number, protocol: "HTTP" }] });
+  const empty = unchanged(entry("a", { resolution: "STATIC", endpoints: [], ...on("http", 80) }));
+  const refusedOn = (...port) =>
+    refused([empty, { wanted: entry("new", { resolution: "DNS", ...on(...port) }) }]);
+  assertEquals(refusedOn("web", 80), ["new"]);
+  assertEquals(refusedOn("http", 81), ["new"]);
+  assertEquals(refusedOn("web", 81), []);
+});
 
 Deno.test("disagreements: objects may change together, but not if one of them is kept back", () => {
   const change = (more) => [

@@ -7,6 +7,7 @@ import { admit } from "../../lib/snapshot/grants/admission.ts";
 import { claimsOf, claimsOfResource } from "../../lib/snapshot/grants/claims.ts";
 import { Holders } from "../../lib/snapshot/grants/holders.ts";
 import { meshNetworkOf } from "../../lib/snapshot/grants/mesh_network.ts";
+import { entryResource, grantedAddresses } from "./resolve/entries.ts";
 import { snapshotOf } from "../view/istio_objects.ts";
 
 const DOMAIN = "svc.mesh.example";
@@ -27,17 +28,21 @@ const NETWORK = meshNetworkOf({
 }, ["10.96.0.0/12"]);
 
 function entry(addresses, { host = OWN, name = "shop/x", targetPort = 80, keys = [] } = {}) {
-  return claimsOf(
-    { kind: "ServiceEntry", name },
-    {
-      hosts: [host],
-      resolution: "DNS",
-      ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort }],
-      endpoints: addresses.map((address) => ({ address })),
-    },
-    keys,
-    DOMAIN,
-  );
+  const spec = {
+    hosts: [host],
+    resolution: "DNS",
+    ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort }],
+    endpoints: addresses.map((address) => ({ address })),
+  };
+  const resource = entryResource(spec, name);
+  return { ...claimsOf({ kind: "ServiceEntry", name }, spec, keys, DOMAIN), resource };
+}
+
+/** Returns the addresses of `served` while the change to `wanted` waits. */
+function keptAddresses(served, wanted, grants) {
+  const isRename = served.name !== wanted.name;
+  const admission = judge(isRename ? [{ served }, { wanted }] : [{ served, wanted }], grants);
+  return grantedAddresses(admission, served.resource, wanted.resource);
 }
 
 function route(host, destination) {
@@ -126,19 +131,20 @@ Deno.test("endpoint grants: a served entry keeps a refused endpoint, but gains n
   const moved = judge([{ served, wanted: entry(["127.0.0.1", B]) }]);
   assertEquals(moved.refused.size, 0);
   assertMatch(moved.tolerated[0].remedy, /allowEndpoints: \["127.0.0.1"\]/);
-  const added = judge([{ served, wanted: entry(["127.0.0.1", "127.0.0.2", B]) }]);
-  assertEquals([...added.refusedAddresses], [[KEY, new Set(["127.0.0.2"])]]);
-  assertEquals([added.refused.size, added.refusedEndpoints.size], [1, 0]);
-  const onOtherPort = judge([{ served, wanted: entry(["127.0.0.1", A], { targetPort: 15000 }) }]);
-  assertEquals([...onOtherPort.refusedEndpoints], [KEY]);
-  const renamed = judge([{ served }, { wanted: entry(["127.0.0.1", A], { name: "shop/y" }) }]);
-  assertEquals([renamed.refusedAddresses.size, renamed.refusedEndpoints.size], [0, 1]);
+  const added = entry(["127.0.0.1", "127.0.0.2", B]);
+  assert(refusalOf(added, CONFINED, served));
+  assertEquals(keptAddresses(served, added), ["127.0.0.1", B]);
+  const onOtherPort = entry(["127.0.0.1", A], { targetPort: 15000 });
+  assert(refusalOf(onOtherPort, CONFINED, served));
+  assertEquals(keptAddresses(served, onOtherPort), ["127.0.0.1", A]);
+  const renamed = entry(["127.0.0.1", "127.0.0.2", B], { name: "shop/y" });
+  assertEquals(keptAddresses(served, renamed), ["127.0.0.1", B]);
 });
 
 Deno.test("endpoint grants: an older version lends no tunnel port to new endpoints", () => {
   const served = entry([A], { targetPort: 21000 });
-  assertEquals([...judge([{ served, wanted: entry([A, B]) }]).frozen], [KEY]);
-  assertEquals(judge([{ served, wanted: entry([A, B], { targetPort: 21000 }) }]).frozen.size, 0);
+  assertEquals(keptAddresses(served, entry([A, B])), [A]);
+  assertEquals(keptAddresses(served, entry([A, B], { targetPort: 21000 })), [A, B]);
 });
 
 Deno.test("host grants: a dotted host needs one, but a served one keeps getting endpoints", () => {
@@ -146,8 +152,9 @@ Deno.test("host grants: a dotted host needs one, but a served one keeps getting 
   assertNeedsGrant(wanted, CONFINED, "more than one label");
   assertEquals(refusalOf(wanted, { ...LIMITED, hosts: [PAY] }), undefined);
   assertEquals(refusalOf(entry([A], { host: "v1.orders.service.consul" })), undefined);
-  const { refused, tolerated, frozen } = judge([{ served, wanted }]);
-  assertEquals([refused.size, tolerated.length, frozen.size], [0, 1, 0]);
+  const { refused, tolerated } = judge([{ served, wanted }]);
+  assertEquals([refused.size, tolerated.length], [0, 1]);
+  assertEquals(keptAddresses(served, wanted), [B]);
 });
 
 Deno.test("host grants: a host whose grant was withdrawn can only lose endpoints", () => {
@@ -158,9 +165,11 @@ Deno.test("host grants: a host whose grant was withdrawn can only lose endpoints
     for (const wanted of [entry(["10.1.0.3"], { host }), entry([A], { host, targetPort: 81 })]) {
       assertMatch(refusalOf(wanted, grants, served).reason, /cannot change where that host leads/);
     }
-    for (const wanted of [entry(["10.1.0.3"]), undefined]) {
-      const { refused, frozen } = judge([{ served, wanted }], grants);
-      assertEquals([refused.size, [...frozen]], [0, [KEY]]);
+    for (const wanted of [entry([A, "10.1.0.3"]), undefined]) {
+      assertEquals(refusalOf(wanted, grants, served), undefined);
+    }
+    for (const name of ["shop/x", "shop/y"]) {
+      assertEquals(keptAddresses(served, entry([A, "10.1.0.3"], { name }), grants), [A]);
     }
   }
 });

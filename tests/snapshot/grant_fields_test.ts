@@ -16,6 +16,7 @@ import { messageType } from "../../lib/wire/descriptor_root.ts";
 import { encodeResource } from "../../lib/wire/encode_resource.ts";
 import { specCodec } from "../../lib/wire/istio.ts";
 import { readIstioJson } from "../../lib/wire/istio_json.ts";
+import { grantedAddresses } from "./resolve/entries.ts";
 
 const DOMAIN = "svc.cluster.local";
 const CONFINED = { namespaces: ["shop"], confined: true };
@@ -253,9 +254,20 @@ Deno.test("fields: an entry that gets a virtual IP keeps its unknown fields", ()
 });
 
 Deno.test("fields: a refused entry passes on its endpoints, unless they are the cause", () => {
-  const withheld = (wanted) => judge([{ served: port(80, "HTTP"), wanted }]).refusedEndpoints.size;
-  assertEquals(withheld(port(15001, "TLS", "192.0.2.9")), 0);
-  assertEquals(withheld(weighted(2 ** 31)), 1);
+  const service = (number, endpoints) =>
+    entry({
+      resolution: "STATIC",
+      ports: [{ number, protocol: "HTTP", targetPort: 80 }],
+      endpoints,
+    });
+  const served = service(80, [{ address: "192.0.2.1" }]);
+  const kept = (wanted) => {
+    assert(refusalOf(wanted, CONFINED, served));
+    return grantedAddresses(judge([{ served, wanted }]), served.resource, wanted.resource);
+  };
+  assertEquals(kept(service(15001, [{ address: "192.0.2.9" }])), ["192.0.2.9"]);
+  const steering = { address: "192.0.2.8", labels: { "istio.io/use-waypoint": "other" } };
+  assertEquals(kept(service(80, [steering, { address: "192.0.2.9" }])), ["192.0.2.9"]);
 });
 
 Deno.test("fields: a port cannot add inspection to another owner's TCP listener", () => {

@@ -142,7 +142,7 @@ Deno.test("grants: a quota refuses only growth", () => {
   const grants = { namespaces: [], quota: { objects: 1, endpoints: 2 } };
   assertMatch(refusalOf(sized(1), grants).remedy, /quota: \{ objects: 2 \}/);
   assertEquals(refusalOf(sized(4), grants, sized(5)), undefined);
-  assertEquals(judge([{ served: sized(2), wanted: sized(3) }], grants).refusedEndpoints.size, 1);
+  assertMatch(refusalOf(sized(3), grants, sized(2)).reason, /quota of 2 endpoints/);
 });
 
 Deno.test("grants: a confined source may have 2,000 objects and 20,000 endpoints", () => {

@@ -105,6 +105,7 @@ Deno.test("patches: either base restores the snapshot after any sequence of chan
         ...patchable({ ...entries, "a/at": `${at}` }),
         ...(of(manifests).size > 0 && { manifests: of(manifests) }),
         origins: new Map([["ServiceEntry", of(origins)]]),
+        portOrder: { envoy: of(origins), istiod: of(manifests) },
       })
     );
     const files = new SimulatedDisk();

@@ -206,6 +206,7 @@ push:
   quiet: 100ms                   # debounce; if unset, a safe atomic edit is pushed without it
   max: 1s                        # longest debounce delay
   guard: 50%                     # losing this share of the resources, or more, needs confirmation
+  stagePause: 2s                 # scales the pauses between the stages of a route's change
   waves:                         # used if `peers` or `sinks` define several waves
     advance: auto                # or manual: advance with `pinnace snapshots promote`
     hold: 30s                    # bake time between a wave's last ACK and the next wave

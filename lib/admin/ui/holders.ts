@@ -73,6 +73,7 @@ export function* holdingOf(
   return (service) => {
     const { entry: { name }, spec } = service;
     const block = GENERATED_KINDS.map((kind) => blocks.get(keyOf({ kind, name }))).find(Boolean);
+    if (block?.code === "staged") return holding("idle", "Syncing", explainBlock(block));
     if (block !== undefined) return holding("bad", "Blocked", explainBlock(block));
     if (isUnreleased(service)) return OLDER;
     if (offered?.get(name) === undefined) return UNUSED;

@@ -76,7 +76,7 @@ export class States {
     if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message, since };
     const blocks = streams.find(({ blocks }) => blocks?.hasRefusal)?.blocks;
     if (blocks) return { tone: "bad", label: "Blocking", reason: blocks.describe(), since };
-    if (behind === undefined) return this.#released(streams[0]);
+    if (behind === undefined) return stagesOf(streams) ?? this.#released(streams[0]);
     const isLate = this.#isOverdue(since) || links.some(({ state }) => state === "waiting");
     const state: State = isLate ? { tone: "warn", label: "Behind" } : SYNCING;
     return { ...state, reason: behind.reason, since };
@@ -86,13 +86,14 @@ export class States {
     const stream = this.#byKey.get(key);
     const { refusal: rejection, answered = 0 } = stream?.member?.() ?? {};
     if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message };
-    if (stream?.blocks?.size) {
+    if (stream?.blocks?.hasFault) {
       return { tone: "bad", label: "Blocking", reason: stream.blocks.describe() };
     }
     if (subscriptions.length === 0) return { tone: "idle", label: "Not subscribed" };
     if (oldestUnackedMs === undefined) {
       // Between the phases of an update, nothing is in flight although the client is not done.
-      return answered < (stream?.desired?.step ?? 0) ? SYNCING : this.#released(stream);
+      if (answered < (stream?.desired?.step ?? 0)) return SYNCING;
+      return stagesOf(stream ? [stream] : []) ?? this.#released(stream);
     }
     if (oldestUnackedMs <= ACK_OVERDUE_MS) return SYNCING;
     const since = new Date(this.#input.now - oldestUnackedMs).toISOString();
@@ -116,6 +117,11 @@ export class States {
 }
 
 const SYNCING: State = { tone: "idle", label: "Syncing" };
+
+function stagesOf(consumers: readonly Consumer[]): Condition | undefined {
+  const blocks = consumers.map((one) => one.member?.()?.blocks).find((one) => one?.isOnlyStaged);
+  return blocks && { ...SYNCING, reason: blocks.describe() };
+}
 
 export function sourceState(source: Source): Condition {
   const { state, since, refused, held, findings, lastError, site, movedTo } = source;

@@ -29,7 +29,10 @@ import type { JsonObject } from "../../wire/proto_json.ts";
 import { type ComparedObject, diffObjects, type DiffReport } from "../diff/report.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { type ClusterChange, withReferences } from "../../sinks/kubernetes/blocked_objects.ts";
-import { Dependences } from "../../snapshot/dependence.ts";
+import { ClusterDestination } from "../../sinks/kubernetes/cluster_destination.ts";
+import { noProgress } from "../../sinks/kubernetes/step.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { resolve } from "../../snapshot/resolve/resolve.ts";
 import { runToCompletion } from "../../base/run_to_completion.ts";
 import { Shapes } from "../../sinks/kubernetes/workloads/shapes.ts";
 
@@ -103,8 +106,11 @@ export function changesOf(input: ChangesInput): Changes {
     ...writes,
     ...local.map((live) => ({ kind: live.kind, name: live.name, live })),
   ];
-  const blocked = new Dependences(changes.map(withReferences)).block(({ cause }) => cause);
-  for (const [{ kind, name, resource }, { waitsFor }] of blocked) {
+  const inlineOf = (entry: Resource): Resource =>
+    input.desired.get(SERVICE_ENTRY)?.get(entry.name) ?? entry;
+  const cluster = new ClusterDestination({ desired, objects, inlineOf }, noProgress());
+  const kept = resolve(changes.map(withReferences), cluster);
+  for (const [{ kind, name, resource }, { cause: { waitsFor } }] of kept) {
     const reason = `not ${resource ? "written" : "deleted"}: it waits for ${waitsFor}`;
     if (waitsFor !== undefined) skipped.push({ kind, name, reason });
   }

@@ -7,6 +7,7 @@ import {
   renewedThrough,
   ROLE_KEY,
 } from "../../receiver/replica/lease_rules.ts";
+import type { Offers } from "../../receiver/replica/lease_offers.ts";
 import type { Connection } from "./connection.ts";
 import { LEASE as LEASE_SHAPE } from "../../sinks/kubernetes/api/reply_shapes.ts";
 import { type ApiObject, LEASE } from "../../sinks/kubernetes/api/resources.ts";
@@ -27,6 +28,7 @@ export interface OwnerLease {
   readonly renewedAt: string | undefined;
   /** The namespaces that the owner's objects were written to. */
   readonly writtenTo: readonly string[];
+  readonly offers?: Offers | undefined;
 }
 
 export interface LeaseSearch {
@@ -135,6 +137,7 @@ function summarize(leases: readonly ApiObject[], now: number): OwnerLease[] {
       createdAt: record.createdAt,
       ...stateOf(record, byName, now),
       writtenTo: record.writtenTo,
+      offers: record.offers,
     };
   });
 }

@@ -4,7 +4,7 @@ import { listFirst, plural } from "../../base/text.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
 import { ApiError } from "../../sinks/kubernetes/api/errors.ts";
 import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
-import { type LiveObject, ownerLabel } from "../../sinks/kubernetes/objects.ts";
+import { type LiveObject, ownerLabel, summarizeLive } from "../../sinks/kubernetes/objects.ts";
 import { instanceOf, LEASE_SECONDS, leasesPath } from "../../receiver/replica/lease_rules.ts";
 import { escapeControls } from "../../base/display.ts";
 import type { Screens } from "../output/terminal.ts";
@@ -15,8 +15,15 @@ import { leasesOf, type OwnerLease } from "./leases.ts";
 import { writtenFor } from "./search.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { findSuccessors } from "./successors.ts";
+import { positionOf } from "../../sinks/kubernetes/phases.ts";
+import { POLICY_KIND } from "../../sinks/kubernetes/policy_order.ts";
+import { deleteStep, type Step } from "../../sinks/kubernetes/step.ts";
 import { MERGE_PATCH } from "../../sinks/kubernetes/writer.ts";
-import { handoverMetadata } from "../../sinks/kubernetes/departure.ts";
+import {
+  type Departure,
+  type HandoverPatch,
+  handoverPatch,
+} from "../../sinks/kubernetes/departure.ts";
 
 /** An object to delete, in the state in which it was listed. */
 interface Deletion {
@@ -24,10 +31,12 @@ interface Deletion {
   readonly key: string;
   readonly path: string;
   readonly preconditions: { readonly uid: string; readonly resourceVersion: string };
-  /** Set if the object stays, and passes to this site, which also serves its host. */
+  /** Set if the object stays, and passes to this site, which has it too. */
   readonly successor?: string;
-  /** The change of metadata that passes it on. */
-  readonly metadata?: object;
+  /** The change that passes it on. */
+  readonly handover?: HandoverPatch;
+  /** Set with `successor`. */
+  readonly live?: LiveObject;
 }
 
 /** The objects that are deleted between two checks that the source has not reconnected. */
@@ -107,15 +116,14 @@ async function removeListed(
     ]);
   }
   const successors = findSuccessors(owner, inventory, flags.all === true);
-  const handovers = Array.from(successors, ([live, departure]) => ({
-    ...deletionOf(live, connection),
-    successor: departure.successor!,
-    metadata: handoverMetadata(live, departure),
-  }));
   const objects = owner.objects.filter((one) => !successors.has(one));
-  const batches = batchesOf(objects, connection);
+  const batches = batchesOf(objects, new Set(successors.values()), connection);
   const leases = unsearched.length > 0 ? [] : owner.leases.map(leaseDeletion);
-  const all = [...batches.flat(), ...leases];
+  const { handovers = [], deletions = [] } = Object.groupBy(
+    batches.flat(),
+    ({ successor }) => successor === undefined ? "deletions" : "handovers",
+  );
+  const all = [...deletions, ...leases];
   const what = `${plural(all.length, "object")} of ${name} from ` +
     connection.resources.client.access.server;
   if (!flags.yes) {
@@ -125,14 +133,19 @@ async function removeListed(
     for (const { key } of all) await say(screens, `would delete ${key}`);
     return await say(screens, `nothing was deleted; add --yes to delete ${what}`);
   }
-  for (const one of handovers) {
-    const passed = await deleteAll([one], connection, screens);
-    if (passed === 0) throw new ClusterError(`deleted none of ${what}`);
-  }
   let deleted = 0;
+  let attempted = 0;
   for (const batch of batches) {
-    refuseIfConnected(await leasesOf(connection, name));
-    deleted += await deleteAll(batch, connection, screens);
+    const { key, successor } = batch[0]!;
+    // An heir may need the earlier objects gone, and a policy that stays may need the later ones.
+    const needsEarlier = successor !== undefined || key.startsWith(`${POLICY_KIND} `);
+    if (deleted < attempted && needsEarlier) break;
+    if (successor === undefined) refuseIfConnected(await leasesOf(connection, name));
+    const done = await deleteAll(batch, connection, screens);
+    if (successor === undefined) {
+      attempted += batch.length;
+      deleted += done;
+    } else if (done === 0) throw new ClusterError(`deleted only ${deleted} of ${what}`);
   }
   // The Lease records where the objects are, so it is needed until they are gone.
   if (deleted === objects.length) deleted += await deleteAll(leases, connection, screens);
@@ -194,14 +207,44 @@ function unsearchedNamespaces({ leases }: Owner, { search }: Inventory): string[
   return [...new Set(leases.flatMap(({ writtenTo }) => writtenTo)).difference(searched)].sort();
 }
 
-/** Routes go first, because they refer to the hosts and subsets of the other objects. */
-function batchesOf(objects: readonly LiveObject[], connection: Connection): Deletion[][] {
-  return [true, false].flatMap((routes) => {
-    const all = objects.filter(({ kind }) => (kind === "VirtualService") === routes)
-      .map((live) => deletionOf(live, connection)).sort((a, b) => a.key < b.key ? -1 : 1);
-    const length = Math.ceil(all.length / BATCH_SIZE);
-    return Array.from({ length }, (_, at) => all.slice(at * BATCH_SIZE, (at + 1) * BATCH_SIZE));
+/**
+ * The order is that of a sink: routes before what they refer to, and denials after allowances. Each
+ * object that passes to another site is a batch of its own.
+ */
+function batchesOf(
+  objects: readonly LiveObject[],
+  departures: Iterable<Departure>,
+  connection: Connection,
+): Deletion[][] {
+  const steps: Step[] = [
+    ...Array.from(
+      departures,
+      (departure) => ({ ...deleteStep(departure.handedOver[0]!), departure }),
+    ),
+    ...objects.map(deleteStep),
+  ];
+  return [...Map.groupBy(steps, positionOf)].sort(([a], [b]) => a - b).flatMap(([, phase]) => {
+    const handovers = phase.flatMap(({ departure }) =>
+      departure ? handoversOf(departure, connection) : []
+    );
+    const all = phase.filter(({ departure }) => departure === undefined)
+      .map(({ live }) => deletionOf(live!, connection)).sort((a, b) => a.key < b.key ? -1 : 1);
+    return [...chunk(handovers, 1), ...chunk(all, BATCH_SIZE)];
   });
+}
+
+function chunk(all: readonly Deletion[], size: number): Deletion[][] {
+  const length = Math.ceil(all.length / size);
+  return Array.from({ length }, (_, at) => all.slice(at * size, (at + 1) * size));
+}
+
+function handoversOf(departure: Departure, connection: Connection): Deletion[] {
+  return departure.handedOver.map((live) => ({
+    ...deletionOf(live, connection),
+    successor: departure.successor!,
+    handover: handoverPatch(live, departure),
+    live,
+  }));
 }
 
 function deletionOf(
@@ -243,14 +286,15 @@ interface Result {
 }
 
 async function deleteOne(
-  { key, path, preconditions, successor, metadata: handover }: Deletion,
-  { resources: { client }, signal }: Connection,
+  { key, path, preconditions, successor, handover, live }: Deletion,
+  connection: Connection,
 ): Promise<Result> {
+  const { resources: { client }, signal } = connection;
   try {
     if (successor !== undefined) {
-      const body = { metadata: { ...handover, ...preconditions } };
+      const body = { ...handover, metadata: { ...handover?.metadata, ...preconditions } };
       await client.call({ method: "PATCH", path, contentType: MERGE_PATCH, body }, signal);
-      return { ok: true, message: `passed ${key} to ${successor}, which also serves its host` };
+      return { ok: true, message: `passed ${key} to ${successor}, which has it too` };
     }
     const request = { method: "DELETE", path, body: { preconditions } };
     const { metadata } = await client.call<Partial<ApiObject>>(request, signal);
@@ -259,12 +303,29 @@ async function deleteOne(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.status === 404) return { ok: true, message: `deleted ${key} (already gone)` };
+    if (error.status === 409 && live !== undefined && await hasLeftOwner(live, connection)) {
+      return { ok: true, message: `passed ${key} on (already taken over)` };
+    }
     const reason = error.status === 409
       ? "it has changed since it was listed; check that its owner is stopped, and try again"
       : error.message;
     const verb = successor === undefined ? "delete" : "pass on";
     return { ok: false, message: `error: cannot ${verb} ${key}: ${reason}` };
   }
+}
+
+/** A connected heir takes the rules of its new entry itself, and may be faster than the command. */
+async function hasLeftOwner(live: LiveObject, { resources, signal }: Connection): Promise<boolean> {
+  const [namespace, name] = live.name.split("/") as [string, string];
+  const scope = { kind: live.kind, namespace };
+  const read = (object: ApiObject) => summarizeLive(live.kind, object);
+  const { objects } = await resources.list(
+    scope,
+    { fieldSelector: `metadata.name=${name}` },
+    read,
+    signal,
+  );
+  return objects.every(({ owner }) => owner !== live.owner);
 }
 
 function say({ out }: Screens, line: string): Promise<void> {

@@ -3,6 +3,7 @@ import type { Inventory, Owner } from "./inventory.ts";
 import type { LiveObject } from "../../sinks/kubernetes/objects.ts";
 import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
 import { departureFrom, unfinishedHandovers } from "../../receiver/replica/sharing/handover.ts";
+import { findCopyHeirs } from "../../receiver/replica/sharing/copy_heirs.ts";
 import type { SiteRecord } from "../../receiver/replica/sharing/offers.ts";
 import type { Departure } from "../../sinks/kubernetes/departure.ts";
 import { SERVICE_DOMAIN } from "../../snapshot/grants/hosts.ts";
@@ -34,9 +35,17 @@ export function findSuccessors(
     const departure = departureFrom(entry, input);
     for (const live of departure?.handedOver ?? []) departures.set(live, departure!);
   }
-  return departures;
+  const sites = {
+    siteRecord: input.records,
+    sitesOffering: (mark: string) =>
+      records.keys().filter((site) => records.get(site)?.offers?.marks.has(mark)),
+  };
+  const rest = owner.objects.filter((live) => !departures.has(live) && !live.isTerminating);
+  return new Map([...departures, ...findCopyHeirs(rest, { objects, sites, keptHosts: new Set() })]);
 }
 
 function recordOf({ leases: [lease] }: Owner): SiteRecord | undefined {
-  return lease && { isConnected: lease.holder !== undefined, firstSeen: lease.createdAt };
+  if (lease === undefined) return undefined;
+  const { holder, createdAt: firstSeen, offers } = lease;
+  return { isConnected: holder !== undefined, firstSeen, offers };
 }

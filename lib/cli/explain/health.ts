@@ -43,7 +43,10 @@ export async function explainWithHealth(
   const remaining = served.endpoints.values();
   const endpoints = configured.endpoints.map((one, index): typeof one => {
     if (decision.withdrawn.has(index)) {
-      return { ...one, state: "withdrawn", why: "unhealthy; not sent to any sink or client" };
+      const { address } = known.service.endpoints[index]!;
+      const isNew = health.some((other) => other.address === address && other.waiting);
+      const cause = isNew ? "has not passed its check yet" : "unhealthy";
+      return { ...one, state: "withdrawn", why: `${cause}; not sent to any sink or client` };
     }
     const { state } = remaining.next().value ?? one;
     const why = "drain ignored because too few other endpoints are healthy";
@@ -56,7 +59,7 @@ export async function explainWithHealth(
 function withdrawnOf(service: Service, health: readonly EndpointHealth[]): Map<number, number> {
   const ports = new Map(checkedEndpoints(service).map(({ index, target }) => [index, target.port]));
   const byAddress = Map.groupBy(
-    health.filter((one) => one.withdrawn || one.withdrawingFrom),
+    health.filter((one) => one.withdrawn || one.withdrawingFrom || one.waiting),
     (one) => one.address,
   );
   return new Map(service.endpoints.flatMap(({ address }, index) => {

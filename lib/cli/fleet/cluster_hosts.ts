@@ -2,7 +2,7 @@
 import { forEachConcurrently } from "../../base/semaphore.ts";
 import type { SharedHost } from "../../model/fleet.ts";
 import type { LeaseRecords } from "../../receiver/replica/lease_records.ts";
-import { sharedIdOf } from "../../receiver/replica/sharing/definition.ts";
+import { isShareable } from "../../receiver/replica/sharing/definition.ts";
 import { listSharedHosts } from "../../receiver/replica/sharing/list_hosts.ts";
 import { SharedEntries } from "../../receiver/replica/sharing/shared_entries.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
@@ -23,7 +23,7 @@ export async function readSharedHosts(
   const namespaces = new Set(owners.flatMap(({ writtenTo }) => writtenTo));
   const objects = new ObjectIndex();
   await listOwned(connection, SERVICE_ENTRY, namespaces, objects);
-  if (!objects.ofKind(SERVICE_ENTRY).some(sharedIdOf)) return [];
+  if (!objects.ofKind(SERVICE_ENTRY).some(isShareable)) return [];
   await listOwned(connection, WORKLOAD_ENTRY, namespaces, objects);
   const sites = new Set(owners.map(({ owner }) => owner));
   return listSharedHosts(new SharedEntries(objects).read(), (site) => sites.has(site));

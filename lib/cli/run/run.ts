@@ -9,6 +9,7 @@ import type { Finding } from "../../model/finding.ts";
 import { openSourceStore } from "../../ingest/store/open_source_store.ts";
 import type { SourceStore } from "../../ingest/received.ts";
 import { monotonicClock } from "../../base/clock.ts";
+import type { StoredStages } from "../../rollout/stages/stored.ts";
 import { RolloutStore } from "../../rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
 import { disk } from "../../store/file_system.ts";
@@ -18,6 +19,7 @@ import { type SnapshotStore, StoreError } from "../../store/store.ts";
 import { lockStore } from "../../store/store_lock.ts";
 import { StoreWatch, type WatchedStore } from "../../store/store_watch.ts";
 import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
+import type { StoredTargets } from "../../tunnel/retained_targets.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Daemon, type DaemonOptions, NothingToServeError } from "../../daemon/daemon.ts";
 import { EXIT } from "../exit.ts";
@@ -28,6 +30,8 @@ import {
   FLEET_STATE,
   HEALTH_STATE,
   type HealthFile,
+  RETAINED_STATE,
+  STAGES_STATE,
   StateFile,
   TUNNEL_STATE,
   VIEWS_STATE,
@@ -86,6 +90,8 @@ interface Stores extends AsyncDisposable {
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
   readonly fleet: StateFile<unknown>;
+  readonly stages: StateFile<StoredStages>;
+  readonly retained: StateFile<StoredTargets>;
   readonly views: StateFile<UsedView>;
   readonly tunnelPorts: StateFile<PortLease>;
   readonly record: StoredConfigRecord | undefined;
@@ -123,25 +129,35 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const health = new StateFile(HEALTH_STATE, place, { files, onFinding, mayWrite });
   const fleet = new StateFile(FLEET_STATE, place, { files, onFinding, mayWrite });
   const tunnelPorts = new StateFile<PortLease>(TUNNEL_STATE, place, { files, onFinding, mayWrite });
+  const stages = new StateFile<StoredStages>(STAGES_STATE, place, { files, onFinding, mayWrite });
+  const retained = new StateFile<StoredTargets>(RETAINED_STATE, place, {
+    files,
+    onFinding,
+    mayWrite,
+  });
   const views = new StateFile<UsedView>(VIEWS_STATE, place, { files, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
   const warmup = new StateFile<string>(WARMUP_STATE, place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
-  const others = [sources, records, rollouts, health, fleet, views, tunnelPorts, warmup];
-  opening.use(watchStore(place, { snapshots, others, log }));
-  const opened = opening.move();
-  return {
-    storeFolder: place,
-    snapshots: snapshots.store,
+  const others = {
     sources,
+    records,
     rollouts,
     health,
     fleet,
     views,
+    stages,
+    retained,
     tunnelPorts,
-    record,
-    records,
     warmup,
+  };
+  opening.use(watchStore(place, { snapshots, others: Object.values(others), log }));
+  const opened = opening.move();
+  return {
+    storeFolder: place,
+    snapshots: snapshots.store,
+    record,
+    ...others,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };
 }

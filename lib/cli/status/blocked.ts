@@ -25,7 +25,7 @@ export function blockedRows({ count, objects }: BlockedList, now: number): Cell[
   const rows = objects.map((one, at) => [
     keyOf(one),
     placeOfBlock(one),
-    cell(one.code, one.waitsFor === undefined ? "bad" : "warn"),
+    cell(one.code, one.code === "staged" ? "dim" : one.waitsFor === undefined ? "bad" : "warn"),
     duration(now - Date.parse(one.since)),
     detailAt(at),
   ]);

@@ -171,6 +171,7 @@ function quantity({ pattern, parse, advise, invalid }: Unit) {
       .describe(`${description} Range: ${min} to ${max}.`);
     return advised(parse("0") === parse(min) ? withBareZero(schema) : schema, (value) => {
       if (/^(?:forever|default)$/i.test(String(value))) return "to use the default, remove the key";
+      if (/^(?:false|off)$/i.test(String(value)) && fits(0)) return "to turn it off, write 0";
       const hint = advise(String(value), fits);
       return typeof value === "number" ? hint ?? `write a value from ${min} to ${max}` : hint;
     }).transform((value) => parse(value)!);

@@ -22,6 +22,12 @@ export const pushSchema = mapping({
     "Share of the published resources at which a removal needs confirmation. " +
       "1 or 100% disables the guard.",
   ).prefault(0.5),
+  stagePause: duration(
+    "Time that istiod gets to prepare its proxies before a route changes. The old subsets and " +
+      "endpoints stay for a multiple of it. 0 applies each edit at once. The default is 2s.",
+    "0",
+    "1m",
+  ).optional(),
   waves: mapping({
     advance: z.enum(["auto", "manual"])
       .describe(

@@ -10,6 +10,7 @@ import { VERSION } from "../../base/version.ts";
 import { classifyFailure, redact } from "../../fleet/redact.ts";
 import { boundReport } from "../../fleet/report.ts";
 import { type Alert, type AlertKind, ALERTS } from "../../model/alerts.ts";
+import { Blocks } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ReportAudience, SiteProblem, SiteReport } from "../../model/fleet.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
@@ -58,8 +59,10 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const { outages, checks, configProblems } = state;
   const errors = errorsOf(state.findings);
   // Reports of slow writes would add writes to a cluster that is already overloaded.
-  const blocks = audience.blocks?.listed.filter(({ code }) => code !== "slow") ?? [];
-  const unlistedBlocks = audience.blocks?.omitted ?? 0;
+  // Stages are no problem at all.
+  const { listed, omitted: unlisted } = audience.blocks ?? Blocks.NONE;
+  const blocks = listed.filter(({ code }) => code !== "slow" && code !== "staged");
+  const unlistedBlocks = listed.at(-1)?.code === "staged" ? 0 : unlisted;
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
     .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
   const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));

@@ -18,7 +18,7 @@ const THROTTLE_PERIOD = 10_000;
 const MAX_LINES_PER_ADDRESS = 200;
 
 const OVERDUE =
-  "client did not move to the new clusters in time; sending all remaining updates at once";
+  "client did not move to the new clusters in time; routes now wait only for unsent clusters";
 
 /**
  * Returns an observer that logs session events. NACKs are logged once per peer and type every 10 s;

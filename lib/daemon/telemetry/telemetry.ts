@@ -13,6 +13,7 @@ import type { ListenerHooks } from "../../net/listen/listener.ts";
 import type { ReceiverObserver } from "../../receiver/stream/receiver_observer.ts";
 import type { SessionObserver } from "../../server/session/session.ts";
 import { summariseAcks } from "./ack_summary.ts";
+import { logAltered } from "./altered_log.ts";
 import { recordAnswers } from "./event_answers.ts";
 import {
   meterLinks,
@@ -68,6 +69,7 @@ export function createTelemetry(
       meterSessions(metrics),
       recordAnswers(events),
       logSessions(log),
+      logAltered(log),
       summaries,
     ),
     links: fanOut<LinkObserver>({ up: true, down: true }, [

@@ -30,10 +30,12 @@ export interface LostClaim {
 
 /** The ServiceEntries that sources have sent, and that are not in the union. */
 export interface PendingEntries {
-  /** Returns the version that a source has sent, if that change is blocked. */
-  readonly blocked?: (source: string, name: string) => Resource | undefined;
+  /** Returns the versions that a source has sent of the entries whose change is blocked, by name. */
+  readonly blocked?: (source: string) => ReadonlyMap<string, Resource>;
   /** Whether the source in question removes this entry in the same change. */
   readonly isRemoved?: ((name: string) => boolean) | undefined;
+  /** The hosts of that source's new entries that are refused. It loses them to any other source. */
+  readonly refusedHosts?: readonly string[] | undefined;
 }
 
 /** Gives the resource to serve under a name. A merged one is built when it is first read. */
@@ -56,7 +58,9 @@ export interface ClaimTable {
 }
 
 /** Whether the rival serves the same content under the same name. */
-export function isCopy({ claim, rival, host }: LostClaim): boolean {
+export function isCopy(
+  { claim, rival, host }: Pick<LostClaim, "claim" | "rival" | "host">,
+): boolean {
   return host === undefined &&
     withEitherExport(claim.resource, ({ version }) => version === rival.resource.version);
 }

@@ -2,6 +2,7 @@
 import { formatNames, quote } from "../../convert/rules/names.ts";
 import type { RuleInfo } from "../../convert/rules/rule.ts";
 import type { Finding } from "../../model/finding.ts";
+import { LEFT_OUT_RULE } from "../../snapshot/grants/dns_notes.ts";
 import { isOfRegistry } from "../../snapshot/instances.ts";
 import {
   SAME_ADDRESS_RULE,
@@ -29,6 +30,7 @@ export const CONFLICT_RULES: readonly RuleInfo[] = [
   { id: SAME_ADDRESS_RULE, severity: "warning" },
   { id: WITHDRAWN_RULE, severity: "warning" },
   { id: SUSPENDED_RULE, severity: "warning" },
+  { id: LEFT_OUT_RULE, severity: "warning" },
 ];
 
 /** The findings that are listed for each rule. */
@@ -125,12 +127,15 @@ const HOST_HINTS: Readonly<Record<MergeObstacle["is"], string>> = {
     "change the host, or allow the source to write to that namespace (`pinnace grant`, or receive.from: namespaces)",
 };
 
-function ruleFinding({ kind, resource, source, host, owner }: BlockedRule): Finding {
+function ruleFinding({ kind, resource, source, host, owner, subset }: BlockedRule): Finding {
+  const cause = subset === undefined
+    ? `owns the host ${quote(host)}, and has no equal rule`
+    : `has the DestinationRule for ${quote(host)}, without the subset ${quote(subset)}`;
   return {
     severity: "error",
     rule: CONTESTED_HOST_RULE,
     message: `${kind} ${resource.name} from ${sourceText(source.name)} is not served: ` +
-      `${sourceText(owner.name)} owns the shared host ${quote(host)}, and has no equal rule`,
+      `${sourceText(owner.name)} ${cause}`,
     hint: "use the same rules at every site",
     subject: resource.name,
   };

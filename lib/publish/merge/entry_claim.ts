@@ -1,6 +1,6 @@
 /** Reads the offer that a source makes with a ServiceEntry. */
 import { cachedByIdentity } from "../../base/cached_by_identity.ts";
-import { define, type Definition } from "../../hosts/definition.ts";
+import { define, type Definition, isSameDefinition } from "../../hosts/definition.ts";
 import type { Endpoints, HostState, Offer, Presence } from "../../hosts/offer.ts";
 import { keysOf } from "../../hosts/ranking.ts";
 import type { Resource } from "../../model/resource.ts";
@@ -65,6 +65,13 @@ export function keysOfClaim({ resource, hosts }: EntryClaim): string[] {
 
 function definitionOf(resource: Resource): Definition {
   return summarize(resource).wanted[0]!;
+}
+
+/** Whether both entries can be served under one definition. */
+export function canMerge(a: Resource, b: Resource): boolean {
+  const others = summarize(b).wanted;
+  return summarize(a).wanted
+    .some((one) => !one.unshareable && others.some((other) => isSameDefinition(one, other)));
 }
 
 export function hasEndpoints(resource: Resource): boolean {

@@ -13,6 +13,13 @@ export interface Hidden {
   readonly name: string;
   readonly winner: string;
   readonly host?: string;
+  /**
+   * Set by a prediction to the name of the previous version, if that must not be kept: it is only a
+   * copy of the winner's, or blocks the winner. After a rename, it is the old half.
+   */
+  readonly drops?: string;
+  /** The hosts that the source gives up with that version. Its rules for them go too. */
+  readonly yieldedHosts?: readonly string[];
   /** Replaces the usual explanation. */
   readonly cause?: Pick<BlockedObject, "reason" | "remedy" | "awaitsOtherSites">;
 }
@@ -47,8 +54,10 @@ export function hiddenChange({ source, resource }: Claim, minority: Minority): H
   };
 }
 
-export function hiddenRule({ kind, resource, host, owner }: BlockedRule): Hidden {
-  const reason = `the owner of the shared host ${host} decides its rules, and has no equal ${kind}`;
+export function hiddenRule({ kind, resource, host, owner, subset }: BlockedRule): Hidden {
+  const reason = subset === undefined
+    ? `the owner of the host ${host} decides its rules, and has no equal ${kind}`
+    : `another owner's DestinationRule is served for ${host}, and has no subset ${subset}`;
   const remedy = "use the same rules at every site, or remove this one";
   return { kind, name: resource.name, host, winner: owner.name, cause: { reason, remedy } };
 }

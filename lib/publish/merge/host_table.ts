@@ -3,30 +3,44 @@
  * that a change concerns, and keeps the result.
  */
 import { Multimap } from "../../base/indexes/multimap.ts";
-import type { HostPolicy, HostState, Presence, SiteName } from "../../hosts/offer.ts";
+import {
+  type HostPolicy,
+  type HostState,
+  type Presence,
+  type SiteName,
+} from "../../hosts/offer.ts";
 import { nameKey } from "../../hosts/ranking.ts";
-import { ruleOwnerOf, splitOwnerOf } from "../../hosts/rules.ts";
-import type {
-  Conflict,
-  HostDecision,
-  Minority,
-  ServedEntry,
-  SiteVerdict,
+import { ruleOwnerOf } from "../../hosts/rules.ts";
+import {
+  type Conflict,
+  entryOf,
+  type HostDecision,
+  type Minority,
+  type ServedEntry,
+  type SiteVerdict,
 } from "../../hosts/verdict.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
-import type {
-  Claim,
-  ClaimTable,
-  LostClaim,
-  MergeSource,
-  PendingEntries,
-  Served,
-  ServedChanges,
+import {
+  type Claim,
+  type ClaimTable,
+  isCopy,
+  type LostClaim,
+  type MergeSource,
+  type PendingEntries,
+  type Served,
+  type ServedChanges,
 } from "./claim.ts";
 import { ClaimIndex } from "./claim_index.ts";
-import { type ClaimOffer, type EntryClaim, entryClaimOf, offerOf, stateOf } from "./entry_claim.ts";
-import { RuleOwners } from "./rule_owners.ts";
+import {
+  type ClaimOffer,
+  type EntryClaim,
+  entryClaimOf,
+  hasEndpoints,
+  offerOf,
+  stateOf,
+} from "./entry_claim.ts";
+import { type HostOwner, RuleOwners } from "./rule_owners.ts";
 import type { LostClaims } from "./lost_claims.ts";
 import { SharedEntry } from "./shared_entry.ts";
 import {
@@ -56,6 +70,8 @@ export class HostTable implements ClaimTable {
   readonly #shared = new Map<string, SharedEntry>();
   /** The claims that have a host or name in common with another source's. */
   readonly #contested = new Set<EntryClaim>();
+  /** The members without endpoints whose entry is identical to the owner's. */
+  readonly #identical = new WeakSet<EntryClaim>();
   #changes = new Changes();
 
   constructor(options: HostTableOptions) {
@@ -136,19 +152,43 @@ export class HostTable implements ClaimTable {
   }
 
   owner(name: string): MergeSource | undefined {
-    return this.#owners.get(name)?.source;
+    return this.servedAs(name)?.source;
+  }
+
+  servedAs(name: string): EntryClaim | undefined {
+    return this.#owners.get(name);
+  }
+
+  /** Returns a source's entry if it has joined another's, and has no endpoints. */
+  emptyMember(source: MergeSource, name: string): EntryClaim | undefined {
+    const claim = this.#index.named(source, name);
+    if (claim === undefined || this.#isOwner(claim) || this.#options.lost.get(claim)) return;
+    return hasEndpoints(claim.resource) ? undefined : claim;
+  }
+
+  ownersOf(host: string): SiteName[] {
+    return Array.from(this.#ownersByHost.get(host), ({ source }) => source.name);
+  }
+
+  /** Returns the source that has a host, unless it is this one. */
+  rivalFor(source: MergeSource, host: string): MergeSource | undefined {
+    const [served] = this.#ownersByHost.get(host);
+    return served?.source === source ? undefined : served?.source;
   }
 
   predict(sent: Claim, pending: PendingEntries): LostClaim | Minority | undefined {
     const claim = entryClaimOf(sent);
     const known = this.#index.named(claim.source, claim.resource.name);
-    if (known?.resource.version === claim.resource.version) return this.#options.lost.get(known);
+    const isKnown = known?.resource.version === claim.resource.version;
+    if (isKnown && !this.#replacesShared(known, pending)) return this.#options.lost.get(known);
     const rivals = this.#rivalsOf(claim, known);
     if (rivals.length === 0) return undefined;
     const candidate = { ...this.#offerOf(claim), canWait: true };
     const others = rivals.filter((one) => one !== known)
       .map((one) => this.#pendingOfferOf(one, claim.source, pending));
-    const current = this.#statesOf([...new Set([...rivals, known ?? claim])]);
+    const current = this.#statesOf(
+      [...new Set([...rivals, known ?? claim])].filter((one) => !isKnown || one !== known),
+    );
     if (namesakeOf(candidate, current) && renamesOwnEntry(candidate, current)) {
       // It could join one of its members instead, but a rename must not change the owner.
       const rival = this.#owners.get(candidate.entry)!;
@@ -157,7 +197,20 @@ export class HostTable implements ClaimTable {
     const { verdicts } = this.#decide(current, [candidate, ...others]);
     const [, verdict] = verdicts.entries().find(([offer]) => offer.claim === claim)!;
     if (verdict.is !== "blocked") return undefined;
-    return verdict.cause.is === "minority" ? verdict.cause : lostClaimOf(claim, verdict.cause);
+    if (verdict.cause.is === "minority") return verdict.cause;
+    return lostClaimOf(claim, verdict.cause);
+  }
+
+  /**
+   * Whether a claim has won only because its source has inherited the shared entry that it is to
+   * replace. It is then an owner's change, on which the members have not voted. One that others
+   * have joined is left out: a member of both entries would take the host as soon as it passed.
+   */
+  #replacesShared(claim: EntryClaim, { isRemoved }: PendingEntries): boolean {
+    if (isRemoved === undefined || !this.#isOwner(claim) || this.#isShared(claim)) return false;
+    const isReplaced = (one: EntryClaim): boolean =>
+      one.source === claim.source && this.#isShared(one) && isRemoved(one.resource.name);
+    return claim.hosts.some((host) => this.#ownersByHost.get(host).values().some(isReplaced));
   }
 
   /**
@@ -182,7 +235,7 @@ export class HostTable implements ClaimTable {
     const offer = this.#offerOf(claim);
     if (source === asking) return pending.isRemoved?.(name) ? { ...offer, wanted: [] } : offer;
     // An owner keeps its hosts while its change is blocked. A member's change is its vote.
-    const resource = this.#isOwner(claim) ? undefined : pending.blocked?.(source.name, name);
+    const resource = this.#isOwner(claim) ? undefined : pending.blocked?.(source.name).get(name);
     if (resource === undefined) return offer;
     return { ...offer, wanted: this.#offerOf(entryClaimOf({ source, resource })).wanted };
   }
@@ -196,8 +249,15 @@ export class HostTable implements ClaimTable {
     return this.#substitutes.get(claim) ?? claim.resource.name;
   }
 
-  readonly #offerOf = (claim: EntryClaim): ClaimOffer =>
-    offerOf(claim, this.#options.presenceOf(claim.source.name));
+  readonly #offerOf = (claim: EntryClaim): ClaimOffer => {
+    const offer = offerOf(claim, this.#options.presenceOf(claim.source.name));
+    return this.#isCopy(claim) || this.#identical.has(claim) ? { ...offer, isCopy: true } : offer;
+  };
+
+  #isCopy(claim: EntryClaim): boolean {
+    const lost = this.#options.lost.get(claim);
+    return lost !== undefined && isCopy(lost);
+  }
 
   #isOwner(claim: EntryClaim): boolean {
     return this.#owners.get(this.#nameOf(claim)) === claim;
@@ -279,13 +339,27 @@ export class HostTable implements ClaimTable {
   #setVerdict(claim: EntryClaim, decided: Decided | undefined): void {
     if (decided === undefined) this.#contested.delete(claim);
     else this.#contested.add(claim);
-    const { policy, lost } = this.#options;
+    const { lost } = this.#options;
     const cause = decided?.verdict.is === "blocked" ? decided.verdict.cause : undefined;
     lost.set(claim, cause?.is === "conflict" ? lostClaimOf(claim, cause) : undefined);
-    const isIsolated = decided !== undefined && policy().isIsolated(claim.source.name);
-    const owner = isIsolated ? ruleOwnerOf(decided.offer, decided.verdict) : undefined;
-    const splitOwner = decided && splitOwnerOf(decided.offer, decided.verdict);
-    this.ruleOwners.set(claim, (owner ?? splitOwner)?.claim, owner ? "rules" : "splits");
+    const rival = decided?.offer.endpoints === "none" && entryOf(decided.verdict)?.owner.claim;
+    if (rival && rival !== claim && isCopy({ claim, rival, host: undefined })) {
+      this.#identical.add(claim);
+    } else this.#identical.delete(claim);
+    this.ruleOwners.set(claim, decided ? this.#ruleOwnersOf(decided) : []);
+  }
+
+  /** An identical entry has lost nothing, and a source that others trust keeps its rules as a member. */
+  #ruleOwnersOf({ offer, verdict }: Decided): HostOwner[] {
+    const { claim } = offer;
+    const isIsolated = this.#options.policy().isIsolated(claim.source.name);
+    const isMember = isIsolated && ruleOwnerOf(offer, verdict) !== undefined;
+    const hasLost = verdict.is === "blocked" && !this.#isCopy(claim);
+    if (!isMember && !hasLost) return [];
+    return claim.hosts.flatMap((host) => {
+      const owner = this.rivalFor(claim.source, host);
+      return owner ? { host, owner } : [];
+    });
   }
 }
 

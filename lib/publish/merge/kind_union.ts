@@ -56,10 +56,16 @@ export class KindUnion {
     return reassigned;
   }
 
+  /** Makes the table complete, unless no other source has this kind. Returns whether one does. */
+  indexRivalsOf(source: MergeSource): boolean {
+    if (this.#sources.size === (this.#sources.has(source) ? 1 : 0)) return false;
+    this.#index();
+    return true;
+  }
+
   /** Returns why a claim would not be served. The first call may build the indexes. */
   predict(claim: Claim, pending: PendingEntries): LostClaim | Minority | undefined {
-    if (this.#sources.size === (this.#sources.has(claim.source) ? 1 : 0)) return undefined;
-    this.#index();
+    if (!this.indexRivalsOf(claim.source)) return undefined;
     const cause = this.#table.predict(claim, pending);
     return cause?.is === "conflict" && isCopy(cause) ? undefined : cause;
   }

@@ -12,9 +12,14 @@ export class LostClaims {
   /** The claims that have lost a host, oldest first. */
   readonly hosts: Set<LostClaim> = new Set();
   readonly #onChange: (source: MergeSource) => void;
+  readonly #followsRivals: boolean;
 
-  /** `onChange` is called with each source whose lost claims change. */
-  constructor(onChange: (source: MergeSource) => void) {
+  /**
+   * `onChange` is called with each source whose lost claims change. With `followsRivals`, each new
+   * version of a winner counts as such a change.
+   */
+  constructor(onChange: (source: MergeSource) => void, followsRivals = false) {
+    this.#followsRivals = followsRivals;
     this.#onChange = onChange;
   }
 
@@ -34,7 +39,8 @@ export class LostClaims {
   /** Undefined means that the claim is served, or gone. */
   set(claim: Claim, lost: LostClaim | undefined): void {
     const before = this.#byClaim.get(claim);
-    if (before === lost || (before && lost && isSameLoss(before, lost))) return;
+    const hasNewRival = this.#followsRivals && before?.rival !== lost?.rival;
+    if (before === lost || (before && lost && !hasNewRival && isSameLoss(before, lost))) return;
     if (before !== undefined) this.#delete(before);
     if (lost !== undefined) this.#add(lost);
     this.#onChange(claim.source);

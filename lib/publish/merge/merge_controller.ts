@@ -2,6 +2,8 @@
 import type { Log } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import { mergeModeOf, type Settings } from "../../model/settings.ts";
+import type { TrafficObject } from "../../snapshot/resolve/needs.ts";
+import { OtherObjects } from "./other_objects.ts";
 import { Origins } from "./origins.ts";
 import { type Hidden, type Overlap, Union } from "./union.ts";
 import type { Merger } from "../source_states.ts";
@@ -9,7 +11,9 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import type { Resource } from "../../model/resource.ts";
 import { ServedHolders } from "./served_holders.ts";
-import type { ExistingHosts } from "../../snapshot/grants/rights.ts";
+import type { BlockedObject } from "../../model/blocks.ts";
+import { GroupedEntries } from "./grouped_entries.ts";
+import type { ExistingHosts, SourceGrants } from "../../snapshot/grants/rights.ts";
 import type { PendingEntries } from "./claim.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
@@ -23,8 +27,10 @@ export class MergeController implements Disposable {
     readonly [namespaces: readonly string[], isConfined: boolean]
   >();
   readonly #holders = new ServedHolders();
+  readonly #grouped = new GroupedEntries();
   readonly withdrawals: Withdrawals | undefined;
   #union: Union | undefined;
+  #others: OtherObjects | undefined;
   #merger: Merger | undefined;
 
   constructor(log: Log, withdrawals?: WithdrawalOptions) {
@@ -51,11 +57,14 @@ export class MergeController implements Disposable {
     for (const [source, limits] of this.#allowed) union.allow(source, ...limits);
     this.#allowed.clear();
     this.#union = union;
+    this.#others = new OtherObjects(union);
     const origins = new Origins(union);
+    const grouped = this.#grouped;
+    grouped.restore(stored?.collections);
     return this.#merger = {
       set: (source, collections) => union.set(source, collections),
       get collections() {
-        return union.collections;
+        return grouped.update(union, origins.current());
       },
       get origins() {
         return origins.current();
@@ -73,9 +82,15 @@ export class MergeController implements Disposable {
     return false;
   }
 
+  /** Undefined forgets the source. Returns true if the served resources may have changed. */
+  setGrants(source: string, grants: SourceGrants | undefined): boolean {
+    return this.#grouped.setGrants(source, grants);
+  }
+
   /** Signals that every stored source has been restored. */
   finishRestore(): void {
     this.#union?.finishRestore();
+    this.#currentGroups().restore(undefined);
     this.withdrawals?.update();
   }
 
@@ -89,7 +104,11 @@ export class MergeController implements Disposable {
 
   /** Returns the findings for names and hosts that several sources claim. */
   findings(): readonly Finding[] {
-    return [...this.#union?.findings() ?? [], ...this.withdrawals?.findings() ?? []];
+    return [
+      ...this.#union?.findings() ?? [],
+      ...this.#grouped.findings(),
+      ...this.withdrawals?.findings() ?? [],
+    ];
   }
 
   /** See {@link Union.shared}. */
@@ -107,6 +126,11 @@ export class MergeController implements Disposable {
     return this.#union?.hidden(source) ?? [];
   }
 
+  /** See {@link GroupedEntries.notesOf}. */
+  notesOf(source: string): readonly BlockedObject[] {
+    return this.#currentGroups().notesOf(source);
+  }
+
   /** See {@link Union.predict}. */
   predict(
     source: string,
@@ -117,9 +141,18 @@ export class MergeController implements Disposable {
     return this.#union?.predict(source, kind, resource, pending);
   }
 
+  isServed(kind: string, { name, version }: Resource): boolean {
+    return this.#union?.collections.get(kind)?.get(name)?.version === version;
+  }
+
+  /** See {@link OtherObjects.find}. */
+  othersFor(source: string, kind: string, host: string): TrafficObject[] {
+    return this.#others?.find(source, kind, host) ?? [];
+  }
+
   /** See {@link Union.takeAffected}. */
   takeAffected(): Iterable<string> {
-    return this.#union?.takeAffected() ?? [];
+    return [...this.#union?.takeAffected() ?? [], ...this.#currentGroups().takeAffected()];
   }
 
   existingHostsOf(source: string, domain: string, reads: Set<string>): ExistingHosts {
@@ -139,6 +172,12 @@ export class MergeController implements Disposable {
   [Symbol.dispose](): void {
     this.withdrawals?.[Symbol.dispose]();
     this.#findingLog[Symbol.dispose]();
+  }
+
+  /** Reading the merger's collections brings the groups up to date. */
+  #currentGroups(): GroupedEntries {
+    void this.#merger?.collections;
+    return this.#grouped;
   }
 }
 

@@ -11,6 +11,7 @@ import {
 } from "../../model/registry_annotation.ts";
 import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { scaleWeights } from "../../model/shared_hosts.ts";
+import { MAX_WEIGHT_SUM } from "../../wire/envoy_limits/values.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 
 /** The endpoints of each source, the owner's first. They refer to the owner's ports. */
@@ -42,7 +43,8 @@ export function mergeEndpoints(
     ? { ...own, entry: { ...own.entry, resolution } as const }
     : own;
   if (!isIsolated) {
-    return editEntry(first.resource, base, { endpoints: asSent(bySource, base.entry.ports) });
+    const endpoints = withinWeightSum(asSent(bySource, base.entry.ports));
+    return editEntry(first.resource, base, { endpoints });
   }
   const endpoints = isolated(first.source, bySource);
   const annotations = { ...base.annotations };
@@ -66,6 +68,15 @@ function asSent(bySource: EndpointsBySource, ports: readonly ServiceEntryPort[])
     }
   }
   return [...byPlace.values()];
+}
+
+/** Divides all weights by one factor if Envoy would reject their sum, so that the shares stay. */
+function withinWeightSum(endpoints: readonly WorkloadEntry[]): readonly WorkloadEntry[] {
+  const sum = endpoints.reduce((total, { weight }) => total + (weight || 1), 0);
+  if (sum <= MAX_WEIGHT_SUM) return endpoints;
+  // Each weight may be rounded up to 1.
+  const divisor = Math.ceil(sum / (MAX_WEIGHT_SUM - endpoints.length));
+  return endpoints.map((one) => ({ ...one, weight: Math.floor(one.weight / divisor) || 1 }));
 }
 
 /** Only an exact copy of an endpoint is left out, so that no source can displace another's. */

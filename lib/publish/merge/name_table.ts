@@ -1,10 +1,12 @@
 /**
  * Settles the claims to names, for the kinds that have no hosts. The local configuration wins.
- * Otherwise a source keeps a name until it removes it, and then the next in order takes over.
+ * Otherwise a source keeps a name until it removes it. The next in order then takes over, and a
+ * source with an identical object comes first.
  */
 import { Multimap } from "../../base/indexes/multimap.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Collection } from "../../snapshot/collection.ts";
+import { withEitherExport } from "../../snapshot/default_export.ts";
 import type { Claim, ClaimTable, LostClaim, MergeSource, ServedChanges } from "./claim.ts";
 import type { LostClaims } from "./lost_claims.ts";
 
@@ -43,7 +45,7 @@ export class NameTable implements ClaimTable {
     const changes = new Map<string, Claim | undefined>();
     for (const name of this.#changed) {
       const claims = [...this.#claims.get(name)].sort((a, b) => a.source.order - b.source.order);
-      const owner = chooseOwner(claims, this.owner(name), restored?.get(name)?.version);
+      const owner = chooseOwner(claims, this.#owners.get(name), restored?.get(name)?.version);
       if (owner === undefined) this.#owners.delete(name);
       else this.#owners.set(name, owner);
       for (const claim of claims) this.#lost.set(claim, this.predict(claim));
@@ -67,12 +69,16 @@ export class NameTable implements ClaimTable {
 /** `claims` are in source order. `restored` is the version that was served before a restart. */
 function chooseOwner(
   claims: readonly Claim[],
-  current: MergeSource | undefined,
+  current: Claim | undefined,
   restored: string | undefined,
 ): Claim | undefined {
   const [first] = claims;
   if (first === undefined || first.source.order === 0) return first;
   const asRestored = claims.filter(({ resource }) => resource.version === restored);
   const candidates = asRestored.length > 0 ? asRestored : claims;
-  return candidates.find(({ source }) => source === current) ?? candidates[0];
+  if (current === undefined) return candidates[0];
+  const isIdentical = ({ resource }: Claim): boolean =>
+    withEitherExport(resource, ({ version }) => version === current.resource.version);
+  const staying = candidates.find(({ source }) => source === current.source);
+  return staying ?? candidates.find(isIdentical) ?? candidates[0];
 }

@@ -3,18 +3,19 @@ import { Multimap } from "../../base/indexes/multimap.ts";
 import type { MergeSource } from "./claim.ts";
 import type { EntryClaim } from "./entry_claim.ts";
 
-/** The rules of a source that give way to the owner's: all, or only its routes to subsets. */
-type Scope = "rules" | "splits";
-
-interface Link {
-  readonly scope: Scope;
-  readonly member: MergeSource;
+/** A host of a claim, and the other source that decides its rules. */
+export interface HostOwner {
+  readonly host: string;
   readonly owner: MergeSource;
-  readonly hosts: readonly string[];
+}
+
+/** Here a member is a source that has joined the owner's entry, or has lost the host to it. */
+interface Link extends HostOwner {
+  readonly member: MergeSource;
 }
 
 export class RuleOwners {
-  readonly #byClaim = new Map<EntryClaim, Link>();
+  readonly #byClaim = new Map<EntryClaim, readonly Link[]>();
   readonly #byMember = new Multimap<Link>();
   readonly #byOwner = new Multimap<Link>();
   /** By {@link keyOf} the member, and of the owner. */
@@ -22,19 +23,16 @@ export class RuleOwners {
   readonly #byOwnerHost = new Multimap<Link>();
   #changed = new Set<MergeSource>();
 
-  /** Sets the entry of another source that a claim has joined, or would join. */
-  set(claim: EntryClaim, owner: EntryClaim | undefined, scope: Scope): void {
-    const before = this.#byClaim.get(claim);
-    const hasSameOwner = before?.owner === owner?.source &&
-      `${before?.hosts}` === `${owner?.hosts}`;
-    if (hasSameOwner && (before?.scope ?? scope) === scope) return;
+  /** Sets the hosts of a claim for which its source's rules give way. */
+  set(claim: EntryClaim, owners: readonly HostOwner[]): void {
+    const before = this.#byClaim.get(claim) ?? [];
+    if (areEqual(before, owners)) return;
     this.#changed.add(claim.source);
-    this.#byClaim.delete(claim);
-    if (before !== undefined) this.#update(before, "delete");
-    if (owner === undefined) return;
-    const link = { scope, member: claim.source, owner: owner.source, hosts: owner.hosts };
-    this.#byClaim.set(claim, link);
-    this.#update(link, "add");
+    for (const link of before) this.#update(link, "delete");
+    const links = owners.map((one) => ({ ...one, member: claim.source }));
+    for (const link of links) this.#update(link, "add");
+    if (links.length === 0) this.#byClaim.delete(claim);
+    else this.#byClaim.set(claim, links);
   }
 
   isMember({ name }: MergeSource): boolean {
@@ -45,13 +43,17 @@ export class RuleOwners {
     return this.#byOwner.has(name);
   }
 
-  ownerFor(member: MergeSource, host: string, isSplit: boolean): MergeSource | undefined {
-    const links = this.#byMemberHost.get(keyOf(member, host));
-    return links.values().find(({ scope }) => isSplit || scope === "rules")?.owner;
+  ownerFor(member: MergeSource, host: string): MergeSource | undefined {
+    const [link] = this.#byMemberHost.get(keyOf(member, host));
+    return link?.owner;
   }
 
   membersOf(owner: MergeSource, host: string): MergeSource[] {
     return Array.from(this.#byOwnerHost.get(keyOf(owner, host)), ({ member }) => member);
+  }
+
+  allMembersOf({ name }: MergeSource): MergeSource[] {
+    return Array.from(this.#byOwner.get(name), ({ member }) => member);
   }
 
   /** Returns the sources that have joined or left a host, or have another owner, since the last call. */
@@ -64,11 +66,14 @@ export class RuleOwners {
   #update(link: Link, verb: "add" | "delete"): void {
     this.#byMember[verb](link.member.name, link);
     this.#byOwner[verb](link.owner.name, link);
-    for (const host of link.hosts) {
-      this.#byMemberHost[verb](keyOf(link.member, host), link);
-      this.#byOwnerHost[verb](keyOf(link.owner, host), link);
-    }
+    this.#byMemberHost[verb](keyOf(link.member, link.host), link);
+    this.#byOwnerHost[verb](keyOf(link.owner, link.host), link);
   }
+}
+
+function areEqual(a: readonly HostOwner[], b: readonly HostOwner[]): boolean {
+  return a.length === b.length &&
+    a.every(({ host, owner }, at) => host === b[at]!.host && owner === b[at]!.owner);
 }
 
 function keyOf({ order }: MergeSource, host: string): string {

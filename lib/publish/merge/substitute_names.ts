@@ -63,7 +63,7 @@ export function namesakeOf(offer: Offer, current: readonly HostState[]): HostSta
   );
 }
 
-/** A site keeps its substitute to stay the owner. A member gets one only if it would be blocked. */
+/** A site keeps its substitute to stay the owner. A member gets one only to keep its endpoints served. */
 function needsSubstitute(
   offer: Offer,
   verdict: SiteVerdict<Offer>,
@@ -75,7 +75,7 @@ function needsSubstitute(
       return sharesHost(offer, state) && state.entry === substituteNameOf(offer);
     }
     const isMember = state.members.has(offer.site) && accepts(offer, state.definition);
-    return isMember && verdict.is === "blocked";
+    return isMember && verdict.is === "blocked" && offer.endpoints !== "none";
   });
 }
 

@@ -12,6 +12,7 @@ import type { Resource } from "../../model/resource.ts";
 import type { MergeMode } from "../../model/settings.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { Collection } from "../../snapshot/collection.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { LOCAL_PART } from "../source_states.ts";
 import { isCopy, type LostClaim, type MergeSource, type PendingEntries } from "./claim.ts";
@@ -20,7 +21,8 @@ import { type Hidden, hiddenChange, hiddenClaim, hiddenRule } from "./hidden.ts"
 import { HostTable } from "./host_table.ts";
 import { KindUnion } from "./kind_union.ts";
 import { LostClaims } from "./lost_claims.ts";
-import { MemberRules } from "./member_rules.ts";
+import { type LostSubset, MemberRules } from "./member_rules.ts";
+import { findYieldedHosts } from "./moves.ts";
 import { NameTable } from "./name_table.ts";
 import { NamespaceLimits } from "./namespace_limits.ts";
 import type { SharedEntry } from "./shared_entry.ts";
@@ -61,6 +63,11 @@ export class Union {
   readonly #hosts: HostTable;
   readonly #kinds = new Map<string, KindUnion>();
   readonly #rules: readonly MemberRules[];
+  /** The sources whose lost DestinationRules have changed since their routes were judged. */
+  readonly #withNewWinners = new Set<MergeSource>();
+  /** The sources whose unserved rules have changed since their members' rules were judged. */
+  readonly #withNewLosses = new Set<MergeSource>();
+  readonly #presenceOf: (source: string) => Presence;
   #policy: HostPolicy;
   #served: ReadonlyMap<string, Collection> | undefined;
   #collections: ReadonlyMap<string, Collection>;
@@ -80,13 +87,29 @@ export class Union {
     };
     const onLoss = ({ name }: MergeSource): void => void this.#affected.add(name);
     const lostEntries = new LostClaims(onLoss);
+    const onRuleLoss = (source: MergeSource): void => {
+      onLoss(source);
+      this.#withNewLosses.add(source);
+    };
+    const lostRules = new LostClaims((source) => {
+      onRuleLoss(source);
+      this.#withNewWinners.add(source);
+    }, true);
+    const lostByKind = new Map([
+      [SERVICE_ENTRY, lostEntries],
+      ["DestinationRule", lostRules],
+      ["VirtualService", new LostClaims(onRuleLoss)],
+    ]);
     this.#hosts = new HostTable({ policy: () => this.#policy, presenceOf, lost: lostEntries });
     for (const { kind } of KINDS) {
-      const lost = kind === SERVICE_ENTRY ? lostEntries : new LostClaims(onLoss);
+      const lost = lostByKind.get(kind) ?? new LostClaims(onLoss);
       const table = kind === SERVICE_ENTRY ? this.#hosts : new NameTable(lost);
       this.#kinds.set(kind, new KindUnion(table, lost));
     }
-    this.#rules = RULE_KINDS.map((kind) => new MemberRules(kind, this.#hosts.ruleOwners));
+    this.#rules = RULE_KINDS.map((kind) =>
+      new MemberRules(kind, this.#hosts.ruleOwners, lostByKind.get(kind)!)
+    );
+    this.#presenceOf = presenceOf;
     this.#served = served;
     this.#collections = this.#collect();
   }
@@ -232,12 +255,38 @@ export class Union {
   ): Hidden | undefined {
     const source = this.#sources.get(name) ?? { name, order: this.#lastOrder + 1 };
     const claim = { source, resource };
-    const rule = this.#rules.find((rules) => rules.kind === kind)?.judge(claim);
+    const { refusedHosts } = pending;
+    const winnerOf = refusedHosts && this.#kinds.get(SERVICE_ENTRY)!.indexRivalsOf(source)
+      ? (host: string) =>
+        refusedHosts.includes(host) ? this.#hosts.rivalFor(source, host) : undefined
+      : undefined;
+    const rules = this.#rules.find((one) => one.kind === kind);
+    const rule = rules?.judge(claim, winnerOf);
     if (rule?.is === "equal") return undefined;
-    if (rule?.is === "blocked") return hiddenRule({ ...rule, ...claim, kind });
+    if (rule?.is === "blocked") {
+      const hidden = hiddenRule({ ...rule, ...claim, kind });
+      const hasEqual = rules!.hasEqual(source, resource.name, rule.host);
+      return hasEqual ? { ...hidden, drops: resource.name } : hidden;
+    }
     const cause = this.#kinds.get(kind)?.predict(claim, pending);
     if (cause?.is === "minority") return hiddenChange(claim, cause);
-    return cause && this.#hiddenClaim(kind, cause);
+    if (cause === undefined) return undefined;
+    const hidden = this.#hiddenClaim(kind, cause);
+    if (kind !== SERVICE_ENTRY) return hidden;
+    const { mergesSameName } = this.#policy;
+    const presenceOf = this.#presenceOf;
+    const state = { hosts: this.#hosts, kinds: this.#kinds, mergesSameName, presenceOf };
+    const yieldedHosts = findYieldedHosts(claim, state, pending);
+    if (yieldedHosts !== undefined) return { ...hidden, drops: resource.name, yieldedHosts };
+    const isOwnCopy = (lost: LostClaim): boolean => lost.claim.source === source && isCopy(lost);
+    const losers = this.#kinds.get(kind)!.lost.names(true);
+    const winner = cause.rival.resource.name;
+    const previousNames = [resource.name, ...pending.isRemoved?.(winner) ? [winner] : []];
+    const copy = previousNames.flatMap((entry) => [...losers.get(entry)]).find(isOwnCopy)?.claim;
+    if (copy === undefined) return hidden;
+    const wanted = hostsOfEntry(resource);
+    const left = hostsOfEntry(copy.resource).filter((host) => !wanted.includes(host));
+    return { ...hidden, drops: copy.resource.name, yieldedHosts: left };
   }
 
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
@@ -258,15 +307,32 @@ export class Union {
 
   /** Updates the rules of these sources, and of those that have joined or left a host. */
   #updateRules(edited: readonly MergeSource[]): void {
-    for (const source of new Set([...edited, ...this.#hosts.ruleOwners.takeChanged()])) {
-      for (const rules of this.#rules) {
-        const { kind } = rules;
-        const blockedBefore = rules.blockedOf(source).length;
-        this.#kinds.get(kind)!.set(source, rules.update(source), this.#served?.get(kind));
-        if (blockedBefore + rules.blockedOf(source).length > 0) this.#affected.add(source.name);
-      }
-    }
+    const { ruleOwners } = this.#hosts;
+    this.#serveRulesOf(new Set([...edited, ...ruleOwners.takeChanged()]));
+    // A member's rule is blocked while the owner's equal one is not served.
+    const members = [...this.#withNewLosses].flatMap((owner) => ruleOwners.allMembersOf(owner));
+    this.#withNewLosses.clear();
+    this.#serveRulesOf(new Set(members));
     this.#overlaps = undefined;
+  }
+
+  #serveRulesOf(sources: ReadonlySet<MergeSource>): void {
+    const [destinations, routes] = this.#rules as [MemberRules, MemberRules];
+    for (const source of sources) this.#serveRules(destinations, source, []);
+    // A source's routes depend on the DestinationRules that have won a name from it.
+    for (const source of sources.union(this.#withNewWinners)) {
+      this.#serveRules(routes, source, destinations.lostSubsetsOf(source));
+    }
+    this.#withNewWinners.clear();
+  }
+
+  #serveRules(rules: MemberRules, source: MergeSource, lostSubsets: readonly LostSubset[]): void {
+    const { kind } = rules;
+    const blockedBefore = rules.blockedOf(source).length;
+    this.#kinds.get(kind)!.set(source, rules.update(source, lostSubsets), this.#served?.get(kind));
+    const blockedNow = rules.blockedOf(source).length;
+    if (blockedBefore + blockedNow > 0) this.#affected.add(source.name);
+    if (blockedBefore !== blockedNow) this.#withNewLosses.add(source);
   }
 
   /** With `mergeSameName`, identical copies are no conflict. */

@@ -65,8 +65,9 @@ export class Withdrawals implements Disposable {
   }
 
   presenceOf(site: string): Presence {
-    if (this.#absences.absent.has(site)) return "absent";
-    return this.#options.isConnected(site) ? "connected" : "disconnected";
+    // The absences are those of the last check, and the site may have returned since.
+    if (this.#options.isConnected(site)) return "connected";
+    return this.#absences.absent.has(site) ? "absent" : "disconnected";
   }
 
   /** Returns any version of an entry without the withdrawn sites' endpoints, unless it has no others. */

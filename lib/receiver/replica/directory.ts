@@ -1,4 +1,5 @@
 /** Follows the Leases of all replicas and their sources, so that each replica knows the fleet. */
+import { Multimap } from "../../base/indexes/multimap.ts";
 import type { SiteContact } from "../../model/fleet.ts";
 import type { SitePresence } from "../../model/shared_hosts.ts";
 import type { ApiClient } from "../../sinks/kubernetes/api/client.ts";
@@ -63,6 +64,9 @@ export class LeaseDirectory {
   readonly #listeners = new Map<string, Set<() => void>>();
   readonly #observers: ((name: string) => void)[] = [];
   #records = new Map<string, LeaseRecord>();
+  /** The owners by the marks of their offers, and the records that this index has, by name. */
+  readonly #offering = new Multimap<string>();
+  readonly #indexed = new Map<string, LeaseRecord>();
   #isWatching = false;
   /** The time of this replica's first write after which the watch has delivered nothing. */
   #silentSince: number | undefined;
@@ -121,7 +125,17 @@ export class LeaseDirectory {
   siteRecord(owner: string): SiteRecord | undefined {
     const record = this.#isWatching ? this.#records.get(leaseName(owner)) : undefined;
     if (record === undefined) return undefined;
-    return { isConnected: this.holderOf(record) !== undefined, firstSeen: record.createdAt };
+    const { createdAt: firstSeen, offers } = record;
+    return { isConnected: this.holderOf(record) !== undefined, firstSeen, offers };
+  }
+
+  get hasOffers(): boolean {
+    return this.#offering.size > 0;
+  }
+
+  /** Returns the owners whose offers have this mark. Each has a {@link siteRecord}. */
+  sitesOffering(mark: string): ReadonlySet<string> {
+    return this.#offering.get(mark);
   }
 
   holderOf(record: LeaseRecord): string | undefined {
@@ -192,7 +206,19 @@ export class LeaseDirectory {
     for (const name of names.union(this.#records)) this.#notify(name);
   }
 
+  #indexOffers(name: string): void {
+    const before = this.#indexed.get(name);
+    const found = this.#records.get(name);
+    const record = found?.role === "owner" ? found : undefined;
+    if (before?.offers === record?.offers) return;
+    for (const mark of before?.offers?.marks ?? []) this.#offering.delete(mark, before!.owner);
+    for (const mark of record?.offers?.marks ?? []) this.#offering.add(mark, record!.owner);
+    if (record?.offers === undefined) this.#indexed.delete(name);
+    else this.#indexed.set(name, record);
+  }
+
   #notify(name: string): void {
+    this.#indexOffers(name);
     for (const observer of this.#observers) observer(name);
     for (const listener of this.#listeners.get(name) ?? []) listener();
   }

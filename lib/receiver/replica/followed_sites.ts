@@ -1,21 +1,29 @@
-/** Gives plans the records of other sites, and tells when one that they saw disconnected returns. */
+/** Gives plans the records of other sites, and tells when one of those returns or changes its offers. */
 import type { LeaseDirectory } from "./directory.ts";
 import { leaseName } from "./lease_rules.ts";
 import type { SiteRecord } from "./sharing/offers.ts";
 
 export class FollowedSites implements Disposable {
   readonly #directory: LeaseDirectory;
-  readonly #onReturn: () => void;
+  readonly #onChange: () => void;
   readonly #subscriptions = new Map<string, Disposable>();
+  /** The records as a plan last read them. */
+  readonly #seen = new Map<string, SiteRecord>();
 
-  constructor(directory: LeaseDirectory, onReturn: () => void) {
+  constructor(directory: LeaseDirectory, onChange: () => void) {
     this.#directory = directory;
-    this.#onReturn = onReturn;
+    this.#onChange = onChange;
   }
 
-  recordOf(site: string): SiteRecord | undefined {
+  sitesOffering(mark: string): ReadonlySet<string> {
+    return this.#directory.sitesOffering(mark);
+  }
+
+  siteRecord(site: string): SiteRecord | undefined {
     const record = this.#directory.siteRecord(site);
-    if (record?.isConnected === false && !this.#subscriptions.has(site)) {
+    if (record === undefined) return undefined;
+    this.#seen.set(site, record);
+    if (!this.#subscriptions.has(site)) {
       const subscription = this.#directory.subscribe(leaseName(site), () => this.#check(site));
       this.#subscriptions.set(site, subscription);
     }
@@ -27,9 +35,13 @@ export class FollowedSites implements Disposable {
   }
 
   #check(site: string): void {
-    if (this.#directory.siteRecord(site)?.isConnected === false) return;
+    const seen = this.#seen.get(site)!;
+    const record = this.#directory.siteRecord(site);
+    const hasReturned = !seen.isConnected && record?.isConnected !== false;
+    if (!hasReturned && record?.offers === seen.offers) return;
     this.#subscriptions.get(site)![Symbol.dispose]();
     this.#subscriptions.delete(site);
-    this.#onReturn();
+    this.#seen.delete(site);
+    this.#onChange();
   }
 }

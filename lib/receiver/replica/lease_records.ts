@@ -15,10 +15,12 @@ import {
   instanceOf,
   type LeaseObject,
   type LeaseSpec,
+  offersIn,
   renewedThrough,
   replicaLeaseName,
   ROLE_KEY,
 } from "./lease_rules.ts";
+import type { Offers } from "./lease_offers.ts";
 import { siteSourceName } from "../../ingest/source_rules.ts";
 import {
   abandoned,
@@ -51,6 +53,9 @@ export interface LeaseRecord {
   readonly reportText: string | undefined;
   readonly report: SiteReport | undefined;
   readonly address: string | undefined;
+  readonly offersText: string | undefined;
+  /** Keeps its identity while it is unchanged. */
+  readonly offers: Offers | undefined;
   /** Set for the Lease of refusals. */
   readonly refusals: Refusals | undefined;
   readonly observed: readonly SiteProblem[];
@@ -72,6 +77,9 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
   const source = annotations[ANNOTATIONS.source] ?? owner;
   const reportText = current?.[ANNOTATIONS.report];
   const parse = () => reportText === undefined ? undefined : parseReport(reportText);
+  const offersText = annotations[ANNOTATIONS.offers];
+  const hasKnownOffers = offersText === known?.offersText &&
+    lease.spec?.leaseTransitions === known?.spec.leaseTransitions;
   return {
     name,
     resourceVersion,
@@ -89,6 +97,8 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     reportText,
     report: reportText === known?.reportText ? known?.report : parse(),
     address: current?.[ANNOTATIONS.address],
+    offersText,
+    offers: hasKnownOffers ? known?.offers : offersIn(lease),
     refusals: refusalsIn(lease),
     observed: [ANNOTATIONS.blocked, ANNOTATIONS.tolerated]
       .flatMap((key) => readTolerated(parseMapping(current?.[key] ?? "{}"))),

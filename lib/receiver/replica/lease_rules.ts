@@ -8,6 +8,7 @@ import {
   relationOfLabels,
 } from "../../server/session/duplicate_streams.ts";
 import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../../sinks/kubernetes/objects.ts";
+import { formatOffers, type Offers, parseOffers } from "./lease_offers.ts";
 
 export interface LeaseObject {
   readonly apiVersion?: string;
@@ -51,6 +52,8 @@ export const ANNOTATIONS = {
   losses: "pinnace/recent-losses",
   /** See `rememberHosts`. Separated by commas. */
   grantedHosts: "pinnace/granted-hosts",
+  /** See `lease_offers.ts`. */
+  offers: "pinnace/offers",
   /** The namespaces written to, separated by commas. */
   namespaces: "pinnace/namespaces",
   /** Set by an operator to the ID of a held deletion. */
@@ -120,6 +123,11 @@ export function currentAnnotations(lease: LeaseObject | undefined): Annotations 
   const annotations = lease?.metadata.annotations;
   const term = `${lease?.spec?.leaseTransitions ?? 0}`;
   return annotations?.[ANNOTATIONS.term] === term ? annotations : undefined;
+}
+
+export function offersIn(lease: LeaseObject | undefined): Offers | undefined {
+  const text = lease?.metadata.annotations?.[ANNOTATIONS.offers];
+  return parseOffers(text, lease?.spec?.leaseTransitions ?? 0);
 }
 
 /**
@@ -226,6 +234,10 @@ export function taken(
   const before = currentAnnotations(lease) ?? {};
   // Another process may be of a release that sends no report to replace the old one.
   const isSameProcess = label && label.process === parseLabel(before[ANNOTATIONS.stream])?.process;
+  const marks = offersIn(lease)?.marks ?? new Set();
+  const offers = memberOf === undefined
+    ? formatOffers(term, { isCurrent: false, marks })
+    : undefined;
   const role = memberOf === undefined
     ? { [OWNER_KEY]: ownerLabel(owner) }
     : { [ROLE_KEY]: "member" };
@@ -246,6 +258,7 @@ export function taken(
         [ANNOTATIONS.memberOf]: memberOf,
         [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
         [ANNOTATIONS.term]: `${term}`,
+        [ANNOTATIONS.offers]: offers,
         [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
         [ANNOTATIONS.tolerated]: before[ANNOTATIONS.tolerated],
         [ANNOTATIONS.blocked]: before[ANNOTATIONS.blocked],

@@ -3,6 +3,7 @@
  * replica does so. Each write names the version that it replaces, so only one takes effect.
  */
 import type { ReplicaContext } from "./delivery.ts";
+import { AbsentPlacements } from "./absent_placements.ts";
 import { planWithdrawal, type SharedEntry } from "./sharing/withdrawal.ts";
 import { listSharedHosts } from "./sharing/list_hosts.ts";
 import { SharedEntries } from "./sharing/shared_entries.ts";
@@ -22,7 +23,7 @@ import {
 } from "../../hosts/findings.ts";
 import { type LiveObject, ownerNameOf } from "../../sinks/kubernetes/objects.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
-import { MAX_SLOW } from "../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../sinks/kubernetes/step_queue.ts";
 import { Writer } from "../../sinks/kubernetes/writer.ts";
 import { isWithdrawn, WITHDRAWN } from "../../sinks/kubernetes/index_keys.ts";
 
@@ -39,6 +40,7 @@ export class SharedHosts {
   readonly #context: ReplicaContext;
   readonly #startedAt: number;
   readonly #entries: SharedEntries;
+  readonly #placements: AbsentPlacements;
   /** The state of the sites for which each entry last needed no change. */
   readonly #settled = new WeakMap<SharedEntry, string>();
   #failures: readonly Finding[] = [];
@@ -55,6 +57,7 @@ export class SharedHosts {
     const { cluster } = this.#context = context;
     this.#startedAt = cluster.clock.now();
     this.#entries = new SharedEntries(cluster.objects);
+    this.#placements = new AbsentPlacements(context);
     cluster.subscribe((live) => this.#entries.changed(live));
     cluster.repeat(() => this.#check(), CHECK_INTERVAL);
   }
@@ -97,7 +100,7 @@ export class SharedHosts {
       },
     );
     if (clock.now() >= this.#nextWrite) {
-      await this.#write(changes);
+      await this.#write(changes, entries);
       this.#hasRestoredAll = after === undefined && this.#failures.length === 0;
     }
     this.#report(absences, after === undefined ? undefined : directory.problem);
@@ -121,7 +124,7 @@ export class SharedHosts {
   }
 
   /** Restores first, so that no host is left without endpoints. */
-  async #write(changes: readonly LiveObject[]): Promise<void> {
+  async #write(changes: readonly LiveObject[], entries: readonly SharedEntry[]): Promise<void> {
     const failures: Finding[] = [];
     for (const restores of [true, false]) {
       const part = changes.filter((one) => isWithdrawn(one) === restores);
@@ -130,6 +133,7 @@ export class SharedHosts {
         failures.push(...await this.#writeSite(site, workloads, restores));
       });
     }
+    failures.push(...await this.#placements.remove(entries));
     this.#failures = failures;
     if (failures.length > 0) this.#nextWrite = this.#context.cluster.clock.now() + RETRY_AFTER;
   }

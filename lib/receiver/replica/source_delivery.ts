@@ -15,7 +15,8 @@ import {
 import type { Plan } from "../../sinks/kubernetes/plan.ts";
 import { RecentLosses } from "../../sinks/kubernetes/recent_losses.ts";
 import { Reconciler } from "../../sinks/kubernetes/reconciler.ts";
-import type { Outcome, Review } from "../../sinks/kubernetes/steps.ts";
+import type { Outcome } from "../../sinks/kubernetes/steps.ts";
+import type { Review } from "../../sinks/kubernetes/steps_input.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import {
   ANNOTATIONS,
@@ -23,6 +24,7 @@ import {
   instanceOf,
   leaseName,
   type LeaseObject,
+  offersIn,
   roleEpoch,
 } from "./lease_rules.ts";
 import type { Hold } from "../../publish/types.ts";
@@ -38,6 +40,10 @@ import { formatTolerated } from "../../fleet/tolerated.ts";
 import type { SiteReport } from "../../model/fleet.ts";
 import type { SourcePorts } from "./tunnel/source_ports.ts";
 import { sitePlanner } from "./sharing/site_plan.ts";
+import { forfeitsRoute } from "./sharing/forfeited_routes.ts";
+import { withOwnerStages } from "./sharing/owner_stages.ts";
+import { SourceRivals } from "./sharing/rivals.ts";
+import { formatOffers } from "./lease_offers.ts";
 import { EmptyStart } from "../../publish/empty_start.ts";
 import { formatRefused } from "../../fleet/blocked.ts";
 import type { ObjectName } from "../../model/blocks.ts";
@@ -70,6 +76,9 @@ export class SourceDelivery implements RunningDelivery {
   /** Whether the guard has passed a state of this stream. */
   #hasPassed = false;
   #hasEntries = false;
+  /** The marks of the last plan. */
+  #offers: ReadonlySet<string> = new Set();
+  #inOwnerStages: Plan["inOwnerStages"];
 
   constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
     const { cluster, settings } = this.#context = context;
@@ -87,7 +96,7 @@ export class SourceDelivery implements RunningDelivery {
     }
     this.#guard = new DeletionGuard(owner, this.#recent);
     const followed = new FollowedSites(context.directory, () => this.#reconciler.wake());
-    const sites = sitePlanner((site) => followed.recordOf(site));
+    const sites = sitePlanner((site) => followed.siteRecord(site));
     this.#reconciler = new Reconciler<State>({
       cluster,
       owner,
@@ -102,6 +111,12 @@ export class SourceDelivery implements RunningDelivery {
         return { code: "held", reason, remedy };
       },
       sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
+      rivals: new SourceRivals({
+        sites: context.directory,
+        followed,
+        recorded: () => offersIn(lease.stored)?.marks,
+      }),
+      forfeits: (route, write) => forfeitsRoute(route, write, context.directory),
       namespaces: lease,
       fence: () => lease.fence(),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
@@ -113,7 +128,8 @@ export class SourceDelivery implements RunningDelivery {
         const withHistory = withEarlierHosts(grants, this.#recordGrantedHosts(grants));
         return () => withHistory;
       },
-      onOutcome: (state, outcome, tolerated) => {
+      onOutcome: (state, planned, tolerated) => {
+        const outcome = withOwnerStages(planned, this.#inOwnerStages);
         this.#setProblems(outcome);
         this.#keeper.annotate("tolerated", formatTolerated(tolerated));
         this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
@@ -181,6 +197,8 @@ export class SourceDelivery implements RunningDelivery {
       heldFrom: this.#lasting.heldFrom(collections),
       now: cluster.clock.now(),
     });
+    this.#offers = plan.offers!;
+    this.#inOwnerStages = plan.inOwnerStages;
     this.#lasting.checked(hold, collections);
     this.#start.checked(hold === undefined ? "passed" : "held");
     this.#keeper.annotate("sender", this.#start.sender);
@@ -194,9 +212,14 @@ export class SourceDelivery implements RunningDelivery {
     return { hold, removable, withdrawn, problems: [] };
   }
 
-  /** The next stream must know of every loss that was carried out, and every hold that was shown. */
+  /**
+   * The next stream must know of every loss that was carried out, and every hold that was shown. Other
+   * sources must know the offers before this one is acknowledged, because it may then go offline.
+   */
   #saveGuard({ hold }: Review): Promise<void> {
+    const { leaseTransitions: term = 0 } = this.#keeper.lease.stored.spec ?? {};
     return this.#keeper.save({
+      [ANNOTATIONS.offers]: formatOffers(term, { isCurrent: true, marks: this.#offers }),
       [ANNOTATIONS.held]: this.#lasting.stored,
       [ANNOTATIONS.losses]: this.#recent.stored,
       ...(hold && { [ANNOTATIONS.sender]: this.#start.sender }),

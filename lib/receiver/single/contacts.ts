@@ -61,7 +61,10 @@ export class SingleContacts {
           ...entry?.report
             ? refusedProblems(status.blocks?.listed ?? [])
             : observedProblems(status),
-          ...toleratedProblems(status.tolerated?.listed ?? []),
+          ...toleratedProblems([
+            ...status.tolerated?.listed ?? [],
+            ...status.altered?.map((one) => ({ ...one, isAltered: true })) ?? [],
+          ]),
         ],
       };
     });

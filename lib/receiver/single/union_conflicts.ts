@@ -10,7 +10,7 @@ import type { PendingEntries } from "../../publish/merge/claim.ts";
 export interface UnionConflictsOptions {
   readonly merge: MergeController;
   readonly network?: () => MeshNetwork;
-  readonly blockedEntry: NonNullable<PendingEntries["blocked"]>;
+  readonly blockedEntries: NonNullable<PendingEntries["blocked"]>;
   /** The objects that the sinks without a stream have not written. */
   readonly sinkBlocks: () => readonly BlockedObject[];
   /** Returns the source of a published object. */
@@ -35,20 +35,27 @@ export class UnionConflicts {
   }
 
   of(source: string): SourceConflicts {
-    const { merge, blockedEntry, waiting, network } = this.#options;
+    const { merge, blockedEntries, waiting, network } = this.#options;
     return {
       undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
+      notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
+      othersFor: (kind, host) => merge.othersFor(source, kind, host),
+      isServed: (kind, resource) => merge.isServed(kind, resource),
       existingHosts: (domain, reads) => {
         reads.add(NETWORK_KEY);
         return { ...merge.existingHostsOf(source, domain, reads), network: network?.() };
       },
-      predict: (kind, resource, isRemoved) => {
+      predict: (kind, resource, isRemoved, refusedHosts) => {
         const conflict = merge.predict(source, kind, resource, {
-          blocked: blockedEntry,
+          blocked: blockedEntries,
           isRemoved,
+          refusedHosts,
         });
-        return conflict && conflictBlock(conflict);
+        if (conflict === undefined) return undefined;
+        const block = conflictBlock(conflict);
+        const { drops, yieldedHosts } = conflict;
+        return { ...block, ...(drops && { drops }), ...(yieldedHosts && { yieldedHosts }) };
       },
     };
   }

@@ -103,6 +103,6 @@ export class PushAnswers {
     const { connection, takesRetainedNacks } = this.#options;
     if (!takesRetainedNacks) return undefined;
     const own = connection.blocks.ofKind(shortTypeName(type));
-    return own.size === 0 ? undefined : truncate(own.describe(), MAX_NACK_LENGTH);
+    return own.hasFault ? truncate(own.describe(), MAX_NACK_LENGTH) : undefined;
   }
 }

@@ -148,6 +148,12 @@ export class Assignments {
     return view;
   }
 
+  /** Returns the view of an istiod while a route changes in stages. */
+  stageOf({ select }: Assignment): Snapshot | undefined {
+    const staged = this.#publication?.staged;
+    return staged && this.#views.of(select, staged.snapshot, this);
+  }
+
   /**
    * Whether a view from {@link snapshotOf} reflects the latest publication, rather than being an
    * older one that is served in the meantime.

@@ -1,6 +1,7 @@
 /** Request decoders and push encoders for each protocol. */
 import type { Push } from "../../protocol/stream.ts";
 import { shortTypeName, TRIGGER_COLLECTION } from "../../model/kind.ts";
+import type { PortOrder } from "../../snapshot/port_order.ts";
 import { forIstiod } from "../../view/istiod_entries.ts";
 import {
   composeDelta,
@@ -53,8 +54,8 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
     decode: decodeSotw,
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
-    compose: (push, peer) => {
-      const sent = isIstiod(peer) ? adaptedForIstiod(push) : push;
+    compose: (push, peer, portOrder) => {
+      const sent = isIstiod(peer) ? adaptedForIstiod(push, portOrder) : push;
       return composeSotw({ ...envelope(sent), controlPlane }, fullStatePieces(sent, "sotw"));
     },
   };
@@ -149,9 +150,9 @@ function envelope(push: Push): Envelope {
 }
 
 /** Runs after the state machine, so that ACKs still refer to the resources of the snapshot. */
-function adaptedForIstiod(push: Push): Push {
+function adaptedForIstiod(push: Push, portOrder: PortOrder | undefined): Push {
   if (push.content.kind !== "full") return push;
-  const collection = forIstiod(shortTypeName(push.type), push.content.collection);
+  const collection = forIstiod(shortTypeName(push.type), push.content.collection, portOrder);
   return { ...push, content: { ...push.content, collection } };
 }
 

@@ -21,13 +21,14 @@ import { ResponseThrottle } from "./response_throttle.ts";
 import { factsOf, identitiesOf } from "./peer_facts.ts";
 import type { PushStream } from "../../net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../net/grpc/sender.ts";
-import type {
-  PeerIntroduction,
-  ProtocolName,
-  SessionCodec,
-  SessionInfo,
-  SessionObserver,
-  SessionTransition,
+import {
+  isIstiod,
+  type PeerIntroduction,
+  type ProtocolName,
+  type SessionCodec,
+  type SessionInfo,
+  type SessionObserver,
+  type SessionTransition,
 } from "./session_info.ts";
 import { TransitionTimer } from "./transition_timer.ts";
 import type { WaveAssignments } from "./wave_assignments.ts";
@@ -199,7 +200,8 @@ export class Session<Request> implements SessionInfo {
     const state = this.#options.stream.signal.aborted
       ? this.#membership.finalStateFor(wave)
       : this.#membership.ackStateFor(wave);
-    return { key, name: this.#name(), wave, ...state };
+    const staged = this.#takesStages ? this.#publication?.staged : undefined;
+    return { key, name: this.#name(), wave, ...state, ...(staged && { blocks: staged.blocks }) };
   }
 
   subscriptions(): readonly DatedSubscription[] {
@@ -232,7 +234,8 @@ export class Session<Request> implements SessionInfo {
     const snapshot = assignments.snapshotOf(this.#assignment, this.#endpointsOnly);
     if (snapshot === undefined) return;
     const { filter } = this.#options;
-    const view = filter ? filter(snapshot, this.#peer?.id ?? "") : snapshot;
+    const stage = this.#takesStages ? assignments.stageOf(this.#assignment) : undefined;
+    const view = filter ? filter(snapshot, this.#peer?.id ?? "") : stage ?? snapshot;
     if (view === undefined) return;
     this.#publication = assignments.publication!;
     if (assignments.isCurrent(this.#assignment, snapshot)) {
@@ -275,6 +278,11 @@ export class Session<Request> implements SessionInfo {
   end(code: "UNAVAILABLE" | "DEADLINE_EXCEEDED" | "CANCELLED", reason: string): void {
     this.#reason ??= reason;
     this.#options.stream.end({ code, message: reason });
+  }
+
+  /** Every other peer either orders a change itself, or gets it in order. */
+  get #takesStages(): boolean {
+    return this.kind === "istio" && isIstiod(this.#peer);
   }
 
   #receive(bytes: Uint8Array): void {
@@ -399,7 +407,7 @@ export class Session<Request> implements SessionInfo {
       this.#idleMessage = undefined;
       return waiting;
     }
-    const message = codec.compose(push, this.#peer);
+    const message = codec.compose(push, this.#peer, this.#publication?.snapshot.portOrder);
     this.#bytesSent += message.length;
     const change = this.#inFlight.sent(push, this.#publication!);
     // Notify the observer after all writes of this turn, but before any peer can respond.

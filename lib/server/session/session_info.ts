@@ -3,6 +3,7 @@ import type { ClientKind } from "../../model/settings.ts";
 import type { Event, Push, SubscriptionStatus, TransitionPhase } from "../../protocol/stream.ts";
 import type { Member } from "../../rollout/member.ts";
 import type { Collection } from "../../snapshot/collection.ts";
+import type { PortOrder } from "../../snapshot/port_order.ts";
 import type { Message } from "../../wire/compose.ts";
 import type { BriefNode } from "./brief_node.ts";
 import type { DesiredState } from "./membership.ts";
@@ -23,7 +24,7 @@ export interface SessionCodec<Request> {
   readonly protocol: ProtocolName;
   /** Throws if the bytes are not a valid request. */
   decode(bytes: Uint8Array): Request;
-  compose(push: Push, peer?: PeerIntroduction): Message;
+  compose(push: Push, peer?: PeerIntroduction, portOrder?: PortOrder): Message;
   /** Returns the peer's description of itself, if the request has one. */
   identify(request: Request): PeerIntroduction | undefined;
   /**

@@ -6,13 +6,13 @@ import {
   restrictedValuesOfJson,
 } from "../../snapshot/grants/fields/restricted_values.ts";
 import { type Backend, backendsOf } from "../../snapshot/grants/backends.ts";
-import { withoutAddresses } from "../../snapshot/endpoints.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { withoutMarks } from "./live_resources.ts";
 import { SERVICE } from "./api/resources.ts";
 import { type Problem, servicesUnread } from "./findings.ts";
 import {
   isGone,
   type LiveObject,
-  MANAGED_BY,
   ownerLabel,
   parentOf,
   selectsGenerated,
@@ -23,16 +23,25 @@ import type { ExistingHosts, SourceGrants } from "../../snapshot/grants/rights.t
 import type { RefusedObject } from "../../ingest/received.ts";
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { membershipOf, ownedObjects, type PlanInput } from "./plan.ts";
-import type { StringMap } from "../../wire/messages/common.ts";
 
 /** Returns the same value for all objects of a source, or undefined if it has no restrictions. */
 export type GrantsOf = (object: ObjectName) => SourceGrants | undefined;
 
-export interface Confinement extends Pick<Admission, "tolerated" | "frozen"> {
+export interface Confinement extends Pick<Admission, "tolerated" | "limitsOf"> {
   /** Includes those of the input. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
   readonly evicted: readonly LiveObject[];
   readonly problems: readonly Problem[];
+}
+
+/** An owner's failed writes, running stages and copies, which its objects in the cluster do not show. */
+export interface OwnerHistory {
+  /** Whether the cluster has refused the last write of an entry. */
+  readonly hasFailed: (object: ObjectName) => boolean;
+  /** By key, the versions to which running stages lead. */
+  readonly stagedGoals?: ReadonlyMap<string, Resource> | undefined;
+  /** Whether another source's identical object has served for a resource before this plan. */
+  readonly isKnownCopy?: ((resource: Resource, live: LiveObject) => boolean) | undefined;
 }
 
 interface ClusterCandidate extends Candidate, ObjectName {
@@ -51,26 +60,27 @@ export function* readClaims(input: PlanInput, domain: string): Generator<void, v
   }
 }
 
-/** `hasFailed` tells whether the cluster has refused the last write of an entry. */
 export function confine(
   input: PlanInput,
   grantsOf: GrantsOf,
   existing: ExistingHosts,
-  hasFailed: (object: ObjectName) => boolean,
+  history: OwnerHistory,
 ): Confinement {
   const refused = new Map(input.refused);
   const evicted: LiveObject[] = [];
   const tolerated: BlockedObject[] = [];
-  const frozen = new Set<string>();
+  const admissions = new Map<SourceGrants | undefined, Admission>();
   const confined = new Set<string>();
-  const all = candidatesOf(input, existing.domain, hasFailed);
+  const all = candidatesOf(input, existing.domain, history);
   for (const [grants, candidates] of Map.groupBy(all, grantsOf)) {
     if (grants === undefined) continue;
     const admission = admit(candidates, grants, existing);
     for (const one of admission.tolerated) tolerated.push(one);
-    for (const key of admission.frozen) frozen.add(key);
+    admissions.set(grants, admission);
     for (const one of admission.evicted) {
-      evicted.push(membershipOf(one, input) ?? input.objects.get(one.kind, one.name)!);
+      const live = membershipOf(one, input) ?? input.objects.get(one.kind, one.name)!;
+      // A copy ends with its refusal. The object itself is judged for the source that has written it.
+      if (live.owner === ownerLabel(input.owner)) evicted.push(live);
     }
     for (const { kind, name, resource } of candidates) {
       const key = keyOf({ kind, name });
@@ -78,22 +88,31 @@ export function confine(
       const cause = earlier?.cause ?? admission.refused.get(key);
       if (grants.confined && cause === undefined) confined.add(namespaceOf(name));
       if (cause === undefined || resource === undefined) continue;
-      const hasRefusedEndpoints = earlier?.hasRefusedEndpoints ||
-        admission.refusedEndpoints.has(key);
-      const allowed = withoutAddresses(resource, admission.refusedAddresses.get(key));
-      refused.set(key, { kind, resource: allowed, cause, hasRefusedEndpoints });
+      refused.set(key, earlier ?? { kind, resource, cause, hasRefusedEndpoints: false });
     }
   }
   const unread = [...confined].filter((namespace) =>
     !input.isWatched({ kind: SERVICE, namespace })
   );
-  return { refused, evicted, tolerated, frozen, problems: unread.slice(0, 1).map(servicesUnread) };
+  // The newest version names the source, because the old half of a rename may have none any more.
+  const limitsOf: Confinement["limitsOf"] = (served, newest) =>
+    admissions.get(grantsOf({ kind: SERVICE_ENTRY, name: newest.name }))?.limitsOf(
+      history.stagedGoals?.get(keyOf({ kind: SERVICE_ENTRY, name: served.name })) ?? served,
+      newest,
+    ) ?? {};
+  return {
+    refused,
+    evicted,
+    tolerated,
+    limitsOf,
+    problems: unread.slice(0, 1).map(servicesUnread),
+  };
 }
 
 function* candidatesOf(
   input: PlanInput,
   domain: string,
-  hasFailed: (object: ObjectName) => boolean,
+  { hasFailed, stagedGoals, isKnownCopy }: OwnerHistory,
 ): Generator<ClusterCandidate, void> {
   const { owner, desired, refused, objects } = input;
   const label = ownerLabel(owner);
@@ -102,21 +121,34 @@ function* candidatesOf(
     parentOf,
   );
   const unwanted = new Set(byParent.get(undefined));
-  const servedAs = (live: LiveObject): Claims => {
+  const asSent = (live: LiveObject): Claims => {
     const claims = liveClaims(live, domain);
     if (!selectsGenerated(live)) return claims;
     return { ...claims, hasSelector: false, endpoints: byParent.get(live.name)?.length ?? 0 };
   };
+  // What a stage retains beyond the quota must not make room for the next edit.
+  const servedAs = (live: LiveObject): Claims => {
+    const claims = asSent(live);
+    const goal = stagedGoals?.get(keyOf(live));
+    const endpoints = goal ? claimsOfResource(live.kind, goal, domain).endpoints : Infinity;
+    return endpoints < claims.endpoints ? { ...claims, endpoints } : claims;
+  };
   const candidateOf = (kind: string, resource: Resource, isRefused: boolean): ClusterCandidate => {
     const { name } = resource;
     const live = membershipOf({ kind, name }, input) ?? objects.get(kind, name);
+    const wanted = claimsOfResource(kind, resource, domain);
     const served = live && unwanted.delete(live) ? servedAs(live) : undefined;
+    // A copy is served too, so a narrower grant leaves it and the rules for its hosts alone.
+    if (live && !served && !isRefused && isKnownCopy?.(resource, live)) {
+      return { kind, name, resource, served: wanted, wanted };
+    }
     const isContested = summarizeDesired(resource).hosts.some((host) =>
       !live?.hosts.includes(host) &&
       objects.find(host).values().some((one) => (one.owner ?? label) !== label)
     );
     const isBlocked = isRefused || isContested || (live && !served) || hasFailed({ kind, name }) ||
-      summarizeDesired(resource).invalid !== undefined;
+      summarizeDesired(resource).invalid !== undefined ||
+      !input.isWatched({ kind, namespace: namespaceOf(name) });
     return {
       kind,
       name,
@@ -126,7 +158,7 @@ function* candidatesOf(
       servedBackends: served && selectsGenerated(live!)
         ? () => generatedBackends(live!, byParent.get(name) ?? [])
         : undefined,
-      wanted: claimsOfResource(kind, resource, domain),
+      wanted,
       isBlocked,
     };
   };
@@ -163,10 +195,7 @@ const known = new WeakMap<LiveObject, Claims & { readonly domain: string }>();
 export function liveClaims(live: LiveObject, domain: string): Claims {
   let claims = known.get(live);
   if (claims?.domain === domain) return claims;
-  const marks: StringMap = MANAGED_BY;
-  const keys = Object.entries({ ...live.labels, ...live.annotations })
-    .filter(([key, value]) => marks[key] !== value && !key.startsWith("pinnace/"))
-    .map(([key]) => key);
+  const keys = Object.keys(withoutMarks({ ...live.labels, ...live.annotations }));
   let values: readonly RestrictedValue[] | undefined;
   const restricted = () =>
     values ??= restrictedValuesOfJson(claims!, JSON.parse(live.spec), domain);

@@ -141,6 +141,21 @@ export function addressConflict(entry: Named, listener: string, holder: LiveObje
   );
 }
 
+export function undefinedSubset(
+  entry: Named,
+  route: LiveObject,
+  host: string,
+  subset: string,
+): Problem {
+  return problem(
+    { id: "pinnace/unknown-subset", severity: "warning" },
+    entry,
+    `the VirtualService ${route.name} ${whose(route)} routes to the subset ${subset} of ${host}, ` +
+      "which no DestinationRule defines, so those requests fail",
+    `define that subset with an endpoint, or change the route: kubectl edit ${kubectlName(route)}`,
+  );
+}
+
 export function sharedAddress(name: string, obstacle: Pick<Problem, "message" | "hint">): Problem {
   return problem(
     RULES.sharedAddress,

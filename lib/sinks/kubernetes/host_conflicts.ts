@@ -8,8 +8,6 @@ import type { ObjectIndex } from "./object_index.ts";
 import { type LiveObject, ownerLabel, ownerNameOf, summarizeDesired } from "./objects.ts";
 import type { ObjectName } from "../../model/blocks.ts";
 import type { Resource } from "../../model/resource.ts";
-import { hostsOfSubsets } from "../../snapshot/references.ts";
-import { withReferences } from "./blocked_objects.ts";
 
 interface Write extends ObjectName {
   readonly resource: Resource;
@@ -26,6 +24,8 @@ export interface ConflictInput {
   readonly objects: ObjectIndex;
   /** The object that the server made of a resource. A webhook or a default may have changed it. */
   readonly storedAs: Pick<WeakMap<Resource, StoredObject>, "get">;
+  /** The entries of other sources whose copies the owner has. They are not among its desired ones. */
+  readonly copies?: readonly LiveObject[];
   /**
    * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
    * receiver. Otherwise a shared host is only reported.
@@ -37,8 +37,6 @@ export interface HostConflict {
   readonly problem: Problem;
   /** Whether the owner's live object must go. */
   readonly displaces?: boolean;
-  /** The entry that has the host. */
-  readonly rival?: LiveObject;
 }
 
 /** No source has this name. */
@@ -57,30 +55,17 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
     for (const other of objects.find(host)) {
       const isLocalOnly = other.owner === undefined || mayWrite === undefined;
       if (other.owner === label) continue;
+      // The entries of a host pass to a source with copies of them one by one.
+      if (write.live?.hosts.includes(host) && input.copies?.includes(other)) continue;
       if (isLocalOnly && namespaceOf(other.name) !== namespaceOf(write.name)) continue;
       const isRefused = mayWrite !== undefined && losesHost(write, host, other, input);
       const problem = hostConflict(write, host, other, isRefused);
       const displaces = write.live?.hosts.includes(host) === true;
-      if (isRefused) return { problem, displaces, rival: other };
+      if (isRefused) return { problem, displaces };
       shared ??= { problem };
     }
   }
   return shared;
-}
-
-/**
- * Returns the splits that must go with a displaced entry. Clients look for subsets in the namespace of
- * the service, so these would fail the requests for the rival.
- */
-export function splitsOf(entry: LiveObject, rival: LiveObject, objects: ObjectIndex): LiveObject[] {
-  const namespace = namespaceOf(entry.name);
-  if (namespace === namespaceOf(rival.name)) return [];
-  const isLost = (host: string): boolean =>
-    entry.hosts.includes(host) && rival.hosts.includes(host);
-  return [...objects.ownedBy(entry.owner!)]
-    .filter(({ kind, name }) => kind === "VirtualService" && namespaceOf(name) === namespace)
-    .filter(({ isWritten, isTerminating }) => isWritten && !isTerminating)
-    .filter((live) => hostsOfSubsets(withReferences({ ...live, live }).before!.needs).some(isLost));
 }
 
 /** Each pair is decided on its own, because the other's entry stays until its own replica acts. */

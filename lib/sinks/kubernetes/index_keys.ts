@@ -40,6 +40,11 @@ export function ruleKey(host: string): string {
   return `rule ${host.toLowerCase()}`;
 }
 
+/** Finds the VirtualServices that route to subsets of this host, which is in lower case. */
+export function splitKey(host: string): string {
+  return `split ${host}`;
+}
+
 /** Finds an owner's rules by their digest, or by their version before admission webhooks changed them. */
 export function ruleContentKey(owner: string, mark: string): string {
   return `content ${owner} ${mark}`;
@@ -48,6 +53,11 @@ export function ruleContentKey(owner: string, mark: string): string {
 /** Finds the WorkloadEntries for a selector's value, withdrawn or not. */
 export function workloadsKey(namespace: string, id: string): string {
   return `workloads ${namespace} ${id.replace(WITHDRAWN, "")}`;
+}
+
+/** Finds an owner's entries that are resolved by DNS. `label` is a value of the owner label. */
+export function dnsEntriesKey(label: string): string {
+  return `dns ${label}`;
 }
 
 export function nameKey(kind: string, name: string): string {
@@ -68,6 +78,8 @@ export function lookupKeysOf(live: LiveObject): string[] {
   const { kind, name, owner } = live;
   const keys = [nameKey(kind, name), kindKey(kind), ...indexKeysOf(live)];
   if (owner !== undefined) keys.push(ownerKey(owner));
+  // Those who have read a host check the routes to it, without a second key for each host.
+  keys.push(...live.splitHosts ?? []);
   return keys;
 }
 
@@ -81,7 +93,9 @@ export function indexKeysOf(live: LiveObject): string[] {
     keys.push(selectorLabelKey(`${key}=${value}`));
   }
   if (rule !== undefined) keys.push(ruleKey(rule.host), ...rule.labels.map(subsetLabelKey));
+  for (const host of live.splitHosts ?? []) keys.push(splitKey(host));
   if (selectedAs !== undefined) keys.push(workloadsKey(namespaceOf(name), selectedAs));
+  if (live.owner !== undefined && live.isDns) keys.push(dnsEntriesKey(live.owner));
   if (live.owner !== undefined && RULE_KINDS.includes(live.kind)) {
     keys.push(ruleContentKey(live.owner, live.digest));
     keys.push(ruleContentKey(live.owner, live.annotations[VERSION_KEY] ?? ""));

@@ -16,8 +16,9 @@ import {
   terminating,
   unmanagedCopy,
 } from "./findings.ts";
+import type { Departure } from "./departure.ts";
 import { mustLoseLabel } from "./emptied_entries.ts";
-import { type ConflictInput, findHostConflict, splitsOf } from "./host_conflicts.ts";
+import { type ConflictInput, findHostConflict } from "./host_conflicts.ts";
 import {
   hasMetadata,
   isAsStored,
@@ -40,7 +41,10 @@ export interface Write {
   readonly live: LiveObject | undefined;
 }
 
-/** A write that is not attempted. `live` is set only if the object is the owner's, and stays. */
+/**
+ * A write that is not attempted. `live` is its kept version: the owner's object, or a rule of another
+ * source of which the owner had a copy.
+ */
 export interface RefusedWrite extends Write {
   /** Absent if its scope cannot be watched. */
   readonly cause?: BlockCause;
@@ -50,13 +54,24 @@ export interface RefusedWrite extends Write {
 export interface Plan {
   readonly writes: readonly Write[];
   readonly refused: readonly RefusedWrite[];
-  readonly frozen?: PlanInput["frozen"];
   /** Writes that would only remove the mark of a hold. */
   readonly marked: readonly Write[];
   /** The owner's objects that are no longer desired. */
   readonly orphans: readonly LiveObject[];
   /** The owner's objects whose host another owner is entitled to. They are deleted. */
   readonly displaced: readonly LiveObject[];
+  /** The objects of other sources that are identical to desired ones. */
+  readonly copies: readonly LiveObject[];
+  /** On a replica, the marks that the owner's Lease is to have, the most important first. */
+  readonly offers?: ReadonlySet<string>;
+  /** On a replica, whether a write waits for a source whose Lease may expire without an event. */
+  readonly awaitsOtherSites?: boolean;
+  /** On a replica, the keys of the refused rules that equal the goal of their owner's stages. */
+  readonly inOwnerStages?: ReadonlySet<string> | undefined;
+  /** On a replica, the orphans and displaced objects that stay for other sources. */
+  readonly departures?: ReadonlyMap<LiveObject, Departure>;
+  /** On a replica, the entry of another owner for each displaced rule of a host. */
+  readonly evictedBy?: ReadonlyMap<LiveObject, LiveObject>;
   /** All objects of the owner, with its memberships. */
   readonly owned: readonly LiveObject[];
   /** The hosts of all desired entries. */
@@ -77,8 +92,6 @@ export interface PlanInput extends ConflictInput {
   readonly desired: Collections;
   /** The objects that a receiver has refused, by key. They override those in `desired`. */
   readonly refused?: ReadonlyMap<string, RefusedObject> | undefined;
-  /** The keys of the entries in the cluster that may only lose endpoints. */
-  readonly frozen?: ReadonlySet<string> | undefined;
   /** The objects that must go, whatever is desired, and the problems that are known already. */
   readonly evicted?: readonly LiveObject[];
   readonly problems?: readonly Problem[];
@@ -92,6 +105,12 @@ export interface PlanInput extends ConflictInput {
   readonly clusterDomain: string;
   /** The names of the tunnelled entries whose files have `resolution: DNS`. */
   readonly resolvedAtSite?: ReadonlySet<string> | undefined;
+  /** Set if `desired` has a stage of an edit, during which proxies may still have older rules. */
+  readonly isStage?: boolean | undefined;
+  /** By key, the wanted objects of the running stages. */
+  readonly stagedGoals?: ReadonlyMap<string, Resource> | undefined;
+  /** By name, the forms with `resolution: DNS` of those of them that lose their localities in it. */
+  readonly dnsForms?: ReadonlyMap<string, Resource> | undefined;
 }
 
 export function plan(input: PlanInput): Plan {
@@ -102,6 +121,7 @@ export function plan(input: PlanInput): Plan {
   const problems = [...input.problems ?? []];
   const refused: RefusedWrite[] = [];
   const marked: Write[] = [];
+  const copies = [...input.copies ?? []];
   const hosts = new Set<string>();
   const own = (live: LiveObject | undefined) =>
     live?.owner === label && !isGone(live) ? live : undefined;
@@ -128,7 +148,10 @@ export function plan(input: PlanInput): Plan {
       const wanted = summarizeDesired(resource);
       for (const host of wanted.hosts) hosts.add(host);
       if (isRefused(write) || input.satisfied?.has(keyOf(write))) continue;
-      if (input.mayWrite !== undefined && isServedByOther(write, label)) continue;
+      if (input.mayWrite !== undefined && isServedByOther(write, label)) {
+        copies.push(live!);
+        continue;
+      }
       if (wanted.invalid !== undefined) {
         refuse(write, invalidMetadata(write, wanted.invalid));
         continue;
@@ -146,9 +169,7 @@ export function plan(input: PlanInput): Plan {
         : findHostConflict(write, input);
       if (conflict?.problem.severity === "error") {
         refuse(conflict.displaces ? { ...write, live: undefined } : write, conflict.problem);
-        if (conflict.displaces && !live!.isTerminating) {
-          displaced.push(live!, ...splitsOf(live!, conflict.rival!, objects));
-        }
+        if (conflict.displaces && !live!.isTerminating) displaced.push(live!);
         continue;
       }
       if (conflict !== undefined) problems.push(conflict.problem);
@@ -168,13 +189,16 @@ export function plan(input: PlanInput): Plan {
     else if (live.isWritten) orphans.push(live);
     else problems.push(unmanagedCopy(live));
   }
-  const { frozen } = input;
-  return { writes, refused, frozen, marked, orphans, displaced, owned, hosts, problems };
+  return { writes, refused, marked, orphans, displaced, copies, owned, hosts, problems };
 }
 
 /** Whether another source has written the same object, as sites with one file do. */
 function isServedByOther({ live, resource }: Write, label: string): boolean {
   if (live?.owner === undefined || live.owner === label || isGone(live)) return false;
+  return hasSpecOf(resource, live);
+}
+
+export function hasSpecOf(resource: Resource, live: LiveObject): boolean {
   return withEitherExport(resource, (form) => live.digest === summarizeDesired(form).digest);
 }
 

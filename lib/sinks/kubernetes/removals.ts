@@ -4,7 +4,7 @@ import type { Collections } from "../../publish/source_states.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
 import { type Problem, problem, removalDeferred, RULES } from "./findings.ts";
 import type { LiveObject } from "./objects.ts";
-import type { Review } from "./steps.ts";
+import type { Review } from "./steps_input.ts";
 import { keyOf } from "../../model/blocks.ts";
 
 export interface RemovalInput extends Omit<GuardInput, "passedEarlierGuard"> {

@@ -21,6 +21,11 @@ interface Attempts {
   readonly count: number;
   readonly at: number;
   readonly failure: Failure | undefined;
+  /**
+   * The attempts at the target before, while both fail. A stage and its goal are tried in turn, and
+   * each would otherwise count as a first attempt for ever.
+   */
+  readonly other?: Attempts | undefined;
 }
 
 const BACKOFF = { initial: 500, max: 10_000 };
@@ -77,12 +82,15 @@ export class Retries {
     if (key !== scope) this.#attempts.delete(scope);
     // Requests that were in flight together count once.
     else if (now < this.dueAt(change)) return;
-    const last = this.#attempts.get(key);
-    const isRepeat = last?.target === target && last.failure?.type === failure?.type &&
+    const latest = this.#attempts.get(key);
+    const last = withTarget(latest, target);
+    const before = latest?.target === target ? latest.other : latest;
+    const other = failure && before?.failure && { ...before, other: undefined };
+    const isRepeat = last !== undefined && last.failure?.type === failure?.type &&
       now - last.at < FORGET_AFTER;
     const count = isRepeat ? last.count + 1 : 1;
     this.#attempts.delete(key); // keeps the map in order of time
-    this.#attempts.set(key, { target, count, at: now, failure });
+    this.#attempts.set(key, { target, count, at: now, failure, other });
     for (const [oldest, { at }] of this.#attempts) {
       if (now - at < FORGET_AFTER) break;
       this.#attempts.delete(oldest);
@@ -90,10 +98,14 @@ export class Retries {
   }
 
   #of(change: Change): Attempts | undefined {
-    const own = this.#attempts.get(attemptKey(change));
     return this.#attempts.get(scopeKey(change)) ??
-      (own?.target === change.target ? own : undefined);
+      withTarget(this.#attempts.get(attemptKey(change)), change.target);
   }
+}
+
+function withTarget(latest: Attempts | undefined, target: string): Attempts | undefined {
+  if (latest?.target === target) return latest;
+  return latest?.other?.target === target ? latest.other : undefined;
 }
 
 function scopeKey({ verb, kind, name }: Change): string {

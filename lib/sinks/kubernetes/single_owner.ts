@@ -12,6 +12,7 @@ import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./removals.ts";
 import { keyOf, type ObjectName } from "../../model/blocks.ts";
 import { heldCause } from "../../publish/guard.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import type { GrantsOf } from "./confinement.ts";
 import { isRestricted, type SourceGrants } from "../../snapshot/grants/rights.ts";
@@ -20,6 +21,7 @@ import { isPulled, policyOf } from "../../ingest/source_rules.ts";
 interface State {
   readonly collections: Collections;
   readonly delivered: DesiredState;
+  readonly isWithdrawn: (object: ObjectName) => boolean;
 }
 
 /** The state that outlives an outage, so that a confirmed deletion needs no second confirmation. */
@@ -93,7 +95,8 @@ export async function runSingleOwner(
   const follow = async () => {
     while (true) {
       const delivered = await context.next(signal);
-      reconciler.set({ delivered, collections: delivered.view.collections });
+      const isWithdrawn = (object: ObjectName) => sources.hasLost(object);
+      reconciler.set({ delivered, collections: delivered.view.collections, isWithdrawn });
     }
   };
   await Promise.all([reconciler.run(signal), follow()]);
@@ -120,11 +123,23 @@ function grantsIn({ origins }: Snapshot, settings: Settings): GrantsOf | undefin
 /** Knows the source of each desired object, and of each removed one that this process has wanted. */
 class ObjectSources {
   #view: Snapshot | undefined;
+  #earlierOrigins: Snapshot["origins"];
   #ofOrphans: ReadonlyMap<string, string | undefined> = new Map();
 
   update(view: Snapshot, orphans: readonly ObjectName[]): void {
     this.#ofOrphans = new Map(orphans.map((object) => [keyOf(object), this.get(object)]));
+    if (view !== this.#view) this.#earlierOrigins = this.#view?.origins;
     this.#view = view;
+  }
+
+  /** Whether the last change has taken an object from a remote source, as a revocation does. */
+  hasLost(object: ObjectName): boolean {
+    const source = sourceOf(this.#earlierOrigins, object.kind, object.name);
+    if (source === undefined) return false;
+    const { collections, origins } = this.#view!;
+    if (collections.get(object.kind)?.get(object.name)) return this.get(object) !== source;
+    const entries = origins?.get(SERVICE_ENTRY) ?? [];
+    return !Iterator.from(entries).some(({ version }) => version === source);
   }
 
   get(object: ObjectName): string | undefined {

@@ -1,11 +1,10 @@
-/** The planner's inputs for an owner whose endpoints are merged with those of other owners. */
+/** The planner's inputs for an owner that is one of a receiver's sources. */
 import type { BlockedObject } from "../../model/blocks.ts";
 import type { Collections } from "../../publish/source_states.ts";
-import type { GrantsOf } from "./confinement.ts";
+import type { GrantsOf, OwnerHistory } from "./confinement.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import type { LiveObject } from "./objects.ts";
 import type { Membership, Plan, PlanInput } from "./plan.ts";
-import type { Departure } from "./departure.ts";
 import type { WorkloadGenerator } from "./workloads/generate.ts";
 import type { ShapeInput } from "./workloads/changes.ts";
 import type { Shaped } from "./workloads/shapes.ts";
@@ -21,9 +20,8 @@ export interface SitePlan {
   readonly results: {
     /** The entries that have been accepted without some of their endpoints. */
     readonly blocked: readonly BlockedObject[];
-    readonly departures: ReadonlyMap<LiveObject, Departure>;
-    /** Maps each rule that the site wrote before it joined to the other owner's entry. */
-    readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
+    /** The marks of the changes that the site wants for other owners' entries. */
+    readonly votes: readonly string[];
   };
   /** Whether it can change without a change of any object. */
   readonly needsRecheck: boolean;
@@ -31,6 +29,19 @@ export interface SitePlan {
   readonly dependsOn: (live: LiveObject) => boolean;
 }
 
+/** Applies the rules between sources that hold with and without merging. */
+export interface Rivals {
+  /** Returns the test for the source's copies of other sources' objects, as of its last plan. */
+  knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"];
+  /** Without merging, leaves out the entries that another source has written. */
+  prepare<Input extends PlanInput>(input: Input, merges: boolean): Input;
+  /** Leaves out those of a plan's entries that give way. Returns `input` itself if none does. */
+  withoutYielding<Input extends PlanInput>(plan: Plan, input: Input, merges: boolean): Input;
+  /** `site` is set if endpoints are merged. */
+  settle(plan: Plan, input: ShapeInput, site: SitePlan["results"] | undefined): Plan;
+}
+
+/** Merges the endpoints of an owner with those of other owners. */
 export interface SitePlanner {
   /** Returns the names of a site's entries, and of the others that have their hosts. */
   entriesToShare(desired: Collections, objects: ObjectIndex): string[];

@@ -1,10 +1,13 @@
 /** The parts of an object's `spec` that plans read. Nothing in a cluster's object is trusted. */
+import { type SubsetName, withTraffic } from "../../snapshot/resolve/needs.ts";
 import { type ApiObject, SERVICE } from "./api/resources.ts";
 import type { StringMap } from "../../wire/messages/common.ts";
 import { contentHash } from "../../wire/hash.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import { isPlaced } from "../../snapshot/grants/dns_groups.ts";
 import { opaquePortsOf } from "../../snapshot/grants/shared_ports.ts";
+import { hasPriorities } from "../../snapshot/grants/priorities.ts";
 import { isOpaque } from "../../model/opaque_protocol.ts";
 import { canSelectWorkloads, hasSharedAddress } from "../../model/shared_address.ts";
 import { isMapping } from "../../base/is_mapping.ts";
@@ -26,6 +29,10 @@ export interface SpecSummary {
   readonly hasSelector?: true;
   /** Set if a ServiceEntry has different endpoints on one address. */
   readonly sharesAddress?: true;
+  /** Set if a ServiceEntry has the resolution `DNS` or `DNS_ROUND_ROBIN`. */
+  readonly isDns?: true;
+  /** Set if an endpoint of a ServiceEntry has a locality, a network or such a label. */
+  readonly isPlaced?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
   readonly listeners?: readonly string[];
   /** The numbers of those ports, if it has none. */
@@ -41,6 +48,10 @@ export interface SpecSummary {
   /** Whether such a WorkloadEntry, or every endpoint of a ServiceEntry, has {@link UNHEALTHY_LABEL}. */
   readonly isUnhealthy?: boolean;
   readonly rule?: RuleSummary;
+  /** The hosts to whose subsets a VirtualService routes, in lower case. */
+  readonly splitHosts?: readonly string[];
+  /** The subsets to which a VirtualService sends traffic. */
+  readonly routedSubsets?: readonly SubsetName[];
 }
 
 /** The summary of a DestinationRule. */
@@ -48,8 +59,12 @@ interface RuleSummary {
   readonly host: string;
   /** The labels that it uses, as `key=value`, or as `key` for any value. */
   readonly labels: readonly string[];
+  /** The names of its subsets, if it has any. */
+  readonly subsets?: readonly string[];
   /** The `sni`, or "", of each setting that verifies a backend by its entry's `subjectAltNames`. */
   readonly serverNames?: readonly string[];
+  /** Set if it has `failoverPriority` anywhere. */
+  readonly hasPriorities?: true;
 }
 
 type Spec = NonNullable<ApiObject["spec"]>;
@@ -69,6 +84,7 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
     if (typeof selectedAs !== "string") return { ...plain, workloadLabels: labels as StringMap };
     return { ...plain, selectedAs: intern(selectedAs), isUnhealthy: UNHEALTHY_LABEL in labels };
   }
+  if (kind === "VirtualService") return { ...plain, ...summarizeRoute(spec) };
   if (kind !== "DestinationRule") return plain;
   return { ...plain, rule: summarizeRule(spec) };
 }
@@ -88,6 +104,8 @@ function summarizeEntry(spec: Spec, digest: string): SpecSummary {
     hosts: list(hosts).map((host) => intern(bareHost(String(host)))),
     hasEndpoints: workloadSelector !== undefined || endpoints.length > 0,
     ...(isUnhealthy && { isUnhealthy }),
+    ...((resolution === "DNS" || resolution === "DNS_ROUND_ROBIN") && { isDns: true }),
+    ...(endpoints.some(isPlaced) && { isPlaced: true }),
     ...(canSelectWorkloads(resolution) && hasSharedAddress(endpoints) && { sharesAddress: true }),
     ...(addresses !== undefined && { addresses: list(addresses).map(String).map(intern) }),
     ...(listeners.length > 0 && { listeners }),
@@ -115,7 +133,29 @@ function summarizeRule(spec: Spec): RuleSummary {
     .filter(({ mode }) => mode === "SIMPLE" || mode === "MUTUAL")
     .filter((tls) => !tls.insecureSkipVerify && list(tls.subjectAltNames).length === 0)
     .map(({ sni = "" }) => String(sni));
-  return { host: String(spec.host), labels, ...(serverNames.length > 0 && { serverNames }) };
+  return {
+    host: String(spec.host),
+    labels,
+    ...(subsets.length > 0 && { subsets: subsets.map(({ name }) => intern(String(name))) }),
+    ...(serverNames.length > 0 && { serverNames }),
+    ...(hasPriorities(spec) && { hasPriorities: true }),
+  };
+}
+
+function summarizeRoute(
+  { http, tls, tcp }: Spec,
+): Pick<SpecSummary, "splitHosts" | "routedSubsets"> {
+  const routes = [http, tls, tcp].flatMap(mappings).map(({ route }) => mappings(route));
+  const subsetsOf = (targets: readonly Spec[]): SubsetName[] =>
+    mappings(targets.map(({ destination }) => destination))
+      .filter(({ subset }) => subset)
+      .map(({ host, subset }) => ({
+        host: intern(String(host).toLowerCase()),
+        subset: intern(String(subset)),
+      }));
+  const hosts = subsetsOf(routes.flat()).map(({ host }) => host);
+  if (hosts.length === 0) return {};
+  return { splitHosts: [...new Set(hosts)], routedSubsets: subsetsOf(routes.flatMap(withTraffic)) };
 }
 
 export function list(value: unknown): readonly unknown[] {

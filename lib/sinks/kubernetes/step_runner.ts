@@ -2,7 +2,8 @@
 import { compact } from "../../base/compact.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { createsFurtherPort } from "./phases.ts";
-import { MAX_SLOW, type Progress, type Step } from "./steps.ts";
+import type { Progress, Step } from "./step.ts";
+import { MAX_SLOW } from "./step_queue.ts";
 import { attemptKey, Retries } from "./retries.ts";
 import type { Resource } from "../../model/resource.ts";
 import { isCreatedDuringHold, type LiveObject, VERSION_KEY } from "./objects.ts";
@@ -26,7 +27,7 @@ const MAX_LOGGED = 5;
 export class StepRunner implements Progress {
   readonly retries: Retries = new Retries();
   readonly running = new Map<string, Step>();
-  readonly tested = new WeakSet<Resource>();
+  tested = new WeakSet<Resource>();
   readonly unchangedBy = new WeakMap<Resource, string>();
   /** The object that the server made of each resource. */
   readonly storedAs = new WeakMap<Resource, StoredObject>();
@@ -95,7 +96,13 @@ export class StepRunner implements Progress {
     this.running.set(attemptKey(step), step);
     const result = await send(step, writer).finally(() => this.running.delete(attemptKey(step)));
     const failure = typeof result === "object" && "problem" in result ? result : undefined;
-    this.retries.record(step, failure, this.#clock.now());
+    // The changes that have waited for this one were tested before its failure began.
+    if (failure === undefined && this.retries.hasFailed(step)) this.tested = new WeakSet();
+    // A further test that passes is no sign of another writer, and must not delay the write.
+    const isRetest = result === "tested" && resource && this.tested.has(resource);
+    if (!isRetest || this.retries.hasFailed(step)) {
+      this.retries.record(step, failure, this.#clock.now());
+    }
     if (result === "tested" && resource) this.tested.add(resource);
     if (typeof result !== "object" || "problem" in result) return result === "deleted";
     if (step.verb === "create" && !createsFurtherPort(step)) this.#lastCreate = this.#clock.now();
@@ -125,6 +132,7 @@ function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {
 }
 
 function describe({ verb, live, resource, endpoints, departure }: Step): string {
+  if (departure?.copy) return "passed objects to a source that has identical ones";
   if (departure?.handedOver.length === 0) return "removed its endpoints from a shared host";
   if (departure !== undefined) return "left a host to the other sites that serve it";
   if (verb === "update" && isWithdrawn(live!)) return "restored withdrawn endpoints";

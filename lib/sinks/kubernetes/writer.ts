@@ -32,7 +32,7 @@ import {
   useOf,
 } from "./placement.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import { type Departure, handoverMetadata } from "./departure.ts";
+import { type Departure, handoverPatch } from "./departure.ts";
 import { EMPTIED_LABEL, labelIfEmptied, mustLoseLabel } from "./emptied_entries.ts";
 
 /** A failed request. */
@@ -58,6 +58,8 @@ interface WriteOptions {
   /** https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run */
   readonly isDryRun?: boolean;
   readonly isDuringHold?: boolean;
+  /** Deleted first. Their owners would restore them if a plan came between that and the write. */
+  readonly evicts?: readonly LiveObject[];
 }
 
 /** An apply with this version creates a missing object, and conflicts with an existing one. */
@@ -85,14 +87,20 @@ export class Writer {
   readonly #owner: string;
   readonly #signal: AbortSignal;
   readonly #precondition: (() => Promise<void>) | undefined;
+  readonly #isOutdated: (object: ObjectName) => boolean;
 
-  /** `precondition` is awaited before each request, and rejects if it must not be sent. */
+  /**
+   * `precondition` is awaited before each request, and rejects if it must not be sent. `isOutdated`
+   * tells whether other objects have changed so that a write or deletion must be planned again.
+   */
   constructor(
     cluster: Cluster,
     owner: string,
     signal: AbortSignal,
     precondition: (() => Promise<void>) | undefined,
+    isOutdated: (object: ObjectName) => boolean = () => false,
   ) {
+    this.#isOutdated = isOutdated;
     this.#cluster = cluster;
     this.#owner = owner;
     this.#signal = signal;
@@ -106,6 +114,8 @@ export class Writer {
     const manifest = manifestOf(resource, this.#owner);
     const apiVersion = this.#cluster.resources.apiVersion(kind);
     try {
+      if (!await this.#isStillDue(write)) return undefined;
+      for (const route of write.evicts ?? []) await this.delete(route);
       if (live !== undefined && isGone(live)) return await this.#awaitDeletion(live);
       const spec = endpoints ? { ...JSON.parse(live!.spec), endpoints } : manifest.spec;
       const { labels = {} } = manifest.metadata;
@@ -151,6 +161,7 @@ export class Writer {
   ): Promise<DeleteResult> {
     const { resources, objects } = this.#cluster;
     try {
+      if (!await this.#isStillDue(live)) return undefined;
       await resources.client.call({
         method: "DELETE",
         path: this.#pathOf(live),
@@ -185,7 +196,7 @@ export class Writer {
   async depart(departure: Departure, isDryRun = false): Promise<DeleteResult> {
     if (isDryRun) return "tested";
     for (const live of departure.handedOver) {
-      const result = await this.update(live, { metadata: handoverMetadata(live, departure) });
+      const result = await this.update(live, handoverPatch(live, departure));
       if (result !== "updated") return result;
     }
     for (const live of departure.workloads) {
@@ -204,6 +215,12 @@ export class Writer {
   /** Gives tunnelled endpoints another replica, or removes them. Also updates `addedNames`. */
   move(live: LiveObject, entrance: Entrance | undefined): Promise<UpdateResult> {
     return this.#resultOf(live, this.#replaceSpec(live, this.#place(plannedOf(live), entrance)));
+  }
+
+  /** The precondition may take a request of its own, during which the cluster can change. */
+  async #isStillDue(object: ObjectName): Promise<boolean> {
+    await this.#precondition?.();
+    return !this.#isOutdated(object);
   }
 
   #place(planned: PlannedObject, entrance: Entrance | undefined): Placed {

@@ -392,6 +392,8 @@ export class SinkLink implements AsyncDisposable {
     const onMessage = (): void => {
       isAwaitingAnswer = false;
       onUp();
+      // A report may name a stage, whose targets must be saved before the edge can stop.
+      this.#tunnelling?.changed();
       // The `peers` rule may depend on the sink's node.
       if (reports === undefined || session.peer === undefined) return;
       if (!hasFeature(stream.responseHeaders, "reports")) return;

@@ -10,6 +10,7 @@ import { SinkTunnels, type TunnelLink } from "../../tunnel/edge/sink_tunnels.ts"
 import { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
 import { ViewMarker } from "../../tunnel/edge/view_marker.ts";
 import { TunnelClient, type TunnelClientOptions } from "../../tunnel/transport/client.ts";
+import { contentHash } from "../../wire/hash.ts";
 
 /** Times are in milliseconds. */
 const FOLLOW_INTERVAL = 1000;
@@ -38,7 +39,7 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
   #findings = "[]";
 
   constructor(target: SinkTarget, context: SinkContext) {
-    const { log, clock, instance, streams: { sessions, limiter } } = context;
+    const { log, clock, instance, streams: { sessions, limiter, retainedTargets } } = context;
     const { heartbeat: _heartbeat, wave: _wave, collections: _collections, ...connection } = target;
     this.#target = target;
     this.#context = context;
@@ -51,7 +52,16 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     this.#shared = byKey.get(this.#key) ??
       {
         sink: target.name,
-        tunnels: new SinkTunnels({ sink: target.name, target, process, log, clock, limiter, open }),
+        tunnels: new SinkTunnels({
+          sink: target.name,
+          target,
+          process,
+          log,
+          clock,
+          limiter,
+          open,
+          retained: retainedTargets?.of(contentHash([this.#key])),
+        }),
         users: 0,
       };
     this.#shared.users++;

@@ -1,5 +1,5 @@
 /** Decides which objects of a source a destination takes, in the same way on every route. */
-import { type ClaimsChange, EndpointChanges, type EndpointLimits } from "./endpoint_changes.ts";
+import { type Candidate, EndpointChanges } from "./endpoint_changes.ts";
 import type { Claims } from "./claims.ts";
 import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
 import { type BlockCause, type BlockedObject, keyOf } from "../../model/blocks.ts";
@@ -7,34 +7,24 @@ import { Multimap } from "../../base/indexes/multimap.ts";
 import { WithdrawnHosts } from "./withdrawn_hosts.ts";
 import { refusalFor } from "./remedies.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
-import type { Quota } from "../../model/grants.ts";
-import { referencesOf } from "../references.ts";
+import { EndpointRights } from "./endpoint_rights.ts";
+import { KeptEntries } from "./kept_entries.ts";
+import { QuotaUse } from "./quota.ts";
+import { findWidening } from "./widening.ts";
+import { namesAndHostsOf } from "../references.ts";
 import { Disagreements } from "./disagreements.ts";
 
-export const CONFINED_QUOTA = { objects: 2000, endpoints: 20_000 } as const;
+export type { Candidate };
 
-/** Bounds what the quota does not count, such as hosts and refused objects. */
-export function maxBytesOf({ confined, quota }: SourceGrants): number {
-  if (!confined) return Infinity;
-  const objects = Math.max(quota?.objects ?? 0, CONFINED_QUOTA.objects);
-  const endpoints = Math.max(quota?.endpoints ?? 0, CONFINED_QUOTA.endpoints);
-  return 5000 * objects + 300 * endpoints;
-}
-
-export interface Candidate extends ClaimsChange {
-  /** Whether something else keeps `wanted` from being served, for now. */
-  readonly isBlocked?: boolean;
-}
-
-export interface Admission extends EndpointLimits {
+export interface Admission {
   /** By key. */
   readonly refused: ReadonlyMap<string, BlockCause>;
   /** The served objects of a confined source that now affect another owner. They must go. */
   readonly evicted: readonly BlockedObject[];
   /** The served objects that would be refused if they were new. */
   readonly tolerated: readonly BlockedObject[];
-  /** The keys of the entries whose endpoints must not reach an older version of them either. */
-  readonly refusedEndpoints: ReadonlySet<string>;
+  /** Judges the endpoints that a served entry would get from a change that waits. */
+  readonly limitsOf: KeptEntries["limitsOf"];
 }
 
 /** `candidates` has every object of the source. */
@@ -49,18 +39,6 @@ export function admit(
   return judgeAll(candidates, grants, existing, new Disagreements(candidates, grants, false));
 }
 
-/** Returns the `frozen` of {@link admit}, without its other checks. */
-export function findFrozen(
-  candidates: readonly Candidate[],
-  grants: SourceGrants,
-  existing: ExistingHosts,
-): ReadonlySet<string> {
-  const withdrawn = new WithdrawnHosts(new Rights(grants, existing), candidates);
-  const endpoints = new EndpointChanges(grants, existing, withdrawn);
-  for (const candidate of candidates) endpoints.judge(candidate);
-  return endpoints.frozen;
-}
-
 function judgeAll(
   candidates: readonly Candidate[],
   grants: SourceGrants,
@@ -68,7 +46,8 @@ function judgeAll(
   disagreements: Disagreements,
 ): Admission {
   const rights = new Rights(grants, existing);
-  const endpoints = new EndpointChanges(grants, existing, new WithdrawnHosts(rights, candidates));
+  const endpointRights = new EndpointRights(grants, existing);
+  const endpoints = new EndpointChanges(endpointRights, new WithdrawnHosts(rights, candidates));
   const quota = new QuotaUse(candidates, grants);
   const declared = new Multimap<Claims>();
   const delegates = new Set<string>();
@@ -85,7 +64,15 @@ function judgeAll(
       ? [...rights.violations(claims, declared, delegates), ...disagreements.violations(claims)]
       : [];
   const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
-  const refusedEndpoints = new Set<string>();
+  let servedEntries: Multimap<Claims> | undefined;
+  // An entry's change may wait for that of its rule, so the rule stays as long as the served entry.
+  const evictionOf = ({ served, wanted, hasSameSpec }: Candidate, all: readonly Violation[]) => {
+    const eviction = all.find(mustGo);
+    if (eviction === undefined || served === wanted || hasSameSpec) return eviction;
+    if (served!.kind === SERVICE_ENTRY) return eviction;
+    servedEntries ??= servedEntriesOf(candidates, declared, evicted);
+    return rights.violations(served!, servedEntries, delegates).find(mustGo);
+  };
   // The old half of a blocked rename stays, and so may its rules.
   const renames = new Set(
     candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
@@ -93,12 +80,12 @@ function judgeAll(
   );
   for (const candidate of inOrderOfReference(candidates)) {
     const { served, wanted, isBlocked } = candidate;
-    const { gained, kept } = endpoints.judge(candidate);
     if (wanted === undefined) {
       const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
       for (const host of isKept ? served.hosts : []) declared.add(host, served!);
       continue;
     }
+    const { gained, kept } = endpoints.judge(candidate);
     const now = check(wanted);
     now.push(...gained, ...kept);
     let before = served === wanted ? now : undefined;
@@ -106,14 +93,10 @@ function judgeAll(
     const refusal = now.find(mustGo) ?? findWidening(served, wanted, checkServed, now) ??
       quota.take(served, wanted);
     const isKept = refusal !== undefined || isBlocked;
-    const eviction = isKept ? checkServed().find(mustGo) : undefined;
+    const eviction = isKept ? evictionOf(candidate, checkServed()) : undefined;
     if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants));
     else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
-    const isExcess = quota.hasExcessEndpoints && wanted.endpoints > (served?.endpoints ?? 0);
-    if (isKept && (isExcess || now.some(({ isOfEndpoints }) => isOfEndpoints))) {
-      refusedEndpoints.add(keyOf(wanted));
-    }
     const counted = isKept ? served : wanted;
     if (counted === undefined || eviction !== undefined) continue;
     disagreements.count(counted);
@@ -121,8 +104,33 @@ function judgeAll(
     if (counted.kind !== SERVICE_ENTRY) continue;
     for (const host of counted.hosts) declared.add(host, counted);
   }
-  const { refusedAddresses, frozen } = endpoints;
-  return { refused, evicted, tolerated, refusedEndpoints, refusedAddresses, frozen };
+  const { limitsOf } = new KeptEntries({
+    changes: candidates,
+    waiting: (one) => one.isBlocked === true || refused.has(keyOf(one.wanted!)),
+    grants,
+    domain: existing.domain,
+    endpointRights,
+    endpoints,
+    quota,
+    violationsOf: (claims) => [...rights.violations(claims, declared, delegates)],
+  });
+  return { refused, evicted, tolerated, limitsOf };
+}
+
+/** Adds to `declared` the served versions of all entries that are not evicted. */
+function servedEntriesOf(
+  candidates: readonly Candidate[],
+  declared: Multimap<Claims>,
+  evicted: readonly BlockedObject[],
+): Multimap<Claims> {
+  const gone = new Set(evicted.map(keyOf));
+  const byHost = new Multimap<Claims>();
+  for (const host of declared.keys()) for (const one of declared.get(host)) byHost.add(host, one);
+  for (const { served } of candidates) {
+    if (served?.kind !== SERVICE_ENTRY || gone.has(keyOf(served))) continue;
+    for (const host of served.hosts) byHost.add(host, served);
+  }
+  return byHost;
 }
 
 /** Entries decide which hosts the source may route, and delegates what its routes may include. */
@@ -144,86 +152,6 @@ function isDelegate({ kind, hosts }: Claims): boolean {
 }
 
 /** Only the rename of an entry keeps hosts declared. */
-function identitiesOf({ kind, name, hosts }: Claims): readonly string[] {
-  return kind === SERVICE_ENTRY ? referencesOf({ kind, name }, { hosts }, {}).identities : [];
-}
-
-/** A served object keeps its violations, unless it adds one or reaches further. */
-function findWidening(
-  served: Claims | undefined,
-  wanted: Claims,
-  checkServed: () => readonly Violation[],
-  now: readonly Violation[],
-): Violation | undefined {
-  if (served === undefined) return now.find(({ isHostLost }) => isHostLost) ?? now[0];
-  if (now.length === 0) return undefined;
-  const known = new Set(checkServed().map(identityOf));
-  const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
-    new Set([
-      ...hosts,
-      ...ports,
-      ...gateways,
-      ...addresses.map(({ bits }) => bits),
-      ...served.exportTo.includes("*") ? [] : exportTo.map((to) => `to ${to}`),
-    ]);
-  const isWithin = reachOf(wanted).isSubsetOf(reachOf(served)) &&
-    (wanted.hasSelector || !served.hasSelector);
-  return now.find((one) => !known.has(identityOf(one))) ?? (isWithin ? undefined : now[0]);
-}
-
-function identityOf({ reason, value = "" }: Violation): string {
-  return `${reason} ${value}`;
-}
-
-const MEASURES = ["objects", "endpoints"] as const;
-type Measure = typeof MEASURES[number];
-
-/** Only growth is refused, so a lower quota removes nothing. */
-class QuotaUse {
-  readonly #limits: Quota;
-  readonly #used = { objects: 0, endpoints: 0 };
-  readonly #wanted = { objects: 0, endpoints: 0 };
-
-  constructor(candidates: readonly Candidate[], { confined, quota }: SourceGrants) {
-    const defaults: Quota = confined ? CONFINED_QUOTA : {};
-    this.#limits = {
-      objects: quota?.objects ?? defaults.objects,
-      endpoints: quota?.endpoints ?? defaults.endpoints,
-    };
-    for (const measure of MEASURES) {
-      let leaving = 0;
-      for (const { served, wanted } of candidates) {
-        const staying = Math.min(sizeOf(served, measure), sizeOf(wanted, measure));
-        this.#used[measure] += staying;
-        this.#wanted[measure] += sizeOf(wanted, measure);
-        leaving += sizeOf(served, measure) - staying;
-      }
-      // A removal may be held, so removals make room only up to the quota.
-      this.#used[measure] += Math.max(0, leaving - (this.#limits[measure] ?? Infinity));
-    }
-  }
-
-  get hasExcessEndpoints(): boolean {
-    return this.#wanted.endpoints > (this.#limits.endpoints ?? Infinity);
-  }
-
-  take(served: Claims | undefined, wanted: Claims): Violation | undefined {
-    if (served === wanted) return undefined;
-    const growth = (measure: Measure) =>
-      Math.max(0, sizeOf(wanted, measure) - sizeOf(served, measure));
-    for (const measure of MEASURES) {
-      const limit = this.#limits[measure] ?? Infinity;
-      const total = this.#used[measure] + growth(measure);
-      if (growth(measure) === 0 || total <= limit) continue;
-      const reason = `it exceeds the source's quota of ${limit} ${measure}`;
-      return { reason, grant: [measure, String(Math.max(total, this.#wanted[measure]))] };
-    }
-    for (const measure of MEASURES) this.#used[measure] += growth(measure);
-    return undefined;
-  }
-}
-
-function sizeOf(claims: Claims | undefined, measure: Measure): number {
-  if (claims === undefined) return 0;
-  return measure === "objects" ? 1 : claims.endpoints;
+function identitiesOf(claims: Claims): readonly string[] {
+  return claims.kind === SERVICE_ENTRY ? namesAndHostsOf(claims) : [];
 }

@@ -72,7 +72,7 @@ export interface Claims extends ObjectName {
 }
 
 /** The labels of an endpoint that steer more than its own locality, name and TLS mode. */
-export const STEERING_LABEL = /^(?:(?:ambient|gateway|networking)\.)?istio\.io\//;
+const STEERING_LABEL = /^(?:(?:ambient|gateway|networking)\.)?istio\.io\//;
 
 const EVERYWHERE: readonly string[] = ["*"];
 

@@ -10,7 +10,6 @@ const PROBLEMS: Readonly<Record<HostSetting["topic"], string>> = {
   spelling: "spell it in different case",
   serverNames: "have it in different lists of sniHosts",
   dns: "combine resolution by DNS with another",
-  priorities: "combine failoverPriority with DNS endpoints that have a locality or network",
   roundRobin: "combine DNS_ROUND_ROBIN with another resolution, or with `distribute`",
 };
 
@@ -68,7 +67,6 @@ export class Disagreements {
           PROBLEMS[topic]
         }`,
         value,
-        isOfEndpoints: topic === "priorities" && value !== "",
         grant: ["fields", field],
       }));
   }

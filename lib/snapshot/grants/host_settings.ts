@@ -6,7 +6,6 @@ import { contentHash } from "../../wire/hash.ts";
 
 interface Balancing {
   readonly distribute?: readonly object[];
-  readonly failoverPriority?: readonly string[];
 }
 
 interface Policy {
@@ -17,16 +16,10 @@ interface Policy {
   readonly portLevelSettings?: readonly Policy[];
 }
 
-interface Endpoint {
-  readonly address?: string;
-  readonly locality?: string;
-  readonly network?: string;
-  readonly labels?: object;
-}
-
 /** These fields are alike in a decoded message and in Istio's JSON. */
 export interface SettingSpec {
-  readonly endpoints?: readonly Endpoint[];
+  readonly endpoints?: readonly object[];
+  readonly ports?: readonly { readonly name?: string; readonly number: number }[];
   readonly resolution?: string | number;
   readonly tls?: readonly {
     readonly match?: readonly { readonly sniHosts?: readonly string[] }[];
@@ -36,8 +29,8 @@ export interface SettingSpec {
 }
 
 export interface HostSetting {
-  readonly topic: "spelling" | "serverNames" | "roundRobin" | "dns" | "priorities";
-  /** A host or a subset of one, in lower case. */
+  readonly topic: "spelling" | "serverNames" | "roundRobin" | "dns";
+  /** A host, or a subset or port of one, in lower case. */
   readonly host: string;
   /** Empty for the usual choice. */
   readonly value: string;
@@ -72,21 +65,24 @@ function spelling(host: string, field: string): HostSetting {
 
 /** All entries of a host add endpoints to one cluster. A round-robin one must have exactly one. */
 function ofEntry(
-  { resolution, endpoints = [] }: SettingSpec,
+  { resolution, endpoints = [], ports = [] }: SettingSpec,
   hosts: readonly string[],
 ): HostSetting[] {
   const isDns = resolution === "DNS" || resolution === "DNS_ROUND_ROBIN";
-  const isScattered = isDns && endpoints.some(mayLeaveGroup);
   const value = resolution === "DNS_ROUND_ROBIN" ? resolution : "";
+  const dns = isDns ? "DNS" : "";
+  // Other sites can fill an empty entry, and istiod joins endpoints by a port's name or number.
+  const mayBeJoined = isDns || (resolution === "STATIC" && endpoints.length === 0);
+  const portKeys = mayBeJoined ? ports.flatMap(({ name, number }) => [name, number]) : [];
   const settings: HostSetting[] = [];
   for (const host of hosts) {
     settings.push(spelling(host, "ServiceEntry.hosts"));
     settings.push(setting("roundRobin", host, value, "ServiceEntry.resolution"));
     if (isDns || endpoints.length > 0) {
-      settings.push(setting("dns", host, isDns ? "DNS" : "", "ServiceEntry.resolution"));
+      settings.push(setting("dns", host, dns, "ServiceEntry.resolution"));
     }
-    if (isScattered) {
-      settings.push(setting("priorities", host, "scattered", "ServiceEntry.endpoints.locality"));
+    for (const port of portKeys) {
+      settings.push(setting("dns", `the port ${port} of ${host}`, dns, "ServiceEntry.resolution"));
     }
   }
   return settings;
@@ -116,16 +112,10 @@ function ofBalancing(
   { trafficPolicy, subsets = [] }: SettingSpec,
   [host = ""]: readonly string[],
 ): HostSetting[] {
-  const field = "DestinationRule.trafficPolicy.loadBalancer.localityLbSetting";
+  const field = "DestinationRule.trafficPolicy.loadBalancer.localityLbSetting.distribute";
   const all = [trafficPolicy, ...subsets.map((one) => one.trafficPolicy)].flatMap(balancingOf);
-  const settings: HostSetting[] = [];
-  if (all.some(({ distribute }) => distribute?.length)) {
-    settings.push(setting("roundRobin", host, "", `${field}.distribute`));
-  }
-  if (all.some(({ failoverPriority }) => failoverPriority?.length)) {
-    settings.push(setting("priorities", host, "", `${field}.failoverPriority`));
-  }
-  return settings;
+  const distributes = all.some(({ distribute }) => distribute?.length);
+  return distributes ? [setting("roundRobin", host, "", field)] : [];
 }
 
 function balancingOf(policy: Policy | undefined): Balancing[] {
@@ -136,10 +126,4 @@ function balancingOf(policy: Policy | undefined): Balancing[] {
     zoneAwareLbSetting,
     ...policy.portLevelSettings?.flatMap(balancingOf) ?? [],
   ];
-}
-
-/** With `failoverPriority`, istiod 1.31 crashes unless a DNS cluster keeps all endpoints in one group. */
-function mayLeaveGroup({ address, locality, network, labels = {} }: Endpoint): boolean {
-  if (!address || locality || network) return true;
-  return Object.keys(labels).some((key) => /^istio-locality$|^topology\.istio\.io\//.test(key));
 }

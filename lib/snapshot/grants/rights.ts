@@ -1,7 +1,7 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
 import type { MeshNetwork } from "./mesh_network.ts";
 import { matchesAny } from "../../base/pattern.ts";
-import { type Claims, STEERING_LABEL } from "./claims.ts";
+import type { Claims } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
 import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
 import type { SourceRule } from "../../model/identity_pattern.ts";
@@ -39,8 +39,6 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly reason: string;
   /** Tells apart violations with one reason. It is not shown. */
   readonly value?: string;
-  /** Set if it would come along when an older version of the entry gets the newest endpoints. */
-  readonly isOfEndpoints?: boolean;
   /** The key and the item that would allow it. */
   readonly grant: readonly [key: GrantKey, item: string];
   /** Set if it can arise without a change of the object or the grants. */
@@ -129,11 +127,7 @@ export class Rights {
     for (const key of confined || metadata ? claims.metadataKeys : []) {
       if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
       if (matchesAny(metadata ?? [], key)) continue;
-      yield {
-        reason: `it sets the label or annotation ${key}`,
-        grant: ["metadata", key],
-        isOfEndpoints: STEERING_LABEL.test(key),
-      };
+      yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
     }
     if (confined) yield* this.#checkConfined(claims, declared);
     if (confined) yield* this.#checkSharedPorts(claims);
@@ -279,8 +273,7 @@ export class Rights {
       if (matchesAny(this.#grants.fields ?? [], field)) continue;
       if (reference?.to === "host" && mayRoute(reference.name)) continue;
       if (reference?.to === "delegate" && delegates.has(reference.name)) continue;
-      const isOfEndpoints = field.startsWith(`${SERVICE_ENTRY}.endpoints`);
-      yield { reason, value: identity, grant: ["fields", field], isOfEndpoints };
+      yield { reason, value: identity, grant: ["fields", field] };
     }
   }
 

@@ -6,6 +6,7 @@ import type { Clock } from "../../base/clock.ts";
 import { digestOf } from "./digest.ts";
 import { LOCAL_ADDRESS_RULE } from "./mark.ts";
 import { PermittedTargets, REMOVAL_GRACE } from "./permitted_targets.ts";
+import type { TargetRecord } from "../retained_targets.ts";
 import type { MarkedView } from "./view_marker.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { monotonicTimeOf, timestampOf } from "../../base/monotonic_time.ts";
@@ -53,6 +54,7 @@ export interface SinkTunnelsOptions {
   readonly log: Logger;
   readonly clock: Clock;
   readonly limiter?: TunnelClientOptions["limiter"];
+  readonly retained?: TargetRecord | undefined;
   readonly open: (options: TunnelClientOptions) => Client;
 }
 
@@ -111,6 +113,8 @@ export class SinkTunnels implements AsyncDisposable {
     }
     this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
+    if (this.#tunnels.size === 0) return;
+    this.#options.retained?.set([...this.#tunnels].flatMap(({ permitted }) => permitted.retained));
   }
 
   /**
@@ -276,8 +280,8 @@ export class SinkTunnels implements AsyncDisposable {
   }
 
   #open(link: Tunnel["link"], view: MarkedView): Tunnel {
-    const { target, limiter, process } = this.#options;
-    const opening = { link, view, permitted: new PermittedTargets() };
+    const { target, limiter, process, retained } = this.#options;
+    const opening = { link, view, permitted: new PermittedTargets(retained?.get()) };
     const client = this.#options.open({
       target,
       limiter,

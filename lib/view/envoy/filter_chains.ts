@@ -31,6 +31,7 @@ import {
   tcpProxy,
 } from "./extensions.ts";
 import type { HttpPart, ListenerPart, TcpPart, TlsPart } from "./listener_part.ts";
+import { byPlace } from "./places.ts";
 import { cidrRange, contains, distinct, isSingleAddress, type Prefix } from "./prefixes.ts";
 import { routesName } from "./route.ts";
 
@@ -118,24 +119,39 @@ interface AddressAssignment {
   readonly findings: readonly ViewFinding[];
 }
 
-function grantAddresses(port: number, parts: readonly Owned<TcpPart>[]): AddressAssignment {
+const SEPARATE = "give one of the two services a different port or its own addresses";
+
+/** The remedy for a service with an allocated address, which gets only the connections to it. */
+const REDIRECT = "give one of the two services a different port, " +
+  "or redirect the connections for this service's virtual IP to Envoy";
+
+function grantAddresses(port: number, byKey: readonly Owned<TcpPart>[]): AddressAssignment {
+  const parts = byKey.toSorted((a, b) => byPlace(a.data, b.data));
   const owners = new Map<string, string>();
   const findings: ViewFinding[] = [];
-  const reportConflict = ({ key, data }: Owned<TcpPart>, what: string, owner: string) => {
+  const reportConflict = (
+    { key, data }: Owned<TcpPart>,
+    what: string,
+    owner: string,
+    remedy = SEPARATE,
+  ) => {
     const connections = data.httpRoutes === undefined ? "TCP" : "non-HTTP";
     findings.push({
       key,
       rule: "view/port-taken",
-      message:
-        `${connections} connections to ${what} go to ${owner}; give one of the two services ` +
-        "a different port or its own addresses",
+      message: `${connections} connections to ${what} go to ${owner}; ${remedy}`,
     });
   };
   const [catchAll, ...others] = parts.filter(({ data }) => data.anyAddress);
   for (const part of others) {
-    reportConflict(part, `port ${port} without an address`, catchAll!.key);
+    const [own] = part.data.prefixes;
+    if (own === undefined) reportConflict(part, `port ${port} without an address`, catchAll!.key);
+    else reportConflict(part, `port ${port} at Envoy's own address`, catchAll!.key, REDIRECT);
   }
-  const byAddress = parts.filter((part) => part !== catchAll).map((part) => {
+  // The catch-all keeps the chain for its own addresses: when a service inherits the port, Envoy
+  // would close the connections of a chain that is removed.
+  const addressed = parts.filter((part) => part !== catchAll || part.data.httpRoutes === undefined);
+  const byAddress = addressed.map((part) => {
     const prefixes = part.data.prefixes.filter(({ text }) => {
       const owner = owners.get(text);
       if (owner === undefined) owners.set(text, part.key);

@@ -68,14 +68,15 @@ function sharedPortFindings(
   }));
 }
 
-/** Returns the listener filters that the filter chain matches depend on. */
+/** Returns the listener filters that the filter chain matches may depend on. */
 function listenerFilters(
   parts: readonly ListenerPart[],
   chains: Chains["chains"],
 ): Partially<Listener> {
   const matches = chains.map(({ filterChainMatch }) => filterChainMatch!);
-  const byAddress = matches.some(({ prefixRanges }) => prefixRanges !== undefined);
-  const originalDst = byAddress || parts.some((part) => part.originalDst);
+  // A change of these filters closes all connections of the listener. A TCP or TLS port therefore
+  // has this one before any service with an address needs it.
+  const originalDst = parts.some((part) => part.kind !== "http" || part.originalDst);
   const inspectors: NamedExtension[] = [];
   if (matches.some(({ serverNames }) => serverNames !== undefined)) inspectors.push(TLS_INSPECTOR);
   if (matches.some(({ applicationProtocols }) => applicationProtocols !== undefined)) {

@@ -17,12 +17,13 @@ import { tcpProxyTimeouts } from "./connection_pool.ts";
 import { hashesSource } from "./hash_policies.ts";
 import { anyRouteUses } from "../rules/route_features.ts";
 import { usesOriginalDst } from "./cluster.ts";
+import type { Placed } from "./places.ts";
 import { type Prefix, prefixesOf } from "./prefixes.ts";
 import { virtualHostName } from "./route.ts";
 
 export type ListenerPart = HttpPart | TlsPart | TcpPart;
 
-interface AnyPart {
+interface AnyPart extends Placed {
   readonly port: number;
   /** The service's addresses. */
   readonly prefixes: readonly Prefix[];

@@ -15,13 +15,14 @@ import { portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
 import type { RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
+import { byPlace, type Placed } from "./places.ts";
 import { DEFAULT_RETRIES } from "./retries.ts";
 import { largestBodySize, MAX_BODY_BYTES, routeOf } from "./route_actions.ts";
 import { fromSlab } from "../../wire/slabs.ts";
 import { bytesResource } from "../../wire/bytes_resource.ts";
 
 /** A service's part of the route configuration of a port. */
-export interface RoutePart {
+export interface RoutePart extends Placed {
   readonly kind: "routes";
   /** Without ports, which Envoy ignores in `Host`. */
   readonly domains: readonly Domain[];
@@ -191,8 +192,8 @@ export class RouteAssembler {
  * they go to the same service as its other connections.
  */
 function fallbackOf(parts: readonly RoutePart[]): RoutePart | undefined {
-  const first = parts.find(({ catchAll }) => catchAll);
-  const undeclared = parts.every((part) => part.detected || part === TCP_CATCH_ALL);
+  const [first] = parts.filter(({ catchAll }) => catchAll).sort(byPlace);
+  const undeclared = parts.every(({ detected, catchAll }) => detected || catchAll);
   return undeclared && first?.detected ? first : undefined;
 }
 

@@ -210,7 +210,8 @@ class EnvoyService {
   }
 
   #add(type: Part<EnvoyPart>["type"], name: string, data: EnvoyPart): void {
-    this.#parts.push({ type, name, data });
+    const { place } = this.#served;
+    this.#parts.push({ type, name, data: place === undefined ? data : { ...data, place } });
   }
 
   /** Reports a rule feature that Envoy does not accept. */

@@ -33,7 +33,7 @@ export const MAX_SNI_BYTES = 255;
 /** In RE2 instructions, as set by Istio's bootstrap. */
 export const MAX_ENVOY_PROGRAM_SIZE = 32768;
 
-const MAX_WEIGHT_SUM = 2 ** 32 - 1;
+export const MAX_WEIGHT_SUM = 2 ** 32 - 1;
 
 /** Envoy counts nanoseconds in an int64, which lasts 292 years. */
 const MAX_SECONDS = 9_223_372_035;

@@ -70,7 +70,7 @@ kinds: [ServiceEntry, VirtualService, DestinationRule]
 # Allows reading Services, so that the receiver can warn when a host collides with one.
 readServices: true
 
-# Further Pinnace settings, such as `log`, `limits`, `push.guard` or `admin.allow`.
+# Further Pinnace settings, such as `log`, `limits`, `push.stagePause` or `admin.allow`.
 config: {}
 
 # The container's ports.

@@ -8,6 +8,7 @@ import { pinnace } from "../command.ts";
 /** Labels, annotations and collections that have the form of a rule id. */
 const NOT_RULES = [
   "authenticated",
+  "awaits-one-group",
   "confirm",
   "enrolment",
   "handover",
@@ -15,6 +16,7 @@ const NOT_RULES = [
   "instance",
   "namespaces",
   "none",
+  "offers",
   "owner",
   "record",
   "sender",

@@ -47,7 +47,11 @@ Deno.test("defaults.addresses: directly served clients reach a service as before
     return (await pinnace("render", "--config", dir.path, "--as", kind)).stdout;
   };
   for (const defaults of [AUTO, "defaults: { addresses: 198.18.0.0/15 }\n"]) {
-    assertEquals(await render(defaults, "envoy"), await render("", "envoy"));
+    // Its own chain keeps its connections open when another service joins the port.
+    const ownChain = /^ {2}- filterChainMatch:\n +prefixRanges:\n(?: {4}.*\n)+/m;
+    const envoy = await render(defaults, "envoy");
+    assertMatch(envoy, ownChain);
+    assertEquals(envoy.replace(ownChain, ""), await render("", "envoy"));
     assertMatch(await render(defaults, "grpc"), /name: "?a.default.svc.cluster.local:5432/);
   }
 });

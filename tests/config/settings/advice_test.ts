@@ -78,6 +78,7 @@ const DESCRIBED: readonly (readonly [yaml: string, message: string])[] = [
   ["admin: «[127.0.0.1:1]|127.0.0.1:1»", "write the value without a list"],
   ["admin: «true|127.0.0.1:15014»", "use host:port"],
   ["receive: { address: 127.0.0.1:1«, keep: forever|» }", "to use the default, remove the key"],
+  ["push: { stagePause: «false|0» }", "to turn it off, write 0"],
   ['listen: «"*:15010"|{ address: ":15010", insecure: true }»', "insecure: true }"],
   [service('endpoints: «"{{ .Values.ip }}"|10.0.0.1»'), "it is an unrendered template"],
   ["log: «debug|{ level: debug }»", "as in `log: { level: … }`"],

@@ -1,4 +1,5 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { stagePauseOf } from "../../../lib/model/settings.ts";
 import { normalise, wrong } from "../testdata/settings_input.ts";
 
 Deno.test("rollout settings: fills in defaults and accepts verify as an item or a list", () => {
@@ -20,4 +21,10 @@ Deno.test("rollout settings: rejects invalid URLs and URL secrets without echoin
     assertEquals([found.length, found[0]!.includes("hush")], [1, false], rest);
   }
   assertEquals(wrong("alerts: { webhook: 'https://a/hooks/pinnace?site=fra' }"), []);
+});
+
+Deno.test("rollout settings: the pause between stages has a default, and 0 is kept", () => {
+  assertEquals(stagePauseOf(normalise("push: {}").push), 2000);
+  assertEquals(stagePauseOf(normalise("push: { stagePause: 0 }").push), 0);
+  assertEquals(stagePauseOf(normalise("push: { stagePause: 5s }").push), 5000);
 });

@@ -57,7 +57,7 @@ export class Mesh {
         services: [LEDGER],
         include: ["gateway.yaml"],
         receive: RECEIVE,
-        push: { quiet: "10ms", guard: 1 },
+        push: { quiet: "10ms", guard: 1, stagePause: 0 },
         log: { level: "error" },
       }),
     );

@@ -1,17 +1,22 @@
-/** Scenarios for `kubernetes.liveness: replica`, beside the default and beside release 0.2.0. */
+/** Scenarios for `kubernetes.liveness: replica`, beside the default and beside an earlier release. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { Fleet } from "../../../lib/model/fleet.ts";
 import { pinnace } from "../../cli/command.ts";
 import { processLaunch } from "../../program.ts";
 import { type KubeObject, LEASES, pathOf } from "../lib/kube_resources.ts";
-import { releaseLaunch } from "../lib/releases.ts";
+import { orLastRelease, releaseLaunch } from "../lib/releases.ts";
 import { Balancer } from "./balancer.ts";
 import type { Config, Instance } from "./instance.ts";
 import { holderOf, leaseOf, startEdge, startOnlyEdge, startReplica } from "./replicas.ts";
 import { A, B, C, entryRule, LEASE_RULE, many, type Scenario, type Scenarios } from "./scenario.ts";
 
 const PER_REPLICA = { liveness: "replica" };
-const OLD = releaseLaunch("0.2.0");
+const RELEASE = orLastRelease("0.2.0");
+const OLD = releaseLaunch(RELEASE);
+
+/** 0.2.0 neither sends nor records reports, and records no standby member. */
+const HAS_REPORTS = RELEASE !== "0.2.0";
+const OLD_REPORT = HAS_REPORTS ? "1" : "no report";
 
 async function perReplica(s: Scenario, server?: string): Promise<Config> {
   return { sinks: [await s.sink(server ? { cluster: { server } } : {}, PER_REPLICA)] };
@@ -48,7 +53,9 @@ function renewalOf({ spec }: KubeObject): number {
 }
 
 export const LIVENESS: Scenarios = {
-  async "liveness: an idle site costs no requests, and 0.2.0 sees that it is connected"(s) {
+  async "liveness: an idle site costs no requests, and an earlier release sees that it is connected"(
+    s,
+  ) {
     const receive = { from: [{ source: `${s.name}-*`, site: s.name }] };
     const { proxy } = await s.proxiedSink();
     const one = await startReplica(s, "one", { receive, ...await perReplica(s, proxy.url) });
@@ -58,7 +65,7 @@ export const LIVENESS: Scenarios = {
     const standby = await startEdge(s, "b", one, s.services({ pos: B }));
     await standby.synced();
     await (await startEdge(s, "c", old, s.services({ pos: C }))).synced();
-    await expectSites([one], ["one, 1", "one, 1"]);
+    await expectSites([one], ["one, 1", "one, 1", ...HAS_REPORTS ? ["old, 1"] : []]);
 
     // The period is longer than a Lease of the default setting lasts.
     const requests: string[] = [];
@@ -80,7 +87,9 @@ export const LIVENESS: Scenarios = {
     await s.holds({ pos: C });
   },
 
-  async "liveness: a killed replica's Leases are cleaned up, so that 0.2.0 can take over"(s) {
+  async "liveness: a killed replica's Leases are cleaned up, so that an earlier release can take over"(
+    s,
+  ) {
     const [one, two, old] = await Promise.all([
       startReplica(s, "one", await perReplica(s), processLaunch()),
       startReplica(s, "two"),
@@ -101,7 +110,7 @@ export const LIVENESS: Scenarios = {
     assert(leftAt >= aliveAt && leftAt <= deadAt, `${leftAt} is not in ${aliveAt}..${deadAt}`);
     await edge.write({ sinks: [old.sink] });
     assertEquals(await s.writesDuring(async () => await (await edge.start()).synced()), []);
-    await expectSites([two], ["old, no report"]);
+    await expectSites([two], [`old, ${OLD_REPORT}`]);
   },
 
   async "liveness: a replica that was paused and taken for dead writes nothing old"(s) {
@@ -199,7 +208,7 @@ export const LIVENESS: Scenarios = {
     await expectSites([one], ["away, 2"]);
   },
 
-  async "liveness: switching it on and off rewrites nothing, and a downgrade ends a report"(s) {
+  async "liveness: switching it on and off rewrites nothing, and a downgrade replaces a report"(s) {
     const one = await startReplica(s, "one");
     const edge = await startOnlyEdge(s, [one.sink], { a: A });
     const isLong = async () => Number((await leaseOf(s)).spec.leaseDurationSeconds) > 15;
@@ -214,6 +223,6 @@ export const LIVENESS: Scenarios = {
     assertEquals([writes, await isLong()], [[], false]);
     await edge.stop();
     await s.start({ sinks: [one.sink], services: s.services({ a: A }) }, OLD);
-    await expectSites([one], ["one, no report"]);
+    await expectSites([one], [`one, ${OLD_REPORT}`]);
   },
 };

@@ -35,7 +35,8 @@ export interface Wanted {
 /** What a Kubernetes API server with Istio's CRDs needs, and its clients. */
 export const KUBERNETES: Wanted = { conda: CONDA_PEERS, files: [ISTIO_CRDS] };
 
-const ALL: Wanted = {
+/** All peers but those of a node. */
+export const ALL: Wanted = {
   ...KUBERNETES,
   conda: [...CONDA_PEERS, CONSUL_PEER, ...RELEASE_TOOLS],
   wheels: WHEELS,
@@ -58,14 +59,11 @@ interface Recipe {
   readonly make: (path: string) => Promise<void>;
 }
 
-/**
- * Prepares the peers, by default all but those of a node. A failure does not stop the
- * others.
- */
+/** Prepares the peers. A failure does not stop the others. */
 export async function buildPeers(
   report: (line: string) => void,
   { wheels = [], conda = [], debian = [], installs = [], files = [], releases = [], built = [] }:
-    Wanted = ALL,
+    Wanted,
 ): Promise<readonly BuildFailure[]> {
   const cache = cacheFolder();
   await Deno.mkdir(cache, { recursive: true });

@@ -19,6 +19,8 @@ export interface EnvoyOptions extends EnvoyNode {
   readonly delta: boolean;
   /** Whether to wait until Envoy is ready. Defaults to true. */
   readonly ready?: boolean;
+  /** Further command-line flags. */
+  readonly flags?: readonly string[];
 }
 
 /** The result of validating a configuration with Envoy. */
@@ -55,7 +57,7 @@ export class Envoy implements AsyncDisposable {
 
   /** Starts an Envoy that gets its whole configuration over ADS, and waits until it is ready. */
   static async start(options: EnvoyOptions): Promise<Envoy> {
-    const envoy = await Envoy.run(bootstrapFor(options));
+    const envoy = await Envoy.run(bootstrapFor(options), "info", options.flags);
     try {
       if (options.ready ?? true) {
         await envoy.ready();
@@ -78,7 +80,11 @@ export class Envoy implements AsyncDisposable {
    * Starts an Envoy with the given bootstrap plus an admin address, and waits until that address
    * responds.
    */
-  static async run(bootstrap: JsonObject, logLevel = "info"): Promise<Envoy> {
+  static async run(
+    bootstrap: JsonObject,
+    logLevel = "info",
+    flags: readonly string[] = [],
+  ): Promise<Envoy> {
     const folder = await Deno.makeTempDir({ prefix: "pinnace-envoy-" });
     const file = `${folder}/bootstrap.json`;
     const admin = { address: { socket_address: { address: "127.0.0.1", port_value: 0 } } };
@@ -89,6 +95,7 @@ export class Envoy implements AsyncDisposable {
       args: [
         ...["--config-path", file, "--admin-address-path", `${folder}/admin`],
         ...["--disable-hot-restart", "--concurrency", "1", "--log-level", logLevel],
+        ...flags,
       ],
       cwd: folder,
     });

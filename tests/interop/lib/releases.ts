@@ -6,6 +6,7 @@
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type Launch, taskFlags } from "../../program.ts";
+import { FULL } from "../../scale.ts";
 import { ROOT } from "../../source_files.ts";
 import { binary } from "./binaries.ts";
 import { step, writeLauncher } from "./installs.ts";
@@ -16,11 +17,24 @@ export const RELEASES = {
   "0.1.0": "fdd16bf797fd7158eaf02426b5f532eb59a6413f",
   "0.2.0": "695fbce7a006e34b0ab15d83f2d1a42d4f4f1393",
   "0.3.0": "438388650dac4444ed2b8fe6104363b66e167036",
+  "0.4.0": "c1553369d7b899a6ac9a51a8c904dbdd1283774d",
 } as const;
 
 export type Release = keyof typeof RELEASES;
 
 export const ALL_RELEASES = Object.keys(RELEASES) as readonly Release[];
+
+export const LAST_RELEASE: Release = ALL_RELEASES.at(-1)!;
+
+/** Whether this run may start a release. The short form starts only the last one. */
+export function isStarted(release: Release): boolean {
+  return FULL || release === LAST_RELEASE;
+}
+
+/** Returns the release if this run may start it, and otherwise the last one. */
+export function orLastRelease(release: Release): Release {
+  return isStarted(release) ? release : LAST_RELEASE;
+}
 
 /** The releases that have the Kubernetes sink, and so can be replicas. */
 export const CLUSTER_RELEASES = ALL_RELEASES.filter((release) => release !== "0.1.0");

@@ -15,7 +15,7 @@ export type FaultKind = "kill" | "lost store" | "short pause" | "long pause" | "
 export interface Fault {
   readonly kind: FaultKind;
   readonly role: "replicas" | "edges" | "API";
-  /** Its earliest start, in milliseconds after the first. It also waits for a target. */
+  /** Its earliest start, in milliseconds after the first. It also waits for updates and a target. */
   readonly after: number;
   /** A number in [0, 1) that selects the target and the duration. */
   readonly chance: number;
@@ -39,6 +39,12 @@ const COUNTS = {
 /** Milliseconds. A Lease lasts 15 s, and an edge leaves a silent replica after 6 s. */
 const PAUSES = { short: { least: 500, most: 8000 }, long: { least: 16_000, most: 18_000 } };
 const INTERVAL = 1700;
+
+/**
+ * A fault waits for this many updates in the cluster for each earlier fault. On a slow machine, most
+ * edges would otherwise be starting all the time, and the faults would meet no traffic.
+ */
+const UPDATES_PER_FAULT = 4;
 
 /** How long a partition lasts after another replica has taken over, in milliseconds. */
 const PARTITION_TAIL = 1000;
@@ -70,16 +76,35 @@ export class FaultInjector {
   }
 
   /** Resolves when all faults are over and every process is running again. */
-  run(schedule: readonly Fault[]): Promise<void> {
-    return finishAll(schedule.map(async (fault) => {
-      try {
-        await pause(fault.after);
-        await (fault.role === "API" ? this.#restartApi(fault) : this.#strike(fault, fault.role));
-      } catch (error) {
-        this.#hasFailed = true;
-        throw error;
-      }
-    }));
+  async run(schedule: readonly Fault[]): Promise<void> {
+    const startedAt = performance.now();
+    const tasks: Promise<void>[] = [];
+    let turn = Promise.resolve();
+    for (const [at, fault] of schedule.entries()) {
+      turn = turn.then(() => this.#awaitTurn(fault, at, startedAt));
+      tasks.push(this.#inject(fault, turn));
+    }
+    await finishAll(tasks);
+  }
+
+  async #awaitTurn(fault: Fault, earlier: number, startedAt: number): Promise<void> {
+    await pause(Math.max(0, startedAt + fault.after - performance.now()));
+    const wanted = earlier * UPDATES_PER_FAULT;
+    await this.#until(`${wanted} updates have reached the cluster`, () => {
+      const updates = this.#fleet.entries.events
+        .filter(({ type, at }) => type === "MODIFIED" && at > startedAt);
+      return updates.length >= wanted;
+    });
+  }
+
+  async #inject(fault: Fault, turn: Promise<void>): Promise<void> {
+    try {
+      await turn;
+      await (fault.role === "API" ? this.#restartApi(fault) : this.#strike(fault, fault.role));
+    } catch (error) {
+      this.#hasFailed = true;
+      throw error;
+    }
   }
 
   async #restartApi(fault: Fault): Promise<void> {

@@ -220,7 +220,7 @@ export async function assertClosedUnanswered(call: () => Promise<unknown>): Prom
   assertMatch(String(error), /^(UnexpectedEof|ConnectionReset):/);
 }
 
-async function* linesOf(conn: Deno.Conn): AsyncGenerator<string, undefined> {
+export async function* linesOf(conn: Deno.Conn): AsyncGenerator<string, undefined> {
   const decoder = new TextDecoder();
   const buffer = new Uint8Array(4096);
   let rest = "";

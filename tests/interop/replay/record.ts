@@ -25,7 +25,7 @@ async function record(client: RecordedClient): Promise<readonly Transcript[]> {
   const [first, ...others] = Object.entries(WORLDS);
   const config = (services: typeof first) => ({
     services: services![1],
-    push: { quiet: "10ms", guard: 1 },
+    push: { quiet: "10ms", guard: 1, stagePause: 0 },
   });
   using _taken = Deno.listen({ hostname: "127.0.0.1", port: TAKEN });
   await using pinnace = await Pinnace.start(config(first));

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { freeDescriptors } from "../../../lib/base/free_descriptors.ts";
 import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
 import { listen } from "../../../lib/net/listen/listener.ts";
 
@@ -30,3 +31,4 @@ const listener = await listen(
   },
 );
 print(`port ${listener.address.port}`);
+setInterval(() => freeDescriptors(1) === 0 && print("exhausted"), 20);

@@ -165,6 +165,8 @@ fullTest("listener: accepts again after running out of file descriptors", async 
     () => clients.every(({ socket }) => !socket.connecting),
     "the kernel completes every connection",
   );
+  // A process that gets the CPU only after the clients have left would never run out.
+  await until(() => process.isExhausted, "the process has no descriptor left");
   for (const peer of clients) await peer[Symbol.asyncDispose]();
   await until(() => process.events.includes("revived"), "revived", 20_000);
   assertEquals(process.events.filter((line) => line !== "revived"), ["dead"]);
@@ -210,6 +212,7 @@ class OutOfFiles implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
   readonly #reading: Promise<void>;
   port = 0;
+  isExhausted = false;
 
   private constructor(mode: string, files: number) {
     const script = fileURLToPath(new URL("./out_of_files.ts", import.meta.url));
@@ -218,6 +221,9 @@ class OutOfFiles implements AsyncDisposable {
     } "${script}" ${mode}`;
     this.#child = new Deno.Command("sh", {
       args: ["-c", `ulimit -n ${files}; exec ${deno}`],
+      // The runtime's check for updates holds a descriptor for a moment, on another thread. An
+      // accept can then fail although the process never finds itself without descriptors.
+      env: { DENO_NO_UPDATE_CHECK: "1" },
       stdout: "piped",
     }).spawn();
     this.#reading = this.#read();
@@ -236,6 +242,7 @@ class OutOfFiles implements AsyncDisposable {
       rest = lines.pop()!;
       for (const line of lines) {
         if (line.startsWith("port ")) this.port = Number(line.slice(5));
+        else if (line === "exhausted") this.isExhausted = true;
         else this.events.push(line);
       }
     }

@@ -2,12 +2,12 @@
  * Simulation for transition tests: a state machine and a client, joined by an ordered network that
  * delays messages or disconnects. After every step, the client must be able to route all traffic.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { xdsTypeByUrl, type XdsTypeName } from "../../../lib/model/xds_type.ts";
 import type { Push, StreamMachine } from "../../../lib/protocol/stream.ts";
 import type { Snapshot } from "../../../lib/snapshot/snapshot.ts";
 import { type Contents, snapshotOf } from "../fixtures.ts";
-import type { EnvoyRequest } from "./model_envoy.ts";
+import { contentOf, type EnvoyRequest } from "./model_envoy.ts";
 
 /** Contents of all xDS types by short name. Every referenced cluster and route exists. */
 export interface Config {
@@ -28,6 +28,7 @@ export type SimulationStep =
   | { readonly do: "rest" };
 
 export interface ModelClient {
+  readonly wantsAllClusters?: true;
   connect(): EnvoyRequest[];
   take(push: Push, accept: boolean): EnvoyRequest[];
   failure(excused: ReadonlySet<string>): string | undefined;
@@ -38,6 +39,9 @@ export interface ModelClient {
 
 /** The number of steps within which the simulation must settle. */
 const MAX_STEPS = 1000;
+
+/** The timeouts that end any transition: one to send its clusters, one for its goal, one for the rest. */
+const MAX_TIMEOUTS = 3;
 
 export class EnvoyWorld {
   readonly #make: (prefix: string) => StreamMachine<EnvoyRequest>;
@@ -64,6 +68,9 @@ export class EnvoyWorld {
   #refuses = false;
   /** Whether the client NACKed routes or listeners on this stream. */
   #refusesRoutes = false;
+
+  /** The clusters that have been sent on this stream, from the first time that it was at rest. */
+  #sentClusters: Set<string> | undefined;
 
   /** `says` is whether the client reports its resource versions when it reconnects. */
   constructor(
@@ -116,6 +123,9 @@ export class EnvoyWorld {
       this.#settle();
     }
     this.#client.checkRest(this.#config);
+    if (this.#client.wantsAllClusters) {
+      this.#sentClusters ??= new Set(Object.keys(this.#config.CDS));
+    }
     this.#excused = false;
     this.#check();
   }
@@ -149,6 +159,7 @@ export class EnvoyWorld {
     const machine = this.#make(`s${++this.#streams}-`);
     machine.retarget(this.#snapshot);
     this.#toClient = [];
+    this.#sentClusters = undefined;
     this.#refuses = this.#refusesRoutes = false;
     this.#refused = new Set();
     this.#refusedBefore = new Set();
@@ -160,13 +171,31 @@ export class EnvoyWorld {
     const { transition } = this.#machine;
     if (transition === undefined) return;
     this.#machine.expire!(transition.number);
-    assertEquals(this.#machine.transition, undefined);
+    assertNotEquals(this.#machine.transition?.number, transition.number);
     this.#excused = true;
   }
 
   #write(): void {
     const push = this.#machine.next();
-    if (push !== undefined) this.#toClient.push(push);
+    if (push === undefined) return;
+    this.#toClient.push(push);
+    this.#checkOrder(push);
+  }
+
+  /** No timeout excuses a route that is sent before its clusters. */
+  #checkOrder({ type, content }: Push): void {
+    const { name } = xdsTypeByUrl(type)!;
+    const resources = [...content.kind === "full" ? content.collection : content.diff.changed];
+    const sent = this.#sentClusters;
+    if (sent === undefined) return;
+    if (name === "Cluster") { for (const cluster of resources) sent.add(cluster.name); }
+    if (name !== "RouteConfiguration") return;
+    const held = this.#client.versions(name);
+    for (const route of resources) {
+      if (!route.version.includes("#") || held.get(route.name) === route.version) continue;
+      const unsent = contentOf(route.version).split("+").filter((one) => !sent.has(one));
+      assert(unsent.length === 0, `${route.name} was sent before its clusters ${unsent}`);
+    }
   }
 
   #deliverToClient(accept: boolean): void {
@@ -198,18 +227,27 @@ export class EnvoyWorld {
   }
 
   #settle(): void {
+    let timeouts = 0;
     for (let steps = 0; steps < MAX_STEPS; steps++) {
       this.#write();
       const moving = this.#toClient.length + this.#toServer.length > 0;
       this.#deliverToClient(true);
       this.#check();
       this.#deliverToServer();
-      if (moving) continue;
+      if (moving) {
+        timeouts = 0;
+        continue;
+      }
       if (this.#machine.transition === undefined) return;
       assert(
         this.#refuses,
         `stuck in phase ${this.#machine.transition.phase} without a NACK`,
       );
+      if (++timeouts > MAX_TIMEOUTS) {
+        // A cluster whose endpoints the model has rejected keeps warming until it reconnects.
+        const unanswered = this.#machine.status().filter(({ pending }) => pending);
+        return assertEquals(unanswered.map(({ type }) => xdsTypeByUrl(type)!.name), ["Cluster"]);
+      }
       this.#expire();
     }
     throw new Error(`not settled after ${MAX_STEPS} steps`);

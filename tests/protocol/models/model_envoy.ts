@@ -38,6 +38,7 @@ interface TypeState {
 }
 
 export class ModelEnvoy {
+  readonly wantsAllClusters = true;
   readonly #variant: "sotw" | "delta";
   readonly #types: Readonly<Record<XdsTypeName, TypeState>>;
   /**

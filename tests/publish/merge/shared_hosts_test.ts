@@ -62,7 +62,7 @@ Deno.test("shared host: the owner's new ports need more than half of the sites",
       "a",
       "ServiceEntry",
       changed,
-      { blocked: (one) => agreeing.includes(one) ? changed : undefined },
+      { blocked: (one) => new Map(agreeing.includes(one) ? [[changed.name, changed]] : []) },
     );
   assertMatch(predict("b").cause.reason, /only 2 of its 4 sites/);
   assertEquals(predict("bc"), undefined);
@@ -187,7 +187,7 @@ Deno.test("withdrawals: follow connections, endpoints and the setting", async ()
   assertEquals(await after(5000), "9 2 withdrawal-suspended");
 });
 
-Deno.test("lost host: its splits are not served until it returns, but other routes are", () => {
+Deno.test("lost host: its routes are not served until it returns", () => {
   const routes = Object.entries({ split: "v1", plain: "" }).map(([name, subset]) => {
     const http = [{ route: [{ destination: { host: "h", subset } }] }];
     const body = specCodec("VirtualService").pack({ hosts: ["h"], http });
@@ -199,7 +199,7 @@ Deno.test("lost host: its splits are not served until it returns, but other rout
     entries(pos("1")).set("VirtualService", Collection.of(MCP_RESOURCE_TYPE_URL, routes)),
   );
   union.set("", entries(shared("hq/pos", ["2"])));
-  assertEquals(owners(union, "VirtualService"), ["n/plain a"]);
+  assertEquals(owners(union, "VirtualService"), []);
   union.set("", entries());
   assertEquals(owners(union, "VirtualService").sort(), ["n/plain a", "n/split a"]);
 });

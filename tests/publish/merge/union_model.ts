@@ -37,6 +37,8 @@ export class Model {
   ];
   leaders = new Map<string, Claim>();
   #merges = false;
+  /** The claims that were identical to a leader after the last step. */
+  #copies = new Set<string>();
   /** The sources that are merged into each leader. */
   #members = new Map<string, ReadonlySet<string>>();
   /** The names of the entries that have lost a host. A name can occur for several sources. */
@@ -60,19 +62,32 @@ export class Model {
   step(merge: MergeMode): void {
     this.#merges = merge === "endpoints";
     for (let round = 0; round < ROUNDS; round++) this.#decide(merge);
+    this.#copies = new Set(this.#claims().filter((one) => this.#isCopy(one)).map(describe));
+  }
+
+  #claims(): Claim[] {
+    return this.#parts.flatMap(({ name: part, entries }) =>
+      [...entries.keys()].sort().map((name) => ({ part, entry: entries.get(name)! }))
+    );
+  }
+
+  #isCopy({ part, entry }: Claim): boolean {
+    const leader = this.leaders.get(entry.name);
+    if (leader === undefined || leader.part === part) return false;
+    return JSON.stringify(leader.entry) === JSON.stringify(entry);
   }
 
   #decide(merge: MergeMode): void {
-    const claims = this.#parts.flatMap(({ name: part, entries }) =>
-      [...entries.keys()].sort().map((name) => ({ part, entry: entries.get(name)! }))
-    );
+    const claims = this.#claims();
     const roles = new Map(claims.map((claim) => [claim, this.#role(claim, claims)]));
     const strength = (claim: Claim) =>
       ROLES.indexOf(roles.get(claim)!) + (this.#overreaches(claim, claims) ? ROLES.length : 0);
     const isEmptyMember = (claim: Claim) =>
       Number(roles.get(claim) === "member" && claim.entry.addresses.length === 0);
+    const isCopy = (claim: Claim) =>
+      Number(roles.get(claim) === "newcomer" && this.#copies.has(describe(claim)));
     const ranked = claims.toSorted((a, b) =>
-      strength(a) - strength(b) || isEmptyMember(a) - isEmptyMember(b)
+      strength(a) - strength(b) || isEmptyMember(a) - isEmptyMember(b) || isCopy(b) - isCopy(a)
     );
     const leaders: Claim[] = [];
     const names = new Map<string, Claim>();
@@ -145,6 +160,10 @@ export class Model {
 }
 
 const ROLES = ["local", "owner", "member", "partOwner", "newcomer"];
+
+function describe(claim: Claim): string {
+  return JSON.stringify(claim);
+}
 
 function keysOf({ entry }: Claim): string[] {
   return [...entry.hosts, entry.name];

@@ -3,15 +3,17 @@
  *
  * @module
  */
-import { kindByName } from "../../../lib/model/kind.ts";
+import { kindByCollection, kindByName } from "../../../lib/model/kind.ts";
 import { type Case, KINDS } from "./events.ts";
 import type { Process } from "./process.ts";
-import type { ServedObject } from "./streams.ts";
+import type { ServedKind, ServedObject } from "./streams.ts";
 
 export interface BackEnd extends AsyncDisposable {
   readonly process: Process;
   /** Grows whenever the receiver changes, or tries to change, what istiod reads. */
   readonly activity: number;
+  /** Called with all objects after each write or push of an Istio object. */
+  onWrite: (objects: ServedObject[], write: string) => void;
   start(): Promise<void>;
   /** Returns what istiod would read. */
   objects(): Promise<ServedObject[]>;
@@ -30,4 +32,9 @@ export function receiveSettings(mode: Case["mode"]): object {
     ...(mode !== "separate" && { merge: "endpoints" }),
     ...(mode === "withdraw" && { withdrawAfter: `${WITHDRAW_AFTER}ms` }),
   };
+}
+
+/** Returns the kinds that a receiver with these further keys of `receive` takes. */
+export function kindsOf({ collections }: { collections?: string[] }): readonly ServedKind[] {
+  return collections?.map((one) => kindByCollection(one)!.kind as ServedKind) ?? KINDS;
 }

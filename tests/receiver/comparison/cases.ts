@@ -8,6 +8,7 @@ import { assertEquals, fail } from "@std/assert";
 import type { ReceiverName } from "./checks.ts";
 import { describeFailure, type Outcome } from "./comparison.ts";
 import { type Case, DEFAULT_PORT, type Event } from "./events.ts";
+import { EXCEPTIONS } from "./exceptions.ts";
 import type { HostView } from "./view.ts";
 
 export interface FixedCase extends Case {
@@ -15,8 +16,8 @@ export interface FixedCase extends Case {
   readonly expected: Partial<HostView>;
   /** Replaces `expected` for the replica, where it differs by policy. */
   readonly expectedOfReplica?: Partial<HostView>;
-  /** Set if the host passes to a site whose offer a cluster does not hold. */
-  readonly partsByKnowledge?: boolean;
+  /** The only exceptions that may excuse a difference on the way. */
+  readonly exceptions?: readonly (keyof typeof EXCEPTIONS)[];
 }
 
 const THREE_SITES: readonly Event[] = [
@@ -34,6 +35,98 @@ const AGREES_AND_DISCONNECTS: readonly Event[] = [
 ];
 
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "a member that moves to another host by itself has no vote": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "edit", site: "a", host: "new" },
+      { do: "join", site: "c", name: "till" },
+      { do: "edit", site: "c", host: "new" },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1", "b1"] },
+  },
+  "a free name goes to the site that connected first, even if its write fails at first": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b", rule: 1 },
+      { do: "join", site: "c", host: "new" },
+      { do: "forget", site: "a", refusing: "ServiceEntry" },
+    ],
+    expected: { owners: ["b"], rules: [1] },
+  },
+  "a free host goes to the site that connected first, and not to the one that asked first": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a", name: "a" },
+      { do: "join", site: "c", name: "c" },
+      { do: "leave", site: "c" },
+      { do: "join", site: "b", name: "b" },
+      { do: "join", site: "c", name: "c" },
+      { do: "leave", site: "a" },
+    ],
+    expected: { owners: ["c"], endpoints: ["c1"] },
+  },
+  "a site that cannot take a free name does not keep it from the next": {
+    mode: "separate",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "d", name: "till", host: "new" },
+      { do: "join", site: "b", host: "new" },
+      { do: "join", site: "c" },
+      { do: "leave", site: "a" },
+    ],
+    expected: { owners: ["c"], endpoints: ["c1"] },
+  },
+  "an heir that returns without endpoints stays the owner while it renames the entry": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "pos-a" },
+      { do: "join", site: "c" },
+      { do: "disconnect", site: "c" },
+      { do: "empty", site: "c" },
+      { do: "leave", site: "a" },
+      { do: "join", site: "a" },
+      { do: "reconnect", site: "c" },
+    ],
+    expected: { owners: ["c"], endpoints: ["a1"] },
+  },
+  "an owner whose move waits for its rule keeps its last endpoints": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "c" },
+      { do: "edit", site: "c", host: "new", rule: 2 },
+      { do: "join", site: "b", host: "new", rule: 1 },
+      { do: "leave", site: "a" },
+      { do: "empty", site: "c" },
+    ],
+    expected: { owners: ["c"], endpoints: ["c1"] },
+  },
+  "a member that waits for the entry's name does not hold back its rename": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "edit", site: "a", port: 9900 },
+      { do: "rename", site: "a", name: "till" },
+      { do: "edit", site: "b", host: "new" },
+    ],
+    expected: { ports: [9900], endpoints: ["a1"] },
+  },
+  "an heir without a rule drops the previous owner's while its own change waits": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "b", name: "pos-b", rule: 1 },
+      { do: "join", site: "c" },
+      { do: "disconnect", site: "c" },
+      { do: "join", site: "a" },
+      { do: "edit", site: "a", port: 9900 },
+      { do: "forget", site: "b" },
+    ],
+    expected: { owners: ["a"], ports: [DEFAULT_PORT], rules: [] },
+  },
   "a disconnected member does not count towards a change": {
     mode: "merge",
     events: AGREES_AND_DISCONNECTS,
@@ -43,6 +136,20 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     mode: "merge",
     events: [...AGREES_AND_DISCONNECTS, { do: "reconnect", site: "b" }],
     expected: { ports: [9900], endpoints: ["a1", "b1"] },
+  },
+  "a member that returns does not vote with what it sent before it left": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "c" },
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "edit", site: "a", port: 9900 },
+      { do: "disconnect", site: "a" },
+      { do: "edit", site: "c", port: 9900 },
+      { do: "edit", site: "a", port: DEFAULT_PORT },
+      { do: "reconnect", site: "a" },
+    ],
+    expected: { ports: [DEFAULT_PORT], endpoints: ["a1", "b1", "c1"] },
   },
   "a rule whose name becomes free still waits for the edit that adds its host": {
     mode: "merge",
@@ -96,7 +203,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "restart" },
       { do: "edit", site: "b", endpoints: [2] },
     ],
-    partsByKnowledge: true,
+    exceptions: ["takenName"],
     expected: { owners: ["b"], endpoints: ["b2"] },
   },
   "an heir stays the owner when the name of its entry becomes free": {
@@ -110,7 +217,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "rename", site: "c", name: "till" },
       { do: "restart" },
     ],
-    partsByKnowledge: true,
+    exceptions: ["takenName", "inheritedName"],
     expected: { owners: ["b"], endpoints: ["a1", "b1"] },
   },
   "a failing member keeps its vote while the owner fails too": {
@@ -124,7 +231,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], endpoints: ["a1", "c1"] },
   },
-  "a rule that has passed to a site with an equal one stays there after a restart": {
+  "a rule does not pass to a site that has an equal one but has lost the host": {
     mode: "separate",
     events: [
       { do: "join", site: "a", rule: 1 },
@@ -134,7 +241,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "restart" },
       { do: "edit", site: "a", rule: 2 },
     ],
-    expected: { rules: [1] },
+    expected: { rules: [2] },
   },
   "a rename does not give the host to a blocked rival": {
     mode: "separate",
@@ -180,7 +287,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "edit", site: "b", host: "pos" },
       { do: "leave", site: "a" },
     ],
-    partsByKnowledge: true,
+    exceptions: ["firstClaim", "followsOtherHost"],
     expected: { ports: [DEFAULT_PORT] },
   },
   "a change that comes with a rename waits for a majority": {
@@ -222,7 +329,6 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "edit", site: "b", port: 9900 },
       { do: "leave", site: "a" },
     ],
-    partsByKnowledge: true,
     expected: { owners: ["b"], endpoints: ["b1", "c1"], ports: [DEFAULT_PORT] },
   },
   "a new address costs a site no seniority": {
@@ -264,7 +370,6 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "disconnect", site: "b" },
       { do: "leave", site: "a", refusing: "DestinationRule" },
     ],
-    partsByKnowledge: true,
     expected: { owners: ["b"], endpoints: ["b1"], rules: [7] },
   },
   "withdrawn sites are withdrawn again after a restart": {
@@ -316,6 +421,50 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["b"], endpoints: [], rules: [1] },
   },
+  "an entry without endpoints stays while a disconnected member has an identical one": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", endpoints: [] },
+      { do: "join", site: "c", port: 9900 },
+      { do: "join", site: "b", endpoints: [] },
+      { do: "disconnect", site: "b" },
+      { do: "leave", site: "a" },
+    ],
+    expected: { owners: ["b"], ports: [9000] },
+  },
+  "a name goes to a returning site with endpoints, and not to a member without any": {
+    mode: "withdraw",
+    events: [
+      { do: "join", site: "b", host: "new" },
+      { do: "join", site: "a", host: "new" },
+      { do: "rename", site: "b", name: "till" },
+      { do: "disconnect", site: "b" },
+      { do: "empty", site: "a" },
+      { do: "join", site: "b" },
+    ],
+    expected: { owners: ["b"], endpoints: ["b1"] },
+  },
+  "an heir's rule replaces one of another name while its ports wait for a majority": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a", name: "pos-a", rule: 1 },
+      { do: "join", site: "b", rule: 2 },
+      { do: "join", site: "c" },
+      { do: "edit", site: "b", port: 9900 },
+      { do: "forget", site: "a" },
+    ],
+    expected: { owners: ["b"], endpoints: ["b1", "c1"], ports: [9000], rules: [2] },
+  },
+  "an heir's rename with other ports waits for a majority": {
+    mode: "merge",
+    events: [
+      ...THREE_SITES,
+      { do: "edit", site: "b", port: 9900 },
+      { do: "rename", site: "b", name: "till" },
+      { do: "leave", site: "a" },
+    ],
+    expected: { owners: ["b"], endpoints: ["b1", "c1"], ports: [9000] },
+  },
   "only a single receiver counts a failing site in favour of a change of ports": {
     mode: "merge",
     events: [
@@ -325,6 +474,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "edit", site: "a", port: 9900 },
     ],
     expected: { endpoints: ["a1"], ports: [9900] },
+    exceptions: ["withdrawnVotes"],
     expectedOfReplica: { endpoints: ["a1", "c1"], ports: [9000] },
   },
   "only a single receiver counts a withdrawn site against a change of ports": {
@@ -336,6 +486,7 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
       { do: "edit", site: "a", port: 9900 },
     ],
     expected: { endpoints: ["a1"], ports: [9000] },
+    exceptions: ["withdrawnVotes"],
     expectedOfReplica: { endpoints: ["a1"], ports: [9900] },
   },
 };
@@ -352,6 +503,7 @@ export function assertExpected(one: FixedCase, outcome: Outcome): void {
   };
   assertServes("single", expected);
   assertServes("replica", expectedOfReplica ?? expected);
-  const parts = expectedOfReplica !== undefined || one.partsByKnowledge === true;
-  assertEquals(outcome.hasParted, parts, "the receivers have parted");
+  const used = Object.entries(EXCEPTIONS).filter(([, exception]) => outcome.used.has(exception));
+  const unexpected = new Set(used.map(([name]) => name)).difference(new Set(one.exceptions));
+  assertEquals([...unexpected], [], "further exceptions");
 }

@@ -9,12 +9,6 @@ import {
   checkOwnership,
   checkRestart,
   compare,
-  differsByFreeName,
-  differsByKnowledge,
-  differsByPolicy,
-  holdsForeignRule,
-  isContested,
-  isCreatedAnew,
   type ReceiverName,
   type Views,
   type Violation,
@@ -28,19 +22,36 @@ import {
   type SiteName,
   type Sites,
 } from "./events.ts";
+import {
+  covers,
+  type Exception,
+  type Excuse,
+  excusesAfter,
+  WRITE_EXCEPTIONS,
+} from "./exceptions.ts";
 import { type Cluster, Replica } from "./replica.ts";
 import type { Time } from "./simulation.ts";
 import { Single } from "./single.ts";
 import { SiteStream } from "./streams.ts";
-import { holdersOf, hostsOf, objectsOf, sourceOf, type View, withdrawnOf } from "./view.ts";
+import {
+  holdersOf,
+  hostsOf,
+  isRuleFor,
+  objectsOf,
+  sourceOf,
+  type View,
+  withdrawnOf,
+} from "./view.ts";
 
 export interface Outcome {
   /** The number of events that were run. The last has caused the violations, if there are any. */
   readonly length: number;
   readonly violations: readonly Violation[];
   readonly views: Views;
-  /** Whether the receivers have parted by policy or by what they know. Each was then only checked by itself. */
-  readonly hasParted: boolean;
+  /** The exceptions whose cause holds now. */
+  readonly excuses: readonly Excuse[];
+  /** Those that have excused a difference so far. */
+  readonly used: ReadonlySet<Exception>;
 }
 
 export interface Surroundings {
@@ -102,23 +113,26 @@ class Comparison implements AsyncDisposable {
 
   async start(): Promise<Outcome> {
     for (const name of RECEIVERS) await this.#backEnds[name].start();
-    return { length: 0, violations: [], views: await this.#views(), hasParted: false };
+    return { length: 0, violations: [], views: await this.#views(), excuses: [], used: new Set() };
   }
 
   async step(last: Outcome, event: Event): Promise<Outcome> {
     const before = this.#sites;
     const sites = this.#sites = applyEvent(before, event);
     const duringWrites: Violation[] = [];
+    const ruleWriters = new Set<string>();
     this.#replica.onWrite = (objects, write) => {
       if (duringWrites.length > 0) return;
-      const { replica } = last.views;
-      const settled = HOSTS.filter((host) => !isContested(replica, host, sites));
+      for (const [key, site] of holdersOf(objects)) {
+        const host = HOSTS.find((one) => write.endsWith(key) && isRuleFor(key, one));
+        if (host !== undefined) ruleWriters.add(`${site} ${host}`);
+      }
       const now = hostsOf(objects);
-      const faults = settled.flatMap((host) => {
-        const found = checkOwnership("replica", replica.hosts, now, sites, [host]);
-        const mayLoseRule = holdsForeignRule(replica, host, event);
-        if (!mayLoseRule && !isCreatedAnew(replica, host, event, sites)) return found;
-        return found.filter(({ check }) => check !== "replica keeps the rule");
+      const state = { event, before: last.views.replica, now, ruleWriters, sites };
+      const faults = HOSTS.flatMap((host) => {
+        const excusing = WRITE_EXCEPTIONS.filter((one) => one.applies(state, host));
+        return checkOwnership("replica", state.before.hosts, state.now, sites, [host])
+          .filter(({ check }) => !excusing.some(({ checks }) => checks.test(check)));
       });
       duringWrites.push(...faults.map((one) => ({ ...one, message: `${one.message} (${write})` })));
     };
@@ -126,7 +140,7 @@ class Comparison implements AsyncDisposable {
     await this.#perform(event, before);
     for (let waited = 0;; waited += QUIET_PERIOD) {
       await this.#awaitQuiet();
-      const outcome = this.#judge(last, event, await this.#views());
+      const outcome = this.#judge(last, event, before, await this.#views());
       if (this.#isLooping) return { ...outcome, violations: [ENDLESS_WRITES] };
       if (outcome.violations.length > 0 && waited < this.#surroundings.patience) continue;
       return { ...outcome, violations: [...duringWrites, ...outcome.violations] };
@@ -143,16 +157,26 @@ class Comparison implements AsyncDisposable {
     return this.#replica.activity > this.#replica.maxActivity;
   }
 
-  #judge(last: Outcome, event: Event, views: Views): Outcome {
+  #judge(last: Outcome, event: Event, sitesBefore: Sites, views: Views): Outcome {
     const violations = RECEIVERS.flatMap((name) => [
       ...checkOwnership(name, last.views[name].hosts, views[name].hosts, this.#sites),
       ...event.do === "restart" ? checkRestart(name, last.views[name], views[name]) : [],
     ]);
-    const hasParted = last.hasParted || differsByPolicy(last.views, views, this.#sites) ||
-      differsByKnowledge(last.views, views, this.#sites) ||
-      differsByFreeName(last.views, views, this.#sites);
-    if (!hasParted) violations.push(...compare(views));
-    return { length: last.length + 1, violations, views, hasParted };
+    const step = {
+      mode: this.#case.mode,
+      before: last.views,
+      now: views,
+      sitesBefore,
+      sites: this.#sites,
+    };
+    const excuses = excusesAfter(last.excuses, step);
+    const used = new Set(last.used);
+    for (const difference of compare(views, this.#sites)) {
+      const excuse = excuses.find((one) => covers(one, difference));
+      if (excuse === undefined) violations.push(difference);
+      else used.add(excuse.exception);
+    }
+    return { length: last.length + 1, violations, views, excuses, used };
   }
 
   async #perform(event: Event, before: Sites): Promise<void> {
@@ -234,7 +258,7 @@ class Comparison implements AsyncDisposable {
     const { findings } = JSON.parse(await backEnd.process.admin("GET", "/api/v1/status"));
     const holders = holdersOf(objects);
     const blocked = [...this.#streams].flatMap(([site, streams]) =>
-      // Which removals wait for a block depends on what each receiver has stored of a site.
+      // See `UNREPORTED_REMOVALS`.
       streams[name].blocks.listed
         .filter((block) =>
           block.waitsFor === undefined || (streams[name].has(block) && !holders.has(keyOf(block)))

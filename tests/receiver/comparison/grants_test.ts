@@ -1,5 +1,6 @@
 /** The old half of a refused rename gets no endpoint that the source's grants forbid, but loses some. */
 import { assertEquals } from "@std/assert";
+import { kindByName } from "../../../lib/model/kind.ts";
 import { World } from "./world.ts";
 
 function service(name, bytes) {
@@ -17,6 +18,7 @@ const RANGES = { endpointRanges: ["10.200.0.0/25"] };
 /** Each has the grants, and the last address bytes before the rename, in it, and served after it. */
 const RENAMES = {
   "an address outside its ranges": [RANGES, [1, 4], [1, 200], [1]],
+  "such an address, but an allowed one": [RANGES, [1], [2, 200], [2]],
   "such an address for an empty service": [RANGES, [], [200], []],
   "endpoints beyond its quota": [{ quota: { endpoints: 2 } }, [1, 4], [1, 2, 3], [1]],
 };
@@ -37,4 +39,28 @@ for (const kind of ["single", "replica"]) {
       });
     }
   }
+}
+
+function allowPolicy(name) {
+  const spec = { rules: [{ from: [{ source: { namespaces: ["tills"] } }] }] };
+  return { kind: "AuthorizationPolicy", name, spec };
+}
+
+for (const kind of ["single", "replica"]) {
+  Deno.test(`${kind} receiver: a refused mesh-wide policy does not cost a source its copy of another`, async () => {
+    const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
+    const collections = ["ServiceEntry", "AuthorizationPolicy"].map((one) =>
+      kindByName(one).collection
+    );
+    await using world = new World(kind, "separate", { from, collections });
+    await world.receiver.start();
+    const shared = [...service("shop/pos", [1]), allowPolicy("shop/tills")];
+    const first = await world.connect("a", shared);
+    await world.connect("b", [...shared, allowPolicy("istio-system/all")]);
+    await world.publish(first, service("shop/pos", [1]));
+    await world.time.sleep(20_000);
+    const policies = (await world.receiver.objects())
+      .filter((one) => one.kind === "AuthorizationPolicy");
+    assertEquals(policies.map(({ name }) => name), ["shop/tills"]);
+  });
 }

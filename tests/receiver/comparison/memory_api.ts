@@ -257,7 +257,9 @@ function hasOtherSpec(a: Json, b: Json): boolean {
 /** Returns `managedFields` with a claim to the spec. A writer does not read which fields it has. */
 function withManager(object: Json, { query }: Target, operation: string): Json[] {
   const entries: Json[] = object?.metadata.managedFields ?? [];
-  const entry = { manager: query.get("fieldManager"), operation, fieldsV1: { "f:spec": {} } };
+  // The default is the first word of the user agent.
+  const manager = query.get("fieldManager") ?? "pinnace";
+  const entry = { manager, operation, fieldsV1: { "f:spec": {} } };
   return entries.some((one) => isDeepStrictEqual(one, entry)) ? entries : [...entries, entry];
 }
 

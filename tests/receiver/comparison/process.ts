@@ -5,11 +5,15 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { dump } from "js-yaml";
+import { FileSourceStore } from "../../../lib/ingest/store/source_store.ts";
 import type { StreamHandler } from "../../../lib/net/grpc/one_request.ts";
 import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
 import { PushServer } from "../../../lib/net/grpc/server.ts";
 import type { HttpResponse } from "../../../lib/net/http/client.ts";
 import { HttpPool, type PooledRequest } from "../../../lib/net/http/pool.ts";
+import type { PortWatch } from "../../../lib/net/listen/port_watch.ts";
+import { shortages } from "../../../lib/net/listen/shortage_watch.ts";
+import { FileStore } from "../../../lib/store/file_store.ts";
 import { InProcess } from "../../cli/in_process.ts";
 import { stub } from "../../stub.ts";
 import type { Json } from "./memory_api.ts";
@@ -47,6 +51,12 @@ export function prepareThread(): Disposable {
     return interceptors.get(request.headers?.authorization ?? "")?.(request, forward) ?? forward();
   }));
   stubs.use(stub(globalThis, "Worker", ThreadlessWorker as unknown as typeof Worker));
+  // A port's watch would dial it every few simulated seconds, and time out on the simulated clock.
+  stubs.use(stub(shortages, "add", (watch) => void (watch as PortWatch)[Symbol.asyncDispose]()));
+  // No disk fails here, and probing it every few simulated seconds takes much of a case's time.
+  for (const { prototype } of [FileStore, FileSourceStore]) {
+    stubs.use(stub(prototype, "check", () => Promise.resolve(true)));
+  }
   return stubs;
 }
 
@@ -67,17 +77,38 @@ export class Process implements AsyncDisposable {
   readonly folder = Deno.makeTempDirSync({ prefix: "pinnace-comparison-" });
   readonly #time: Time;
   readonly #methods = new Map<string, () => StreamHandler>();
+  readonly #config: Json;
+  #edits = 0;
   #running: InProcess | undefined;
   #admin: string | undefined;
 
   /** `config.receive` needs no address. */
   constructor(time: Time, config: Json) {
     this.#time = time;
-    const receive = { address: ANY_PORT, ...config.receive };
-    const text = dump({ ...BASE_CONFIG, ...config, receive });
-    Deno.writeTextFileSync(`${this.folder}/pinnace.yaml`, text);
+    this.#config = config;
+    this.configure();
+  }
+
+  /** Replaces the file, with further keys of `receive` and Istio objects, and has it reloaded. */
+  configure(keys: object = {}, manifests: readonly object[] = []): void {
+    const { receive } = this.#config;
+    const settings = {
+      ...BASE_CONFIG,
+      ...this.#config,
+      ...(receive && { receive: { address: ANY_PORT, ...receive, ...keys } }),
+    };
+    const text = [settings, ...manifests].map((one) => dump(one, { noRefs: true })).join("---\n");
+    const next = `${this.folder}/.next`;
+    Deno.writeTextFileSync(next, text);
     // Pinnace would wait for a fresh file, in case it is still being written.
-    Deno.utimeSync(`${this.folder}/pinnace.yaml`, 0, 0);
+    Deno.utimeSync(next, 0, this.#edits++);
+    Deno.renameSync(next, `${this.folder}/pinnace.yaml`);
+    this.#running?.signal("SIGHUP");
+  }
+
+  /** The log since the last start. */
+  get log(): string {
+    return this.#running?.stderr ?? "";
   }
 
   async start(): Promise<void> {

@@ -1,97 +1,25 @@
 /**
- * The replica of the comparison. Its writes pass through here, to be observed or refused.
+ * The replica of the comparison.
  *
  * @module
  */
-import type { HttpResponse } from "../../../lib/net/http/client.ts";
-import type { PooledRequest } from "../../../lib/net/http/pool.ts";
-import { type BackEnd, receiveSettings } from "./back_end.ts";
-import { type Case, type Kind, KINDS } from "./events.ts";
-import { type Json, jsonResponse, MemoryApi, targetOf } from "./memory_api.ts";
-import { type Interceptor, interceptRequests, Process, runCommand } from "./process.ts";
+import { type BackEnd, kindsOf, receiveSettings } from "./back_end.ts";
+import { type Cluster, ClusterWriter, OWNER_LABEL, REFUSAL } from "./cluster_writer.ts";
+import type { Case } from "./events.ts";
+import { runCommand } from "./process.ts";
 import type { Time } from "./simulation.ts";
-import type { ServedObject } from "./streams.ts";
 
-/** One namespace of an API server. */
-export interface Cluster {
-  readonly namespace: string;
-  /** The `cluster` of a kubeconfig. */
-  readonly server: object;
-  /** No other case that runs at the same time may have it. */
-  readonly token: string;
-  readonly send: Interceptor;
-  list(plural: string): Promise<readonly Json[]>;
-}
+export { type Cluster, memoryCluster } from "./cluster_writer.ts";
 
-const PLURALS: Readonly<Record<Kind, string>> = {
-  ServiceEntry: "serviceentries",
-  WorkloadEntry: "workloadentries",
-  DestinationRule: "destinationrules",
-  VirtualService: "virtualservices",
-};
-
-const OWNER_LABEL = "pinnace/owner";
-
-/** The answer of an API server whose admission webhook is down. */
-const REFUSAL = "Internal error occurred: failed calling webhook: connection refused";
-
-export function memoryCluster(): Cluster {
-  const api = new MemoryApi();
-  return {
-    namespace: "shop",
-    server: { server: "https://127.0.0.1:1" },
-    token: "memory",
-    send: (request) => Promise.try(() => api.answer(request)),
-    list: (plural) => Promise.resolve(api.list(plural)),
-  };
-}
-
-export class Replica implements BackEnd {
-  readonly process: Process;
-  activity = 0;
-  /** The kind that cannot be created or updated. */
-  refusing: Kind | undefined;
-  /** Limits that to the requests with this text, as an admission policy would. */
-  refusedText = "";
-  /** The `activity` above which every write is refused, which ends a loop of writes. */
-  maxActivity = Infinity;
-  /** Called with all objects after each write of an Istio object. */
-  onWrite: (objects: ServedObject[], write: string) => void = () => {};
+export class Replica extends ClusterWriter implements BackEnd {
   readonly #time: Time;
   readonly #cluster: Cluster;
-  readonly #interception: Disposable;
-  /** The results of all writes, by kind and name. */
-  readonly #written = new Map<string, ServedObject>();
 
   constructor(time: Time, mode: Case["mode"], cluster: Cluster, settings: object = {}) {
-    const { namespace, server, token } = this.#cluster = cluster;
-    const kubernetes = { kubeconfig: "kubeconfig", namespaces: [namespace] };
-    const sinks = [{ name: "cluster", kubernetes }];
+    const receive = { ...receiveSettings(mode), ...settings };
+    super(time, cluster, kindsOf(settings), { instance: "replica", receive });
     this.#time = time;
-    this.process = new Process(time, {
-      instance: "replica",
-      receive: { ...receiveSettings(mode), ...settings },
-      sinks,
-    });
-    const kubeconfig = {
-      "current-context": "test",
-      contexts: [{ name: "test", context: { cluster: "one", user: "one", namespace } }],
-      clusters: [{ name: "one", cluster: server }],
-      users: [{ name: "one", user: { token } }],
-    };
-    Deno.writeTextFileSync(this.#kubeconfig, JSON.stringify(kubeconfig));
-    this.#interception = interceptRequests(token, (...args) => this.#intercept(...args));
-  }
-
-  start(): Promise<void> {
-    return this.process.start();
-  }
-
-  async objects(): Promise<ServedObject[]> {
-    const lists = KINDS.map(async (kind) =>
-      (await this.#cluster.list(PLURALS[kind])).map((one) => servedObjectOf(kind, one))
-    );
-    return (await Promise.all(lists)).flat();
+    this.#cluster = cluster;
   }
 
   async forget(source: string): Promise<boolean> {
@@ -99,20 +27,11 @@ export class Replica implements BackEnd {
       `${source} has released its Lease`,
       async () => !await this.#isHeld(source),
     );
-    const flags = ["--kubeconfig", this.#kubeconfig, "--namespace", this.#cluster.namespace];
+    const flags = ["--kubeconfig", this.kubeconfig, "--namespace", this.#cluster.namespace];
     const command = await runCommand(this.#time, ["cluster", "remove", source, "--yes", ...flags]);
     const { success } = command.ended!;
     if (success || command.stderr.includes(REFUSAL)) return success;
     throw new Error(`cannot remove ${source}:\n${command.stdout}${command.stderr}`);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    using _ = this.#interception;
-    await this.process[Symbol.asyncDispose]();
-  }
-
-  get #kubeconfig(): string {
-    return `${this.process.folder}/kubeconfig`;
   }
 
   async #isHeld(source: string): Promise<boolean> {
@@ -121,34 +40,4 @@ export class Replica implements BackEnd {
         metadata.labels?.[OWNER_LABEL] === source && spec.holderIdentity
       );
   }
-
-  async #intercept(
-    request: PooledRequest,
-    forward: () => Promise<HttpResponse>,
-  ): Promise<HttpResponse> {
-    const { method, path, json = "{}" } = request;
-    const { plural, namespace, name, query } = targetOf(path);
-    const kind = KINDS.find((one) => PLURALS[one] === plural);
-    if (kind === undefined || method === "GET") return await this.#cluster.send(request, forward);
-    this.activity++;
-    const isDeletion = method === "DELETE";
-    const isMatch = kind === this.refusing && json.includes(this.refusedText);
-    const isRefused = (isMatch && !isDeletion) || this.activity > this.maxActivity;
-    if (isRefused) return jsonResponse(500, { message: REFUSAL });
-    const response = await this.#cluster.send(request, forward);
-    const isDryRun = query.has("dryRun") || JSON.parse(json).dryRun !== undefined;
-    if (!response.ok || isDryRun) return response;
-    using _ = response;
-    const stored = JSON.parse((await Array.fromAsync(response.body)).join(""));
-    const key = `${kind} ${namespace}/${name}`;
-    if (isDeletion) this.#written.delete(key);
-    else this.#written.set(key, servedObjectOf(kind, stored));
-    this.onWrite([...this.#written.values()], `${method} ${key}`);
-    return { ...jsonResponse(response.status, stored), date: response.date };
-  }
-}
-
-function servedObjectOf(kind: Kind, { metadata, spec }: Json): ServedObject {
-  const { namespace, name, resourceVersion: version, labels } = metadata;
-  return { kind, name: `${namespace}/${name}`, version, owner: labels[OWNER_LABEL], spec };
 }

@@ -18,7 +18,8 @@ export interface Time {
 }
 
 interface Timer {
-  readonly dueAt: number;
+  readonly id: number;
+  dueAt: number;
   readonly period: number | undefined;
   readonly callback: () => void;
 }
@@ -45,13 +46,20 @@ export class Simulation implements Time, Disposable {
   #now = Math.ceil(real.now());
   #lastId = FIRST_TIMER_ID;
 
-  constructor() {
+  /**
+   * `minPeriod` slows down `setInterval`, in milliseconds. Pinnace uses that only to watch its own
+   * health and to poll for alerts.
+   */
+  constructor({ minPeriod = 0 } = {}) {
     // Kubernetes rounds creation times, so every run starts at the same point of a second.
     const epoch = 1000 * Math.ceil(Date.now() / 1000) - this.#now;
     const clear = (id: number) => this.#timers.delete(id) || real.clearTimeout(id);
     const globals = {
       setTimeout: (callback: () => void, ms = 0) => this.#schedule(callback, ms, undefined),
-      setInterval: (callback: () => void, ms: number) => this.#schedule(callback, ms, ms),
+      setInterval: (callback: () => void, ms: number) => {
+        const period = Math.max(ms, minPeriod);
+        return this.#schedule(callback, period, period);
+      },
       clearTimeout: clear,
       clearInterval: clear,
     };
@@ -104,21 +112,19 @@ export class Simulation implements Time, Disposable {
   }
 
   #schedule(callback: () => void, ms: number, period: number | undefined): number {
-    this.#timers.set(++this.#lastId, { dueAt: this.#now + Math.max(0, ms), period, callback });
-    return this.#lastId;
+    const id = ++this.#lastId;
+    this.#timers.set(id, { id, dueAt: this.#now + Math.max(0, ms), period, callback });
+    return id;
   }
 
   /** Returns false if no timer is due by `end`. */
   #fireNext(end: number): boolean {
-    let next: [number, Timer] | undefined;
-    for (const entry of this.#timers) {
-      if (entry[1].dueAt < (next?.[1].dueAt ?? Infinity)) next = entry;
-    }
-    if (next === undefined || next[1].dueAt > end) return false;
-    const [id, timer] = next;
+    let timer: Timer | undefined;
+    for (const one of this.#timers.values()) if (!timer || one.dueAt < timer.dueAt) timer = one;
+    if (timer === undefined || timer.dueAt > end) return false;
     this.#now = Math.max(this.#now, timer.dueAt);
-    if (timer.period === undefined) this.#timers.delete(id);
-    else this.#timers.set(id, { ...timer, dueAt: this.#now + timer.period });
+    if (timer.period === undefined) this.#timers.delete(timer.id);
+    else timer.dueAt = this.#now + timer.period;
     timer.callback();
     return true;
   }

@@ -3,16 +3,21 @@
  *
  * @module
  */
-import { type BackEnd, receiveSettings } from "./back_end.ts";
+import { type BackEnd, kindsOf, receiveSettings } from "./back_end.ts";
 import type { Case } from "./events.ts";
 import { Process } from "./process.ts";
 import type { Time } from "./simulation.ts";
-import { ReaderStream, type ServedObject } from "./streams.ts";
+import { McpReader, type Reader } from "./readers.ts";
+import type { ServedKind, ServedObject } from "./streams.ts";
 
 export class Single implements BackEnd {
   readonly process: Process;
+  onWrite: BackEnd["onWrite"] = () => {};
+  /** The client that reads it from the next start on. */
+  Client: new (kinds: readonly ServedKind[], onPush: (kind: string) => void) => Reader = McpReader;
   readonly #time: Time;
-  #reader = new ReaderStream();
+  readonly #kinds: readonly ServedKind[];
+  #reader: Reader | undefined;
 
   constructor(time: Time, mode: Case["mode"], settings: object = {}) {
     const receive = {
@@ -21,25 +26,28 @@ export class Single implements BackEnd {
       ...settings,
     };
     this.#time = time;
+    this.#kinds = kindsOf(settings);
     this.process = new Process(time, { instance: "single", receive });
   }
 
   get activity(): number {
-    return this.#reader.responses;
+    return this.#reader?.responses ?? 0;
   }
 
   async start(): Promise<void> {
     await this.process.start();
-    this.#reader = new ReaderStream();
-    this.process.accept(this.#reader);
-    this.#reader.subscribe();
+    const reader = this.#reader = new this.Client(this.#kinds, (kind) => {
+      if (reader.hasAllKinds) this.onWrite(reader.objects, `the push of ${kind}`);
+    });
+    this.process.accept(reader);
+    reader.subscribe();
   }
 
   async objects(): Promise<ServedObject[]> {
-    await this.#time.until("the single receiver serves", () => this.#reader.hasAllKinds);
+    await this.#time.until("the single receiver serves", () => this.#reader!.hasAllKinds);
     const listing = await this.process.admin("GET", "/api/v1/resources");
     const lines = listing.trim().split("\n").map((line) => JSON.parse(line));
-    return this.#reader.objects.map((object) => ({
+    return this.#reader!.objects.map((object) => ({
       ...object,
       owner: lines.find(({ kind, name }) => kind === object.kind && name === object.name)?.source,
     }));

@@ -47,6 +47,9 @@ function withEntryFields([entry, ...rules], fields) {
   return [{ ...entry, spec: { ...entry.spec, ...fields } }, ...rules];
 }
 
+/** The time that the stages of an edit take in a cluster, in milliseconds. */
+const STAGES = 8000;
+
 const BEFORE = { 1: "v1", 2: "v2" };
 const TAKEN = { host: "taken" };
 
@@ -73,9 +76,51 @@ for (
       const { staleEndpoints = false } = site.blocks.get("ServiceEntry shop/pos");
       if (edit[0].spec.endpoints.length > 0) assertEquals(staleEndpoints, endpoints.includes("2="));
       await world.publish(site, split({ 4: "v3" }));
+      await world.time.sleep(STAGES);
       assertEquals(await served(world), "80 v3: 4=v3");
     });
   }
+
+  Deno.test(`${kind} receiver, ${mode}: a kept entry gets no endpoint of the service that takes its name`, async () => {
+    await using world = new World(kind, mode);
+    await world.receiver.start();
+    await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] }));
+    // A replica generates WorkloadEntries for two instances on one address.
+    const withInstances = (versions, name, fields) => {
+      const [entry, ...rules] = split(versions, { name });
+      const [first] = entry.spec.endpoints;
+      const endpoints = [...entry.spec.endpoints, { ...first, ports: { "http-80": 9001 } }];
+      const annotations = { "pinnace-shared-address": "true" };
+      return withEntryFields([{ ...entry, annotations }, ...rules], { ...fields, endpoints });
+    };
+    const till = (name) => split({ 8: "v1" }, { host: "till", name });
+    const site = await world.connect("a", [
+      ...withInstances({ 1: "v1" }, "shop/pos"),
+      ...till("shop/till"),
+    ]);
+    await world.publish(site, [
+      ...withInstances({ 1: "v1", 3: "v1" }, "shop/new", BOTH_HOSTS),
+      ...till("shop/pos"),
+    ]);
+    assertEquals(site.blocks.get("ServiceEntry shop/new").code, "conflict");
+    assertEquals(await served(world), "80 v1: 1=v1 1=v1 3=v1");
+  });
+
+  Deno.test(`${kind} receiver, ${mode}: an endpoint that stays for another site's route goes with it`, async () => {
+    await using world = new World(kind, mode);
+    await world.receiver.start();
+    const taken = split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] });
+    const [entry, ...rules] = split(BEFORE);
+    const site = await world.connect("a", [entry]);
+    const other = await world.connect("b", [...taken, ...rules]);
+    await world.time.sleep(STAGES);
+    await world.publish(site, split({ 1: "v1" }, TAKEN).slice(0, 1));
+    assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
+    await world.publish(other, taken);
+    await world.time.sleep(30_000);
+    assertEquals((await served(world)).match(/\d(?==)/g), ["1"]);
+    assertEquals(site.blocks.get("ServiceEntry shop/pos").staleEndpoints, undefined);
+  });
 
   Deno.test(`${kind} receiver, ${mode}: an emptied service gets endpoints while its edit is blocked`, async () => {
     await using world = new World(kind, mode);
@@ -107,6 +152,7 @@ for (
     await world.publish(site, withEntryFields(split({ 1: "v3", 2: "v2" }), BOTH_HOSTS));
     assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2");
     await world.publish(site, withEntryFields(split({ 3: "v3", 2: "v2" }), BOTH_HOSTS));
+    await world.time.sleep(STAGES);
     assertEquals(await served(world), "80 v2,v3: 2=v2 3=v3");
   });
 }
@@ -186,10 +232,65 @@ for (const kind of ["single", "replica"]) {
       const site = await world.connect("a", split({ 1: "v1" }));
       await world.connect("b", split({ 9: "v9" }).slice(0, 1));
       await world.publish(site, edit);
+      await world.time.sleep(STAGES);
       assertEquals(site.blocks.get("ServiceEntry shop/pos").code, "rejected");
       assertEquals((await served(world)).split(":")[0], `80 ${subsets}`);
     });
   }
+}
+
+const FURTHER_HOST = (objects) => withEntryFields(objects, BOTH_HOSTS);
+const RENAMED = { name: "shop/till" };
+
+/** Each has the versions before an edit that is blocked, that edit, and what is served after it. */
+const CHECKED_RESULTS = {
+  "an unchanged route keeps the endpoint that a refused one replaces": [
+    { 1: "v1", 2: "v1", 3: "v3", 4: "v1" },
+    split({ 2: "v1", 200: "v3" }),
+    "v1,v3: 2=v1 3=v3",
+  ],
+  "an endpoint gets the label that the route needs": [
+    { 1: "v1", 2: "v3" },
+    FURTHER_HOST(split({ 2: "v1" })),
+    "v1: 2=v1",
+  ],
+  "a refused rename gets its allowed endpoints": [
+    { 1: "v3", 2: "v2", 3: "v1" },
+    split({ 4: "v2", 200: "v3" }, RENAMED),
+    "v1,v2,v3: 1=v3 3=v1 4=v2",
+  ],
+};
+
+for (
+  const [kind, mode] of [["single", "separate"], ["replica", "separate"], ["replica", "merge"]]
+) {
+  for (const [title, [before, edit, expected]] of Object.entries(CHECKED_RESULTS)) {
+    Deno.test(`${kind} receiver, ${mode}: ${title}`, async () => {
+      const from = [{ source: "*", endpointRanges: ["10.200.0.0/25"] }];
+      await using world = new World(kind, mode, { from });
+      await world.receiver.start();
+      await world.connect("b", split({ 9: "v1" }, { ...TAKEN, name: "shop/b", ports: [81] }));
+      const site = await world.connect("a", split(before));
+      await world.publish(site, edit);
+      await world.time.sleep(20_000);
+      assertEquals(await served(world), `80 ${expected}`);
+      const { staleEndpoints = false } = site.blocks.get("ServiceEntry shop/pos");
+      assertEquals(staleEndpoints, expected.includes("v3"));
+    });
+  }
+}
+
+for (const kind of ["single", "replica"]) {
+  Deno.test(`${kind} receiver: a renamed member's blocked split keeps no removed endpoint`, async () => {
+    await using world = new World(kind, "merge", { mergeSameName: true });
+    await world.receiver.start();
+    await world.connect("owner", split(BEFORE));
+    const member = await world.connect("member", split({ 3: "v1", 4: "v2" }));
+    await world.publish(member, split({ 3: "v1", 4: "v2" }, { ...RENAMED, routed: ["v2"] }));
+    await world.publish(member, split({ 3: "v1", 5: "v2" }, { ...RENAMED, routed: ["v1"] }));
+    await world.time.sleep(20_000);
+    assertEquals(await served(world), "80 v1,v2: 1=v1 2=v2 3=v1 5=v2");
+  });
 }
 
 /** Each has the edit, what is served during the recovery, and what after it if that differs. */
@@ -206,14 +307,24 @@ const AFTER_OUTAGE = {
   ],
   "a further port with another split does not wait": [
     split({ 1: "v1" }, { ports: [80, 81] }),
+    "80,81 v1: 1=v1 2=v2",
     "80,81 v1: 1=v1",
   ],
   "a further port with another export does not wait": [
     withEntryFields(split(BEFORE, { ports: [80, 81] }), { exportTo: ["shop", "depot"] }),
     "80,81 v1,v2: 1=v1 2=v2",
   ],
-  "a replaced version does not wait": [split({ 3: "v3" }), "80 v3: 3=v3"],
-  "an ended version does not wait": [split({ 1: "v1" }), "80 v1: 1=v1"],
+  "a replaced version loses its traffic, and then its endpoints": [
+    split({ 3: "v3" }),
+    "80 v3: 1=v1 2=v2 3=v3",
+    "80 v3: 3=v3",
+  ],
+  "an ended version loses its traffic, and then its endpoints": [
+    split({ 1: "v1" }),
+    "80 v1: 1=v1 2=v2",
+    "80 v1: 1=v1",
+  ],
+  "a relabelled version does not wait": [split({ 1: "v3" }), "80 v3: 1=v3 2=v2", "80 v3: 1=v3"],
   "a replaced port does not wait": [split(BEFORE, { ports: [81] }), "81 v1,v2: 1=v1 2=v2"],
   "endpoints do not wait": [split({ 3: "v1", 2: "v2" }), "80 v1,v2: 2=v2 3=v1"],
   "a removal does not wait": [[], "nothing"],
@@ -238,6 +349,7 @@ for (const [title, [edit, during, after = during]] of Object.entries(AFTER_OUTAG
   Deno.test(`replica after an outage: ${title}`, async () => {
     await using world = new World("replica", "merge");
     await editDuringOutage(world, split(BEFORE), edit);
+    await world.time.sleep(STAGES);
     assertEquals(await served(world), during);
     await world.time.sleep(60_000);
     assertEquals(await served(world), after);

@@ -1,9 +1,8 @@
 /**
- * The MCP peers of a receiver: the sites that push to it, and a reader in the place of istiod.
+ * The stream of a site that pushes to a receiver.
  *
  * @module
  */
-import { renderResource } from "../../../lib/convert/render.ts";
 import { Blocks } from "../../../lib/model/blocks.ts";
 import { kindByCollection, kindByName } from "../../../lib/model/kind.ts";
 import {
@@ -17,27 +16,23 @@ import {
   MORE_FOLLOWS,
   VERDICTS_TYPE,
 } from "../../../lib/protocol/verdicts.ts";
-import {
-  RESOURCE_SINK_PATH,
-  RESOURCE_SOURCE_PATH,
-} from "../../../lib/server/services/method_paths.ts";
+import { RESOURCE_SINK_PATH } from "../../../lib/server/services/method_paths.ts";
 import { flatten, type Message } from "../../../lib/wire/compose.ts";
 import { contentHash } from "../../../lib/wire/hash.ts";
 import { specCodec } from "../../../lib/wire/istio.ts";
 import { readIstioJson } from "../../../lib/wire/istio_json.ts";
-import {
-  mcpResourceCodec,
-  requestResourcesCodec,
-  resourcesCodec,
-} from "../../../lib/wire/messages.ts";
+import { requestResourcesCodec, resourcesCodec } from "../../../lib/wire/messages.ts";
 import { FakeStream } from "../../net/fakes.ts";
-import { type Kind, KINDS } from "./events.ts";
+import type { Kind } from "./events.ts";
 import type { Json } from "./memory_api.ts";
 
+export type ServedKind = Kind | "AuthorizationPolicy";
+
 export interface IstioObject {
-  readonly kind: Kind;
+  readonly kind: ServedKind;
   /** `namespace/name`. */
   readonly name: string;
+  readonly annotations?: Readonly<Record<string, string>>;
   readonly spec: Json;
 }
 
@@ -124,51 +119,10 @@ export class SiteStream extends FakeStream {
   }
 }
 
-function encode({ kind, name, spec }: IstioObject) {
+function encode({ kind, name, annotations = {}, spec }: IstioObject) {
   const { message, problems } = readIstioJson(kindByName(kind)!.message, spec);
   if (message === undefined) throw new Error(`invalid ${kind}: ${JSON.stringify(problems)}`);
-  const metadata = { name, version: contentHash([JSON.stringify(spec)]) };
+  const version = contentHash([JSON.stringify(spec), ...Object.entries(annotations).flat()]);
+  const metadata = { name, version, annotations };
   return { metadata, body: specCodec(kind).pack(message) };
-}
-
-/** Subscribes to what a receiver serves. */
-export class ReaderStream extends FakeStream {
-  override readonly path = RESOURCE_SOURCE_PATH;
-  readonly #objects = new Map<string, Omit<ServedObject, "owner">[]>();
-  /** The number of responses so far. */
-  responses = 0;
-
-  constructor() {
-    super({ address: "127.0.0.1" });
-  }
-
-  get objects(): Omit<ServedObject, "owner">[] {
-    return [...this.#objects.values()].flat();
-  }
-
-  get hasAllKinds(): boolean {
-    return this.#objects.size === KINDS.length;
-  }
-
-  subscribe(): void {
-    for (const kind of KINDS) this.#ask(kindByName(kind)!.collection, "");
-  }
-
-  override write(message: Message): Promise<void> {
-    const { collection, nonce, resources } = resourcesCodec.decode(flatten(message));
-    const objects = resources.map((one) => {
-      const { name, version } = one.metadata!;
-      const { kind, spec } = renderResource({ name, version, bytes: mcpResourceCodec.encode(one) });
-      return { kind: kind as Kind, name, version, spec };
-    });
-    this.#objects.set(collection, objects);
-    this.responses++;
-    queueMicrotask(() => this.#ask(collection, nonce));
-    return Promise.resolve();
-  }
-
-  #ask(collection: string, responseNonce: string): void {
-    const sinkNode = { id: "istiod" };
-    this.request(requestResourcesCodec.encode({ sinkNode, collection, responseNonce }));
-  }
 }

@@ -2,9 +2,16 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "../../../lib/sinks/kubernetes/api/errors.ts";
 import { HeldLease, LeaseLostError, Leases } from "../../../lib/receiver/replica/lease.ts";
 import {
+  formatOffers,
+  MAX_MARKS,
+  parseOffers,
+} from "../../../lib/receiver/replica/lease_offers.ts";
+import {
+  ANNOTATIONS,
   type Claim,
   decide,
   type LeaseObject,
+  offersIn,
   taken,
 } from "../../../lib/receiver/replica/lease_rules.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
@@ -46,6 +53,30 @@ Deno.test("lease: another process waits for expiry, unless it reaches the holder
   const restarted = claimOf("r2", { label: undefined });
   assertEquals([decision(restarted, 14_000), decision(restarted, 15_000)], ["UNAVAILABLE", "take"]);
   assertEquals(decision(claimOf("r1", { label: undefined, holder: "r1/2" })), "take");
+});
+
+Deno.test("lease: a renewal in the future does not keep it held", () => {
+  const restarted = claimOf("r2", { label: undefined });
+  assertEquals([-14_000, -15_000].map((now) => decision(restarted, now)), ["UNAVAILABLE", "take"]);
+});
+
+Deno.test("lease: offers outlast a stream, but not one at an earlier release", () => {
+  const first = taken(undefined, claimOf("r1"), 0);
+  const marks = new Set(["m"]);
+  const offers = { [ANNOTATIONS.offers]: formatOffers(0, { isCurrent: true, marks }) };
+  const held = { ...first, metadata: { ...first.metadata, annotations: offers } };
+  assertEquals(offersIn(held), { isCurrent: true, marks });
+  assertEquals(offersIn(taken(held, successor, 0)), { isCurrent: false, marks });
+  // 0.4.0 raises the term, and keeps the annotations that it does not know.
+  const atOlder = { ...held, spec: { ...held.spec, leaseTransitions: 1 } };
+  assertEquals(offersIn(atOlder), undefined);
+  assertEquals(offersIn(taken(atOlder, successor, 0))!.marks, new Set());
+});
+
+Deno.test("lease: it lists only the first offers", () => {
+  const marks = new Set(Array.from({ length: MAX_MARKS + 1 }, (_, at) => `${MAX_MARKS - at}`));
+  const stored = parseOffers(formatOffers(3, { isCurrent: true, marks }), 3)!;
+  assertEquals(marks.difference(stored.marks), new Set(["0"]));
 });
 
 Deno.test("lease: a name that has authenticated always must", () => {

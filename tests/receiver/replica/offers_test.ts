@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { readSites } from "../../../lib/receiver/replica/sharing/offers.ts";
+import { moveMark } from "../../../lib/receiver/replica/lease_offers.ts";
 import { ENTRY_KEY, OWNER_KEY } from "../../../lib/sinks/kubernetes/objects.ts";
 import { SELECTOR_KEY } from "../../../lib/sinks/kubernetes/spec_summary.ts";
 
@@ -14,11 +15,12 @@ const ENTRY = {
 };
 
 /** Returns the other namespace that a member of {@link ENTRY} votes for. */
-function voteOf(isConnected, tunnel) {
+function voteOf(isConnected, tunnel, offers = undefined) {
   const annotations = { [OWNER_KEY]: "b", [ENTRY_KEY]: "m/pos" };
   const workload = { kind: "WorkloadEntry", owner: "b", isWritten: true, annotations, tunnel };
   const objects = { find: () => new Set([{ ...workload, selectedAs: "shared-1" }]) };
-  return readSites(objects, ENTRY, () => ({ isConnected, firstSeen: 0 })).others[0].namespace;
+  return readSites(objects, ENTRY, () => ({ isConnected, firstSeen: 0, offers })).others[0]
+    .namespace;
 }
 
 Deno.test("offers: a disconnected member opposes a move only while it gets traffic", () => {
@@ -26,4 +28,11 @@ Deno.test("offers: a disconnected member opposes a move only while it gets traff
   assertEquals(voteOf(false, undefined), undefined);
   assertEquals(voteOf(false, { address: "10.0.0.1" }), undefined);
   assertEquals(voteOf(false, {}), "m");
+});
+
+Deno.test("offers: a member votes for a move only once its present stream has asked for it", () => {
+  const marks = new Set([moveMark("m/pos")]);
+  assertEquals(voteOf(true, undefined, { isCurrent: true, marks }), "m");
+  assertEquals(voteOf(true, undefined, { isCurrent: false, marks }), undefined);
+  assertEquals(voteOf(true, undefined, { isCurrent: true, marks: new Set() }), undefined);
 });

@@ -39,7 +39,7 @@ class Receiver implements AsyncDisposable {
   constructor(from, merge = "refuse") {
     const conflicts = new UnionConflicts({
       merge: this.#merge,
-      blockedEntry: (source, name) => this.sources.blockedEntry(source, name),
+      blockedEntries: (source) => this.sources.blockedEntries(source),
       sinkBlocks: () => this.sinkBlocks,
       sourceOf: (kind, name) => this.#merger.origins.get(kind)?.get(name)?.version,
       waiting: (source) => this.sources.heldObjects(source),
@@ -291,3 +291,27 @@ Deno.test("a withdrawn host gets no endpoint while the guard holds the change th
     }
   }
 });
+
+for (const from of [{ source: "b" }, { source: "b", site: "pair" }]) {
+  const who = from.site ? "a site's member" : "a source";
+  Deno.test(`reviews: the blocked rename of ${who} passes whole, and only while it is connected`, async () => {
+    const entries = (name, host) => ({ ServiceEntry: { [name]: anEntry([hostOf(host)]) } });
+    await using receiver = new Receiver([{ source: "a" }, from].map((one) => {
+      return { ...one, namespaces: [] };
+    }));
+    const servedNames = () => receiver.outcome().served[0].map(([name]) => name);
+    await receiver.send("a", entries("shop/new", "a"));
+    await receiver.send("b", entries("shop/old", "b"));
+    await receiver.send("b", entries("shop/new", "b"));
+    receiver.disconnect("b");
+    await receiver.send("a", entries("shop/other", "a"));
+    assertEquals(servedNames().sort(), ["shop/old", "shop/other"]);
+
+    await receiver.send("a", entries("shop/new", "a"));
+    await receiver.send("b", entries("shop/new", "b"));
+    await receiver.finishReviews();
+    await receiver.send("a", entries("shop/other", "a"));
+    receiver.sources.reviewWinners();
+    assertEquals(servedNames().sort(), ["shop/new", "shop/other"]);
+  });
+}

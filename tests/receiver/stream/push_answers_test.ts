@@ -107,6 +107,20 @@ Deno.test("push groups: the first pushes, and those of one change, are taken tog
   assertEquals(taken.at(-1), "6+");
 });
 
+Deno.test("push groups: repeated pushes of a type end the group, so that it cannot grow", async () => {
+  const taken = [];
+  const groups = new PushGroups({
+    types: [ENTRY, ROUTE].map((kind) => headOf(kind).type),
+    clock: new FakeClock(),
+    signal: new AbortController().signal,
+    take: (pushes) => taken.push(pushes.map(({ head }) => head.nonce).join(" ")),
+  });
+  for (const nonce of ["1", "2", "3", "4", "5", "6+", "7+"]) {
+    await groups.add({ kind: "accepted", head: headOf(ENTRY, nonce) });
+  }
+  assertEquals(taken, ["1 2 3 4 5", "6+ 7+"]);
+});
+
 Deno.test("verdicts: a report is bounded, counts what it omits, and is validated", () => {
   const block = { kind: ENTRY, code: "held", reason: "é".repeat(5000), remedy: "" };
   const all = Blocks.NONE.next(

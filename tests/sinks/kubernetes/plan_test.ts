@@ -152,23 +152,3 @@ Deno.test("kubernetes owner: any name gives a valid and distinct label and Lease
 Deno.test("kubernetes owner: the label of a name never changes, because clusters store it", () => {
   assertEquals([ownerLabel("e2"), ownerSlug("e2")], ["e2", "e2-810d2e08c27ff5d9"]);
 });
-
-Deno.test("plan: a source that yields a host loses its splits, and no other route", () => {
-  const own = entry("shop/a");
-  const route = (name, subset) => ({
-    ...stored(entry(name)),
-    kind: "VirtualService",
-    hosts: [],
-    spec: JSON.stringify({
-      http: [{ route: [{ destination: { host: "a.example.org", subset } }] }],
-    }),
-  });
-  const live = [
-    stored(own),
-    stored(entry("hq/a"), "hq"),
-    route("shop/split", "v1"),
-    route("shop/plain"),
-  ];
-  const mayWrite = (owner, namespace) => owner === "hq" || namespace === "shop";
-  assertEquals(names(planOf([own], live, { mayWrite }).displaced), ["shop/a", "shop/split"]);
-});

@@ -1,8 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { problem, RULES } from "../../../lib/sinks/kubernetes/findings.ts";
+import { ObjectIndex } from "../../../lib/sinks/kubernetes/object_index.ts";
+import { firstPhase } from "../../../lib/sinks/kubernetes/phases.ts";
 import type { Plan } from "../../../lib/sinks/kubernetes/plan.ts";
 import { type Change, Retries } from "../../../lib/sinks/kubernetes/retries.ts";
 import { scopesOf } from "../../../lib/sinks/kubernetes/scopes.ts";
+import { withStaleMarks } from "../../../lib/sinks/kubernetes/stale_endpoints.ts";
 import { Steps } from "../../../lib/sinks/kubernetes/steps.ts";
 import type { Failure } from "../../../lib/sinks/kubernetes/writer.ts";
 import { desiredOf, entry, handMade, names, planOf, remote, stored } from "./objects.ts";
@@ -13,10 +16,19 @@ function failure(type: Failure["type"]): Failure {
   return { type, problem: problem(RULES.rejected, CREATE, type, "") };
 }
 
+const NO_WORKLOADS = {
+  desired: new Map(),
+  objects: new ObjectIndex(),
+  steps: [],
+  problems: [],
+  inlineOf: (entry) => entry,
+};
+
 function stepsOf(plan: Plan, retries = new Retries()): Steps {
   return new Steps({
     plan,
     review: { hold: undefined, removable: plan.orphans, problems: [] },
+    workloads: NO_WORKLOADS,
     unwatched: [],
     progress: { retries, running: new Map(), tested: new WeakSet(), unchangedBy: new WeakMap() },
     time: 0,
@@ -26,9 +38,9 @@ function stepsOf(plan: Plan, retries = new Retries()): Steps {
 Deno.test("steps: routes are written last and deleted first", () => {
   const plan = planOf([entry("shop/a"), entry("shop/b")], []);
   const writes = [{ ...plan.writes[0]!, kind: "VirtualService" }, plan.writes[1]!];
-  assertEquals(names(stepsOf({ ...plan, writes }).ready()), ["shop/b"]);
+  assertEquals(names(firstPhase(stepsOf({ ...plan, writes }).ready())), ["shop/b"]);
   const orphans = [stored(entry("shop/a")), { ...stored(entry("shop/b")), kind: "VirtualService" }];
-  assertEquals(names(stepsOf({ ...plan, writes: [], orphans }).ready()), ["shop/b"]);
+  assertEquals(names(firstPhase(stepsOf({ ...plan, writes: [], orphans }).ready())), ["shop/b"]);
 });
 
 Deno.test("steps: a removed object stays while its replacement is rejected", () => {
@@ -68,7 +80,9 @@ Deno.test("steps: invalid metadata blocks nothing but the removal of the same ho
   ) {
     const [other, live] = [entry("shop/other"), [stored(old), stored(entry("shop/gone"))]];
     assertEquals([...scopesOf(desiredOf([invalid, other])).keys()], ["ServiceEntry/shop"]);
-    assertEquals(names(stepsOf(planOf([invalid, other], live)).ready()), ["shop/other"]);
+    assertEquals(names(firstPhase(stepsOf(planOf([invalid, other], live)).ready())), [
+      "shop/other",
+    ]);
     const steps = stepsOf(planOf([invalid, other], [...live, stored(other)]));
     assertEquals(names(steps.ready()), ["shop/gone"]);
     assertEquals(steps.outcome().problems.map(({ rule }) => rule), [
@@ -91,7 +105,8 @@ Deno.test("steps: a rejected entry gets all new endpoints, or else as many as ar
     retries.record(step, failure("rejected"), 0);
   }
   assertEquals(tried, ["whole", "134", "1", "13", "14"]);
-  assertEquals(stepsOf(plan, retries).outcome().blocked[0].staleEndpoints, true);
+  const { blocked } = stepsOf(plan, retries).outcome();
+  assertEquals(withStaleMarks(blocked, { plan, workloads: NO_WORKLOADS })[0].staleEndpoints, true);
 });
 
 Deno.test("steps: an entry beyond the CRD's limit gets the endpoints that fit in one write", () => {
@@ -112,7 +127,10 @@ Deno.test("steps: an entry beyond the CRD's limit gets the endpoints that fit in
 Deno.test("steps: the entry that takes over a host is tested before the other gives it up", () => {
   const old = entry("shop/a", { hosts: ["a.example.org", "b.example.org"] });
   const steps = stepsOf(planOf([entry("shop/a"), entry("shop/b")], [stored(old)]));
-  assertEquals(steps.ready().map(({ name, isDryRun }) => [name, isDryRun]), [["shop/b", true]]);
+  assertEquals(firstPhase(steps.ready()).map(({ name, isDryRun }) => [name, isDryRun]), [[
+    "shop/b",
+    true,
+  ]]);
 });
 
 Deno.test("retries: the delay grows to 10 s, and new content is tried at once", () => {

@@ -185,3 +185,59 @@ transcripts:
       - server: { nonce: n4, type: CDS, changed: [a@2] }
       - server: { nonce: n5, type: EDS, changed: [a@1] }
       - server: { nonce: n6, type: LDS, changed: [], removed: [l] }
+
+  - title: keeps a route back while its cluster waits behind a warming one
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], RDS: [r@a] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, changed: [a@1] }
+      - client: { type: RDS, subscribe: [r] }
+      - server: { nonce: n2, type: RDS, changed: [r@a] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: RDS, ack: n2 }
+      - state: { CDS: [a@1, slow@1], RDS: [r@a+slow] }
+      - server: { nonce: n3, type: CDS, changed: [slow@1] }
+      - state: { CDS: [b@1, slow@1], RDS: [r@b+slow] }
+      - expire: true
+      - server: { nonce: n4, type: RDS, changed: [r@a+slow] }
+      - client: { type: RDS, ack: n4 }
+      - expire: true
+      - expire: true
+      - server: nothing
+      - transition: clusters
+      - client: { type: CDS, ack: n3 }
+      - server: { nonce: n5, type: CDS, changed: [b@1] }
+      # The cluster has only just been sent, so it gets a whole timeout to warm.
+      - expire: true
+      - server: nothing
+      - client: { type: CDS, ack: n5 }
+      - server: { nonce: n6, type: RDS, changed: [r@b+slow] }
+      - client: { type: RDS, ack: n6 }
+      - server: { nonce: n7, type: CDS, removed: [a] }
+      - transition: none
+
+  - title: after a timeout, only routes to unsent clusters wait for a warming cluster
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], RDS: [r@a] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, changed: [a@1] }
+      - client: { type: RDS, subscribe: [r] }
+      - server: { nonce: n2, type: RDS, changed: [r@a] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: RDS, ack: n2 }
+      - state: { CDS: [a@1, slow@1], RDS: [r@a+slow] }
+      - server: { nonce: n3, type: CDS, changed: [slow@1] }
+      - expire: true
+      - server: { nonce: n4, type: RDS, changed: [r@a+slow] }
+      - client: { type: RDS, ack: n4 }
+      - transition: none
+      - state: { CDS: [b@1, slow@1], RDS: [r@b+slow] }
+      - expire: true
+      - expire: true
+      - server: nothing
+      - state: { CDS: [a@1, slow@1], RDS: [r@slow+a] }
+      - expire: true
+      - server: { nonce: n5, type: RDS, changed: [r@slow+a] }
+      - transition: none

@@ -526,3 +526,59 @@ transcripts:
       - server: { nonce: n5, type: RDS, full: [s@b] }
       - client: { type: RDS, ack: n5, names: [s] }
       - server: { nonce: n6, type: CDS, full: [b@1] }
+
+  - title: keeps a route back while its cluster waits behind a warming one
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], RDS: [r@a] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, full: [a@1] }
+      - client: { type: RDS, names: [r] }
+      - server: { nonce: n2, type: RDS, full: [r@a] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: RDS, ack: n2 }
+      - state: { CDS: [a@1, slow@1], RDS: [r@a+slow] }
+      - server: { nonce: n3, type: CDS, full: [a@1, slow@1] }
+      - state: { CDS: [b@1, slow@1], RDS: [r@b+slow] }
+      - expire: true
+      - server: { nonce: n4, type: RDS, full: [r@a+slow] }
+      - client: { type: RDS, ack: n4 }
+      - expire: true
+      - expire: true
+      - server: nothing
+      - transition: clusters
+      - client: { type: CDS, ack: n3 }
+      - server: { nonce: n5, type: CDS, full: [a@1, b@1, slow@1] }
+      # The cluster has only just been sent, so it gets a whole timeout to warm.
+      - expire: true
+      - server: nothing
+      - client: { type: CDS, ack: n5 }
+      - server: { nonce: n6, type: RDS, full: [r@b+slow] }
+      - client: { type: RDS, ack: n6 }
+      - server: { nonce: n7, type: CDS, full: [b@1, slow@1] }
+      - transition: none
+
+  - title: after a timeout, only routes to unsent clusters wait for a warming cluster
+    kind: envoy
+    steps:
+      - state: { CDS: [a@1], RDS: [r@a] }
+      - client: { type: CDS }
+      - server: { nonce: n1, type: CDS, full: [a@1] }
+      - client: { type: RDS, names: [r] }
+      - server: { nonce: n2, type: RDS, full: [r@a] }
+      - client: { type: CDS, ack: n1 }
+      - client: { type: RDS, ack: n2 }
+      - state: { CDS: [a@1, slow@1], RDS: [r@a+slow] }
+      - server: { nonce: n3, type: CDS, full: [a@1, slow@1] }
+      - expire: true
+      - server: { nonce: n4, type: RDS, full: [r@a+slow] }
+      - client: { type: RDS, ack: n4 }
+      - transition: none
+      - state: { CDS: [b@1, slow@1], RDS: [r@b+slow] }
+      - expire: true
+      - expire: true
+      - server: nothing
+      - state: { CDS: [a@1, slow@1], RDS: [r@slow+a] }
+      - expire: true
+      - server: { nonce: n5, type: RDS, full: [r@slow+a] }
+      - transition: none

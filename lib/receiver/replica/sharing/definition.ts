@@ -41,6 +41,11 @@ export function sharedIdOf(live: LiveObject): string | undefined {
   return isUsable && id?.startsWith(DEFINITION_ID_PREFIX) ? id : undefined;
 }
 
+/** Whether an object is an entry that other sites can join. They need not have done so. */
+export function isShareable(live: LiveObject): boolean {
+  return sharedIdOf(live) !== undefined;
+}
+
 /** The entry must have a {@link sharedIdOf}. That counts, even if someone has edited the rest. */
 export const liveDefinitionOf = cachedByIdentity((entry: LiveObject): Definition => {
   const { ports, resolution = "NONE", location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);

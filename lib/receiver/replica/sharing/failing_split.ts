@@ -5,6 +5,7 @@ import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { mappings } from "../../../sinks/kubernetes/spec_summary.ts";
 import { ROUTE_KIND } from "../../../sinks/kubernetes/phases.ts";
+import { withTraffic } from "../../../snapshot/resolve/needs.ts";
 import type { StringMap } from "../../../wire/messages/common.ts";
 import { isReachable } from "./members.ts";
 
@@ -45,11 +46,9 @@ function isPlainRoute(route: Fields): boolean {
     destinationsOf(route).every((one) => one["subset"] !== undefined && keepsPort(one));
 }
 
-/** Returns those that get traffic. An only destination needs no weight. */
+/** Returns those that get traffic. */
 function destinationsOf({ route }: Fields): Fields[] {
-  const all = mappings(route);
-  const weighted = all.filter(({ weight }) => all.length === 1 || Number(weight) > 0);
-  return mappings(weighted.map(({ destination }) => destination));
+  return mappings(withTraffic(mappings(route)).map(({ destination }) => destination));
 }
 
 function hasOnly(fields: Fields, keys: readonly string[]): boolean {

@@ -29,6 +29,25 @@ export function awaitsOtherSites(name: string, minority: Minority): Problem {
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
 
+export function awaitsEarlierSite(name: string): Problem {
+  return problem(
+    RULES.nameConflict,
+    { kind: SERVICE_ENTRY, name },
+    "the ServiceEntry is not written, because its name or one of its hosts passes to another " +
+      "source that has waited for it",
+    "use another name and other hosts, or have that source remove its entry",
+  );
+}
+
+export function awaitsHandover(name: string, entry: LiveObject): Problem {
+  return problem(
+    RULES.removalDeferred,
+    { kind: SERVICE_ENTRY, name },
+    `it replaces ${entry.name} once that entry's rules have passed from the previous owner`,
+    "that is retried; if this lasts, check the cluster's admission webhooks",
+  );
+}
+
 export function staysInherited(name: string, { state, agreeing, sites }: Minority): Problem {
   return problem(
     RULES.sharedHost,
@@ -44,7 +63,7 @@ export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
   return problem(
     RULES.sharedHost,
     rule,
-    `the site that owns ${entry.name} decides the rules for its hosts, and has no equal ${rule.kind}`,
+    `the owner of ${entry.name} decides the rules for its hosts, and has no equal ${rule.kind}`,
     `make the change at ${OWNER_REMEDY}`,
   );
 }
@@ -55,8 +74,10 @@ export function notMerged(name: string, { message, hint = "" }: Obstacle): Probl
 }
 
 export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): Problem {
-  const { message = "the API server has not confirmed them yet", hint = "they are retried" } =
-    obstacle ?? {};
+  const {
+    message = "they are not in the cluster yet",
+    hint = "they are retried, unless the rename waits for another change",
+  } = obstacle ?? {};
   const text = `it replaces a shared entry once its WorkloadEntries are written: ${message}`;
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
 }

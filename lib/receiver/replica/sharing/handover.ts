@@ -8,7 +8,7 @@ import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/depar
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { isGone, type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
 import { list } from "../../../sinks/kubernetes/spec_summary.ts";
-import { sharedIdOf } from "./definition.ts";
+import { isShareable } from "./definition.ts";
 import { isFailingSplit } from "./failing_split.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
 import { readSites, REPLICA_POLICY, type SiteRecords } from "./offers.ts";
@@ -21,7 +21,7 @@ export interface HandoverInput {
 
 /** Returns how the owner of an entry leaves it, or undefined if no other site serves it. */
 export function departureFrom(entry: LiveObject, input: HandoverInput): Departure | undefined {
-  if (sharedIdOf(entry) === undefined) return undefined;
+  if (!isShareable(entry)) return undefined;
   const { objects, records } = input;
   const { state, owner, others } = readSites(objects, entry, records);
   const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...others], REPLICA_POLICY).entries;
@@ -50,7 +50,7 @@ export function unfinishedHandovers(
 ): Map<LiveObject, Departure> {
   const entries = new Set<LiveObject>();
   for (const live of owned) {
-    if (sharedIdOf(live) !== undefined) entries.add(live);
+    if (isShareable(live)) entries.add(live);
     if (!RULE_KINDS.includes(live.kind)) continue;
     for (const entry of entriesWithHosts(input.objects, hostsOfRule(live))) {
       if (rulesInHandover(entry).some(({ uid }) => uid === live.uid)) entries.add(entry);
@@ -86,7 +86,12 @@ function isRuleFor(entry: LiveObject, live: LiveObject, { clusterDomain }: Hando
   return hosts.length > 0 && hosts.every((host) => covered.includes(host));
 }
 
-const hostsOfRule = cachedByIdentity((rule: LiveObject): readonly string[] => {
-  const { host, hosts = [host] } = JSON.parse(rule.spec);
-  return list(hosts).map((one) => bareHost(String(one)));
+export const hostsOfRule = cachedByIdentity((rule: LiveObject): readonly string[] => {
+  return hostsOfRuleSpec(JSON.parse(rule.spec));
 });
+
+export function hostsOfRuleSpec(
+  { host, hosts = [host] }: { readonly host?: unknown; readonly hosts?: unknown },
+): string[] {
+  return list(hosts).map((one) => bareHost(String(one)));
+}

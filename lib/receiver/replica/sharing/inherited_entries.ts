@@ -3,9 +3,14 @@
  * written its own. Does no I/O.
  */
 import { keyOf } from "../../../model/blocks.ts";
-import { namespaceOf } from "../../../model/resource.ts";
-import { type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
-import { existingWorkloads, successorOf } from "../../../sinks/kubernetes/workloads/changes.ts";
+import { namespaceOf, type Resource } from "../../../model/resource.ts";
+import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
+import { rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
+import { type LiveObject, parentOf, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
+import { existingWorkloads } from "../../../sinks/kubernetes/workloads/changes.ts";
+import { newestVersionsOf } from "../../../sinks/kubernetes/workloads/kept_entries.ts";
+import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { isFailingSplit } from "./failing_split.ts";
 import { ownRulesFor } from "./handover.ts";
@@ -59,7 +64,7 @@ function newNameOf(
   const entry = ownEntryOf(workloads, input);
   if (!entry || objects.get(SERVICE_ENTRY, name)?.owner === entry.owner) return undefined;
   if (desired.get(SERVICE_ENTRY)!.get(entry.name)) return undefined;
-  const successor = successorOf(entry, input);
+  const successor = newestVersionsOf(entry, undefined, input)[0]?.resource;
   const hosts = successor ? summarizeDesired(successor).hosts : [];
   return hosts.some((host) => entry.hosts.includes(host)) ? successor!.name : undefined;
 }
@@ -68,6 +73,47 @@ function newNameOf(
 export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[] {
   const namespace = namespaceOf(entry.name);
   return ownRulesFor(entry, input).filter(({ name }) => namespaceOf(name) === namespace);
+}
+
+/**
+ * Whether an inherited entry stands in for the heir's previous version, which had the name and hosts
+ * of the `wanted` one. The heir has then renamed nothing, so its rules need not wait for its entry.
+ */
+export function standsIn({ name, inherited, workloads }: Served, wanted: Resource): boolean {
+  if (inherited === undefined) return false;
+  return workloads.every((one) => parentOf(one) === name) &&
+    summarizeDesired(wanted).hosts.every((host) => inherited.hosts.includes(host));
+}
+
+/**
+ * Returns the inherited rules if the heir has none for the old or the `wanted` hosts of its blocked
+ * entry. They need not wait for that.
+ */
+export function unwantedRules(
+  { own, inherited }: Served,
+  wanted: Resource,
+  input: SiteInput,
+): LiveObject[] {
+  const { desired, refused, clusterDomain } = input;
+  const entry = inherited ?? own;
+  if (entry === undefined) return [];
+  const hosts = [
+    ...liveClaims(entry, clusterDomain).hosts,
+    ...claimsOfResource(SERVICE_ENTRY, wanted, clusterDomain).hosts,
+  ];
+  const sent = RULE_KINDS.flatMap((kind) =>
+    Array.from(desired.get(kind) ?? [], (resource) => ({ kind, resource }))
+  );
+  const hasOwn = [...sent, ...refused?.values() ?? []].some(({ kind, resource }) =>
+    RULE_KINDS.includes(kind) &&
+    claimsOfResource(kind, resource, clusterDomain).hosts.some((host) => hosts.includes(host))
+  );
+  if (hasOwn) return [];
+  // Under the heir's own name, only the entry's list tells inherited rules from the heir's.
+  const isInherited = (rule: LiveObject): boolean =>
+    entry === inherited || rulesInHandover(entry).some(({ uid }) => uid === rule.uid);
+  return ownRulesFor(entry, input)
+    .filter((rule) => rule.isWritten && desired.has(rule.kind) && isInherited(rule));
 }
 
 /** Returns the inherited splits that must not wait for the heir's routes to replace them. */

@@ -4,8 +4,8 @@ import { WITHDRAWN, workloadsKey } from "../../../sinks/kubernetes/index_keys.ts
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { isGone, type LiveObject, parentOf } from "../../../sinks/kubernetes/objects.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
-import { entriesSelecting } from "../../../sinks/kubernetes/workloads/retained.ts";
-import { sharedIdOf } from "./definition.ts";
+import { entriesSelecting } from "../../../sinks/kubernetes/workloads/selection.ts";
+import { isShareable, sharedIdOf } from "./definition.ts";
 
 /** Yields the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
 export function workloadsFor(
@@ -42,10 +42,10 @@ export function belongsTo(workload: LiveObject, entry: LiveObject): boolean {
 
 /** Returns the shared entries that a WorkloadEntry serves. There are two during a rename. */
 export function entriesOf(objects: ObjectIndex, workload: LiveObject): LiveObject[] {
-  return entriesSelecting(workload, objects).filter(sharedIdOf);
+  return entriesSelecting(workload, objects).filter(isShareable);
 }
 
 /** Returns the shared entries that have one of these hosts. */
 export function entriesWithHosts(objects: ObjectIndex, hosts: readonly string[]): LiveObject[] {
-  return [...new Set(hosts.flatMap((host) => [...objects.find(host)]))].filter(sharedIdOf);
+  return [...new Set(hosts.flatMap((host) => [...objects.find(host)]))].filter(isShareable);
 }

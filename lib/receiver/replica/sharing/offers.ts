@@ -5,8 +5,9 @@ import { namespaceOf } from "../../../model/resource.ts";
 import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { type LiveObject, ownerNameOf, parentOf } from "../../../sinks/kubernetes/objects.ts";
+import { definitionMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
 import { liveDefinitionOf } from "./definition.ts";
-import { isReachable, workloadsFor, workloadsOf } from "./members.ts";
+import { entriesOf, isReachable, workloadsFor, workloadsOf } from "./members.ts";
 
 export interface ClusterOffer extends Offer {
   /** The shared entry that the site owns or serves. Absent for what a site has sent. */
@@ -18,6 +19,8 @@ export interface SiteRecord {
   readonly isConnected: boolean;
   /** In milliseconds since the epoch. */
   readonly firstSeen: number;
+  /** Undefined if its last replica was of a release that records none. */
+  readonly offers?: Offers | undefined;
 }
 
 /** Returns undefined if the site has no Lease that can be read. */
@@ -79,24 +82,46 @@ export function readSites(
     const record = records(site);
     const isDisconnected = record?.isConnected === false;
     // Its file may have changed again since it wrote these WorkloadEntries.
-    const hasLostVote = isChange && isDisconnected && serving.has(site);
-    const wanted = proposals.filter(({ bySite }) => bySite.has(site) && !hasLostVote)
-      .map(({ definition }) => definition);
+    const hasLostVote = ({ id }: Definition): boolean =>
+      isChange && serving.has(site) && (isDisconnected || !confirms(record, definitionMark(id)));
+    const wanted = proposals.filter(({ bySite }) => bySite.has(site))
+      .map(({ definition }) => definition)
+      .filter((definition) => !hasLostVote(definition));
     if (serving.has(site) || site === owner.site) wanted.push(state.definition);
     const parent = workloads[0] && parentOf(workloads[0]);
     // Only its own replica can move a site's endpoints to another namespace.
-    const wouldLoseTraffic = isDisconnected && workloads.some(isReachable);
-    const namespace = parent && !wouldLoseTraffic ? namespaceOf(parent) : undefined;
-    return { ...owner, ...describeSite(workloads, record), site, namespace, wanted };
+    const wouldLoseTraffic = workloads.some(isReachable);
+    const mayMove = parent !== undefined && namespaceOf(parent) !== namespace &&
+      (isDisconnected ? !wouldLoseTraffic : confirms(record, moveMark(parent)));
+    const target = mayMove ? namespaceOf(parent) : undefined;
+    const needsNameElsewhere = !isDisconnected && record?.offers !== undefined &&
+      confirms(record, leaveMark(entry.name));
+    return {
+      ...owner,
+      ...describeSite(workloads, record),
+      site,
+      namespace: target,
+      wanted,
+      needsNameElsewhere,
+    };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
-  const waiting = proposals.flatMap(({ bySite }) => [...bySite])
-    .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel);
+  // They only help to choose among the forms of an unchanged entry, and must not compete for it.
+  const waiting = (isChange ? [] : proposals).flatMap(({ bySite }) => [...bySite])
+    .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel)
+    // Those that another entry selects are served already.
+    .filter(([, [first]]) => entriesOf(objects, first!).length === 0);
   return {
     state: { ...state, members: new Set(members.map(([site]) => site)) },
     owner: offerOf(owner.site, serving.get(owner.site) ?? []),
     others: Array.from(new Map([...members, ...waiting]), ([site, all]) => offerOf(site, all)),
   };
+}
+
+/** Whether a site's present stream has sent this vote. For an earlier release, its objects must do. */
+function confirms(record: SiteRecord | undefined, vote: string): boolean {
+  const offers = record?.offers;
+  return offers === undefined || (offers.isCurrent && offers.marks.has(vote));
 }
 
 export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, LiveObject[]> {

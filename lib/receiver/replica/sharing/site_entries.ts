@@ -18,16 +18,21 @@ import {
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
 import { HAS_SIBLING, staysInline } from "../../../sinks/kubernetes/sibling_entries.ts";
-import type { Step } from "../../../sinks/kubernetes/steps.ts";
-import {
-  hasRefusedEndpoints,
-  type Obstacle,
-  successorOf,
-} from "../../../sinks/kubernetes/workloads/changes.ts";
+import type { Step } from "../../../sinks/kubernetes/step.ts";
+import type { Obstacle } from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { definitionOf, sharedIdOf, tunnelledIdOf, withDnsResolution } from "./definition.ts";
+import { definitionMark, leaveMark, moveMark } from "../lease_offers.ts";
+import { marksOfSent } from "./copies.ts";
 import {
+  definitionOf,
+  isShareable,
+  sharedIdOf,
+  tunnelledIdOf,
+  withDnsResolution,
+} from "./definition.ts";
+import {
+  awaitsHandover,
   awaitsOtherSites,
   awaitsWorkloads,
   differentDefinition,
@@ -35,7 +40,15 @@ import {
   notShareable,
   staysInherited,
 } from "./findings.ts";
-import { foreignEntryOf, isDisplaced, ownEntryOf, workloadsByEntry } from "./inherited_entries.ts";
+import { rulesLeftBehind } from "./handover.ts";
+import {
+  foreignEntryOf,
+  isDisplaced,
+  ownEntryOf,
+  standsIn,
+  unwantedRules,
+  workloadsByEntry,
+} from "./inherited_entries.ts";
 import { belongsTo, entriesWithHosts, hasMembers, workloadsFor, workloadsOf } from "./members.ts";
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
@@ -65,10 +78,16 @@ export interface EntryPlan {
   readonly ruleOwner?: LiveObject | undefined;
   /** The entry from another namespace that has passed to the site, and serves in its place. */
   readonly inherited?: LiveObject | undefined;
+  /** An inherited entry that serves while the heir's waits for a majority. It is no removal. */
+  readonly standIn?: LiveObject | undefined;
   /** An inherited entry whose host the site has lost. */
   readonly evicted?: LiveObject | undefined;
+  /** The previous owner's rules that go while the heir's entry waits for a majority. */
+  readonly unwanted?: readonly LiveObject[];
   /** Whether it waits for other sites to agree, which they may do just by connecting. */
   readonly awaitsVote?: boolean;
+  /** The marks of what the site wants for another site's entry. */
+  readonly votes?: readonly string[];
 }
 
 const AS_SENT: EntryAction = { is: "asSent" };
@@ -98,7 +117,7 @@ export class SiteEntries {
     const { objects } = this.#input;
     yield* this.#existing.keys();
     for (const live of objects.ownedBy(this.#label)) {
-      if (sharedIdOf(live) === undefined || this.#existing.has(live.name)) continue;
+      if (!isShareable(live) || this.#existing.has(live.name)) continue;
       if (workloadsOf(objects, live).every(({ owner }) => owner !== this.#label)) yield live.name;
     }
   }
@@ -121,7 +140,12 @@ export class SiteEntries {
       const forms = this.#formsOf(sent);
       const decided = decideEntry(forms, served.current, this.#input);
       this.readsMembers ||= decided.readsMembers;
-      const ruleOwner = ruleOwnerOf(decided.offer, decided.verdict)?.live ?? joined;
+      // While a previous version is kept, the rules for the hosts that an edit adds wait for it.
+      const isKept = decided.verdict.is === "blocked" &&
+        (served.own ?? served.current) !== undefined;
+      const ruleOwner = isKept
+        ? joined
+        : ruleOwnerOf(decided.offer, decided.verdict)?.live ?? joined;
       const plan = this.#carryOut(served, forms, decided);
       // An heir's endpoints are served even while its own entry is blocked.
       const namespace = inherited && namespaceOf(inherited.name);
@@ -129,11 +153,33 @@ export class SiteEntries {
         namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
       );
       const evicted = inherited && isDisplaced(inherited, decided) ? inherited : undefined;
-      return { ...plan, steps, ruleOwner, evicted };
+      const votes = this.#leavesForOther(decided, joined) ? [] : this.#votesOf(forms, joined);
+      // No WorkloadEntry shows that a member without endpoints has the entry too.
+      if (plan.action.is === "member" && isEmpty(sent)) votes.push(...marksOfSent(sent));
+      return { ...plan, steps, ruleOwner, evicted, votes };
     }
-    const newest = refusal?.resource ??
-      (served.current && successorOf(served.current, this.#input));
-    return { action: AS_SENT, steps: this.#keep(served, newest), ruleOwner: joined };
+    return { action: AS_SENT, steps: this.#keep(served, refusal?.resource), ruleOwner: joined };
+  }
+
+  /** A member whose change passes without the owner's is no longer one of that entry's sites. */
+  #leavesForOther({ verdict }: DecidedEntry, joined: LiveObject | undefined): boolean {
+    const entry = entryOf(verdict);
+    if (entry === undefined) return false;
+    const { live } = entry.owner;
+    return live === undefined || (live !== joined && !this.#oldMemberships.has(live));
+  }
+
+  /** A renamed entry has joined nothing yet, and votes for the entries of the site's old names. */
+  #votesOf(forms: readonly Resource[], joined: LiveObject | undefined): string[] {
+    if (joined === undefined && this.#oldMemberships.size === 0) return [];
+    const { name } = forms[0]!;
+    const ids = forms.map((one) => definitionOf(one).id);
+    const votes = ids.filter((id) => !joined || id !== sharedIdOf(joined)).map(definitionMark);
+    const { hosts } = definitionOf(forms[0]!);
+    const isLeaving = joined?.name === name && !joined.hosts.some((host) => hosts.includes(host));
+    if (isLeaving) votes.push(leaveMark(name));
+    const isInPlace = joined !== undefined && namespaceOf(joined.name) === namespaceOf(name);
+    return isInPlace ? votes : [...votes, moveMark(name)];
   }
 
   #served(name: string): Served {
@@ -150,7 +196,9 @@ export class SiteEntries {
 
   /** A tunnel's address also serves under the DNS resolution of the site's file. */
   #formsOf(sent: Resource): Resource[] {
-    return this.#input.resolvedAtSite?.has(sent.name) ? [sent, withDnsResolution(sent)] : [sent];
+    const { resolvedAtSite, dnsForms } = this.#input;
+    if (!resolvedAtSite?.has(sent.name)) return [sent];
+    return [sent, dnsForms?.get(sent.name) ?? withDnsResolution(sent)];
   }
 
   #carryOut(served: Served, forms: readonly Resource[], { verdict }: DecidedEntry): EntryPlan {
@@ -163,7 +211,9 @@ export class SiteEntries {
         const describe = isMove && served.inherited ? staysInherited : awaitsOtherSites;
         const refusal = describe(sent.name, cause);
         const steps = this.#keep(served, sent);
-        return { action: { is: "blocked", refusal }, steps, awaitsVote: true };
+        const unwanted = isMove ? [] : unwantedRules(served, sent, this.#input);
+        const standIn = !isMove && standsIn(served, sent) ? served.inherited : undefined;
+        return { action: { is: "blocked", refusal }, steps, unwanted, standIn, awaitsVote: true };
       }
       const rival = cause.rival.live;
       if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
@@ -189,6 +239,9 @@ export class SiteEntries {
 
   #isEmptied({ own, current, workloads }: Served, wanted: Resource): boolean {
     if (!own && current?.owner === this.#label) return false;
+    // The guard reviews a move as a loss of hosts. If it has to wait, the last endpoints stay.
+    const { hosts } = summarizeDesired(wanted);
+    if (own && !own.hosts.some((host) => hosts.includes(host))) return false;
     const hasEndpoints = current
       ? workloads.some((one) => belongsTo(one, current))
       : own?.hasEndpoints === true;
@@ -196,13 +249,18 @@ export class SiteEntries {
   }
 
   #empty({ own, current }: Served): EntryAction {
-    if (current === undefined || sharedIdOf(current) === undefined) return AS_SENT;
+    if (current === undefined || !isShareable(current)) return AS_SENT;
     return { is: current === own ? "emptied" : "leaving" };
   }
 
   /** An entry that only its owner serves is inline while its WorkloadEntries cannot be kept right. */
   #own(served: Served, wanted: Resource): EntryPlan {
-    const { name, current } = served;
+    const { name, current, inherited } = served;
+    // The inherited entry stays while it lists rules that have yet to pass, so the rename waits.
+    if (inherited && rulesLeftBehind(inherited, this.#input).length > 0) {
+      const refusal = awaitsHandover(name, inherited);
+      return { action: { is: "blocked", refusal }, steps: this.#keep(served, wanted) };
+    }
     const { id, unshareable } = definitionOf(wanted);
     if (unshareable !== undefined) return { action: AS_SENT, steps: this.#keep(served, wanted) };
     if (!current && this.#isNameTaken(name) && this.#replacesSharedEntry(wanted)) {
@@ -295,11 +353,10 @@ export class SiteEntries {
     return workloadsOf(this.#input.objects, rival).some(({ tunnel }) => tunnel !== undefined);
   }
 
-  #keep(served: Served, newest: Resource | undefined): Step[] {
-    const form = newest &&
-      this.#formsOf(newest).find((one) => this.#hasResolutionOf(served.current, one));
-    const isRefused = newest !== undefined && hasRefusedEndpoints(newest, this.#input);
-    return this.#workloads.keep(served, form ?? newest, isRefused);
+  #keep(served: Served, sent: Resource | undefined): Step[] {
+    const formInForce = (entry: Resource): Resource =>
+      this.#formsOf(entry).find((one) => this.#hasResolutionOf(served.current, one)) ?? entry;
+    return this.#workloads.keep(served, sent, formInForce);
   }
 
   #hasResolutionOf(entry: LiveObject | undefined, form: Resource): boolean {
@@ -344,7 +401,7 @@ function awaitWorkloads(
   const refusal = awaitsWorkloads(name, obstacle);
   return {
     action: { is: "blocked", refusal },
-    steps: asOffers(steps),
+    steps: asOffers(steps).map((step) => ({ ...step, isAwaited: true })),
     problem: obstacle && refusal,
   };
 }

@@ -27,10 +27,11 @@ import { type GrantsOf, liveClaims } from "../../../sinks/kubernetes/confinement
 import { type EntryAction, type EntryPlan, SiteEntries } from "./site_entries.ts";
 import { Multimap } from "../../../base/indexes/multimap.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
+import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
 import { canonicalHost } from "../../../snapshot/grants/hosts.ts";
 import { existingWorkloads } from "../../../sinks/kubernetes/workloads/changes.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
-import { definitionOf, sharedIdOf } from "./definition.ts";
+import { definitionOf, isShareable, sharedIdOf } from "./definition.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
@@ -122,7 +123,7 @@ function* planSite(
   );
   const visible = hideSiblings(entries, reshaped, input.objects);
   const desired = new Map(input.desired).set(SERVICE_ENTRY, visible.entries);
-  const rules = planRules(input, plans.flatMap(({ ruleOwner }) => ruleOwner ?? []));
+  const rules = planRules(input, ruleOwnersByHost(plans, input), input.records);
   const handovers = unfinishedHandovers(input.objects.ownedBy(ownerLabel(input.owner)), input);
   const evictedBy = new Map([...rules.evictedBy].filter(([rule]) => !handovers.has(rule)));
   const refusals = [
@@ -133,6 +134,7 @@ function* planSite(
     ...evictedBy.keys(),
     ...handovers.keys(),
     ...plans.flatMap((one) => one.evicted ?? []),
+    ...plans.flatMap((one) => one.unwanted ?? []),
     ...plans.flatMap(({ inherited }) => inherited ? failingSplits(inherited, input) : []),
   ];
   const planned = plan({
@@ -147,24 +149,43 @@ function* planSite(
     problems: [...input.problems ?? [], ...refusals],
   });
   const { departures, staying } = planDepartures(planned, input, plans);
-  const elsewhere = new Set([...staying, ...evicted]);
+  const standIns = plans.flatMap(({ standIn }) => standIn ?? []);
+  const elsewhere = new Set([...staying, ...standIns, ...evicted]);
   const orphans = [...planned.orphans, ...rules.outdated].filter((one) => !elsewhere.has(one));
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
   const owners = new Set(plans.map(({ ruleOwner }) => ruleOwner?.owner));
   return {
-    plan: { ...planned, orphans },
+    plan: { ...planned, orphans, departures: new Map([...departures, ...handovers]), evictedBy },
     shaped: {
       desired,
       steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
       problems: plans.flatMap(({ problem }) => problem ?? []).concat(visible.problems),
     },
-    results: { blocked, departures: new Map([...departures, ...handovers]), evictedBy },
+    results: { blocked, votes: plans.flatMap(({ votes }) => votes ?? []) },
     needsRecheck: plans.some(({ awaitsVote }) => awaitsVote),
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),
   };
+}
+
+/** A site keeps its rights to the rules for a host that it neither serves nor wants. */
+function ruleOwnersByHost(
+  plans: readonly (EntryPlan & ObjectName)[],
+  { desired, memberships, clusterDomain }: PlanInput,
+): Map<string, LiveObject> {
+  const byHost = new Map<string, LiveObject>();
+  for (const { name, ruleOwner } of plans) {
+    if (ruleOwner === undefined) continue;
+    const sent = desired.get(SERVICE_ENTRY)!.get(name);
+    const isJoined = memberships?.get(name)?.entry === ruleOwner;
+    const wanted = sent ? claimsOfResource(SERVICE_ENTRY, sent, clusterDomain).hosts : [];
+    for (const host of liveClaims(ruleOwner, clusterDomain).hosts) {
+      if (isJoined || wanted.includes(host)) byHost.set(host, ruleOwner);
+    }
+  }
+  return byHost;
 }
 
 function withRefusals(
@@ -200,11 +221,11 @@ function planDepartures(
   const inherited = new Map(plans.map((one) => [one.name, one.inherited]));
   const keptByHost = new Multimap<Resource>();
   for (const entry of input.desired.get(SERVICE_ENTRY)!) {
-    if (!["owner", "asSent", "blocked"].includes(actions.get(entry.name)!)) continue;
+    if (!["owner", "asSent", "blocked", "emptied"].includes(actions.get(entry.name)!)) continue;
     for (const host of summarizeDesired(entry).hosts) keptByHost.add(host, entry);
   }
   const isBlocked = ({ name }: Resource): boolean => actions.get(name) === "blocked";
-  for (const live of orphans.filter((one) => sharedIdOf(one) && !memberships?.has(one.name))) {
+  for (const live of orphans.filter((one) => isShareable(one) && !memberships?.has(one.name))) {
     const kept = live.hosts.flatMap((host) => [...keptByHost.get(host)]);
     const isEmptied = actions.get(live.name) === "emptied";
     if (isEmptied || isLeftToMembers(objects, live, kept, isBlocked)) {

@@ -1,6 +1,6 @@
-/** Applies the owners' rules for shared hosts to those of one site. Does no I/O. */
+/** Applies the owners' rules for joined or lost hosts to those of one site. Does no I/O. */
 import { judgeRule } from "../../../hosts/rules.ts";
-import { keyOf } from "../../../model/blocks.ts";
+import { keyOf, type ObjectName } from "../../../model/blocks.ts";
 import type { Resource } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
@@ -9,15 +9,21 @@ import { ruleContentKey } from "../../../sinks/kubernetes/index_keys.ts";
 import {
   type LiveObject,
   ownerLabel,
+  ownerNameOf,
   summarizeDesired,
 } from "../../../sinks/kubernetes/objects.ts";
 import type { PlanInput } from "../../../sinks/kubernetes/plan.ts";
 import { withEitherExport } from "../../../snapshot/default_export.ts";
 import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { marksOfSent } from "./copies.ts";
 import { differentRule } from "./findings.ts";
+import { hostsOfRule } from "./handover.ts";
+import type { SiteRecords } from "./offers.ts";
+import { offersNow } from "./other_sites.ts";
 
 export interface RulePlan {
-  /** The keys of the rules that are in force already. */
+  /** The keys of the rules that are in force already, or whose previous version must go first. */
   readonly satisfied: ReadonlySet<string>;
   /** The site's earlier versions of those rules, which are for other hosts. */
   readonly outdated: readonly LiveObject[];
@@ -26,18 +32,22 @@ export interface RulePlan {
   readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
 }
 
-/** `ruleOwners` are the entries of other sites whose rules replace this site's. */
-export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): RulePlan {
+/** `byHost` has the entries of other owners whose rules replace this site's. */
+export function planRules(
+  input: PlanInput,
+  byHost: ReadonlyMap<string, LiveObject>,
+  records: SiteRecords,
+): RulePlan {
   const { objects, desired, refused, owner, clusterDomain } = input;
-  const byHost = new Map(
-    ruleOwners.flatMap((entry) =>
-      liveClaims(entry, clusterDomain).hosts.map((host) => [host, entry])
-    ),
-  );
   const ownerOf = (host: string): LiveObject | undefined => byHost.get(host);
   const hasRule = (site: string, rule: Resource): boolean =>
     [summarizeDesired(rule).digest, rule.version]
       .some((mark) => objects.find(ruleContentKey(site, mark)).size > 0);
+  // The owner's equal rule is written once the site's previous version has given up the name.
+  const isAwaited = (entry: LiveObject, kind: string, rule: Resource): boolean => {
+    if (objects.get(kind, rule.name)?.owner !== ownerLabel(owner)) return false;
+    return offersNow(records(ownerNameOf(entry)!), marksOfSent(rule));
+  };
   const satisfied = new Set<string>();
   const refusals: Problem[] = [];
   for (const kind of RULE_KINDS) {
@@ -47,10 +57,13 @@ export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): 
       const verdict = judgeRule(
         rule.hosts,
         ownerOf,
-        (entry) => withEitherExport(resource, (form) => hasRule(entry.owner!, form)),
+        (entry) =>
+          withEitherExport(resource, (form) => hasRule(entry.owner!, form)) ||
+          isAwaited(entry, kind, resource),
       );
-      if (verdict.is === "equal") satisfied.add(keyOf(rule));
-      if (verdict.is === "blocked") refusals.push(differentRule(rule, verdict.owner));
+      if (verdict.is === "own") continue;
+      if (verdict.is === "equal" || leavesWithEntry(rule, input)) satisfied.add(keyOf(rule));
+      else refusals.push(differentRule(rule, verdict.owner));
     }
   }
   const evictedBy = new Map<LiveObject, LiveObject>();
@@ -62,4 +75,24 @@ export function planRules(input: PlanInput, ruleOwners: readonly LiveObject[]): 
     else if (satisfied.has(keyOf(live)) && !live.isTerminating) outdated.push(live);
   }
   return { satisfied, outdated, refusals, evictedBy };
+}
+
+/**
+ * Whether a rule's previous version is for an entry that the site moves to other hosts. It would keep
+ * that entry from moving if it stayed.
+ */
+function leavesWithEntry(
+  { kind, name }: ObjectName,
+  { objects, owner, desired, refused }: PlanInput,
+): boolean {
+  const label = ownerLabel(owner);
+  const live = objects.get(kind, name);
+  if (live?.owner !== label || !live.isWritten || live.isTerminating) return false;
+  const isLeft = (host: string): boolean =>
+    objects.find(host).values().some((entry) => {
+      const sent = desired.get(SERVICE_ENTRY)?.get(entry.name);
+      if (entry.owner !== label || sent === undefined || refused?.has(keyOf(entry))) return false;
+      return !summarizeDesired(sent).hosts.includes(host);
+    });
+  return hostsOfRule(live).every(isLeft);
 }

@@ -1,7 +1,7 @@
 /** Has one entry of a site decided, together with the shared entries that have its hosts. No I/O. */
 import { decideHost } from "../../../hosts/decide_host.ts";
 import { findHeirs } from "../../../hosts/heirs.ts";
-import { accepts, type Endpoints } from "../../../hosts/offer.ts";
+import { accepts, type Endpoints, hostsOf } from "../../../hosts/offer.ts";
 import type { SiteVerdict } from "../../../hosts/verdict.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
@@ -12,7 +12,7 @@ import {
 } from "../../../sinks/kubernetes/objects.ts";
 import type { SharingInput } from "../../../sinks/kubernetes/site_planner.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { definitionOf, liveDefinitionOf, sharedIdOf } from "./definition.ts";
+import { definitionOf, isShareable, liveDefinitionOf } from "./definition.ts";
 import { entriesWithHosts, hasMembers } from "./members.ts";
 import {
   type ClusterOffer,
@@ -56,7 +56,7 @@ export function decideEntry(
     presence: "connected",
   };
   const entries = new Set(entriesWithHosts(objects, offer.wanted[0]!.hosts));
-  if (current && sharedIdOf(current)) entries.add(current);
+  if (current && isShareable(current)) entries.add(current);
   const isKept = (entry: LiveObject): boolean =>
     accepts(offer, liveDefinitionOf(entry)) && namespaceOf(entry.name) === namespaceOf(offer.entry);
   const mayChange = (entry: LiveObject): boolean =>
@@ -72,7 +72,12 @@ export function decideEntry(
   });
   const { verdicts } = decideHost(
     read.map(({ state }) => state),
-    [offer, ...owners, ...read.flatMap(({ others }) => others)],
+    [
+      offer,
+      ...renamedOffers(offer, current, input),
+      ...owners,
+      ...read.flatMap(({ others }) => others),
+    ],
     {
       ...REPLICA_POLICY,
       mayWrite,
@@ -80,6 +85,22 @@ export function decideEntry(
     },
   );
   return { offer, verdict: verdicts.get(offer)!, readsMembers: entries.values().some(mayChange) };
+}
+
+/** Returns the offer with which the site's entry continues, if `offer` reuses its name for other hosts. */
+function renamedOffers(
+  offer: ClusterOffer,
+  current: LiveObject | undefined,
+  input: SiteInput,
+): ClusterOffer[] {
+  if (current?.name !== offer.entry || current.owner !== ownerLabel(offer.site)) return [];
+  if (!hasMembers(input.objects, current)) return [];
+  if (current.hosts.some((host) => hostsOf(offer).includes(host))) return [];
+  const hasHosts = (entry: Resource): boolean =>
+    summarizeDesired(entry).hosts.some((host) => current.hosts.includes(host));
+  return [...input.desired.get(SERVICE_ENTRY)!].filter(hasHosts).map((entry) => {
+    return { ...offer, entry: entry.name, wanted: [definitionOf(entry)], canWait: false };
+  });
 }
 
 function endpointsOf(entry: Resource): Endpoints {

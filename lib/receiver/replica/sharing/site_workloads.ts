@@ -1,11 +1,11 @@
 /** Plans the generated WorkloadEntries of one site's entry. Does no I/O. */
-import { isMapping } from "../../../base/is_mapping.ts";
-import { keyOf } from "../../../model/blocks.ts";
+import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
+import { configuredPorts, foldEntry } from "../../../sinks/kubernetes/live_resources.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
 import { terminating } from "../../../sinks/kubernetes/findings.ts";
 import { type LiveObject, summarizeDesired } from "../../../sinks/kubernetes/objects.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
-import type { Step } from "../../../sinks/kubernetes/steps.ts";
+import type { Step } from "../../../sinks/kubernetes/step.ts";
 import {
   deletesFor,
   findObstacle,
@@ -15,12 +15,10 @@ import {
 } from "../../../sinks/kubernetes/workloads/changes.ts";
 import {
   type Generated,
-  PORTS_KEY,
   type WorkloadGenerator,
 } from "../../../sinks/kubernetes/workloads/generate.ts";
+import { keptEntry, newestVersionsOf } from "../../../sinks/kubernetes/workloads/kept_entries.ts";
 import { LabelUsers } from "../../../sinks/kubernetes/workloads/label_users.ts";
-import { editEntry, fitEndpoints, fitOptionsOf } from "../../../snapshot/endpoints.ts";
-import { decodeEntry } from "../../../wire/decode_entry.ts";
 import { definitionOf, sharedIdOf } from "./definition.ts";
 import { belongsTo } from "./members.ts";
 
@@ -70,7 +68,7 @@ export class SiteWorkloads {
     );
     if (unsafe) {
       const mustGo = unsafe.isMisdirected || current === undefined;
-      const steps = mustGo ? deletesFor(workloads) : this.keep(served, wanted, true);
+      const steps = mustGo ? deletesFor(workloads) : this.keep(served, wanted);
       return { generated, steps, obstacle: unsafe };
     }
     const writes = writesFor(generated, this.#input);
@@ -85,40 +83,31 @@ export class SiteWorkloads {
     return { generated, steps, obstacle: stuck ? terminating(stuck) : failure };
   }
 
-  /** Gives the definition in force the endpoints of `newest` that fit it, and deletes all others. */
-  keep(served: Served, newest: Resource | undefined, hasRefusedEndpoints = false): Step[] {
-    const { current, workloads } = served;
+  /**
+   * Generates the WorkloadEntries of the definition in force, and deletes all others. `sent` is the
+   * site's entry of that name. `formOf` chooses among the forms of a tunnelled entry.
+   */
+  keep(served: Served, sent: Resource | undefined, formOf = (entry: Resource) => entry): Step[] {
+    const { name, current, workloads } = served;
     const { selected = [], unused = [] } = Object.groupBy(
       workloads,
       (one) => current && belongsTo(one, current) ? "selected" : "unused",
     );
-    const decoded = newest && decodeEntry(newest);
-    if (!current || !newest || !decoded) return deletesFor(unused);
-    const spec = JSON.parse(current.spec);
-    const ports = configuredPorts(selected) ?? spec.ports;
-    const endpoints = selected.map((one) => JSON.parse(one.spec));
-    const delivered = { hosts: spec.hosts, ports, endpoints, resolution: spec.resolution };
-    const { choices: [best], kept } = fitEndpoints(
-      delivered,
-      decoded.entry,
-      fitOptionsOf(newest, false),
-    );
-    if (best === undefined) return deletesFor(unused);
+    if (current === undefined) return deletesFor(unused);
+    const live = { ...current, name };
+    const versions = newestVersionsOf(live, sent, this.#input)
+      .map((one) => ({ ...one, resource: formOf(one.resource!) }));
+    const ports = configuredPorts(selected);
+    const folded = versions[0] && foldEntry(live, selected, ports && { ports });
+    const kept = folded && keptEntry(folded, versions, this.#input)?.entry;
+    const isCurrent = kept === folded && !selected.some(isWithdrawn);
+    if (kept === undefined || isCurrent) return deletesFor(unused);
     const namespace = namespaceOf(current.name);
-    const isFrozen = this.#input.frozen?.has(keyOf({ kind: current.kind, name: served.name }));
-    const fitted = best === kept || isFrozen || hasRefusedEndpoints
-      ? undefined
-      : editEntry(newest, decoded, { ports, endpoints: best });
-    const generated = fitted &&
-      this.#generate(served, fitted, current.selector![SELECTOR_KEY]!, namespace);
-    if (!generated || findObstacle(namespace, generated, this.#users, this.#input)) {
-      const mayDelete = kept.length > 0 || best.length === 0;
-      const gone = selected.filter((_, at) => mayDelete && !kept.includes(endpoints[at]));
-      return deletesFor([...unused, ...gone]);
-    }
+    const generated = this.#generate(served, kept, current.selector![SELECTOR_KEY]!, namespace)!;
     const stale = workloads.filter(({ name }) => !generated.workloads.has(name));
     const writes = writesFor(generated, this.#input);
-    return [...writes, ...deletesAfter(writes, stale, workloads)];
+    const isSafe = findObstacle(namespace, generated, this.#users, this.#input) === undefined;
+    return [...isSafe ? writes : [], ...deletesAfter(writes, stale, workloads)];
   }
 
   #generate(
@@ -132,9 +121,9 @@ export class SiteWorkloads {
       name: served.name,
       id,
       livePorts: undefined,
-      usedLabels: this.#users.usedFor(hosts),
+      usedLabels: this.#users.usedFor(hosts, this.#input.isStage ? served.workloads : []),
       site: { owner: this.#input.owner, namespace },
-    });
+    }, this.#input.isStage);
   }
 }
 
@@ -145,14 +134,4 @@ function deletesAfter(
   all: readonly LiveObject[],
 ): Step[] {
   return writes.length > 0 && stale.length === all.length ? [] : deletesFor(stale);
-}
-
-/** Returns undefined if the annotation is missing or someone has damaged it. */
-function configuredPorts([workload]: readonly LiveObject[]): unknown[] | undefined {
-  try {
-    const ports = JSON.parse(workload?.annotations[PORTS_KEY] ?? "");
-    return Array.isArray(ports) && ports.every(isMapping) ? ports : undefined;
-  } catch {
-    return undefined;
-  }
 }

@@ -5,7 +5,7 @@
 import { forEachConcurrently } from "../../../base/semaphore.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
 import { ApiError, hasStatus } from "../../../sinks/kubernetes/api/errors.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import type { TunnelContext } from "./context.ts";
 import { DeadReplicas } from "./dead_replicas.ts";
 import { Follower } from "./follower.ts";

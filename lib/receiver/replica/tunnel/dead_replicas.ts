@@ -3,7 +3,7 @@ import { holderOf, instanceOf, replicaLeaseName } from "../lease_rules.ts";
 import type { TunnelContext } from "./context.ts";
 import { DIAL_BACKOFF } from "../../../base/backoff.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import { MAX_SPARE_DELAY } from "../../../tunnel/transport/redial.ts";
 import { abandoned, tunnelLease } from "./records.ts";
 

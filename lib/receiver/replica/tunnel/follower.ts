@@ -9,7 +9,7 @@ import type { Finding } from "../../../model/finding.ts";
 import { isGone, type LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { entranceIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import type { EntryNames } from "./mesh/entry_names.ts";
 
 /** The time before a refused write is tried again, in milliseconds. */

@@ -11,7 +11,7 @@ import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../mod
 import { cannotWatch, type TunnelContext, tunnelledObjectsOf } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import { mustRecord, timeToNextWrite } from "./holding.ts";
 import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";

@@ -10,7 +10,7 @@ import { type LeaseRecord, recordOf } from "../lease_records.ts";
 import type { TunnelTarget } from "../../../model/tunnel.ts";
 import type { BlockCause } from "../../../model/blocks.ts";
 import { forEachConcurrently, Semaphore } from "../../../base/semaphore.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import { portLease, portLeaseName } from "./records.ts";
 
 /** Attempts at an allocation for which other replicas have chosen the same ports. */

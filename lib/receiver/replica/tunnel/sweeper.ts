@@ -4,7 +4,7 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
 import { type TunnelContext, tunnelledObjects } from "./context.ts";
 import { ClusterPorts, type StoredPort } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/semaphore.ts";
-import { MAX_SLOW } from "../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../sinks/kubernetes/step_queue.ts";
 import type { LeaseRecord } from "../lease_records.ts";
 import { leaseName } from "../lease_rules.ts";
 

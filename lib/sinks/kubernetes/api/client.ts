@@ -48,6 +48,8 @@ export interface ApiResponse extends Disposable {
 interface Retryable extends Outage {
   /** The wait that the server asks for, in milliseconds. */
   readonly retryAfter?: number;
+  /** Set if the failure concerns only its own request once it lasts. */
+  readonly error?: ApiError;
 }
 
 /** The requests that may be in flight, apart from open watches and urgent ones. */
@@ -69,7 +71,7 @@ const WRITES: readonly string[] = ["PATCH", "DELETE"];
 /** The status of a write that ran out of time, at the server or here. */
 export const TIMED_OUT = 504;
 
-/** The waits before each retry of a failed connection or a 502, 503 or 504, in milliseconds. */
+/** The waits in milliseconds before each retry of a failed connection, a 502 to 504, or a read's 500. */
 const RETRY_DELAYS = [50, 250, 1000];
 
 /** A throttled request is retried until it has waited this long, in milliseconds. */
@@ -142,7 +144,7 @@ export class ApiClient implements Disposable {
       throttled += retryAfter ?? 0;
       if (this.access.plugin && result.step === "authentication") refusals++;
       if (delay === undefined || throttled > MAX_THROTTLED || refusals >= MAX_PLUGIN_REFUSALS) {
-        throw new OutageError(this.access.server, result);
+        throw result.error ?? new OutageError(this.access.server, result);
       }
       await this.#clock.sleep(delay, signal);
     }
@@ -202,14 +204,14 @@ export class ApiClient implements Disposable {
     const warning = response.header("warning");
     if (warning !== undefined) this.#onWarning(warning);
     const text = this.#read(response, deadline, idleTimeout, endsAt);
-    if (!response.ok) return this.#classify(response, await this.replies.read(text), isWrite);
+    if (!response.ok) return this.#classify(response, await this.replies.read(text), method);
     this.hasAnswered = true;
     const open = stack.move();
     return { text, [Symbol.dispose]: () => open.dispose() };
   }
 
   /** Throws an {@link ApiError} if an error response concerns only its own request. */
-  #classify({ status, header }: HttpResponse, body: string, isWrite: boolean): Retryable {
+  #classify({ status, header }: HttpResponse, body: string, method: string): Retryable {
     if (status === 401) {
       this.#token = undefined;
       return {
@@ -229,7 +231,12 @@ export class ApiClient implements Disposable {
       };
     }
     const message = messageOf(body) || `HTTP ${status}`;
-    const isOwn = (status >= 400 && status <= 501) || (isWrite && status === TIMED_OUT);
+    // A timeout of etcd has this status, and a list that fails would end the whole connection.
+    if (status === 500 && method === "GET") {
+      return { reason: message, error: new ApiError(status, message) };
+    }
+    const hasTimedOut = WRITES.includes(method) && status === TIMED_OUT;
+    const isOwn = (status >= 400 && status <= 501) || hasTimedOut;
     if (isOwn) throw new ApiError(status, message);
     return { step: "protocol", reason: `HTTP ${status}: ${message}` };
   }

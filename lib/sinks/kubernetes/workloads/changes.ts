@@ -2,7 +2,7 @@
 import { resourceNameOf, SERVICE } from "../api/resources.ts";
 import { nameConflict, type Problem } from "../findings.ts";
 import { isCurrent, type PlanInput, type Write } from "../plan.ts";
-import { deleteStep, type Step, writeStep } from "../steps.ts";
+import { deleteStep, type Step, writeStep } from "../step.ts";
 import type { Generated } from "./generate.ts";
 import {
   isGone,
@@ -13,17 +13,14 @@ import {
   parentOf,
   VERSION_KEY,
 } from "../objects.ts";
-import type { Resource } from "../../../model/resource.ts";
 import { LabelUsers } from "./label_users.ts";
-import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
+import { WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
 import { keyOf } from "../../../model/blocks.ts";
 import { formatLabels } from "../../../convert/analysis/label_index.ts";
-import { withReferences } from "../blocked_objects.ts";
-import { referencesOfResource } from "../../../snapshot/references.ts";
-import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
+import type { ClusterView } from "../cluster_destination.ts";
 import { isWithdrawn } from "../index_keys.ts";
 
-export interface ShapeInput extends PlanInput {
+export interface ShapeInput extends PlanInput, Pick<ClusterView, "limitsOf"> {
   /** Returns why a step keeps failing, if it does. */
   readonly problemOf: (step: Step) => Problem | undefined;
 }
@@ -41,38 +38,6 @@ export function existingWorkloads(input: PlanInput): Map<string, LiveObject[]> {
   );
   return Map.groupBy(own, (live) => parentOf(live)!);
 }
-
-/** Whether this entry's new endpoints must not reach its older version either. */
-export function hasRefusedEndpoints({ name }: Resource, { refused }: PlanInput): boolean {
-  return refused?.get(keyOf({ kind: SERVICE_ENTRY, name }))?.hasRefusedEndpoints === true;
-}
-
-/** Finds the new half of a blocked rename. Check it with {@link hasRefusedEndpoints}. */
-export function successorOf(live: LiveObject, input: ShapeInput): Resource | undefined {
-  const { entries, positions } = newEntriesOf(input);
-  if (entries.length === 0) return undefined;
-  const { identities } = withReferences({ ...live, live }).before!;
-  return entries[Math.min(...identities.map((id) => positions.get(id) ?? Infinity))];
-}
-
-/** The entries that the owner does not have yet, and the position of the first with each identity. */
-const newEntriesOf = cachedByIdentity((input: ShapeInput) => {
-  const label = ownerLabel(input.owner);
-  const refused = [...input.refused?.values() ?? []]
-    .filter(({ kind }) => kind === SERVICE_ENTRY);
-  // The desired version of a refused entry still has the addresses that the source may not use.
-  const accepted = [...input.desired.get(SERVICE_ENTRY)!]
-    .filter(({ name }) => !input.refused?.has(keyOf({ kind: SERVICE_ENTRY, name })));
-  const entries = [...accepted, ...refused.map(({ resource }) => resource)]
-    .filter(({ name }) => input.objects.get(SERVICE_ENTRY, name)?.owner !== label);
-  const positions = new Map<string, number>();
-  for (const [position, entry] of entries.entries()) {
-    for (const id of referencesOfResource(SERVICE_ENTRY, entry).identities) {
-      if (!positions.has(id)) positions.set(id, position);
-    }
-  }
-  return { entries, positions };
-});
 
 export function writesFor({ workloads }: Generated, input: ShapeInput): Step[] {
   return Array.from(workloads, ([name, { resource }]): Write => {

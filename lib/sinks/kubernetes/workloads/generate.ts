@@ -67,14 +67,17 @@ export class WorkloadGenerator {
     this.#current = new Map();
   }
 
-  /** Returns undefined if the entry cannot be decoded. */
-  generate(inline: Resource, parent: Parent): Generated | undefined {
+  /**
+   * Returns undefined if the entry cannot be decoded. The entry of a stage may have an endpoint twice,
+   * with its old and its new labels, and then gets a WorkloadEntry for each.
+   */
+  generate(inline: Resource, parent: Parent, isStage = false): Generated | undefined {
     const key = `${parent.name} ${parent.id}`;
     const input = JSON.stringify([inline.name, inline.version, parent]);
     const known = this.#previous.get(key);
     const cached = known?.input === input
       ? known
-      : { input, generated: generate(inline, parent, known?.generated) };
+      : { input, generated: generate(inline, parent, known?.generated, isStage) };
     this.#current.set(key, cached);
     return cached.generated;
   }
@@ -84,6 +87,7 @@ function generate(
   inline: Resource,
   parent: Parent,
   before: Generated | undefined,
+  isStage: boolean,
 ): Generated | undefined {
   const decoded = decodeEntry(inline);
   if (decoded === undefined) return undefined;
@@ -92,6 +96,7 @@ function generate(
   const isUsed = ([key, value]: [string, string]) =>
     ISTIO_LABEL.test(key) || used.has(key) || used.has(`${key}=${value}`);
   const workloads = new Map<string, Workload>();
+  const places = new Set<string>();
   const { site } = parent;
   const weights = scaleWeights(endpoints.map(({ weight }) => weight));
   for (const [at, endpoint] of endpoints.entries()) {
@@ -112,7 +117,9 @@ function generate(
     }
     const body = specCodec(WORKLOAD_ENTRY).pack(spec);
     const place = `${endpoint.network} ${endpoint.address} ${targets}`;
-    const resource = encodeResource(metadataOf(parent, place, decoded), body);
+    const form = isStage && places.has(place) ? `${place} ${canonicalJson(labels)}` : place;
+    places.add(place);
+    const resource = encodeResource(metadataOf(parent, form, decoded), body);
     const known = before?.workloads.get(resource.name);
     const isKnown = known?.resource.version === resource.version;
     workloads.set(resource.name, isKnown ? known : { resource, labels });

@@ -8,6 +8,7 @@ import { fullHost } from "../../../model/full_host.ts";
 import { coveringHosts } from "../../../convert/analysis/visibility_index.ts";
 import type { StringMap } from "../../../wire/messages/common.ts";
 import { hasLabels } from "../../../model/in_service.ts";
+import { labelPairsOf } from "../../../snapshot/references.ts";
 import { ruleKey, selectorKey } from "../index_keys.ts";
 
 export class LabelUsers {
@@ -30,11 +31,15 @@ export class LabelUsers {
     }
   }
 
-  /** Returns the labels that the rules for these hosts use, in the cluster or once written. */
-  usedFor(hosts: readonly string[]): string[] {
+  /**
+   * Returns the labels that the rules for these hosts use, in the cluster or once written. The labels of
+   * `lingering` WorkloadEntries count too, because a proxy may still have a rule that uses them.
+   */
+  usedFor(hosts: readonly string[], lingering: readonly LiveObject[] = []): string[] {
     const patterns = hosts.flatMap((host) => [host, ...coveringHosts(host), "*"]);
     const labels = patterns.flatMap((one) => this.#used(one));
-    return [...new Set(labels)].sort();
+    const kept = lingering.flatMap(({ spec }) => labelPairsOf(JSON.parse(spec)));
+    return [...new Set([...labels, ...kept])].sort();
   }
 
   /** Returns a Service or ServiceEntry that would send its traffic to a workload. */

@@ -9,7 +9,7 @@
  */
 import { type Scope, SERVICE } from "../api/resources.ts";
 import { type Problem, sharedAddress, terminating } from "../findings.ts";
-import type { Step } from "../steps.ts";
+import type { Step } from "../step.ts";
 import {
   type LiveObject,
   ownerLabel,
@@ -19,6 +19,9 @@ import {
 } from "../objects.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import { namespaceOf, type Resource } from "../../../model/resource.ts";
+import { foldEntry } from "../live_resources.ts";
+import { editEntry } from "../../../snapshot/endpoints.ts";
+import { decodeEntry } from "../../../wire/decode_entry.ts";
 import { LabelUsers } from "./label_users.ts";
 import { HAS_SIBLING, hasMainPort, hideSiblings, staysInline } from "../sibling_entries.ts";
 import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../snapshot/instances.ts";
@@ -35,13 +38,13 @@ import {
   deletesFor,
   existingWorkloads,
   findObstacle,
-  hasRefusedEndpoints,
   type Obstacle,
   type ShapeInput,
-  successorOf,
   writesFor,
 } from "./changes.ts";
-import { type Generated, WorkloadGenerator } from "./generate.ts";
+import { type Generated, type Parent, WorkloadGenerator } from "./generate.ts";
+import { keptEntry, newestVersionsOf } from "./kept_entries.ts";
+import { mayOverflow, withoutWeights } from "./weights.ts";
 
 export interface Shaped {
   /** The desired state, in which some entries have a selector. It has no generated WorkloadEntry. */
@@ -114,31 +117,70 @@ export class Shapes {
       const obstacle = isSibling ? HAS_SIBLING : HANDWRITTEN;
       return { steps: deletesFor(existing), obstacle: isShared ? obstacle : undefined };
     }
-    const newest = refused?.resource ?? own ?? successorOf(live!, input);
-    const generated = newest && this.#generator.generate(newest, {
+    const versions = live && newestVersionsOf(live, refused?.resource ?? own, input);
+    // If its name passes to another service, the entry is inline until it has that one's hosts.
+    const passesName = versions?.every(({ resource }) => resource !== own) === true;
+    const isKept = refused !== undefined || own === undefined || passesName;
+    const served = isKept && versions?.length ? foldEntry(live!, existing) : undefined;
+    const kept = served && keptEntry(served, versions!, input);
+    const source = isKept ? kept?.entry : own;
+    if (source === undefined || source === served) return { steps: [] };
+    const generated = this.#generate(source, existing, {
       name,
       id: contentHash([owner, name]),
       livePorts: live && JSON.parse(live.spec).ports,
-      usedLabels: users.usedFor([...summarizeDesired(newest).hosts, ...live?.hosts ?? []]),
-    });
+      usedLabels: users.usedFor(
+        [...summarizeDesired(source).hosts, ...live?.hosts ?? []],
+        input.isStage ? existing : [],
+      ),
+    }, input.isStage);
     if (generated === undefined) return { steps: [] };
     const unsafe = findObstacle(namespaceOf(name), generated, users, input);
     if (unsafe && live === undefined) return { steps: deletesFor(existing), obstacle: unsafe };
     const isSelectable = canSelect(generated, live);
-    const isFrozen = live !== undefined && input.frozen?.has(keyOf(live));
-    const mayWrite = !unsafe && !isFrozen && isSelectable && !hasRefusedEndpoints(newest!, input);
-    const writes = mayWrite ? writesFor(generated, input) : [];
+    const wanted = !unsafe && isSelectable ? writesFor(generated, input) : [];
+    const isEarly = !isKept && wanted.length > 0 && live !== undefined &&
+      !mayPrecede(live, existing, source, generated, input);
+    const writes = isEarly ? [] : wanted;
     const stale = existing.filter((one) => !generated.workloads.has(one.name));
     // The last endpoints go with a change of the entry, which the guard reviews.
     const mayDelete = stale.length < existing.length || writes.length > 0 ||
-      isOutOfService(newest!);
+      isOutOfService(kept?.newest ?? source);
     const steps = [...writes, ...mayDelete ? deletesFor(stale) : []];
-    if (!isWanted || !isSelectable) return { steps };
+    if (isKept || !isWanted || !isSelectable) return { steps };
     const stuck = stale.filter(({ isTerminating }) => isTerminating).map(terminating);
     const obstacle = unsafe ?? stuck[0] ?? steps.values().map(input.problemOf).find(Boolean);
     if (obstacle || (live === undefined && steps.length > 0)) return { steps, obstacle };
     return { steps, withSelector: generated.entry };
   }
+
+  /** The new weights wait until the old ones are gone, if Envoy could not add up both. */
+  #generate(
+    source: Resource,
+    existing: readonly LiveObject[],
+    parent: Parent,
+    isStage: boolean | undefined,
+  ): Generated | undefined {
+    const generated = this.#generator.generate(source, parent, isStage);
+    if (generated === undefined || !mayOverflow(existing, generated)) return generated;
+    return this.#generator.generate(withoutWeights(source), parent, isStage);
+  }
+}
+
+/** WorkloadEntries are written before their entry, so the old hosts and ports get them too. */
+function mayPrecede(
+  live: LiveObject,
+  existing: readonly LiveObject[],
+  wanted: Resource,
+  { entry }: Generated,
+  { limitsOf }: ShapeInput,
+): boolean {
+  if (limitsOf === undefined || live.digest === summarizeDesired(entry).digest) return true;
+  const served = foldEntry(live, existing);
+  if (served === undefined) return false;
+  const { endpoints } = decodeEntry(wanted)!.entry;
+  const early = editEntry(served, decodeEntry(served)!, { endpoints });
+  return limitsOf(served, wanted).mayGain?.(early) !== false;
 }
 
 /** Returns the names of the entries that have or may need WorkloadEntries. */
@@ -185,8 +227,11 @@ function staysInlineForSibling(entry: Resource, { desired, objects, owner }: Sha
   return staysInline(entry, entries, objects, ownerLabel(owner)) && !hasMainPort(entry, entries);
 }
 
-/** A STATIC entry ignores WorkloadEntries with names, so it changes to DNS with inline endpoints. */
+/**
+ * An entry changes its resolution with inline endpoints. A STATIC one would ignore the WorkloadEntries
+ * with names that precede it, and a DNS one would get localities that only STATIC may have.
+ */
 function canSelect({ resolution }: Generated, live: LiveObject | undefined): boolean {
-  if (resolution !== "DNS") return resolution === "STATIC";
-  return live === undefined || JSON.parse(live.spec).resolution === "DNS";
+  if (resolution !== "DNS" && resolution !== "STATIC") return false;
+  return live === undefined || JSON.parse(live.spec).resolution === resolution;
 }

@@ -116,6 +116,16 @@ Deno.test("api client: distinguishes a rejected request from an outage", async (
   await assertRejects(api.get, OutageError, "not JSON");
 });
 
+Deno.test("api client: retries a read after a 500, and leaves a write to its caller", async () => {
+  const timedOut = () => status(500, "etcdserver: request timed out");
+  await using api = scripted([timedOut, Response.json({ value: 7 }), ...Array(5).fill(timedOut)]);
+  assertEquals(await api.get(), { value: 7 });
+  await assertRejects(api.get, ApiError, "etcdserver");
+  const write = () => api.client.call({ method: "PATCH", path: "/" }, api.signal);
+  await assertRejects(write, ApiError, "etcdserver");
+  assertEquals(api.waits, [50, 50, 250, 1000]);
+});
+
 Deno.test("api client: reads a rotated token after a 401", async () => {
   const file = await Deno.makeTempFile();
   await Deno.writeTextFile(file, "old\n");

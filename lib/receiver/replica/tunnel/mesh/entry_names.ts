@@ -13,7 +13,7 @@ import { namespaceOf } from "../../../../model/resource.ts";
 import { type LiveObject, plannedOf } from "../../../../sinks/kubernetes/objects.ts";
 import { entranceOf, type PlannedObject } from "../../../../sinks/kubernetes/placement.ts";
 import { list } from "../../../../sinks/kubernetes/spec_summary.ts";
-import { MAX_SLOW } from "../../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../../sinks/kubernetes/step_queue.ts";
 import { liveRulesFor } from "../../../../sinks/kubernetes/workloads/label_users.ts";
 import { Writer } from "../../../../sinks/kubernetes/writer.ts";
 import { SERVICE_ENTRY } from "../../../../snapshot/instances.ts";

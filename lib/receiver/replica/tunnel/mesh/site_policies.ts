@@ -9,7 +9,7 @@ import { policyOf, type SourceRules } from "../../../../ingest/source_rules.ts";
 import type { Finding } from "../../../../model/finding.ts";
 import type { PortLease } from "../../../../tunnel/port_table.ts";
 import { ApiError } from "../../../../sinks/kubernetes/api/errors.ts";
-import { MAX_SLOW } from "../../../../sinks/kubernetes/steps.ts";
+import { MAX_SLOW } from "../../../../sinks/kubernetes/step_queue.ts";
 import type { TunnelContext } from "../context.ts";
 import type { ClusterPorts } from "../ports.ts";
 import { portLeaseName, readPort, tunnelLeaseName } from "../records.ts";

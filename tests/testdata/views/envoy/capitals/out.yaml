@@ -170,6 +170,8 @@ LDS:
               cluster: outbound|443|v1|orders.shop.example.com
         name: tls outbound|443||orders.shop.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND

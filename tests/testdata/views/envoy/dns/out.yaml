@@ -169,6 +169,8 @@ LDS:
               cluster: outbound|443||www.example.com
         name: tls outbound|443||www.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND
@@ -188,6 +190,9 @@ LDS:
               statPrefix: outbound|5432||db.default.svc.cluster.local
               cluster: outbound|5432||db.default.svc.cluster.local
         name: tcp outbound|5432||db.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5432
   outbound|80:

@@ -75,6 +75,8 @@ LDS:
               cluster: outbound|443||*.any.example.com
         name: tls outbound|443||*.any.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND

@@ -132,6 +132,8 @@ LDS:
               cluster: outbound|9000||plain.default.svc.cluster.local
         name: other tls outbound|9000||plain.default.svc.cluster.local
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
       - name: envoy.filters.listener.http_inspector

@@ -762,6 +762,8 @@ LDS:
               cluster: outbound|443|v1|hashed.default.svc.cluster.local
         name: tls outbound|443||hashed.default.svc.cluster.local
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND
@@ -783,6 +785,9 @@ LDS:
               hashPolicy:
                 - sourceIp: {}
         name: tcp outbound|5432||hashed.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5432
   outbound|80:
@@ -865,6 +870,9 @@ LDS:
               statPrefix: outbound|82||secure.example.com
               cluster: outbound|82||secure.example.com
         name: tcp outbound|82||secure.example.com
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_82
 RDS:

@@ -376,6 +376,8 @@ LDS:
                     weight: 20
         name: tls outbound|443||orders.default.svc.cluster.local
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND
@@ -400,6 +402,9 @@ LDS:
                   - name: outbound|5432|v2|orders.default.svc.cluster.local
                     weight: 20
         name: tcp outbound|5432||orders.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5432
   outbound|80:

@@ -195,6 +195,9 @@ LDS:
               statPrefix: outbound|5432||db.default.svc.cluster.local
               cluster: outbound|5432|v1|db.default.svc.cluster.local
         name: tcp outbound|5432||db.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5432
   outbound|5433:
@@ -217,6 +220,9 @@ LDS:
                   - name: outbound|5433|v1|db.default.svc.cluster.local
                     weight: 75
         name: tcp outbound|5433||db.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5433
   outbound|6000:
@@ -234,6 +240,9 @@ LDS:
               statPrefix: outbound|6000||other.default.svc.cluster.local
               cluster: outbound|6000||other.default.svc.cluster.local
         name: tcp outbound|6000||other.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_6000
 findings:

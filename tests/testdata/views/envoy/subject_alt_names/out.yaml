@@ -201,6 +201,8 @@ LDS:
               cluster: outbound|443||orders.example.com
         name: tls outbound|443||orders.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND
@@ -291,6 +293,9 @@ LDS:
               statPrefix: outbound|82||orders.example.com
               cluster: outbound|82||orders.example.com
         name: tcp outbound|82||orders.example.com
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_82
 RDS:

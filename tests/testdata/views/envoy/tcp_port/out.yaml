@@ -85,6 +85,9 @@ LDS:
               statPrefix: outbound|27017||db.default.svc.cluster.local
               cluster: outbound|27017||db.default.svc.cluster.local
         name: tcp outbound|27017||db.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_27017
   outbound|5432:
@@ -102,6 +105,9 @@ LDS:
               statPrefix: outbound|5432||db.default.svc.cluster.local
               cluster: outbound|5432||db.default.svc.cluster.local
         name: tcp outbound|5432||db.default.svc.cluster.local
+    listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
     trafficDirection: OUTBOUND
     statPrefix: outbound_5432
 findings:

@@ -102,6 +102,8 @@ LDS:
               cluster: outbound|443||two.example.com
         name: tls outbound|443||two.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND
@@ -128,6 +130,8 @@ LDS:
               cluster: outbound|8443||one.example.com
         name: tls outbound|8443||one.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND

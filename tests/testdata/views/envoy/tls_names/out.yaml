@@ -392,6 +392,8 @@ LDS:
               cluster: outbound|443||*.wild.example.com
         name: tls outbound|443||*.wild.example.com for *.wild.example.com
     listenerFilters:
+      - name: envoy.filters.listener.original_dst
+        typedConfig: OriginalDst
       - name: envoy.filters.listener.tls_inspector
         typedConfig: TlsInspector
     trafficDirection: OUTBOUND

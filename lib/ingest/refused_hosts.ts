@@ -1,0 +1,69 @@
+/**
+ * A source whose new entry is refused loses that entry's hosts to any other source, and so its rules
+ * for them. These must stay out of its set, because the union does not know of the entry. No I/O.
+ */
+import type { BlockCause, BlockedObject, ObjectName } from "../model/blocks.ts";
+import type { Resource } from "../model/resource.ts";
+import { RULE_KINDS } from "../model/shared_hosts.ts";
+import type { Collections } from "../publish/source_states.ts";
+import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { referencesOfResource } from "../snapshot/references.ts";
+import { findByHost } from "../snapshot/resolve/host_index.ts";
+
+export interface JudgedChange extends ObjectName {
+  readonly desired: Resource | undefined;
+  readonly cause?: BlockCause | undefined;
+}
+
+/** Returns the conflict of a rule, if its source loses those of `hosts` that another one has. */
+type Predict = (
+  kind: string,
+  rule: Resource,
+  hosts: readonly string[],
+) => BlockedObject | undefined;
+
+export class RefusedHosts {
+  readonly #stored: Collections;
+  readonly #predict: Predict;
+  readonly #hosts: ReadonlySet<string>;
+
+  /** `stored` is the source's set. */
+  constructor(changes: readonly JudgedChange[], stored: Collections, predict: Predict) {
+    this.#stored = stored;
+    this.#predict = predict;
+    const entries = changes.filter(({ kind, cause }) => kind === SERVICE_ENTRY && isRefusal(cause))
+      .filter(({ kind, name }) => stored.get(kind)?.get(name) === undefined);
+    this.#hosts = new Set(entries.flatMap(({ desired }) => desired ? hostsOfEntry(desired) : []));
+  }
+
+  /** Returns the conflict of a change, if it is a rule that gives way. */
+  conflictOf({ kind, desired, cause }: JudgedChange): BlockedObject | undefined {
+    if (this.#hosts.size === 0 || !RULE_KINDS.includes(kind)) return undefined;
+    if (desired === undefined || isRefusal(cause)) return undefined;
+    const hosts = referencesOfResource(kind, desired).hosts.filter((one) => this.#hosts.has(one));
+    if (hosts.length === 0 || this.#predict(kind, desired, hosts) === undefined) return undefined;
+    // The old half of a refused rename still stands for its hosts. Finding it is the costly step.
+    const entries = this.#stored.get(SERVICE_ENTRY);
+    const lost = hosts.filter((one) =>
+      !entries || findByHost(SERVICE_ENTRY, entries, one).length === 0
+    );
+    return lost.length === 0 ? undefined : this.#predict(kind, desired, lost);
+  }
+
+  /** Returns the rules in the set that give way. */
+  storedRules(): ObjectName[] {
+    return RULE_KINDS.flatMap((kind) => {
+      const all = this.#stored.get(kind);
+      const rules = new Set(
+        all && this.#hosts.values().flatMap((one) => findByHost(kind, all, one)),
+      );
+      return Array.from(rules, (desired) => ({ kind, name: desired.name, desired }))
+        .filter((rule) => this.conflictOf(rule) !== undefined);
+    });
+  }
+}
+
+function isRefusal(cause: BlockCause | undefined): boolean {
+  return cause?.code === "rejected" && cause.waitsFor === undefined;
+}

@@ -1,0 +1,65 @@
+/** Reads from the union what {@link mustYield} needs to know of an edit that has lost a host. */
+import { mustYield } from "../../hosts/mutual_wait.ts";
+import type { Presence, SiteName } from "../../hosts/offer.ts";
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
+import { withEitherExport } from "../../snapshot/default_export.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { trafficObjectOf } from "../../snapshot/resolve/host_changes.ts";
+import type { Resource } from "../../model/resource.ts";
+import type { Claim, PendingEntries } from "./claim.ts";
+import { canMerge } from "./entry_claim.ts";
+import type { HostTable } from "./host_table.ts";
+import type { KindUnion } from "./kind_union.ts";
+
+export interface UnionState {
+  readonly hosts: HostTable;
+  readonly kinds: ReadonlyMap<string, KindUnion>;
+  readonly mergesSameName: boolean;
+  readonly presenceOf: (site: SiteName) => Presence;
+}
+
+/** Returns the hosts of the claim's previous version, if that must go. */
+export function findYieldedHosts(
+  claim: Claim,
+  { hosts, kinds, mergesSameName, presenceOf }: UnionState,
+  { blocked }: PendingEntries,
+): readonly string[] | undefined {
+  const { source, resource } = claim;
+  const to = hostsOfEntry(resource);
+  // It serves nothing and can get no endpoints for the hosts that it has left. Replicas keep none.
+  const empty = mergesSameName ? hosts.emptyMember(source, resource.name) : undefined;
+  if (empty?.hosts.every((host) => !to.includes(host))) return empty.hosts;
+  const kept = hosts.servedAs(resource.name);
+  if (kept?.source !== source) return undefined;
+
+  const agrees = (entry: Resource): boolean =>
+    withEitherExport(resource, ({ version }) => version === entry.version) ||
+    (mergesSameName && canMerge(resource, entry));
+  const isKept = (kind: string, object: Claim): boolean => {
+    if (kind === SERVICE_ENTRY) return object.resource.name === resource.name;
+    const { host = "", hosts = [host] } = trafficObjectOf(kind, object.resource).spec;
+    return object.source === source && hosts.some((one) => kept.hosts.includes(one.toLowerCase()));
+  };
+  const unservedOf = (site: SiteName): Resource[] => [
+    ...blocked?.(site).values() ?? [],
+    ...Array.from(kinds.get(SERVICE_ENTRY)!.lost.of(site), ({ claim }) => claim.resource),
+  ];
+  const hasSentIt = (site: SiteName): boolean =>
+    presenceOf(site) === "connected" && unservedOf(site).some(agrees);
+  const isAwaitedBy = (site: SiteName): boolean =>
+    hasSentIt(site) &&
+    [SERVICE_ENTRY, ...RULE_KINDS].some((kind) =>
+      kinds.get(kind)!.lost.of(site).values().some(({ rival }) => isKept(kind, rival))
+    );
+  const yields = mustYield({
+    site: source.name,
+    from: kept.hosts,
+    to,
+    servingSites: () => hosts.shared.get(resource.name)?.sitesWithEndpoints ?? [],
+    isFollowedBy: hasSentIt,
+    ownersOf: (host) => hosts.ownersOf(host),
+    isAwaitedBy,
+  });
+  return yields ? kept.hosts : undefined;
+}

@@ -1,0 +1,15 @@
+/** Follows the selector between an entry and its generated WorkloadEntries. Does no I/O. */
+import { namespaceOf } from "../../../model/resource.ts";
+import { selectorKey, WITHDRAWN } from "../index_keys.ts";
+import type { ObjectIndex } from "../object_index.ts";
+import type { LiveObject } from "../objects.ts";
+import { SELECTOR_KEY } from "../spec_summary.ts";
+
+/** Returns the entries that select a generated WorkloadEntry, or would if it were not withdrawn. */
+export function entriesSelecting(
+  { name, selectedAs = "" }: Pick<LiveObject, "name" | "selectedAs">,
+  objects: ObjectIndex,
+): LiveObject[] {
+  const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
+  return [...objects.find(key)];
+}

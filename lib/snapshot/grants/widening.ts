@@ -1,0 +1,30 @@
+/** Tells a change that exceeds the grants further from one that only keeps what is served. */
+import type { Claims } from "./claims.ts";
+import type { Violation } from "./rights.ts";
+
+/** A served object keeps its violations, unless it adds one or reaches further. */
+export function findWidening(
+  served: Claims | undefined,
+  wanted: Claims,
+  checkServed: () => readonly Violation[],
+  now: readonly Violation[],
+): Violation | undefined {
+  if (served === undefined) return now.find(({ isHostLost }) => isHostLost) ?? now[0];
+  if (now.length === 0) return undefined;
+  const known = new Set(checkServed().map(identityOf));
+  const reachOf = ({ hosts, ports, gateways, addresses, exportTo }: Claims) =>
+    new Set([
+      ...hosts,
+      ...ports,
+      ...gateways,
+      ...addresses.map(({ bits }) => bits),
+      ...served.exportTo.includes("*") ? [] : exportTo.map((to) => `to ${to}`),
+    ]);
+  const isWithin = reachOf(wanted).isSubsetOf(reachOf(served)) &&
+    (wanted.hasSelector || !served.hasSelector);
+  return now.find((one) => !known.has(identityOf(one))) ?? (isWithin ? undefined : now[0]);
+}
+
+function identityOf({ reason, value = "" }: Violation): string {
+  return `${reason} ${value}`;
+}

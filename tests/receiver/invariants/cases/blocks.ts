@@ -1,0 +1,237 @@
+/**
+ * Small cases about what a blocked service keeps, and how that is reported.
+ *
+ * @module
+ */
+import type { Event, Service } from "../events.ts";
+import { type Cases, confined, EDGE, MERGING, on, RECEIVERS, REPLICA, SINGLE } from "./setups.ts";
+
+const TWO_VERSIONS = { a1: "v1", a2: "v2" };
+const MERGING_SINGLE = { ...SINGLE, merges: true };
+const MERGING_REPLICA = { ...REPLICA, merges: true };
+const REPLICAS = [REPLICA, MERGING_REPLICA];
+
+export const BLOCK_CASES: Cases = {
+  "a site over a lower quota replaces an endpoint that another site has too": on([MERGING_SINGLE], [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
+    { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" } },
+    { do: "copy", site: "a", from: "b" },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "a", endpoints: { a2: "v1", b1: "v1" }, wait: 300 },
+    { do: "edit", site: "b", endpoints: { b2: "v2" } },
+  ]),
+  "another service wants the quota of a blocked rename": on([SINGLE, MERGING_REPLICA], [
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS },
+    { do: "edit", site: "a", name: "shpo/pos" },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" } },
+  ]),
+  "a failed write ends a stage that retains an endpoint": on([EDGE], [
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: "all" },
+    { do: "edit", site: "a", endpoints: { a2: "v1" }, wait: 300 },
+    { do: "refuse", kind: "ServiceEntry" },
+  ]),
+  "a member's last endpoint cannot be replaced": on([MERGING_REPLICA], [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b" },
+    { do: "refuse", kind: "WorkloadEntry" },
+    { do: "edit", site: "b", endpoints: { b2: "v1" } },
+  ]),
+  "the owner's rule, which a member has too, loses its name": on(MERGING, [
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", service: 2, split: "all" },
+    { do: "edit", site: "b", name: "till", endpoints: { b1: "v1" } },
+    { do: "edit", site: "a", split: "all" },
+  ]),
+  "a rename replaces a round-robin endpoint": on(confined([REPLICA]), [
+    { do: "edit", site: "a", resolution: "DNS_ROUND_ROBIN" },
+    { do: "edit", site: "a", name: "new", endpoints: { a6: "v1" } },
+  ]),
+  "a rename begins and ends round-robin resolution": on(confined(REPLICAS), [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", name: "new", resolution: "DNS_ROUND_ROBIN", endpoints: { a6: "v3" } },
+    { do: "edit", site: "a", name: "pos", resolution: "STATIC", endpoints: TWO_VERSIONS },
+  ]),
+  "a renamed entry has half of the greatest weight": on(confined(RECEIVERS), [
+    { do: "edit", site: "a", isHeavy: true, split: "all" },
+    { do: "edit", site: "a", name: "new" },
+    { do: "edit", site: "a", name: "pos", endpoints: { a1: "v1", a2: "v2" } },
+    { do: "edit", site: "a", name: "new", split: { v2: 100 } },
+  ]),
+  "a great weight moves to another WorkloadEntry": on(confined([REPLICA]), [
+    { do: "edit", site: "a", endpoints: { a1: "v1", "a1:9001": "v1" }, isHeavy: true },
+    { do: "edit", site: "a", endpoints: { "a1:9001": "v1", a1: "v1" } },
+    { do: "edit", site: "a", endpoints: { a2: "v1", "a2:9001": "v1" } },
+    { do: "edit", site: "a", endpoints: { a3: "v2" } },
+  ]),
+  "a host passes between two entries that are unsafe together": [
+    ...on(confined([REPLICA]), passingOfHost({ resolution: "DNS_ROUND_ROBIN" })),
+    ...on(confined([REPLICA]), passingOfHost({ isHeavy: true })),
+  ],
+  "a blocked edit takes over the host of a removed entry": on([...REPLICAS, EDGE], [
+    { do: "edit", site: "a", endpoints: { a1: "v1", "a1:9001": "v2" } },
+    { do: "edit", site: "a", service: 2 },
+    { do: "disconnect", site: "a" },
+    { do: "remove", site: "a" },
+    {
+      do: "edit",
+      site: "a",
+      service: 2,
+      hosts: ["till", "pos"],
+      endpoints: { a5: "v1", z1: "v1" },
+    },
+    { do: "connect", site: "a" },
+  ]),
+  "a member's blocked rename also changes its hosts": on(MERGING, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", name: "pos-b", endpoints: { b1: "v1", b2: "v1" } },
+    {
+      do: "edit",
+      site: "b",
+      name: "shpo/pos-b",
+      hosts: ["cam"],
+      endpoints: { b1: "v1", b3: "v1" },
+    },
+  ]),
+  "the old half of a blocked rename is to pass to another site": on([REPLICA], [
+    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "a", endpoints: { a3: "v1", x5: "v3" }, name: "new" },
+  ]),
+  "a grant ends while a move to another host waits for its rule": on(confined(REPLICAS), [
+    { do: "edit", site: "a", split: "all" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", hosts: ["cam"] },
+    { do: "grant", hosts: ["till", "cam"] },
+    { do: "accept" },
+  ]),
+  "two blocked edits take over an entry's name and its host": on(confined([SINGLE, ...REPLICAS]), [
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS },
+    { do: "edit", site: "a", name: "shpo/pos", hosts: ["cam"] },
+    { do: "edit", site: "a", service: 2, hosts: ["till", "pos"], endpoints: { x1: "v1" } },
+    { do: "edit", site: "a", endpoints: { a1: "v1" } },
+    { do: "edit", site: "a", endpoints: { a3: "v1" } },
+  ]),
+  "a rejected edit relabels one WorkloadEntry and removes another": on([...REPLICAS, EDGE], [
+    { do: "edit", site: "a", endpoints: { a1: "v1", "a1:9001": "v1" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { z2: "v3", a1: "v2" } },
+  ]),
+  "a rejected edit relabels a subset's last WorkloadEntry": on([...REPLICAS, EDGE], [
+    { do: "edit", site: "a", endpoints: { ...TWO_VERSIONS, "a1:9001": "v1" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { z4: "v2", a2: "v1" } },
+  ]),
+  "an entry with WorkloadEntries in several localities stops using DNS": on(confined(REPLICAS), [
+    { do: "edit", site: "a", resolution: "DNS", balancing: "localities" },
+    { do: "edit", site: "a", endpoints: { a1: "v1", "a1:9001": "v1" } },
+    { do: "edit", site: "a", resolution: "STATIC" },
+  ]),
+  "the owner ends a split while a site with that split joins": on([MERGING_REPLICA], [
+    { do: "edit", site: "c", endpoints: { c1: "v1", c2: "v2" }, split: "all" },
+    { do: "edit", site: "c", port: 8080 },
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: "all" },
+    { do: "edit", site: "c", port: 80, split: "none" },
+  ]),
+  "an offline member takes over after its equal route has changed": on([MERGING_SINGLE], [
+    {
+      do: "edit",
+      site: "b",
+      endpoints: { b1: "v1", b2: "v2" },
+      split: "all",
+      balancing: "priority",
+    },
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: "all" },
+    { do: "edit", site: "a", endpoints: { a2: "v3" } },
+    { do: "disconnect", site: "a" },
+    { do: "remove", site: "b" },
+  ]),
+  "a route is tested again at each retry of its entry and rule": on([EDGE], [
+    { do: "edit", site: "a", endpoints: { a5: "v3" }, split: "all" },
+    { do: "refuse", kind: "ServiceEntry" },
+    { do: "edit", site: "a", endpoints: { a3: "v2", a4: "v1", a2: "v2" } },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "a", endpoints: { a3: "v2", a4: "v1" } },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "accept" },
+  ]),
+  "a first route's stage cannot change the rule": on([...REPLICAS, EDGE], [
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS, split: "all", isRouted: false },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", endpoints: { a3: "v1", a4: "v2" }, isRouted: true },
+    { do: "accept" },
+  ]),
+  "a grant ends for a site that has a copy of an entry, and its own rules": on(
+    confined([SINGLE, REPLICA]),
+    [
+      { do: "edit", site: "a", hosts: ["cam"] },
+      { do: "copy", site: "b", from: "a" },
+      { do: "edit", site: "b", split: "all" },
+      { do: "grant", hosts: ["pos", "till"] },
+      { do: "restart" },
+      { do: "remove", site: "a" },
+    ],
+  ),
+  "a site renames its entry of a shared host during a hold": on([MERGING_REPLICA], [
+    { do: "grow", site: "a" },
+    { do: "edit", site: "b" },
+    { do: "edit", site: "a" },
+    { do: "shrink", site: "a" },
+    { do: "edit", site: "a", name: "new", endpoints: { a2: "v1" } },
+    { do: "confirm" },
+  ]),
+  "a blocked edit splits an entry with two hosts into two services": on([EDGE], [
+    { do: "edit", site: "a", hosts: ["till", "bank"] },
+    { do: "edit", site: "a", name: "new", hosts: ["bank"], endpoints: { z1: "v2" } },
+    { do: "edit", site: "a", service: 2 },
+  ]),
+  "a kept entry comes to differ from another site's copy": on(confined([SINGLE, REPLICA]), [
+    { do: "edit", site: "a", endpoints: { b1: "v1", b2: "v2" } },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", hosts: ["bank"], endpoints: { a2: "v1" } },
+  ]),
+  "a rename waits for another service that takes its old name": on(confined(MERGING), [
+    { do: "edit", site: "b" },
+    { do: "edit", site: "a", endpoints: TWO_VERSIONS },
+    { do: "disconnect", site: "a" },
+    { do: "edit", site: "a", name: "new", endpoints: { a1: "v1", a3: "v1" } },
+    { do: "edit", site: "a", service: 2, name: "shpo/pos" },
+    { do: "connect", site: "a" },
+  ]),
+  "a site edits its copy while the owner removes the original": on([REPLICA], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "remove", site: "a", wait: 0 },
+    { do: "edit", site: "b", port: 8080 },
+  ]),
+  "a canary waits for a first route that cannot be written": on([...REPLICAS, EDGE], [
+    { do: "edit", site: "a" },
+    { do: "refuse", kind: "VirtualService" },
+    { do: "edit", site: "a", endpoints: { a3: "v1", a2: "v2" }, split: { v1: 80, v2: 20 } },
+    { do: "accept" },
+  ]),
+  "an offline site takes over after it has renamed its copy": [
+    ...on([SINGLE], renameOfCopy({})),
+    ...on([SINGLE], renameOfCopy({ split: "all" })),
+  ],
+};
+
+function passingOfHost(fields: Partial<Service>): Event[] {
+  return [
+    { do: "edit", site: "a", ...fields },
+    { do: "edit", site: "a", service: 2, ...fields },
+    { do: "disconnect", site: "a" },
+    { do: "edit", site: "a", hosts: ["cam"] },
+    { do: "edit", site: "a", service: 2, hosts: ["pos"] },
+    { do: "connect", site: "a" },
+  ];
+}
+
+function renameOfCopy(fields: Partial<Service>): Event[] {
+  return [
+    { do: "edit", site: "b", ...fields },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "a", name: "till" },
+    { do: "disconnect", site: "a" },
+    { do: "remove", site: "b" },
+    { do: "connect", site: "a" },
+  ];
+}

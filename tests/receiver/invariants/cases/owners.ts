@@ -1,0 +1,282 @@
+/**
+ * Small cases about conflicts, handovers and shared hosts.
+ *
+ * @module
+ */
+import {
+  type Cases,
+  confined,
+  MERGING,
+  on,
+  RECEIVERS,
+  REPLICA,
+  SEPARATE,
+  SINGLE,
+} from "./setups.ts";
+
+const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
+
+export const OWNER_CASES: Cases = {
+  "two sites want one entry, while one has its name and the other its hosts": [
+    ...(["none", "all"] as const).flatMap((split) =>
+      on(RECEIVERS, [
+        { do: "edit", site: "a", name: "pos-a", split },
+        { do: "edit", site: "b", hosts: ["cam", "till"], split },
+        { do: "edit", site: "a", hosts: ["cam", "till"] },
+        { do: "copy", site: "b", from: "a" },
+      ])
+    ),
+    ...on(MERGING, [
+      { do: "edit", site: "b", split: "all" },
+      { do: "edit", site: "a", split: "all", hosts: ["cam"] },
+      { do: "edit", site: "b", name: "till" },
+      { do: "edit", site: "b", name: "pos", port: 8080 },
+      { do: "edit", site: "a", hosts: ["pos"], port: 8080 },
+    ]),
+  ],
+  "two sites want one service, while one has its rules' name and the other its hosts": [
+    { rulesName: "rules" },
+    { rulesName: "" },
+  ].flatMap((edit) =>
+    on(MERGING, [
+      { do: "edit", site: "a", split: "all", name: "pos-a", rulesName: "rules", hosts: ["till"] },
+      { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+      { do: "edit", site: "a", hosts: ["pos"], port: 8080, ...edit },
+      { do: "edit", site: "b", rulesName: "rules", port: 8080, endpoints: { b2: "v1" } },
+    ])
+  ),
+  "the sites of one host all move to another, whose owner wants their rules' name": on(MERGING, [
+    { do: "edit", site: "a", split: "all", name: "pos-a", rulesName: "rules", hosts: ["till"] },
+    { do: "edit", site: "c", split: "all", name: "pos-a", rulesName: "rules", hosts: ["till"] },
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", hosts: ["pos"], port: 8080 },
+    { do: "edit", site: "c", hosts: ["pos"], port: 8080 },
+    { do: "edit", site: "b", rulesName: "rules", port: 8080, endpoints: { b2: "v1" } },
+  ]),
+  "the name that a rename waits for becomes free": [
+    ...(["none", "all"] as const).flatMap((split) =>
+      on([SINGLE], [
+        { do: "edit", site: "a", hosts: ["till"], name: "till", split },
+        { do: "edit", site: "b", split },
+        { do: "edit", site: "b", name: "till" },
+        { do: "disconnect", site: "b" },
+        { do: "remove", site: "a" },
+        { do: "connect", site: "b" },
+      ])
+    ),
+    ...on(confined([SINGLE]), [
+      { do: "edit", site: "a", name: "pos-a" },
+      { do: "edit", site: "c", hosts: ["cam"], isHeavy: true },
+      { do: "edit", site: "c", hosts: ["pos"] },
+      { do: "copy", site: "a", from: "c" },
+    ]),
+  ],
+  "an heir is admitted while the owner's removal is being pushed": on(confined([SINGLE]), [
+    { do: "edit", site: "b", split: "all", name: "pos-b" },
+    { do: "edit", site: "a", split: "all", wait: 300 },
+    { do: "remove", site: "b" },
+  ]),
+  "the endpoints of a blocked entry make another site lose its identical one": on(
+    confined([REPLICA]),
+    [
+      { do: "edit", site: "b", endpoints: { b2: "v2" } },
+      { do: "copy", site: "a", from: "b" },
+      { do: "edit", site: "b", hosts: ["pos", "bank"] },
+      { do: "edit", site: "a", split: { v2: 80 } },
+      { do: "edit", site: "b", endpoints: { b1: "v1" } },
+    ],
+  ),
+  "a refused rename of a shared entry has left an endpoint twice": on([{
+    ...REPLICA,
+    merges: true,
+  }], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", endpoints: { z4: "v1", a2: "v2" } },
+    { do: "edit", site: "a", name: "new", split: "none" },
+    { do: "edit", site: "a", endpoints: { a2: "v2" } },
+  ]),
+  "the loser of a host has the rules of an owner that leaves": (["forget", "remove"] as const)
+    .flatMap((leaving) =>
+      on(SEPARATE, [
+        { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+        { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+        { do: leaving, site: "b" },
+      ])
+    ),
+  "a retired owner's rules are identical to those of a site that does not get the host": on(
+    SEPARATE,
+    [
+      { do: "edit", site: "b", split: "all" },
+      { do: "edit", site: "b", endpoints: { x1: "v1" } },
+      { do: "copy", site: "c", from: "b" },
+      { do: "edit", site: "a" },
+      { do: "forget", site: "b" },
+    ],
+  ),
+  "a loser's rules have changed when its entry becomes identical to the winner's": on(SEPARATE, [
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "b", endpoints: { a1: "v1" } },
+    { do: "edit", site: "b", name: "new" },
+    { do: "copy", site: "a", from: "b" },
+  ]),
+  "one site has the name of a template's route, and another those of its rule and entry": on(
+    SEPARATE,
+    [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all", isRouted: false },
+      { do: "copy", site: "b", from: "a" },
+      { do: "edit", site: "b", isRouted: true },
+      { do: "edit", site: "a", hosts: ["till"] },
+      { do: "edit", site: "b", endpoints: { b5: "v2" } },
+      { do: "edit", site: "a", isRouted: true },
+      { do: "edit", site: "a", hosts: ["pos", "cam"] },
+      { do: "copy", site: "b", from: "a" },
+    ],
+  ),
+  "a site moves to another's host and adds a split": on(MERGING, [
+    { do: "edit", site: "b", endpoints: { b2: "v3" } },
+    { do: "edit", site: "a", name: "pos-a", hosts: ["cam"] },
+    { do: "edit", site: "b", split: { v2: 0, v3: 80 }, hosts: ["cam"] },
+  ]),
+  "a service with only a rule gets another name and a refused host": on(confined(RECEIVERS), [
+    { do: "edit", site: "b", rulesName: "rules", balancing: "priority" },
+    { do: "edit", site: "b", name: "new", hosts: ["bank"] },
+    { do: "edit", site: "a", split: "all" },
+  ]),
+  "a policy is edited and removed while another site has its first version": on(SEPARATE, [
+    { do: "secure", site: "b", policies: [DENY_TILLS] },
+    { do: "secure", site: "a", policies: [DENY_TILLS] },
+    {
+      do: "secure",
+      site: "b",
+      policies: [{ ...DENY_TILLS, callers: ["guests", "tills"] }],
+      wait: 3000,
+    },
+    { do: "secure", site: "b", policies: [] },
+  ]),
+  "a site joins a host whose owner waits for the names of that site's rules": on(MERGING, [
+    { do: "edit", site: "b", name: "pos-b", rulesName: "rules", hosts: ["cam"], split: "all" },
+    { do: "edit", site: "a", name: "pos-a", rulesName: "rules", split: "all" },
+    { do: "edit", site: "b", hosts: ["pos"] },
+  ]),
+  "a site with a split moves to another's host, and replaces its endpoints": on(MERGING, [
+    { do: "edit", site: "b", split: "all", name: "pos-b" },
+    { do: "edit", site: "a", hosts: ["cam"] },
+    { do: "edit", site: "b", endpoints: { b3: "v1" }, hosts: ["cam"] },
+  ]),
+  "an owner moves to the host of its member's other service": on(MERGING, [
+    { do: "edit", site: "c", service: 2, name: "till-c" },
+    { do: "edit", site: "a", service: 2, hosts: ["pos"] },
+    { do: "edit", site: "c" },
+    { do: "edit", site: "a", service: 2, hosts: ["till"] },
+  ]),
+  "an owner and its member want different changes of hosts": on(MERGING, [
+    { do: "edit", site: "b", name: "pos-b" },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "a", hosts: ["pos", "till"], name: "till-a" },
+    { do: "edit", site: "b", hosts: ["cam"] },
+  ]),
+  "a loser's previous rule has the name that the winner's equal one waits for": on(SEPARATE, [
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", split: "all", rulesName: "rules", hosts: ["cam"] },
+    { do: "edit", site: "b", rulesName: "rules", endpoints: { b1: "v1" } },
+    { do: "copy", site: "a", from: "b" },
+  ]),
+  "a member needs the name that the owner's change of ports gives up": on(MERGING, [
+    { do: "edit", site: "a", hosts: ["cam"] },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "a", port: 8080, name: "till-a" },
+    { do: "edit", site: "b", hosts: ["pos"] },
+  ]),
+  "two owners each add the other's host": on(MERGING, [
+    { do: "edit", site: "c", service: 2 },
+    { do: "edit", site: "a", hosts: ["till"] },
+    { do: "edit", site: "b", port: 8080 },
+    { do: "edit", site: "b", hosts: ["pos", "till"] },
+    { do: "remove", site: "c", service: 2 },
+    { do: "edit", site: "a", hosts: ["pos", "till"], port: 8080 },
+  ]),
+  "a member takes over while the rename of its service is refused": on(MERGING, [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { a1: "v1" }, name: "pos-a" },
+    { do: "edit", site: "a", endpoints: { x5: "v2" } },
+    { do: "remove", site: "b" },
+  ]),
+  "a retired site has a denial and an allowance": on(SEPARATE, [
+    {
+      do: "secure",
+      site: "a",
+      policies: [{ ...DENY_TILLS, name: "a-1" }, { ...DENY_TILLS, name: "a-2", action: "ALLOW" }],
+    },
+    { do: "secure", site: "b", policies: [{ name: "b", action: "ALLOW", callers: ["ops"] }] },
+    { do: "forget", site: "a" },
+  ]),
+  "an owner renames a shared entry, and gives its name to another service":
+    (["none", "all"] as const).flatMap((split) =>
+      on(MERGING, [
+        { do: "edit", site: "a", split },
+        { do: "edit", site: "b", name: "pos-b", split },
+        { do: "disconnect", site: "a" },
+        { do: "edit", site: "a", name: "new" },
+        { do: "edit", site: "a", service: 2, name: "pos" },
+        { do: "connect", site: "a" },
+      ])
+    ),
+  "the rule of an owner that leaves cannot pass to its heir": (["none", "all"] as const).flatMap((
+    split,
+  ) =>
+    on(MERGING, [
+      { do: "edit", site: "b", split: "all", name: "pos-b" },
+      { do: "edit", site: "a", split },
+      { do: "refuse", kind: "DestinationRule" },
+      { do: "remove", site: "b" },
+      { do: "accept" },
+    ])
+  ),
+  "a member changes its resolution and drops an endpoint": on(MERGING, [
+    { do: "edit", site: "a", resolution: "DNS" },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, resolution: "DNS" },
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, resolution: "STATIC" },
+  ]),
+  "a member with the owner's endpoints decides a change of hosts": on(MERGING, [
+    { do: "edit", site: "b" },
+    { do: "copy", site: "c", from: "b" },
+    { do: "edit", site: "b", hosts: ["cam"] },
+    { do: "edit", site: "a" },
+    { do: "copy", site: "c", from: "b" },
+  ]),
+  "an owner leaves a host whose grant is withdrawn": on(confined(MERGING), [
+    { do: "edit", site: "b" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "grant", hosts: ["cam"], wait: 8000 },
+    { do: "forget", site: "b" },
+  ]),
+  "one of two sites with an identical entry renames and edits its rules": on(SEPARATE, [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "b", rulesName: "rules" },
+    { do: "edit", site: "b", split: { v1: 0, v2: 80 } },
+  ]),
+  "a site with a copy of an entry and rules of its own cannot move to another host": on(SEPARATE, [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all", rulesName: "rules" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "edit", site: "b", hosts: ["till"] },
+    { do: "edit", site: "a", endpoints: { b2: "v2" } },
+  ]),
+  "an heir changes its split while its port waits for a majority": on(MERGING, [
+    { do: "edit", site: "a", name: "pos-a", split: "all" },
+    { do: "edit", site: "b", split: "all" },
+    { do: "edit", site: "c" },
+    { do: "edit", site: "b", port: 81 },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
+  ]),
+  "one of two identical sites drops its rules in an edit whose entry is rejected": on(SEPARATE, [
+    { do: "edit", site: "a", split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "a", split: "none", endpoints: { a1: "v1", "z4:9001": "v2" } },
+  ]),
+};

@@ -1,0 +1,202 @@
+/**
+ * The losses that the manual states. Each excuses a violation for one host, and only at a moment at
+ * which its cause holds.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { Json } from "../comparison/memory_api.ts";
+import type { Service, SiteName, State } from "./events.ts";
+import { isRest, type Moment, servicesOf, type Violation } from "./moment.ts";
+import { entryOf, HEAVY_WEIGHT, idOf, policyOf, qualified } from "./objects.ts";
+import { type Host, hostsOf } from "./served.ts";
+
+export interface Exception {
+  /** A file in `docs/`. */
+  readonly page: string;
+  readonly sentence: string;
+  /** The checks that it can excuse. */
+  readonly checks: RegExp;
+  applies(violation: Violation, moment: Moment): boolean;
+}
+
+const BETWEEN_WRITES = /^working: /;
+
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    page: "kubernetes.md",
+    sentence:
+      "Change the `action` or `selector` of a policy in an edit of its own, because no order is safe for every such change.",
+    checks: /^closed: access opens/,
+    applies: ({ host }, moment) =>
+      moment.setup.route !== "single" && !isRest(moment) && changesPolicyScope(moment, host),
+  },
+  {
+    page: "clients.md",
+    sentence:
+      "Nor has one whose old and new endpoints cannot be in one entry, as with `DNS_ROUND_ROBIN`, DNS names in different localities, more than 4,096 endpoints, or a new `workloadSelector`.",
+    checks: BETWEEN_WRITES,
+    applies({ host }, moment) {
+      const versions = versionsOf(moment, host);
+      const resolutions = versions.map(({ resolution }) => resolution);
+      return differ(resolutions) || resolutions.includes("DNS_ROUND_ROBIN") ||
+        differ(versions.flatMap(({ heavy }) => heavy)) ||
+        (resolutions.includes("DNS") && differ(versions.flatMap(({ localities }) => localities)));
+    },
+  },
+  {
+    page: "clients.md",
+    sentence:
+      "Relabelling a subset's last endpoint in place may also fail requests for a moment, for example when two endpoints swap their versions.",
+    checks: /^working: no endpoint/,
+    applies: ({ host, subject }, moment) => relabelsLastWorkload(moment, host, subject),
+  },
+  {
+    page: "receiver.md",
+    sentence:
+      "A change of hosts, ports, resolution, location or namespace waits until more than half of the sites have it, the owner among them.",
+    checks: /^history/,
+    applies: ({ host }, moment) =>
+      moment.setup.merges === true &&
+      moment.served.hosts.some((shared) => {
+        const change = outvotedChangeOf(moment, shared) ??
+          outvotedChangeOf(moment, shared, duplicatingSites(moment.state, shared));
+        if (change === undefined) return false;
+        // The entry that stays also keeps out those that want its host together with others.
+        const waiting = [...moment.state.sites.keys()]
+          .flatMap((site) => servicesOf(moment.state, site))
+          .filter(({ hosts }) => hosts.includes(shared.name));
+        return shared.name === host ||
+          [change, ...waiting].some(({ hosts }) => hosts.includes(host));
+      }),
+  },
+  {
+    page: "receiver.md",
+    sentence: "The rest then leave the host until they follow.",
+    checks: /^closed: shared object lost/,
+    applies({ host }, moment) {
+      const shared = moment.rested.host(host);
+      const wanted = wantedBy(moment, shared);
+      return moment.setup.merges === true && wanted?.hosts.includes(host) === false &&
+        [[], duplicatingSites(moment.recent[0]!, shared)]
+          .some((further) => outvotedChangeOf(moment, shared, further) === undefined);
+    },
+  },
+  {
+    page: "safety.md",
+    sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
+    checks: /^history/,
+    // The kept entry of such a source keeps its other hosts too.
+    applies: ({ host }, moment) =>
+      moment.served.host(host).entries.flatMap(hostsOf).some((one) => isInSwap(moment, one)),
+  },
+];
+
+export function exceptionFor(violation: Violation, moment: Moment): Exception | undefined {
+  return EXCEPTIONS.find((one) =>
+    one.checks.test(violation.check) && one.applies(violation, moment)
+  );
+}
+
+interface Version extends Pick<Service, "resolution"> {
+  /** The IDs of the endpoints with more than half of the greatest sum of weights. */
+  readonly heavy: readonly string[];
+  readonly localities: readonly string[];
+}
+
+/** Lists what a host was at the last rest, and what its owner has wanted then and since. */
+function versionsOf({ setup, rested, served, recent }: Moment, host: string): Version[] {
+  const { entries, endpoints } = rested.host(host);
+  const sent = recent
+    .flatMap((state) => servicesOf(state, served.host(host).entries[0]?.owner))
+    .filter(({ hosts }) => hosts.includes(host))
+    .map(entryOf);
+  const versionOf = ({ resolution }: Json, all: readonly Json[]): Version => ({
+    resolution,
+    heavy: all.filter(({ weight }) => weight === HEAVY_WEIGHT)
+      .map((one) => one.id ?? idOf(one.address, one.ports?.http)),
+    localities: all.map(({ locality = "" }) => locality),
+  });
+  // A confined site's endpoints are served without their localities.
+  const asServed = (one: Json) => setup.isConfined ? { ...one, locality: "" } : one;
+  return [
+    ...entries.map(({ spec }) => versionOf(spec, endpoints)),
+    ...sent.map(({ spec }) => versionOf(spec, spec.endpoints?.map(asServed) ?? [])),
+  ];
+}
+
+/** Whether this write has relabelled a subset's last endpoint, where a cluster selects endpoints. */
+function relabelsLastWorkload(moment: Moment, name: string, subset: string): boolean {
+  const before = moment.previous.host(name);
+  const after = moment.served.host(name);
+  if (!before.entries.some(({ spec }) => spec.workloadSelector)) return false;
+  return before.endpoints
+    .filter(({ labels }) => labels.version === subset)
+    .some(({ id }) => after.endpoints.some((one) => one.id === id && one.labels.version));
+}
+
+/** Whether a policy that applies to a workload, before or after, gets another action or selector. */
+function changesPolicyScope({ rested, recent }: Moment, app: string): boolean {
+  const sent = recent.slice(1).flatMap(({ sites }) => [...sites.values()])
+    .flatMap(({ sent }) => sent.policies.map(policyOf));
+  const byName = Map.groupBy([...rested.policies, ...sent], ({ name }) => name);
+  return byName.values().some((versions) => {
+    const apps = versions.map(({ spec }) => spec.selector?.matchLabels.app);
+    const actions = versions.map(({ spec }) => spec.action);
+    return apps.some((one) => (one ?? app) === app) && (differ(apps) || differ(actions));
+  });
+}
+
+function differ(values: readonly unknown[]): boolean {
+  return new Set(values).size > 1;
+}
+
+/** Returns the version of a host's entry that its owner wants. */
+function wantedBy({ state }: Moment, { name: host, entries: [entry] }: Host): Service | undefined {
+  const services = servicesOf(state, entry?.owner);
+  return services.find(({ hosts }) => hosts.includes(host)) ??
+    services.find(({ name }) => qualified(name) === entry!.name);
+}
+
+/** An endpoint that several sites have is served once, so the others do not show among its sites. */
+function duplicatingSites(state: State, { endpoints }: Host): SiteName[] {
+  const hasOne = (service: Service) => endpoints.some(({ id }) => id in service.endpoints);
+  return [...state.sites.keys()].filter((site) => servicesOf(state, site).some(hasOne));
+}
+
+/** Returns the owner's new version of a shared host, if at most half of its sites have that. */
+function outvotedChangeOf(
+  moment: Moment,
+  host: Host,
+  further: readonly SiteName[] = [],
+): Service | undefined {
+  const wanted = wantedBy(moment, host);
+  if (wanted === undefined) return undefined;
+  const { spec, owner } = host.entries[0]!;
+  const termsOf = ({ hosts, port, resolution }: Service) => [hosts, port, resolution];
+  const served = [hostsOf(host.entries[0]!), spec.ports[0].number, spec.resolution];
+  if (isDeepStrictEqual(termsOf(wanted), served)) return undefined;
+  const sites = [...new Set([owner, ...host.endpoints.map(({ site }) => site), ...further])];
+  // A member that has both versions has two services, and has not made the change.
+  const hasBoth = (site: string | undefined) =>
+    site !== owner &&
+    servicesOf(moment.state, site).some((one) =>
+      one.hosts.includes(host.name) && !isDeepStrictEqual(termsOf(one), termsOf(wanted))
+    );
+  const agreeing = sites.filter((site) =>
+    !hasBoth(site) &&
+    servicesOf(moment.state, site).some((one) => isDeepStrictEqual(termsOf(one), termsOf(wanted)))
+  );
+  return 2 * agreeing.length <= sites.length ? wanted : undefined;
+}
+
+/** Whether a chain of owners, each of which wants the host of the next, leads back to this host. */
+function isInSwap(moment: Moment, start: string): boolean {
+  const { served } = moment;
+  const ownerOf = (host: string) => served.host(host).entries[0]?.owner;
+  const nextOf = (host: string) =>
+    wantedBy(moment, served.host(host))?.hosts.filter((one) => one !== host) ?? [];
+  const reached = new Set(nextOf(start));
+  for (const host of reached) for (const next of nextOf(host)) reached.add(next);
+  return reached.has(start) && [...reached].some((host) => ownerOf(host) !== ownerOf(start));
+}

@@ -1,0 +1,66 @@
+/**
+ * Rule 2: every route with a weight above 0, to a declared host, leads to a defined subset with an
+ * endpoint, unless its source sent it broken or has given up the service.
+ *
+ * @module
+ */
+import type { ServedObject } from "../../comparison/streams.ts";
+import { isRest, type Moment, type Rest, servicesOf, type Violation } from "../moment.ts";
+import { qualified } from "../objects.ts";
+import { definitionsOf, type Host, matches, routedSubsets } from "../served.ts";
+import { isBroken } from "../validity.ts";
+
+export class Working {
+  /** The hosts and subsets that have failed ever since their source broke them. */
+  #broken = new Set<string>();
+
+  /** Must get every moment, in order. Rules 3 and 5 judge whether a source's repair arrives. */
+  check(moment: Moment | Rest): Violation[] {
+    const title = isRest(moment) ? "working at rest" : "working";
+    const broken = new Set<string>();
+    const violations: Violation[] = [];
+    for (const host of moment.served.hosts.filter(({ entries }) => entries.length > 0)) {
+      for (const route of host.routes) {
+        for (const subset of routedSubsets(route)) {
+          const lack = lackOf(host, subset);
+          if (lack === undefined) continue;
+          const key = `${host.name} ${subset}`;
+          if (this.#broken.has(key) || isSourceAtFault(moment, host, route)) broken.add(key);
+          else if (!isLeaving(moment, host, route)) {
+            violations.push({ check: `${title}: ${lack}`, host: host.name, subject: subset });
+          }
+        }
+      }
+    }
+    this.#broken = broken;
+    return violations;
+  }
+}
+
+function lackOf(host: Host, subset: string): string | undefined {
+  const definitions = definitionsOf(host, subset);
+  if (definitions.length === 0) return "undefined subset";
+  const isFilled = definitions.every((labels) =>
+    host.endpoints.some((one) => matches(one, labels))
+  );
+  return isFilled ? undefined : "no endpoint";
+}
+
+function isSourceAtFault({ recent, rested }: Moment, host: Host, route: ServedObject): boolean {
+  const names = [...host.entries, ...rested.host(host.name).entries].map(({ name }) => name);
+  const versions = recent.map((state) =>
+    servicesOf(state, route.owner)
+      .filter(({ name, hosts }) => hosts.includes(host.name) || names.includes(qualified(name)))
+  );
+  // A service that is absent at first, and then added, has not been given up.
+  const first = versions.findIndex((services) => services.length > 0);
+  return first < 0 || versions.slice(first).some((all) => all.length === 0 || all.some(isBroken));
+}
+
+/** A source that moves its service to other hosts gives this one up, unless the edit is blocked. */
+function isLeaving(moment: Moment, host: Host, route: ServedObject): boolean {
+  const keepsHost = servicesOf(moment.state, route.owner).some(({ hosts }) =>
+    hosts.includes(host.name)
+  );
+  return !keepsHost && !isRest(moment);
+}

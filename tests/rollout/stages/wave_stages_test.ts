@@ -1,0 +1,55 @@
+import { assert, assertEquals, assertFalse } from "@std/assert";
+import { IstiodStages } from "../../../lib/rollout/stages/istiod_stages.ts";
+import { ISTIOD_TIMEOUT, OUTAGE_TIMEOUT } from "../../../lib/rollout/stages/istiods.ts";
+import { WaveStages } from "../../../lib/rollout/stages/wave_stages.ts";
+import { FakeClock } from "../../base/fake_clock.ts";
+import { snapshotOf } from "../../view/istio_objects.ts";
+
+const HOST = "web.example.org";
+const PAUSE = 2000;
+
+function release(version, address) {
+  const labels = { version };
+  const ports = [{ name: "http", number: 80, protocol: "HTTP" }];
+  const endpoints = [{ address, labels }];
+  const route = [{ destination: { host: HOST, subset: version }, weight: 100 }];
+  return snapshotOf({
+    ServiceEntry: { "shop/web": { hosts: [HOST], ports, resolution: "STATIC", endpoints } },
+    DestinationRule: { "shop/web": { host: HOST, subsets: [{ name: version, labels }] } },
+    VirtualService: { "shop/web": { hosts: [HOST], http: [{ route }] } },
+  });
+}
+
+Deno.test("stages: one is overdue only if its time runs out without an ACK", () => {
+  const stages = new WaveStages(release("blue", "192.0.2.1"));
+  stages.advance(release("green", "192.0.2.2"), { now: 0, pause: PAUSE, isWithdrawn: () => false });
+  assertFalse(stages.isOverdue(ISTIOD_TIMEOUT));
+  assert(stages.isOverdue(ISTIOD_TIMEOUT + PAUSE));
+  stages.confirm(() => true, 1000);
+  assertFalse(stages.isOverdue(ISTIOD_TIMEOUT + PAUSE));
+});
+
+Deno.test("stages: an edit stays staged for a while after the only istiod has gone", async () => {
+  const clock = new FakeClock();
+  let snapshot = release("blue", "192.0.2.1");
+  let warnings = 0;
+  const refresh = () => stages.follow(new Map([[1, snapshot]]));
+  using stages = new IstiodStages({
+    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+    clock,
+    refresh,
+    isWithdrawn: () => false,
+    onUnconfirmed: () => warnings++,
+    onReport() {},
+  });
+  const istiod = { wave: 1 };
+  stages.serves(istiod);
+  stages.closed(istiod);
+  snapshot = release("green", "192.0.2.2");
+  refresh();
+
+  await clock.advance(OUTAGE_TIMEOUT - 1000);
+  assertEquals([stages.isInterrupted, warnings], [true, 0]);
+  await clock.advance(2000);
+  assertEquals([stages.blocks(), warnings], [[], 1]);
+});
