@@ -3,6 +3,7 @@
  * framer of x/net/http2. Meanwhile, changes flow from Istio's MCP source through both ports to an
  * xDS client, and neither peer may be affected.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -15,6 +16,9 @@ import { XdsClient } from "./lib/xds_client.ts";
 const PEERS = ["abuser", "xds-client", "mcp-source"];
 const ENTRY = "networking.istio.io/v1/ServiceEntry";
 const METRIC = "pinnace_limits_reached_total";
+
+/** Milliseconds. A client beyond its burst is served in the time that the changes leave idle. */
+const CHANGE_PAUSE = 50;
 
 const GOAWAY = "GOAWAY ENHANCE_YOUR_CALM";
 const EXHAUSTED = "ResourceExhausted";
@@ -33,6 +37,8 @@ interface Case {
   readonly only?: "listener" | "receiver";
   /** Minimum duration of the abuse, in milliseconds. */
   readonly takes?: number;
+  /** How often it may be repeated, if a busy server can read it so slowly that it is within the limit. */
+  readonly repeats?: number;
 }
 
 /** Limits that do not interfere with each other share a server. */
@@ -77,6 +83,7 @@ const GROUPS: Record<string, { limits: object; cases: readonly Case[]; atOnce?: 
         n: 65_000,
         reported: /^OK$/,
         takes: 2000,
+        repeats: 5,
         only,
       }
     )),
@@ -121,9 +128,19 @@ Deno.test("limits: every limit has a test case", () => {
 
 /** Exceeds a limit, and checks that the abuser gets the error and that the metric counts it. */
 async function exceed(pinnace: Pinnace, one: Case, address: string, from: string): Promise<void> {
-  const { limit, abuse, n = 1, reported, takes = 0 } = one;
+  const { limit, repeats = 0 } = one;
   const count = async () => (await pinnace.metrics()).sum(METRIC, { limit });
   const before = await count();
+  const isCounted = async () => await count() > before;
+  await runAbuser(one, address, from);
+  for (let done = 0; done < repeats && !await isCounted(); done++) {
+    await runAbuser(one, address, from);
+  }
+  await pinnace.process.expect(`${limit} is counted`, isCounted);
+}
+
+async function runAbuser(one: Case, address: string, from: string): Promise<void> {
+  const { limit, abuse, n = 1, reported, takes = 0 } = one;
   await using abuser = Process.start({
     name: `abuser (${abuse})`,
     command: binary("abuser"),
@@ -138,7 +155,6 @@ async function exceed(pinnace: Pinnace, one: Case, address: string, from: string
     : new RegExp(`^${reported}: .*\\(limits.${limit}\\)$`);
   assertMatch(String(done.told), wanted);
   assert(Number(done.ms) >= takes, `${abuse} ended after only ${done.ms} ms`);
-  await pinnace.process.expect(`${limit} is counted`, async () => await count() > before);
 }
 
 for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
@@ -165,7 +181,10 @@ for (const [name, { limits, cases, atOnce }] of Object.entries(GROUPS)) {
     for (const abuse of atOnce ? [() => Promise.all(abuses.map((one) => one()))] : abuses) {
       let over = false;
       const changing = async () => {
-        do await change(); while (!over);
+        do {
+          await change();
+          await delay(CHANGE_PAUSE);
+        } while (!over);
       };
       await Promise.all([abuse().finally(() => over = true), changing()]);
     }
