@@ -54,6 +54,11 @@ export function definitionMark(id: string): string {
   return markOf("definition", id);
 }
 
+/** Stands for such a vote of an entry without endpoints, which no WorkloadEntry can show. */
+export function emptyMark(id: string): string {
+  return markOf("empty", id);
+}
+
 /** Stands for a member that wants the `namespace/name` of its shared entry for other hosts. */
 export function leaveMark(entry: string): string {
   return markOf("leave", entry);

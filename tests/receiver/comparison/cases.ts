@@ -455,6 +455,17 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["b"], endpoints: ["b1", "c1"], ports: [9000], rules: [2] },
   },
+  "a member that is emptied while its change waits still votes for it": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "a" },
+      { do: "join", site: "b" },
+      { do: "edit", site: "b", port: 9900 },
+      { do: "empty", site: "b" },
+      { do: "edit", site: "a", port: 9900 },
+    ],
+    expected: { owners: ["a"], endpoints: ["a1"], ports: [9900] },
+  },
   "an heir's rename with other ports waits for a majority": {
     mode: "merge",
     events: [

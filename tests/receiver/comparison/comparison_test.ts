@@ -38,7 +38,12 @@ const KNOWN_SEEDS = [
   73011,
   73039,
   73070,
+  73075,
   73329,
+  90001,
+  90055,
+  90172,
+  90179,
 ];
 
 const isRelevant = ({ check }: Violation) => CHECKS.test(check);

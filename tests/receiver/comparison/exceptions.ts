@@ -74,12 +74,6 @@ export interface WriteException extends Pick<Exception, "page" | "sentence"> {
 
 const INTERNALS = "contributing/internals.md";
 
-/** A single receiver still has the objects of such a site, and serves them for the old host. */
-const OUTVOTED = {
-  page: "receiver.md",
-  sentence: "The rest then leave the host until they follow.",
-};
-
 export const EXCEPTIONS = {
   withdrawnVotes: {
     page: "receiver.md",
@@ -112,14 +106,36 @@ export const EXCEPTIONS = {
     },
   },
   outvotedAndAway: {
-    ...OUTVOTED,
-    causeIn: (step, host) => outvotedCause(step, host, isIn),
+    page: INTERNALS,
+    sentence: "When an owner moves its entry to another host, a disconnected member serves the " +
+      "old one only after it has connected.",
+    causeIn(step, host) {
+      const { before, now, sites } = step;
+      const [owner] = before.replica.hosts[host].owners;
+      if (owner === undefined || !hasMovedEntry(owner, host, before.replica, sites)) return;
+      if (!isOwner(owner, sites.get(owner)!.sent!.host, now.replica)) return undefined;
+      const causes = heirsOf(before.replica, host, sites).map((site): Cause => (later) =>
+        isAway(site, later) && isIn(site, host, later.now.single) &&
+        !isIn(site, host, later.now.replica)
+      );
+      return causes.find((holds) => holds(step));
+    },
   },
-  // Its entry is blocked on a single receiver, where a source without one keeps its rights to rules.
-  ruleOfOutvoted: {
-    ...OUTVOTED,
+  ruleWithoutEntry: {
+    page: INTERNALS,
+    sentence: "While a host has no entry, a disconnected site's rule for it may be written only " +
+      "after that site has connected.",
     aspects: ["rules", "blocked rules"],
-    causeIn: (step, host) => outvotedCause(step, host, hasRuleFor),
+    causeIn(step, host) {
+      const hasEntry = (views: Views) =>
+        both(views, ({ hosts }) => hosts[host].owners.length > 0).includes(true);
+      const causes = step.sites.keys()
+        .filter((site) => !hasRuleFor(site, host, step.before.replica))
+        .map((site): Cause => (later) =>
+          !hasEntry(later.now) && isAway(site, later) && hasRuleFor(site, host, later.now.single)
+        );
+      return causes.find((holds) => holds(step));
+    },
   },
   agreedAndLeft: {
     page: INTERNALS,
@@ -145,6 +161,19 @@ export const EXCEPTIONS = {
       const [owner] = step.now.replica.hosts[host].owners;
       if (!owner || !isAway(owner, step) || isOwner(owner, host, step.before.replica)) return;
       return (later) => isAway(owner, later) && isOwner(owner, host, later.now.replica);
+    },
+  },
+  blockedHeir: {
+    page: INTERNALS,
+    sentence: "So does one whose own rules wait for a blocked change of its hosts.",
+    aspects: ["rules", "blocked rules"],
+    causeIn(step, host) {
+      const [heir] = step.now.replica.hosts[host].owners;
+      if (heir === undefined || isOwner(heir, host, step.before.replica)) return undefined;
+      return ({ now: { replica }, sites }) =>
+        isOwner(heir, host, replica) && sites.get(heir)?.sent?.host !== host &&
+        hasBlockedRule(heir, replica) &&
+        isDeepStrictEqual(replica.hosts[host].rules, step.before.replica.hosts[host].rules);
     },
   },
   takenName: {
@@ -317,26 +346,6 @@ function hasSplitVote({ mode, before, now, sites }: Step, host: Host, owner: Sit
   const counts = [present, present.filter(isHealthy)];
   if (!present.some(isHealthy)) counts.push(members.filter(isHealthy));
   return counts.some((one) => passesWith(one) === hasPassed(now.replica));
-}
-
-/**
- * Finds a disconnected member that an owner has left behind by moving its entry to another host.
- * The cause lasts while it is away, and `isServed` holds for it only on a single receiver.
- */
-function outvotedCause(
-  step: Step,
-  host: Host,
-  isServed: (site: SiteName, host: Host, view: View) => boolean,
-): Cause | undefined {
-  const { before, now, sites } = step;
-  const [owner] = before.replica.hosts[host].owners;
-  if (owner === undefined || !hasMovedEntry(owner, host, before.replica, sites)) return undefined;
-  if (!isOwner(owner, sites.get(owner)!.sent!.host, now.replica)) return undefined;
-  const causes = heirsOf(before.replica, host, sites).map((site): Cause => (later) =>
-    isAway(site, later) && isServed(site, host, later.now.single) &&
-    !isServed(site, host, later.now.replica)
-  );
-  return causes.find((holds) => holds(step));
 }
 
 /** Whether an owner wants another host under the name that it has, so that it cannot hand it over. */

@@ -5,7 +5,7 @@ import { namespaceOf } from "../../../model/resource.ts";
 import { isWithdrawn } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { type LiveObject, ownerNameOf, parentOf } from "../../../sinks/kubernetes/objects.ts";
-import { definitionMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
+import { definitionMark, emptyMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
 import { liveDefinitionOf } from "./definition.ts";
 import { entriesOf, isReachable, workloadsFor, workloadsOf } from "./members.ts";
 
@@ -63,7 +63,7 @@ export function readOwner(entry: LiveObject): EntryOffers {
 
 /**
  * Reads all sites of an entry. A site shows that it wants another definition by WorkloadEntries
- * that nothing selects yet. Only those for `proposed` are looked for.
+ * that nothing selects yet, or by its Lease if it has none. Only `proposed` are looked for.
  */
 export function readSites(
   objects: ObjectIndex,
@@ -84,7 +84,10 @@ export function readSites(
     // Its file may have changed again since it wrote these WorkloadEntries.
     const hasLostVote = ({ id }: Definition): boolean =>
       isChange && serving.has(site) && (isDisconnected || !confirms(record, definitionMark(id)));
-    const wanted = proposals.filter(({ bySite }) => bySite.has(site))
+    const votesWithoutEndpoints = ({ id }: Definition): boolean =>
+      isChange && record?.offers?.marks.has(emptyMark(id)) === true;
+    const wanted = proposals
+      .filter(({ bySite, definition }) => bySite.has(site) || votesWithoutEndpoints(definition))
       .map(({ definition }) => definition)
       .filter((definition) => !hasLostVote(definition));
     if (serving.has(site) || site === owner.site) wanted.push(state.definition);

@@ -22,7 +22,7 @@ import type { Step } from "../../../sinks/kubernetes/step.ts";
 import type { Obstacle } from "../../../sinks/kubernetes/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { definitionMark, leaveMark, moveMark } from "../lease_offers.ts";
+import { definitionMark, emptyMark, leaveMark, moveMark } from "../lease_offers.ts";
 import { marksOfSent } from "./copies.ts";
 import {
   definitionOf,
@@ -174,7 +174,9 @@ export class SiteEntries {
     if (joined === undefined && this.#oldMemberships.size === 0) return [];
     const { name } = forms[0]!;
     const ids = forms.map((one) => definitionOf(one).id);
-    const votes = ids.filter((id) => !joined || id !== sharedIdOf(joined)).map(definitionMark);
+    const proposed = ids.filter((id) => !joined || id !== sharedIdOf(joined));
+    const votes = proposed.map(definitionMark);
+    if (isEmpty(forms[0]!)) votes.push(...proposed.map(emptyMark));
     const { hosts } = definitionOf(forms[0]!);
     const isLeaving = joined?.name === name && !joined.hosts.some((host) => hosts.includes(host));
     if (isLeaving) votes.push(leaveMark(name));
