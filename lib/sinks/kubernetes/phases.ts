@@ -40,6 +40,8 @@ const PHASES = [
   // An heir that edits its copy before it has the entry loses the host, and deletes its rules.
   "passEntries",
   "deleteRoutes",
+  // An entry whose deletion fails still gets requests, which need its rule.
+  "deleteEntries",
   "deleteOthers",
   // An heir that still saw the objects that it has lost to would delete such a rule at once.
   "passLostRules",
@@ -108,7 +110,8 @@ function phaseOf(step: PhasedStep): typeof PHASES[number] {
   if (step.departure?.awaitsDeletions) return "passLostRules";
   if (step.departure?.copy && kind === SERVICE_ENTRY) return "passEntries";
   if (kind === POLICY_KIND) return policyPhaseOf(step);
-  if (verb === "delete") return kind === ROUTE_KIND ? "deleteRoutes" : "deleteOthers";
+  if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";
+  if (verb === "delete") return kind === SERVICE_ENTRY ? "deleteEntries" : "deleteOthers";
   if (createsFurtherPort(step)) return "createFurtherPorts";
   return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
 }
