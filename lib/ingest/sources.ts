@@ -3,12 +3,11 @@
  * survive disconnections and restarts. A source that is dropped from the configuration is removed,
  * subject to the guard.
  */
-import { plainCommand, type Suggest } from "../base/shell.ts";
+import type { Suggest } from "../base/shell.ts";
 import type { Collections } from "../publish/source_states.ts";
 import type { Hold, Outcome } from "../publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../publish/merge/origins.ts";
-import { countByKind } from "./limit_set.ts";
 import type { ManagedConnection, PullRegistry, SourceStreamInfo } from "./registry.ts";
 import { ownedBefore, rebuiltSet, type Restored } from "./restored.ts";
 import { emptySet } from "./source_set.ts";
@@ -16,7 +15,8 @@ import { MAX_SOURCES } from "./store/source_store.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
 import type { SourceContext, SourceServices } from "./source_context.ts";
-import type { ForgetReason, SourceStatus } from "./source_events.ts";
+import type { SourceStatus } from "./source_events.ts";
+import { SourceRemovals } from "./source_removals.ts";
 import { findSuccessor, wasTakenOver } from "./successors.ts";
 import { canReplace, Sites } from "./sites.ts";
 import { rankingNamespaces } from "../snapshot/grants/rights.ts";
@@ -49,14 +49,13 @@ export class Sources implements PullRegistry, AsyncDisposable {
   readonly #context: SourceContext<KnownSource>;
   readonly #sources = new Map<string, KnownSource>();
   readonly #end = new AbortController();
-  /** Removals in progress, by name. A source that reconnects is saved after its removal. */
-  readonly #removing = new Map<string, Promise<boolean>>();
   readonly #sites = new Sites(
     this.#sources,
     (name) => this.#addSite(name),
     (site) => this.#options.tunnels?.()?.activeChanged(site),
   );
   readonly #reviews: ReviewQueue<KnownSource>;
+  readonly #removals: SourceRemovals;
   #rules: SourceRules = { pull: [] };
   /** The latest `firstSeen` of any source. */
   #latestFirstSeen = -Infinity;
@@ -80,11 +79,15 @@ export class Sources implements PullRegistry, AsyncDisposable {
         if (event.part !== undefined) this.review([event.part]);
       },
     };
+    this.#removals = new SourceRemovals(this.#sources, this.#sites, this.#options, (source) => {
+      this.#reviews.delete(source);
+      this.#updateSiteOf(source);
+    });
     this.#context = {
       maxSetBytes: MAX_SET_BYTES,
       ...this.#options,
       save: async (source) => {
-        await this.#removing.get(source.name);
+        await this.#removals.pending(source.name);
         // A member's push is acknowledged only when the copy that its site serves is saved too.
         const site = this.#sites.of(source);
         if (site !== undefined) {
@@ -95,7 +98,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
         await options.store.save(source);
       },
       signal: this.#end.signal,
-      expired: (source) => void this.#removeWithSite(source, "expired"),
+      expired: (source) => void this.#removals.removeWithSite(source, "expired"),
       changed: (source) => {
         this.#changed(source.name);
         this.#updateSiteOf(source);
@@ -162,8 +165,8 @@ export class Sources implements PullRegistry, AsyncDisposable {
       this.#sites.assign(source, policy.site);
     }
     for (const source of unconfigured) {
-      if (replaced.has(source)) void this.#remove(source, "unconfigured");
-      else this.#removeGuarded(source);
+      if (replaced.has(source)) void this.#removals.remove(source, "unconfigured");
+      else this.#removals.removeGuarded(source, rules);
     }
     for (const source of this.#sources.values()) this.#sites.update(source);
     this.review();
@@ -178,7 +181,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
     let source = this.#sources.get(name);
     if (source === undefined) {
       const idle = this.#sources.size >= EVICTION_SIZE ? this.#findIdle() : undefined;
-      if (idle !== undefined) void this.#remove(idle, "expired");
+      if (idle !== undefined) void this.#removals.remove(idle, "expired");
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
     using _ = this.#options.pause();
@@ -333,29 +336,8 @@ export class Sources implements PullRegistry, AsyncDisposable {
   }
 
   /** Removes a disconnected source, or a site with its members, bypassing the guard. */
-  async forget(name: string): Promise<Outcome> {
-    const source = this.#sources.get(name);
-    if (source === undefined) {
-      const { suggest = plainCommand } = this.#options;
-      return {
-        ok: false,
-        message: `unknown source ${name}; see \`${suggest("sources", "list")}\``,
-      };
-    }
-    const all = [source, ...this.#sites.members(source)];
-    const connected = all.find(({ isConnected }) => isConnected);
-    if (connected !== undefined) {
-      const message = `${connected.name} is connected and would send its resources again; ` +
-        "stop it first, or remove it from the configuration";
-      return { ok: false, message };
-    }
-    const effect = this.#describeRemoval(source);
-    const removed = await Promise.all(all.map((one) => this.#removeWithSite(one, "requested")));
-    return removed.every(Boolean) ? { ok: true, message: `forgot ${name}${effect}` } : {
-      ok: false,
-      message:
-        `forgot ${name}, but a restart would restore it: its file cannot be deleted (see the log)`,
-    };
+  forget(name: string): Promise<Outcome> {
+    return this.#removals.request(name);
   }
 
   /** Stops reacting to changes. Call it before closing streams, or each close causes a failover. */
@@ -383,7 +365,7 @@ export class Sources implements PullRegistry, AsyncDisposable {
       if (policyOf(source, this.#rules) !== undefined) continue;
       const name = findSuccessor(source, this.#sources, before.pull, this.#rules.pull);
       if (name === undefined) continue;
-      void this.#remove(source, "replaced");
+      void this.#removals.remove(source, "replaced");
       if (this.#sources.has(name)) continue;
       const successor = this.#restore({ name, set: source.accepted, firstSeen: source.firstSeen });
       successor.offerAccepted();
@@ -449,73 +431,6 @@ export class Sources implements PullRegistry, AsyncDisposable {
   #confirm(source: KnownSource, id: string): void {
     if (source.hold?.id !== id) return;
     source.confirm(id);
-    if (source.leaving) void this.#remove(source, "unconfigured");
-  }
-
-  #removeGuarded(source: KnownSource): void {
-    const { name, leaving } = source;
-    // A missing `receive` key may be a truncated file, so it needs confirmation at any size.
-    const strict = leaving || (this.#rules.receive === undefined && !isPulled(name, this.#rules));
-    source.end(`source ${name} was removed from the configuration`);
-    const causes = [{ kind: "settings" }, { kind: "source", name }] as const;
-    source.offerRemoval({ strict }, causes);
-    if (source.hold !== undefined) source.leaving = true;
-    else void this.#forget(source, "unconfigured");
-  }
-
-  /** Describes the effect on served resources. The result is appended to "forgot NAME". */
-  #describeRemoval(source: KnownSource): string {
-    const count = ({ accepted }: KnownSource) =>
-      Object.values(countByKind(accepted.collections)).reduce((a, b) => a + b, 0);
-    const site = this.#sites.of(source);
-    if (site === undefined) return ` (resources: ${count(source)})`;
-    if (!this.#isLastMember(source)) return `; ${site.name} keeps its resources`;
-    return `, and with it ${site.name} (resources: ${count(site)})`;
-  }
-
-  #isLastMember(source: KnownSource): boolean {
-    const site = this.#sites.of(source);
-    return site !== undefined && this.#sites.members(site).length === 1;
-  }
-
-  /** Removes a source, and also its site if it is the last member. */
-  async #removeWithSite(source: KnownSource, why: ForgetReason): Promise<boolean> {
-    const all = this.#isLastMember(source) ? [source, this.#sites.of(source)!] : [source];
-    return (await Promise.all(all.map((one) => this.#remove(one, why)))).every(Boolean);
-  }
-
-  /** Removes a source, bypassing the guard. Resolves to whether its file was deleted. */
-  #remove(source: KnownSource, why: ForgetReason): Promise<boolean> {
-    source.offerRemoval("unguarded");
-    return this.#forget(source, why);
-  }
-
-  async #forget(source: KnownSource, why: ForgetReason): Promise<boolean> {
-    const { name } = source;
-    const { allowed, onEvent, store } = this.#options;
-    this.#sources.delete(name);
-    this.#sites.delete(source);
-    source.retire(
-      why === "unconfigured" || why === "replaced"
-        ? "the source was removed from the configuration"
-        : "the source was forgotten",
-    );
-    this.#reviews.delete(source);
-    this.#updateSiteOf(source);
-    allowed(name, []); // clears its namespace limit
-    this.#options.granted?.(name, undefined);
-    onEvent({ kind: "forgotten", name, why });
-    const before = this.#removing.get(name);
-    const removing = Promise.all([before, source.saved()]).then(() => store.remove(name)).then(
-      () => true,
-      (error) => {
-        onEvent({ kind: "saveFailed", name, error });
-        return false;
-      },
-    );
-    this.#removing.set(name, removing);
-    const removed = await removing;
-    if (this.#removing.get(name) === removing) this.#removing.delete(name);
-    return removed;
+    if (source.leaving) void this.#removals.remove(source, "unconfigured");
   }
 }
