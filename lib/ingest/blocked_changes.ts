@@ -11,6 +11,7 @@ import type {
   RefusedResource,
   SourceSet,
 } from "./received.ts";
+import { hostsOfRuleSpec } from "../model/full_host.ts";
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
@@ -349,15 +350,15 @@ function withoutStrandedRules(
     if (!RULE_KINDS.includes(kind)) return false;
     const stored = set.collections.get(kind)?.get(name);
     if (stored === undefined || stored.version === resourceOf(change)?.version) return false;
-    const { host = "", hosts = [host] } = trafficObjectOf(kind, stored).spec;
-    if (hosts.every((one) => yielded.includes(one.toLowerCase()))) return true;
+    const hosts = hostsOfRuleSpec(trafficObjectOf(kind, stored).spec);
+    if (hosts.every((one) => yielded.includes(one))) return true;
     // The new half of a rename is in the set already if it is blocked for the host.
     const newest = change.received
       ? [change.received.resource]
-      : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one.toLowerCase()));
+      : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one));
     if (newest.some((one) => predict(kind, complete(kind, one))?.drops)) return true;
     const own = hosts
-      .flatMap((one) => entries ? findByHost(SERVICE_ENTRY, entries, one.toLowerCase()) : []);
+      .flatMap((one) => entries ? findByHost(SERVICE_ENTRY, entries, one) : []);
     return own.length === 0 ? lostKeys.has(keyOf(change)) : own.every(isLoser);
   };
   return without(set, waiting.filter(isStranded));

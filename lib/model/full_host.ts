@@ -1,4 +1,4 @@
-/** Expands short host names in traffic rules. */
+/** Reads the hosts of traffic rules, and expands short names. */
 import type { DefaultSettings } from "./settings.ts";
 
 /** Returns the suffix that completes short hosts, such as `svc.cluster.local`. */
@@ -22,4 +22,12 @@ export function fullHost(host: string, namespace: string, domain: string): strin
 /** Returns a host in lower case and without a trailing dot, as DNS and proxies compare it. */
 export function bareHost(host: string): string {
   return (host.endsWith(".") ? host.slice(0, -1) : host).toLowerCase();
+}
+
+/** Returns the {@link bareHost}s of a DestinationRule or VirtualService. The spec may be invalid. */
+export function hostsOfRuleSpec(
+  spec: { readonly host?: unknown; readonly hosts?: unknown },
+): string[] {
+  const hosts = spec.hosts ?? [spec.host ?? ""];
+  return Array.isArray(hosts) ? hosts.map((one) => bareHost(String(one))) : [];
 }

@@ -2,7 +2,7 @@
 import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { judgeRule, type RuleVerdict } from "../../hosts/rules.ts";
-import { bareHost } from "../../model/full_host.ts";
+import { hostsOfRuleSpec } from "../../model/full_host.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../model/kind.ts";
 import type { Resource } from "../../model/resource.ts";
 import { Collection } from "../../snapshot/collection.ts";
@@ -160,7 +160,7 @@ export class MemberRules {
 
   readonly #summarize = cachedByIdentity((resource: Resource): Summary => {
     const spec: TrafficSpec = decodeObject(this.kind, resource).spec;
-    const hosts = (spec.hosts ?? [spec.host ?? ""]).map(bareHost);
+    const hosts = hostsOfRuleSpec(spec);
     const defined = spec.subsets?.map(({ name = "" }) => ({ host: hosts[0]!, subset: name })) ?? [];
     const specHash = contentHash([canonicalJson(spec)]);
     return { hosts, routed: routedSubsets(spec), defined, specHash };

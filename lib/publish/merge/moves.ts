@@ -1,6 +1,7 @@
 /** Reads from the union what {@link mustYield} needs to know of an edit that has lost a host. */
 import { mustYield } from "../../hosts/mutual_wait.ts";
 import type { Presence, SiteName } from "../../hosts/offer.ts";
+import { hostsOfRuleSpec } from "../../model/full_host.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { withEitherExport } from "../../snapshot/default_export.ts";
 import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
@@ -38,8 +39,8 @@ export function findYieldedHosts(
     (mergesSameName && canMerge(resource, entry));
   const isKept = (kind: string, object: Claim): boolean => {
     if (kind === SERVICE_ENTRY) return object.resource.name === resource.name;
-    const { host = "", hosts = [host] } = trafficObjectOf(kind, object.resource).spec;
-    return object.source === source && hosts.some((one) => kept.hosts.includes(one.toLowerCase()));
+    const hosts = hostsOfRuleSpec(trafficObjectOf(kind, object.resource).spec);
+    return object.source === source && hosts.some((one) => kept.hosts.includes(one));
   };
   const unservedOf = (site: SiteName): Resource[] => [
     ...blocked?.(site).values() ?? [],

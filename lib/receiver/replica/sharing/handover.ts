@@ -1,13 +1,12 @@
 /** Passes a shared entry and its rules to the next owner, in steps that can be resumed. No I/O. */
 import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 import { decideHost } from "../../../hosts/decide_host.ts";
-import { bareHost } from "../../../model/full_host.ts";
+import { hostsOfRuleSpec } from "../../../model/full_host.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
 import { liveClaims } from "../../../sinks/kubernetes/confinement.ts";
 import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { isGone, type LiveObject, ownerNameOf } from "../../../sinks/kubernetes/objects.ts";
-import { list } from "../../../sinks/kubernetes/spec_summary.ts";
 import { isShareable } from "./definition.ts";
 import { isFailingSplit } from "./failing_split.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
@@ -89,9 +88,3 @@ function isRuleFor(entry: LiveObject, live: LiveObject, { clusterDomain }: Hando
 export const hostsOfRule = cachedByIdentity((rule: LiveObject): readonly string[] => {
   return hostsOfRuleSpec(JSON.parse(rule.spec));
 });
-
-export function hostsOfRuleSpec(
-  { host, hosts = [host] }: { readonly host?: unknown; readonly hosts?: unknown },
-): string[] {
-  return list(hosts).map((one) => bareHost(String(one)));
-}

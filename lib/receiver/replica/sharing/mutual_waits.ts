@@ -5,6 +5,7 @@ import type { SiteName } from "../../../hosts/offer.ts";
 import { keyOf } from "../../../model/blocks.ts";
 import type { Resource } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import { hostsOfRuleSpec } from "../../../model/full_host.ts";
 import {
   isGone,
   ownerLabel,
@@ -19,7 +20,7 @@ import { referencesOfResource } from "../../../snapshot/references.ts";
 import { definitionMark, joinMark } from "../lease_offers.ts";
 import { marksOfSent } from "./copies.ts";
 import { definitionOf } from "./definition.ts";
-import { hostsOfRule, hostsOfRuleSpec } from "./handover.ts";
+import { hostsOfRule } from "./handover.ts";
 import { isWrittenRule } from "./lost_objects.ts";
 import { workloadsOf } from "./members.ts";
 import { offersNow, type OtherSites } from "./other_sites.ts";

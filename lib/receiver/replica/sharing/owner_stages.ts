@@ -5,6 +5,7 @@
 import { type BlockedObject, keyOf, stagedCause } from "../../../model/blocks.ts";
 import type { Resource } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
+import { hostsOfRuleSpec } from "../../../model/full_host.ts";
 import {
   type LiveObject,
   ownerNameOf,
@@ -17,7 +18,6 @@ import { decodeObject } from "../../../snapshot/decode_object.ts";
 import { stageMark } from "../lease_offers.ts";
 import { entriesWithHosts, hasMembers } from "./members.ts";
 import { offersNow, type OtherSites } from "./other_sites.ts";
-import { hostsOfRuleSpec } from "./handover.ts";
 
 const OWNER_IN_STAGES = stagedCause("the owner of the host is making the same change");
 
