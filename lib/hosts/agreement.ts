@@ -28,10 +28,12 @@ export function findMinorities<O extends Offer>(
   const bySite = Map.groupBy(offers, ({ site }) => site);
   for (const state of current) {
     if (![state.owner, ...state.members].some(policy.isIsolated)) continue;
+    const isOtherService = (offer: O): boolean =>
+      servesOther(offer, state, current) || standsBeside(offer, state, bySite.get(offer.site)!);
     for (const change of changesOf(state, bySite.get(state.owner) ?? [], current)) {
       const isMove = !isInNamespaceOf(state, change);
       const agrees = (offer: O): boolean =>
-        (offer.site === state.owner || !servesOther(offer, state, current)) &&
+        (offer.site === state.owner || !isOtherService(offer)) &&
         change.wanted.some((one) => accepts(offer, one)) &&
         !(isMove && isInNamespaceOf(state, offer));
       // A rename frees the name for which such a member waits, so it loses nothing by the change.
@@ -84,6 +86,12 @@ function servesOther(offer: Offer, state: HostState, current: readonly HostState
   return current.some((other) =>
     other !== state && servesIn(other, offer.site) && accepts(offer, other.definition)
   );
+}
+
+/** So is an offer for other hosts, while its site has another for the entry. `own` are all of them. */
+function standsBeside(offer: Offer, { definition }: HostState, own: readonly Offer[]): boolean {
+  return !hostsOf(offer).some((host) => definition.hosts.includes(host)) &&
+    own.some((other) => other !== offer && accepts(other, definition));
 }
 
 function isInNamespaceOf(state: HostState, { entry, namespace }: Offer): boolean {

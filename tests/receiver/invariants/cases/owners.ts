@@ -274,6 +274,13 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "a" },
     { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
   ]),
+  "an owner moves to a host that a member wants for another service": on(MERGING, [
+    { do: "edit", site: "a", service: 2 },
+    { do: "edit", site: "c", service: 2, hosts: ["cam"] },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "c" },
+    { do: "edit", site: "a", hosts: ["cam"] },
+  ]),
   "one of two identical sites drops its rules in an edit whose entry is rejected": on(SEPARATE, [
     { do: "edit", site: "a", split: "all" },
     { do: "copy", site: "b", from: "a" },
