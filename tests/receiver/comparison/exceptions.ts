@@ -74,6 +74,12 @@ export interface WriteException extends Pick<Exception, "page" | "sentence"> {
 
 const INTERNALS = "contributing/internals.md";
 
+const BLOCKED_AND_AWAY = {
+  page: "receiver.md",
+  sentence: "A site that was blocked, or has no endpoints, joins or takes over a host only " +
+    "while it is connected, unless its entry is identical to the last owner's.",
+};
+
 export const EXCEPTIONS = {
   withdrawnVotes: {
     page: "receiver.md",
@@ -89,9 +95,7 @@ export const EXCEPTIONS = {
     },
   },
   awaySite: {
-    page: "receiver.md",
-    sentence: "A site that was blocked, or has no endpoints, joins or takes over a host only " +
-      "while it is connected, unless its entry is identical to the last owner's.",
+    ...BLOCKED_AND_AWAY,
     causeIn(step, host) {
       const { before, now, sites } = step;
       const site = claimantsOf(host, sites).find((one) =>
@@ -121,10 +125,9 @@ export const EXCEPTIONS = {
       return causes.find((holds) => holds(step));
     },
   },
+  // Its entry is still blocked, so a single receiver lets only its rule take over the host.
   ruleWithoutEntry: {
-    page: INTERNALS,
-    sentence: "While a host has no entry, a disconnected site's rule for it may be written only " +
-      "after that site has connected.",
+    ...BLOCKED_AND_AWAY,
     aspects: ["rules", "blocked rules"],
     causeIn(step, host) {
       const hasEntry = (views: Views) =>
@@ -161,19 +164,6 @@ export const EXCEPTIONS = {
       const [owner] = step.now.replica.hosts[host].owners;
       if (!owner || !isAway(owner, step) || isOwner(owner, host, step.before.replica)) return;
       return (later) => isAway(owner, later) && isOwner(owner, host, later.now.replica);
-    },
-  },
-  blockedHeir: {
-    page: INTERNALS,
-    sentence: "So does one whose own rules wait for a blocked change of its hosts.",
-    aspects: ["rules", "blocked rules"],
-    causeIn(step, host) {
-      const [heir] = step.now.replica.hosts[host].owners;
-      if (heir === undefined || isOwner(heir, host, step.before.replica)) return undefined;
-      return ({ now: { replica }, sites }) =>
-        isOwner(heir, host, replica) && sites.get(heir)?.sent?.host !== host &&
-        hasBlockedRule(heir, replica) &&
-        isDeepStrictEqual(replica.hosts[host].rules, step.before.replica.hosts[host].rules);
     },
   },
   takenName: {

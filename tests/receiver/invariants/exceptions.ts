@@ -88,7 +88,21 @@ export const EXCEPTIONS: readonly Exception[] = [
     checks: /^history/,
     // The kept entry of such a source keeps its other hosts too.
     applies: ({ host }, moment) =>
-      moment.served.host(host).entries.flatMap(hostsOf).some((one) => isInSwap(moment, one)),
+      moment.served.host(host).entries.flatMap(hostsOf).some((one) =>
+        isInSwap(moment, one, ({ hosts }) => hosts)
+      ),
+  },
+  {
+    page: "receiver.md",
+    sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
+      "edit that would lose keeps the previous version.",
+    checks: /^history/,
+    // Each source's previous version has the name that another's edit needs.
+    applies: ({ host }, moment) =>
+      isInSwap(moment, host, ({ name }) => {
+        const holder = moment.served.find({ kind: "ServiceEntry", name: qualified(name) });
+        return holder === undefined ? [] : hostsOf(holder);
+      }),
   },
 ];
 
@@ -190,12 +204,21 @@ function outvotedChangeOf(
   return 2 * agreeing.length <= sites.length ? wanted : undefined;
 }
 
-/** Whether a chain of owners, each of which wants the host of the next, leads back to this host. */
-function isInSwap(moment: Moment, start: string): boolean {
+/**
+ * Whether a chain of owners, each of which waits for the entry of the next, leads back to this host.
+ * `awaitedBy` returns the hosts of the entries that are in the way of a service.
+ */
+function isInSwap(
+  moment: Moment,
+  start: string,
+  awaitedBy: (wanted: Service) => readonly string[],
+): boolean {
   const { served } = moment;
   const ownerOf = (host: string) => served.host(host).entries[0]?.owner;
-  const nextOf = (host: string) =>
-    wantedBy(moment, served.host(host))?.hosts.filter((one) => one !== host) ?? [];
+  const nextOf = (host: string) => {
+    const wanted = wantedBy(moment, served.host(host));
+    return wanted === undefined ? [] : awaitedBy(wanted).filter((one) => one !== host);
+  };
   const reached = new Set(nextOf(start));
   for (const host of reached) for (const next of nextOf(host)) reached.add(next);
   return reached.has(start) && [...reached].some((host) => ownerOf(host) !== ownerOf(start));
