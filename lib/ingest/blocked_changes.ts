@@ -17,6 +17,7 @@ import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
 import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
+import { findJoiningRules } from "./joining_rules.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
 import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -248,11 +249,13 @@ function judge(
   const isRenamed = (entry: Resource): boolean => {
     const hosts = hostsOfEntry(complete(SERVICE_ENTRY, entry));
     const isGone = (name: string): boolean => name === entry.name || isRemoved(name);
+    const hasHost = (one: Resource | undefined): boolean =>
+      one !== undefined &&
+      hostsOfEntry(complete(SERVICE_ENTRY, one)).some((host) => hosts.includes(host));
     return sent.values().some(({ kind, name, received }) => {
-      if (kind !== SERVICE_ENTRY || !received || stored.get(kind)?.get(name)) return false;
-      const successor = complete(kind, received.resource);
-      return hostsOfEntry(successor).some((host) => hosts.includes(host)) &&
-        predict(kind, successor, isGone) === undefined;
+      if (kind !== SERVICE_ENTRY || !received || hasHost(stored.get(kind)?.get(name))) return false;
+      return hasHost(received.resource) &&
+        predict(kind, complete(kind, received.resource), isGone) === undefined;
     });
   };
   for (const [key, change] of sent) {
@@ -275,11 +278,14 @@ function judge(
   }
   // `resolve` keeps only what it is given as delivered. A kept copy of an entry would hide from the
   // union that the source has lost the host. A member's kept rule would be outdated when it takes over.
-  const changes = asStored.map((one) =>
+  const remaining = asStored.map((one) =>
     dropped.has(keyOf(one)) ? { ...one, delivered: undefined } : one
   );
+  // The union sets these rules aside.
+  const joining = new Set(Array.from(findJoiningRules(remaining, othersFor), keyOf));
+  const changes = withoutCauses(remaining, joining);
   const keeping = new Set(changes.filter(({ delivered }) => delivered).map(keyOf));
-  const entering = losing.filter((key) => !keeping.has(key));
+  const entering = losing.filter((key) => !keeping.has(key) && !joining.has(key));
   const incumbents: ResourceChange[] = [];
   for (const object of changes.length === 0 ? [] : unserved.values()) {
     const { kind, name } = object;

@@ -466,6 +466,16 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     ],
     expected: { owners: ["a"], endpoints: ["a1"], ports: [9900] },
   },
+  "a member that moves to another shared host does not wait for its rule": {
+    mode: "merge",
+    events: [
+      { do: "join", site: "c", rule: 2 },
+      { do: "join", site: "a", name: "till", host: "new" },
+      { do: "join", site: "b", host: "new", rule: 1 },
+      { do: "edit", site: "b", host: "pos" },
+    ],
+    expected: { owners: ["c"], endpoints: ["b1", "c1"], rules: [2] },
+  },
   "an heir's rename with other ports waits for a majority": {
     mode: "merge",
     events: [
