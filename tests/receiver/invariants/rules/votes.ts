@@ -18,7 +18,7 @@ export function* checkVotes({ setup, served, rested, recent }: Rest): Generator<
       servicesOf(state, site).find(({ hosts }) => hosts.includes(host));
     const opposes = (offer: Service | undefined) =>
       offer !== undefined && offer.port !== port && Object.keys(offer.endpoints).length > 0;
-    const supporters = [...recent.at(-1)!.sites.keys()]
+    const supporters = [...new Set(states.flatMap(({ sites }) => [...sites.keys()]))]
       .filter((site) => states.some((state) => offerOf(state, site)?.port === port));
     const opponents = [...new Set(before.endpoints.map(({ site }) => site))]
       .filter((site) => states.every((state) => opposes(offerOf(state, site))));

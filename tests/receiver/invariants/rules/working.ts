@@ -21,12 +21,17 @@ export class Working {
     const violations: Violation[] = [];
     for (const host of moment.served.hosts.filter(({ entries }) => entries.length > 0)) {
       for (const route of host.routes) {
+        // A repair that was blocked replaces a route that its source sent broken.
+        const isRepaired = !isRest(moment) &&
+          routedSubsets(route).some((one) =>
+            this.#broken.has(`${host.name} ${one}`) && lackOf(host, one)
+          );
         for (const subset of routedSubsets(route)) {
           const lack = lackOf(host, subset);
           if (lack === undefined) continue;
           const key = `${host.name} ${subset}`;
           if (this.#broken.has(key) || isSourceAtFault(moment, host, route)) broken.add(key);
-          else if (!isLeaving(moment, host, route)) {
+          else if (!isRepaired && !isLeaving(moment, host, route)) {
             violations.push({ check: `${title}: ${lack}`, host: host.name, subject: subset });
           }
         }
