@@ -282,7 +282,7 @@ function judge(
     dropped.has(keyOf(one)) ? { ...one, delivered: undefined } : one
   );
   // The union sets these rules aside.
-  const joining = new Set(Array.from(findJoiningRules(remaining, othersFor), keyOf));
+  const joining = new Set(Array.from(findJoiningRules(asStored, othersFor), keyOf));
   const changes = withoutCauses(remaining, joining);
   const keeping = new Set(changes.filter(({ delivered }) => delivered).map(keyOf));
   const entering = losing.filter((key) => !keeping.has(key) && !joining.has(key));

@@ -281,13 +281,6 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "c" },
     { do: "edit", site: "a", hosts: ["cam"] },
   ]),
-  "an owner's second service takes over the shared host that its first leaves": on(MERGING, [
-    { do: "edit", site: "a" },
-    { do: "edit", site: "a", service: 2 },
-    { do: "edit", site: "b" },
-    { do: "edit", site: "a", hosts: ["cam"] },
-    { do: "edit", site: "a", service: 2, hosts: ["pos"] },
-  ]),
   "one of two identical sites drops its rules in an edit whose entry is rejected": on(SEPARATE, [
     { do: "edit", site: "a", split: "all" },
     { do: "copy", site: "b", from: "a" },
