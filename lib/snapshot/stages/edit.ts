@@ -103,7 +103,8 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
     (one) => successors.get(one)?.resource.name === one.resource.name ? "staying" : "renamed",
   );
   const listed = new Map(after.entries.flatMap((entry) => inlineOf(entry, entry, () => true)));
-  // The parts of a host that is new to the group replace nothing, so every stage has them.
+  // The parts of a host that is new to the group replace nothing, so every stage has them. So do
+  // the endpoints of one that had only a route.
   const isNew = (host: string) => hostsAfter.has(host) && !wasKnown(host);
   const subsets = after.rules.flatMap((rule) => subsetsOf(rule, rule));
   const served: Layout = {
@@ -114,7 +115,7 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
     ]),
     endpoints: new Map([
       ...distinctForms([...staying, ...renamed].flatMap(retainable), listed),
-      ...listed.entries().filter(([, { hosts }]) => hosts.every(isNew)),
+      ...listed.entries().filter(([, { hosts }]) => !hosts.some((one) => hostsBefore.has(one))),
       ...workloadsOf(before),
       ...fixed,
     ]),

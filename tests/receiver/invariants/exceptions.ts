@@ -6,8 +6,9 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Json } from "../comparison/memory_api.ts";
+import type { ServedObject } from "../comparison/streams.ts";
 import type { Service, SiteName, State } from "./events.ts";
-import { isRest, type Moment, servicesOf, type Violation } from "./moment.ts";
+import { isRest, type Moment, type Rest, servicesOf, type Violation } from "./moment.ts";
 import { entryOf, HEAVY_WEIGHT, idOf, policyOf, qualified } from "./objects.ts";
 import { type Host, hostsOf } from "./served.ts";
 
@@ -88,21 +89,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     checks: /^history/,
     // The kept entry of such a source keeps its other hosts too.
     applies: ({ host }, moment) =>
-      moment.served.host(host).entries.flatMap(hostsOf).some((one) =>
-        isInSwap(moment, one, ({ hosts }) => hosts)
-      ),
+      moment.served.host(host).entries.flatMap(hostsOf).some((one) => isInSwap(moment, one)),
   },
   {
     page: "receiver.md",
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     checks: /^history/,
-    // Each source's previous version has the name that another's edit needs.
-    applies: ({ host }, moment) =>
-      isInSwap(moment, host, ({ name }) => {
-        const holder = moment.served.find({ kind: "ServiceEntry", name: qualified(name) });
-        return holder === undefined ? [] : hostsOf(holder);
-      }),
+    applies: ({ host }, moment) => isRest(moment) && hostsInSwapOfNames(moment).includes(host),
   },
 ];
 
@@ -204,22 +198,30 @@ function outvotedChangeOf(
   return 2 * agreeing.length <= sites.length ? wanted : undefined;
 }
 
-/**
- * Whether a chain of owners, each of which waits for the entry of the next, leads back to this host.
- * `awaitedBy` returns the hosts of the entries that are in the way of a service.
- */
-function isInSwap(
-  moment: Moment,
-  start: string,
-  awaitedBy: (wanted: Service) => readonly string[],
-): boolean {
+/** Whether a chain of owners, each of which wants the host of the next, leads back to this host. */
+function isInSwap(moment: Moment, start: string): boolean {
   const { served } = moment;
   const ownerOf = (host: string) => served.host(host).entries[0]?.owner;
-  const nextOf = (host: string) => {
-    const wanted = wantedBy(moment, served.host(host));
-    return wanted === undefined ? [] : awaitedBy(wanted).filter((one) => one !== host);
-  };
+  const nextOf = (host: string) =>
+    wantedBy(moment, served.host(host))?.hosts.filter((one) => one !== host) ?? [];
   const reached = new Set(nextOf(start));
   for (const host of reached) for (const next of nextOf(host)) reached.add(next);
   return reached.has(start) && [...reached].some((host) => ownerOf(host) !== ownerOf(start));
+}
+
+/**
+ * Returns the hosts of the previous versions whose names sites wait for in a circle. An object
+ * without a host counts for "".
+ */
+function hostsInSwapOfNames({ blocks, served }: Rest): string[] {
+  const isKept = ({ kind, name, owner }: ServedObject) =>
+    blocks.get(owner as SiteName)?.some((one) => one.kind === kind && one.name === name);
+  const awaitedBy = (site: string | undefined) =>
+    (blocks.get(site as SiteName) ?? []).flatMap((block) => served.find(block) ?? [])
+      .filter((holder) => holder.owner !== site && isKept(holder));
+  return [...blocks.keys()].flatMap((site) => {
+    const reached = new Set(awaitedBy(site));
+    for (const { owner } of reached) for (const next of awaitedBy(owner)) reached.add(next);
+    return [...reached].filter(({ owner }) => owner === site).map((one) => hostsOf(one)[0] ?? "");
+  });
 }
