@@ -4,11 +4,13 @@
  * @module
  */
 import { crash, crashOnUncaught } from "./lib/cli/crash.ts";
+import { ignoreDebugSignal } from "./lib/cli/debug_signal.ts";
 import { runtimeProblem } from "./lib/cli/runtime_version.ts";
 
 if (import.meta.main) {
   const problem = runtimeProblem(Deno.version.deno);
   if (problem !== undefined) fail(problem);
+  ignoreDebugSignal();
   if (Deno.build.os !== "linux") (await import("./lib/net/tls/system_roots.ts")).trustCaStore();
   const launcher = Deno.env.get("PINNACE_LAUNCHER_PID"); // set by packaging/npm/pinnace.js
   if (launcher) (await import("./lib/cli/interrupt.ts")).stopWithLauncher(Number(launcher));

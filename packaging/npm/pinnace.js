@@ -31,8 +31,7 @@ const IS_WINDOWS = process.platform === "win32";
 /** A Windows console sends these to both processes, and `kill` there would not be graceful. */
 const CONSOLE_SIGNALS = ["SIGINT", "SIGBREAK", "SIGHUP"];
 
-/** Unhandled, SIGUSR1 would open Node's debugger. */
-const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"];
+const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"];
 
 function fail(message) {
   process.stderr.write(`error: ${message}\n`);
@@ -84,6 +83,8 @@ function launch(args) {
   // Ctrl-C thus reaches it directly and from here; lib/cli/interrupt.ts acts only on the first.
   const signals = IS_WINDOWS ? CONSOLE_SIGNALS : FORWARDED_SIGNALS;
   for (const signal of signals) process.on(signal, () => IS_WINDOWS || child.kill(signal));
+  // Unhandled, it would open Node's debugger, and forwarded, Deno's.
+  if (!IS_WINDOWS) process.on("SIGUSR1", () => {});
   const command = ["run", "--quiet", ...RUNTIME_FLAGS, ...programArguments()];
   const child = spawn(deno, [...command, ...args], {
     stdio: descriptors(args),

@@ -149,6 +149,18 @@ interopTest("install: from the tarball", ["istiod"], async (t) => {
     assertEquals([(await server.end()).code, count("stopping")], [0, 1]);
   });
 
+  await t.step("SIGUSR1 to the process group leaves no debugger open", async () => {
+    await using server = await serve(pinnace, "receiver");
+    const ports = async () => (await pinnace.run([], { before: ["sh", "-c", "ss -ltnH"] })).stdout;
+    const before = await ports();
+    assertStringIncludes(before, ":9901");
+    Deno.kill(-server.pid, "SIGUSR1");
+    await logged(server, "ignored SIGUSR1");
+    await until("no further port is open", async () => await ports() === before);
+    server.signal("SIGTERM");
+    assertEquals((await server.end()).code, 0);
+  });
+
   await t.step("the launcher dies of the signal that ended the command", async () => {
     await using waiting = pinnace.start(["validate", "-"]);
     const children = `/proc/${waiting.pid}/task/${waiting.pid}/children`;

@@ -22,6 +22,7 @@ import { TimeoutFileSystem } from "../../store/timeout_file_system.ts";
 import type { StoredTargets } from "../../tunnel/retained_targets.ts";
 import { ListenError } from "../../net/listen/listener.ts";
 import { Daemon, type DaemonOptions, NothingToServeError } from "../../daemon/daemon.ts";
+import { onDebugSignal } from "../debug_signal.ts";
 import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
 import { startReclaiming } from "./reclaim.ts";
@@ -69,6 +70,11 @@ async function runUntilStopped(options: RunOptions, log: Log): Promise<void> {
   const stop = Promise.withResolvers<string>();
   using _stop = onStop(stop.resolve);
   using _reload = onReload(() => void running.daemon?.reload());
+  using _debug = onDebugSignal(() =>
+    log.logger("pinnace").warn("ignored SIGUSR1, and closed any debugger that it has opened", {
+      hint: "to reload, send SIGHUP",
+    })
+  );
   using _trims = options.ownsProcess ? trimOnRequest(options.workerUrl) : undefined;
   await using stores = await openStores(options, log);
   const store = stores.snapshots;
