@@ -38,6 +38,9 @@ export const PERMISSIONS = [
  */
 export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25";
 
+/** With a code cache, the binary would load a file that any user can put into the temporary folder. */
+const COMPILE_FLAGS = ["--no-config", "--no-check", "--no-prompt", "--no-code-cache"];
+
 /** The bundle's entry point. */
 export const ENTRY = "main.js";
 
@@ -94,7 +97,7 @@ export async function compile(
   to: string,
   { options = [], env = Deno.env.toObject() }: CompileOptions = {},
 ): Promise<Outcome> {
-  const fixed = ["compile", "--no-config", "--no-check", "--no-prompt", V8_FLAGS, ...PERMISSIONS];
+  const fixed = ["compile", ...COMPILE_FLAGS, V8_FLAGS, ...PERMISSIONS];
   const outcome = await deno([...fixed, ...options, "--output", to, bundled], env);
   if (outcome.ok) return outcome;
   return { ok: false, output: explainFailure(outcome.output, env["DENORT_BIN"]) };

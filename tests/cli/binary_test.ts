@@ -67,7 +67,8 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
     });
     assert(compiled.ok, compiled.output);
     const runtime = (await Deno.stat(Deno.execPath())).size;
-    const { files, permissions } = await readEmbedded(binary, runtime);
+    const { files, permissions, codeCacheKey } = await readEmbedded(binary, runtime);
+    assertEquals(codeCacheKey, null);
     assert(files.has(ENTRY));
     for (const [name, text] of files) {
       assert(parts.get(name) === text, `${name} is embedded unchanged`);

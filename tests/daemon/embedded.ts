@@ -7,6 +7,8 @@
 export interface Embedded {
   /** In the runtime's format: `allow_net: []` allows everything and `null` allows nothing. */
   readonly permissions: Readonly<Record<string, unknown>>;
+  /** Null if the binary neither reads nor writes a code cache. */
+  readonly codeCacheKey: number | null;
   /** File contents by name. */
   readonly files: ReadonlyMap<string, string>;
 }
@@ -43,7 +45,8 @@ export async function readEmbedded(binary: string, runtime: number): Promise<Emb
     const from = content + at;
     return [n, new TextDecoder().decode(bytes.subarray(from, from + size))] as const;
   });
-  return { permissions: metadata.permissions, files: new Map(files) };
+  const { permissions, code_cache_key: codeCacheKey } = metadata;
+  return { permissions, codeCacheKey, files: new Map(files) };
 }
 
 async function readFrom(path: string, offset: number): Promise<Uint8Array<ArrayBuffer>> {
