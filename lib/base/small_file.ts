@@ -1,5 +1,7 @@
 /** Reads small, externally managed text files such as certificates, keys and tokens. */
 import { dirname, resolve } from "node:path";
+import { FORBIDDEN_PATH, isForbiddenPath } from "./error_message.ts";
+import { readToEnd, STDIN_DEVICES } from "./pipes.ts";
 import { shellWord } from "./shell.ts";
 
 /**
@@ -30,13 +32,15 @@ export async function readSmallFile(
   maxBytes: number,
   { pipes = false, transcode = (bytes) => bytes }: ReadOptions = {},
 ): Promise<SmallFile> {
-  try {
-    const { size, isFile, isDirectory } = await Deno.stat(path);
-    if (pipes ? isDirectory : !isFile) return failed("is not a file");
-    if (size > maxBytes) return failed(`is larger than ${maxBytes} bytes`);
-    const bytes = await readUpTo(path, size, maxBytes);
+  const textOf = (bytes: Uint8Array | undefined): SmallFile => {
     if (bytes === undefined) return failed(`is larger than ${maxBytes} bytes`);
     return { ok: true, text: new TextDecoder("utf-8", { fatal: true }).decode(transcode(bytes)) };
+  };
+  try {
+    if (pipes && STDIN_DEVICES.includes(path)) return textOf(readToEnd(Deno.stdin, maxBytes));
+    const { size, isFile, isDirectory } = await Deno.stat(path);
+    if (pipes ? isDirectory : !isFile) return failed("is not a file");
+    return textOf(size > maxBytes ? undefined : await readUpTo(path, size, maxBytes));
   } catch (error) {
     return error instanceof Deno.errors.PermissionDenied ? await denial(path) : readFailure(error);
   }
@@ -85,7 +89,8 @@ function readFailure(error: unknown): SmallFile {
   if (error instanceof Deno.errors.NotFound) {
     return { ok: false, missing: true, reason: "does not exist" };
   }
-  if (error instanceof Deno.errors.NotCapable) return failed(DENIED);
+  if (isForbiddenPath(error)) return failed(`cannot be read: ${FORBIDDEN_PATH}`);
+  if (error instanceof Deno.errors.NotCapable) return failed("is not covered by --allow-read");
   if (error instanceof TypeError) return failed("is not valid UTF-8");
   return failed("cannot be read");
 }

@@ -1,10 +1,8 @@
 /** Classifies the paths on a command line, without reading them. */
-
-/** Deno opens none of these paths without `--allow-all`, so they are read as `Deno.stdin`. */
-const STDIN_PATHS = ["-", "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"];
+import { STDIN_DEVICES } from "../../base/pipes.ts";
 
 export function isStdin(path: string): boolean {
-  return STDIN_PATHS.includes(path);
+  return path === "-" || STDIN_DEVICES.includes(path);
 }
 
 /** Returns the name of an input in findings and reports. */

@@ -1,5 +1,6 @@
-/** Reads standard input and other pipes. */
+/** Reads a command's input from standard input or another pipe. */
 import { Buffer } from "node:buffer";
+import { readToEnd } from "../../base/pipes.ts";
 import { describeFileError } from "../../config/files/files.ts";
 import type { FileBytes } from "../../config/files/read_file.ts";
 import { MAIN_FILE_LIMIT } from "../../config/load.ts";
@@ -7,10 +8,7 @@ import { problem } from "../../config/problem.ts";
 import { formatSize } from "../../config/settings/units.ts";
 import { isStdin } from "./paths.ts";
 
-const CHUNK = 64 * 1024;
-
-/** The pause after a non-blocking pipe had no data, in milliseconds. */
-const RETRY_DELAY = 5;
+const EMPTY = problem("config/read", [], "input is empty", "check the command that writes it");
 
 /** Reads a pipe to its end, or until it exceeds the size limit of a configuration file. */
 export function readPipe(path: string): FileBytes {
@@ -19,35 +17,15 @@ export function readPipe(path: string): FileBytes {
     if (file === undefined && Deno.stdin.isTerminal()) {
       Deno.stderr.writeSync(Buffer.from("Reading standard input; end it with Ctrl-D.\n"));
     }
-    return readToEnd(file ?? Deno.stdin);
+    return readInput(file ?? Deno.stdin);
   } catch (error) {
     return { failure: problem("config/read", [], `input ${describeFileError(error)}`) };
   }
 }
 
-function readToEnd(pipe: Pick<Deno.FsFile, "readSync">): FileBytes {
-  const buffer = new Uint8Array(CHUNK);
-  const chunks: Uint8Array[] = [];
-  for (let size = 0; size <= MAIN_FILE_LIMIT;) {
-    const count = readSome(pipe, buffer);
-    if (count === null) return size > 0 ? { bytes: Buffer.concat(chunks) } : { failure: EMPTY };
-    chunks.push(buffer.slice(0, count));
-    size += count;
-  }
+function readInput(pipe: Pick<Deno.FsFile, "readSync">): FileBytes {
+  const bytes = readToEnd(pipe, MAIN_FILE_LIMIT);
+  if (bytes !== undefined) return bytes.length > 0 ? { bytes } : { failure: EMPTY };
   const message = `input exceeds the limit of ${formatSize(MAIN_FILE_LIMIT)}`;
   return { failure: problem("config/size", [], message, "split it into several files") };
-}
-
-const EMPTY = problem("config/read", [], "input is empty", "check the command that writes it");
-
-/** Another process that shares the pipe may have made it non-blocking. */
-function readSome(pipe: Pick<Deno.FsFile, "readSync">, buffer: Uint8Array): number | null {
-  while (true) {
-    try {
-      return pipe.readSync(buffer);
-    } catch (error) {
-      if (!(error instanceof Deno.errors.WouldBlock)) throw error;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_DELAY);
-    }
-  }
 }

@@ -1,6 +1,6 @@
 /** Resolves `--config` and `include` to lists of files. */
 import { basename, dirname, join, matchesGlob, resolve, sep } from "node:path";
-import { errorMessage } from "../../base/error_message.ts";
+import { errorMessage, FORBIDDEN_PATH, isForbiddenPath } from "../../base/error_message.ts";
 import { shorten } from "../../model/describe.ts";
 import { type Path, type Problem, problem } from "../problem.ts";
 import { checkExclusion, exclusionsOf } from "./exclusions.ts";
@@ -299,6 +299,7 @@ export function describeFileError(error: unknown): string {
   if (error instanceof Deno.errors.NotFound) return "does not exist";
   if (error instanceof Deno.errors.NotADirectory) return "does not exist";
   if (error instanceof Deno.errors.PermissionDenied) return "cannot be read: permission denied";
+  if (isForbiddenPath(error)) return `cannot be read: ${FORBIDDEN_PATH}`;
   if (error instanceof Deno.errors.NotCapable) {
     return "cannot be read: the process lacks read access";
   }

@@ -131,7 +131,7 @@ export async function readKubeconfig(
     // Windows PowerShell redirects output as UTF-16, which kubectl reads too.
     const options = { pipes: chooser === "user", transcode: toUtf8 };
     const text = await readText(file, "the kubeconfig", options);
-    files.push({ file, fields: parse(text, file) });
+    files.push({ file, fields: parseKubeconfig(text, file) });
   }
   try {
     return await readContext(files, context, chooser);
@@ -199,10 +199,11 @@ async function readInCluster(environment: Environment): Promise<ClusterAccess> {
   };
 }
 
-function parse(text: string, file: string): Fields {
+/** As for kubectl, the last value of a repeated key counts. */
+export function parseKubeconfig(text: string, file: string): Fields {
   let config: unknown;
   try {
-    config = loadAll(text)[0] ?? {};
+    config = loadAll(text, { json: true })[0] ?? {};
   } catch (error) {
     // The parser's own message quotes the file.
     const mark = error instanceof YAMLException ? error.mark : undefined;

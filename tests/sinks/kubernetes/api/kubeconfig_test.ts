@@ -49,6 +49,11 @@ Deno.test("kubeconfig: reads embedded data, and files relative to itself", async
   assertEquals([lab.namespace, lab.token], ["lab", undefined]);
 });
 
+Deno.test("kubeconfig: the last value of a repeated key counts, as for kubectl", async () => {
+  const merged = kubeconfig().replace(/}$/, ', "current-context": "lab"}');
+  assertEquals((await read(merged)).namespace, "lab");
+});
+
 Deno.test("kubeconfig: explains each mistake without quoting a secret", async () => {
   const cases: [string, string, string?][] = [
     ["", "not a kubeconfig"],
