@@ -77,6 +77,20 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
   }
 }
 
+/**
+ * Keeps other processes from starting with a store, and writes nothing: its owner may have made the
+ * lock file a link. Returns undefined if there is no such plain file. Throws {@link StoreLockedError}.
+ */
+export async function holdStore(folder: string): Promise<Disposable | undefined> {
+  const path = join(folder, "lock");
+  const info = await Deno.lstat(path).catch(() => undefined);
+  if (!info?.isFile) return undefined;
+  using stack = new DisposableStack();
+  const file = stack.use(await Deno.open(path));
+  if (await tryLock(file) === false) throw new StoreLockedError(folder, await readOwner(file));
+  return stack.move();
+}
+
 /** Whether it is certain that no process holds the store. */
 export function isStoreFree(folder: string): boolean {
   try {

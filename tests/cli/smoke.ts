@@ -7,6 +7,7 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { dirname, resolve } from "node:path";
+import { TOKEN_FILE } from "../../lib/admin/token.ts";
 import { VERSION } from "../../lib/base/version.ts";
 import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
 import { Running } from "../daemon/running.ts";
@@ -17,6 +18,10 @@ import { smokeSite } from "./smoke_site.ts";
 
 /** One process cannot signal another on Windows: every signal ends it at once. */
 const HAS_SIGNALS = Deno.build.os !== "windows";
+
+const DEBUGGER_PORT = 9229;
+
+const PIPED = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
 
 const service = (name: string, address: string) =>
   `services:\n  - name: ${name}\n    ports: ["443:8443/GRPC"]\n    endpoints: [${address}]\n`;
@@ -51,6 +56,7 @@ async function serveAndRestart(launch: Launch): Promise<void> {
   assertEquals((await pinnace.get("/readyz")).status, 200);
   await all("192.0.2.2");
 
+  if (HAS_SIGNALS) await ignoresDebugSignal(pinnace);
   if (HAS_SIGNALS) await reloadAndStop(pinnace, peers);
   else await pinnace.end("SIGKILL");
 
@@ -62,8 +68,11 @@ async function serveAndRestart(launch: Launch): Promise<void> {
 
 /** Runs commands beside the instance. Each loads its own part of the bundle. */
 async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Running): Promise<void> {
-  const expect = async (words: readonly string[], code: number, text: string) => {
-    const run = await new Deno.Command(command, { args: [...args, ...words], cwd, env }).output();
+  const expect = async (words: readonly string[], code: number, text: string, input = "") => {
+    const child = new Deno.Command(command, { args: [...args, ...words], cwd, env, ...PIPED })
+      .spawn();
+    await new Blob([input]).stream().pipeTo(child.stdin);
+    const run = await child.output();
     const output = [run.stdout, run.stderr].map((one) => new TextDecoder().decode(one)).join("");
     assertEquals([run.code, output.includes(text)], [code, true], `${words.join(" ")}: ${output}`);
   };
@@ -75,6 +84,25 @@ async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Runni
   await using folder = await TempFolder.create();
   const kubeconfig = await folder.write("kubeconfig", FAILING_PLUGIN.kubeconfig);
   await expect(["fleet", "--kubeconfig", kubeconfig], 1, FAILING_PLUGIN.message);
+  if (Deno.build.os !== "linux") return;
+  // Without `--allow-all`, Deno opens nothing in /dev.
+  const piped = ["fleet", "--kubeconfig", "/dev/stdin"];
+  await expect(piped, 1, FAILING_PLUGIN.message, FAILING_PLUGIN.kubeconfig);
+  const token = await Deno.readTextFile(`${pinnace.store}/${TOKEN_FILE}`);
+  await expect(["status", ...own, "--token-file", "/dev/stdin"], 0, "snapshot", token);
+  await expect(["join", "--token-file", "/dev/shm/token"], 1, "the runtime forbids /dev");
+}
+
+/** `deno run` opens a debugger for SIGUSR1, and says so unless it is quiet. */
+async function ignoresDebugSignal(pinnace: Running): Promise<void> {
+  pinnace.process.signal("SIGUSR1");
+  await pinnace.logged(/ignored SIGUSR1/);
+  await pinnace.process.expect("no debugger listens", async () => {
+    const address = { hostname: "127.0.0.1", port: DEBUGGER_PORT };
+    const connection = await Deno.connect(address).catch(() => undefined);
+    connection?.close();
+    return connection === undefined;
+  });
 }
 
 async function reloadAndStop(pinnace: Running, peers: readonly Peer[]): Promise<void> {

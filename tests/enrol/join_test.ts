@@ -32,10 +32,15 @@ Deno.test("join: takes a token as it is pasted, but not two, nor a part of one",
 
 Deno.test("join: says how an installed service gets the new key", () => {
   const service = { config: "/installed/pinnace.yaml", source: "/fra", admin: undefined };
-  const steps = (config: string) => stepsAfterJoin(config, { isNew: false }, service).join("\n");
+  const result = { isNew: false, address: "standby.test:443", tls: "/lis/tls", tunnel: true };
+  const steps = (config: string) => stepsAfterJoin(config, result, service).join("\n");
   assertMatch(steps("/fra/pinnace.yaml"), /^.*now refused.*\n.*service install --config \/fra$/);
   assertMatch(steps(service.config), /^Restart the service/);
-  assertMatch(steps("/lis/pinnace.yaml"), /^Start it/);
+  assertMatch(
+    steps("/lis/pinnace.yaml"),
+    /in \/installed\/pinnace.yaml:\n {2}- name: lis\n.*standby.test:443.*tls: \/lis\/tls.*tunnel: true.*install --config \/installed/s,
+  );
+  assertMatch(stepsAfterJoin("/lis/pinnace.yaml", result, undefined).join("\n"), /^Start it/);
 });
 
 Deno.test("join: waits long for a busy receiver, briefly for none, and not after a refusal", async () => {

@@ -3,8 +3,8 @@
  * runs the interop tests, in their short form unless `--full` is given. The default is all files.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
- * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out that
- * test, or fails if the test was named.
+ * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out the
+ * tests that need one, or fails if one of them was named.
  *
  * @module
  */
@@ -101,11 +101,11 @@ const LONG = [
 ];
 
 /**
- * This one runs a Kubernetes node, and mostly waits. Its cgroup gives it a CPU share that other files
- * cannot take, so it runs beside those that do not depend on timing. At full size it runs alone,
- * because its large push would leave them no CPU time.
+ * These boot systemd, the first also a Kubernetes node, and mostly wait. Their cgroup gives them a CPU
+ * share that other files cannot take, so they run beside those that do not depend on timing. At full
+ * size they run alone, because a large push would leave the others no CPU time.
  */
-const ON_NODE = "requests";
+const WITH_SYSTEMD = ["requests", "service"];
 
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
@@ -132,12 +132,15 @@ function selectFiles(chosen: readonly string[]): string[] {
 
 /** Returns the files that this machine can run. Throws if it cannot run a chosen one. */
 async function leaveOutImpossible(names: string[], chosen: readonly string[]): Promise<string[]> {
-  const missing = names.includes(ON_NODE) ? await missingForNode() : undefined;
+  const demanding = names.filter((name) => WITH_SYSTEMD.includes(name));
+  const missing = demanding.length > 0 ? await missingForNode() : undefined;
   if (missing === undefined) return names;
-  const reason = `the test \`${ON_NODE}\` needs ${missing}`;
-  if (chosen.includes(ON_NODE)) throw new Error(reason);
-  addEventListener("unload", () => print(`not run: ${reason}`));
-  return names.filter((name) => name !== ON_NODE);
+  for (const name of demanding) {
+    const reason = `the test \`${name}\` needs ${missing}`;
+    if (chosen.includes(name)) throw new Error(reason);
+    addEventListener("unload", () => print(`not run: ${reason}`));
+  }
+  return names.filter((name) => !demanding.includes(name));
 }
 
 async function preparePeers(
@@ -163,7 +166,8 @@ async function main(args: readonly string[]): Promise<void> {
   const names = await leaveOutImpossible(selectFiles(chosen), chosen);
   const isBuildOnly = args.includes("--build-only");
   const isFull = args.includes("--full");
-  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), names.includes(ON_NODE), isFull);
+  const hasNode = names.some((name) => WITH_SYSTEMD.includes(name));
+  await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), hasNode, isFull);
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
@@ -181,7 +185,7 @@ async function main(args: readonly string[]): Promise<void> {
   const cores = Math.min(navigator.hardwareConcurrency, 4);
   const waiting = jobs.filter(({ name }) => WAITING.includes(name));
   const loading = jobs.filter(({ name }) => STEADY_LOAD.includes(name));
-  const onNode = jobs.filter(({ name }) => name === ON_NODE);
+  const onNode = jobs.filter(({ name }) => WITH_SYSTEMD.includes(name));
   const background = jobs.filter(({ isBackground }) => isBackground);
   const grouped = [...waiting, ...loading, ...background, ...onNode];
   const others = jobs.filter((job) => !grouped.includes(job));

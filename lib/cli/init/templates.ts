@@ -77,10 +77,6 @@ defaults: { ${keys} }
 }
 
 export function edgeConfig({ name, admin, tls }: Site, receiver: string, joined?: Joined): string {
-  const proxy = joined?.proxy ? `    proxy: ${safeJson(joined.proxy)}\n` : "";
-  const tunnel = joined?.tunnel
-    ? "    tunnel: true # the mesh reaches the endpoints through this edge\n"
-    : "";
   const defaults = joined ? joinedDefaults(joined) : defaultsKey();
   const example = exampleName(name);
   const services = joined ? noServices(example, joined.namespace) : exampleServices(example);
@@ -89,11 +85,26 @@ admin: ${scalar(admin)}
 listen: [] # the edge only dials out
 
 sinks:
-  - name: receiver
-    address: ${scalar(receiver)}
-    tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate
-${proxy}${tunnel}
+${sinkEntry("receiver", { ...joined, address: receiver, tls })}
 ${defaults}${services}`;
+}
+
+export interface ReceiverSink extends Partial<Pick<Joined, "proxy" | "tunnel">> {
+  readonly address: string;
+  /** The TLS folder. */
+  readonly tls: string;
+}
+
+/** Returns the lines of an item of `sinks`. */
+export function sinkEntry(name: string, { address, tls, proxy, tunnel }: ReceiverSink): string {
+  const lines = [
+    `  - name: ${scalar(name)}`,
+    `    address: ${scalar(address)}`,
+    `    tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the receiver's certificate`,
+    ...proxy ? [`    proxy: ${safeJson(proxy)}`] : [],
+    ...tunnel ? ["    tunnel: true # the mesh reaches the endpoints through this edge"] : [],
+  ];
+  return lines.map((line) => `${line}\n`).join("");
 }
 
 /** `edges` is the pattern for the names of the edges. */

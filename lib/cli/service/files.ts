@@ -50,11 +50,21 @@ export function putFile(path: string, content: string | Uint8Array, mode: number
 }
 
 /** Creates the missing folders, which all may read and only root may change, whatever the umask is. */
-export function makeFolder(path: string): void {
-  if (exists(path)) return;
+function makeFolder(path: string): void {
+  if (exists(path)) return refuseUsersLink(path);
   makeFolder(dirname(path));
   Deno.mkdirSync(path, { mode: 0o755 });
   Deno.chmodSync(path, 0o755);
+}
+
+/** The service, or a user, could otherwise make root write to any folder. */
+function refuseUsersLink(folder: string): void {
+  for (let path = folder; path !== dirname(path); path = dirname(path)) {
+    const info = exists(path) ? Deno.lstatSync(path) : undefined;
+    if (!info?.isSymlink || info.uid === 0) continue;
+    const hint = "remove it, or make root its owner with `chown -h`, and run this command again";
+    throw new SetupError(`${path} is a link that belongs to uid ${info.uid}`, hint);
+  }
 }
 
 /** Saves those of the files that exist, for root only. Returns a line that says where, if any do. */
@@ -62,6 +72,7 @@ export function backUp(paths: readonly string[]): string[] {
   const present = paths.filter(exists);
   if (present.length === 0) return [];
   const folder = join(BACKUPS, new Date().toISOString());
+  refuseUsersLink(folder);
   Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const path of present) putFile(join(folder, path), Deno.readFileSync(path), 0o600);
   return [`Saved the previous files in ${folder}.`];
@@ -69,6 +80,7 @@ export function backUp(paths: readonly string[]): string[] {
 
 export function applyChanges(layout: Layout, changes: Changes, account: Account): void {
   Deno.mkdirSync(SERVICE_FOLDER, { recursive: true, mode: 0o750 });
+  for (const folder of [...layout.folders, ...changes.remove.map(dirname)]) refuseUsersLink(folder);
   for (const folder of layout.folders) Deno.mkdirSync(folder, { recursive: true });
   for (const { from, to, content } of changes.write) {
     // The original's time lets the next installation tell which file is newer.

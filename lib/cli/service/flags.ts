@@ -1,6 +1,6 @@
 /** Subcommands and flags of `pinnace service`. */
 import type { Command } from "commander";
-import { readServiceRecord } from "../../daemon/config/installed_service.ts";
+import { readServiceRecord, SWAP_VARIABLE } from "../../daemon/config/installed_service.ts";
 import { requiredConfig, withConfig } from "../config_flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
@@ -20,6 +20,9 @@ export function addServiceCommands(program: Command, exit: Exit): void {
     .description("Copy a configuration to /etc/pinnace, and run it under systemd")
     .option("--store <dir>", "Existing store to copy (default: data/ next to the configuration)")
     .action(async (flags: { readonly config?: string; readonly store?: string }) => {
+      if (Deno.env.has(SWAP_VARIABLE)) {
+        return exit(await (await import("./swap_process.ts")).runSwap());
+      }
       const isRepeat = flags.config === undefined && readServiceRecord().kind !== "none";
       const config = isRepeat ? undefined : requiredConfig(install);
       exit(await (await import("./install.ts")).install(config, flags));

@@ -72,6 +72,10 @@ export function planLayout(
       throw new SetupError(`${path} does not exist`, "create it, or correct the configuration");
     }
   }
+  for (const [path, text] of references.flatMap(({ excerpts = [] }) => [...excerpts])) {
+    // A file that is the service's already may be the only one with the rest.
+    if (contents.has(path) && placeOf(path) !== path) contents.set(path, Buffer.from(text));
+  }
 
   // 3. Rewrite the values that would no longer lead to their files.
   const values = new Map<Reference, string>();

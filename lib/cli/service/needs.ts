@@ -1,6 +1,5 @@
 /** Finds what a configuration needs from its machine: files, variables and ports. */
 import { delimiter, dirname, resolve } from "node:path";
-import { loadAll } from "js-yaml";
 import { isMapping } from "../../base/is_mapping.ts";
 import { findIncluded, findRoot } from "../../config/files/files.ts";
 import { splitPattern } from "../../config/files/paths.ts";
@@ -12,13 +11,14 @@ import { settingsSchema } from "../../config/settings/schema.ts";
 import { formsOf, schemasAt, traitsOf } from "../../config/settings/traits.ts";
 import { isFolder } from "../../daemon/config/store_path.ts";
 import { sparePathOf } from "../../net/tls/spare_files.ts";
-import type { Settings } from "../../model/settings.ts";
+import type { KubernetesSinkSettings, Settings } from "../../model/settings.ts";
 import { mayBeEnrolled } from "../../net/tls/enrolled.ts";
 import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
 import { exists } from "../certs/write_files.ts";
 import { type ReadConfig, readConfig } from "../read_config.ts";
+import { type UsedPart, usedParts } from "./kubeconfig_parts.ts";
 
 /** A value that names files. All paths but `written` are absolute. */
 export interface Reference {
@@ -32,6 +32,8 @@ export interface Reference {
   readonly parts: readonly string[];
   /** The files that it refers to, and the folder that holds them if it names one. */
   readonly paths: readonly string[];
+  /** The text that a copy gets, for those of the files of which the service needs only a part. */
+  readonly excerpts?: ReadonlyMap<string, string>;
 }
 
 export const CA_VARIABLES: readonly string[] = ["SSL_CERT_FILE", "DENO_CERT"];
@@ -59,11 +61,12 @@ export function referencesOf(config: string, read: ReadConfig): Reference[] {
     return [{ ...common, kind: "include", parts: [written], paths }];
   });
 
+  const used = usedKubeconfigs(read, base);
   for (const { settings } of read.written) {
     for (const [path, written] of stringsIn(settings)) {
       const forms = schemasAt(settingsSchema, path).flatMap(formsOf);
       if (!forms.some((form) => traitsOf(form).isPath)) continue;
-      if (path.at(-1) === "kubeconfig") references.push(...kubeconfigs(written, main, base));
+      if (path.at(-1) === "kubeconfig") references.push(...kubeconfigs(written, main, base, used));
       else references.push(credential(written, [expanded(written)], main, base));
     }
   }
@@ -85,30 +88,43 @@ export function credential(
   return { kind: "credential", written, parts, holders, base, paths };
 }
 
-/** Returns the reference to a kubeconfig or a list of them, and the references in those files. */
-function kubeconfigs(written: string, holders: readonly string[], base: string): Reference[] {
+function usedKubeconfigs({ result }: ReadConfig, base: string): Map<string, UsedPart> {
+  return usedParts(result.settings!.sinks.flatMap((sink) => {
+    const { kubeconfig, context } = (sink as Partial<KubernetesSinkSettings>).kubernetes ?? {};
+    if (kubeconfig === undefined) return [];
+    return { files: presentParts(kubeconfig, base).map((part) => resolve(base, part)), context };
+  }));
+}
+
+/** Returns the files of a kubeconfig's path, or of a list of them, that exist. */
+function presentParts(written: string, base: string): string[] {
   const text = expanded(written);
   const isPresent = (part: string): boolean => part !== "" && exists(resolve(base, part));
-  const found = isPresent(text) ? [text] : text.split(delimiter).filter(isPresent);
-  const references = [credential(written, found.length > 0 ? found : [text], holders, base)];
+  return isPresent(text) ? [text] : text.split(delimiter).filter(isPresent);
+}
+
+/** Returns the reference to a kubeconfig or a list of them, and the references in their used parts. */
+function kubeconfigs(
+  written: string,
+  holders: readonly string[],
+  base: string,
+  used: ReadonlyMap<string, UsedPart>,
+): Reference[] {
+  const found = presentParts(written, base);
+  const outer = credential(written, found.length > 0 ? found : [expanded(written)], holders, base);
+  const excerpts = new Map<string, string>();
+  const references: Reference[] = [{ ...outer, excerpts }];
   for (const file of found.map((part) => resolve(base, part))) {
-    for (const [path, value] of stringsIn(readKubeconfig(file))) {
+    const { fields, text } = used.get(file) ?? {};
+    if (text !== undefined) excerpts.set(file, text);
+    for (const [path, value] of stringsIn(fields)) {
       if (!KUBECONFIG_PATHS.test(String(path.at(-1))) || value === "") continue;
       const inner = credential(value, [value], [file], dirname(file));
-      // Other contexts may name files that are long gone.
+      // Another program may create it later, as it does a token.
       if (inner.paths.every(exists)) references.push(inner);
     }
   }
   return references;
-}
-
-function readKubeconfig(file: string): unknown {
-  try {
-    return loadAll(Deno.readTextFileSync(file));
-  } catch {
-    // The parser's message would quote credentials.
-    throw new SetupError(`cannot read the kubeconfig ${file}`, "`pinnace validate` says why");
-  }
 }
 
 function healthCheckPaths({ services }: ReadConfig): Set<string> {

@@ -12,12 +12,14 @@ import { SetupError } from "../certs/setup_error.ts";
 import { exists, isInside } from "../certs/write_files.ts";
 import { describeFindings, type ReadConfig, readConfig } from "../read_config.ts";
 import { chooseStore, newestSnapshot, type StoreFlags } from "../run/store_choice.ts";
+import { dialledBy } from "../sites/dialled.ts";
 import { type Account, canRead, createAccount } from "./account.ts";
 import { type Changes, planChanges } from "./changes.ts";
 import { loadServiceEnvironment, type Variables } from "./environment.ts";
 import { type History, readHistory } from "./files.ts";
 import { type Layout, planLayout } from "./layout.ts";
 import * as needs from "./needs.ts";
+import { type Dialling, refuseDroppingReceiver, withKeysOfAddresses } from "./receivers.ts";
 import { runTool } from "./system.ts";
 import { unitFlag } from "./unit.ts";
 
@@ -44,9 +46,14 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
   const read = readValidConfig(config);
   const history = readHistory();
   const isInPlace = isInside(config, SERVICE_FOLDER);
+  const offered = dialling(config);
+  const installed = history && dialling(history.config);
   if (!isInPlace && config !== history?.source) {
     refuseOtherInstance(read);
-    if (history !== undefined) refuseLosingServices(config, history.config);
+    if (installed !== undefined) {
+      refuseDroppingReceiver(offered, installed);
+      refuseLosingServices(config, installed.config);
+    }
   }
   const store = await findStore(flags, warnings);
 
@@ -63,7 +70,11 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
     canStay: (path) => canRead(account, path) && !renewed.includes(path),
   });
   const caVariables = new Map(caFiles.map((file) => [file.written, layout.values.get(file)!]));
-  const changes = planChanges(layout, history?.originals ?? {});
+  const originals = history?.originals ?? {};
+  let changes = planChanges(layout, originals);
+  if (installed !== undefined && !isInPlace) {
+    changes = withKeysOfAddresses(changes, layout, originals, { offered, installed });
+  }
   if (!isInPlace) await refuseOtherName(layout, changes);
   for (const { from, to } of changes.write) {
     if (isInside(from, folderOf(config)) || renewed.includes(from)) continue;
@@ -85,6 +96,10 @@ export function readValidConfig(config: string): ReadConfig {
     ...describeFindings(errors.slice(0, 5)).trimEnd().split("\n"),
     unset.length > 0 ? passHint(unset) : `check it with: ${plainCommand("validate", config)}`,
   ]);
+}
+
+function dialling(config: string): Dialling {
+  return { config, sinks: dialledBy(config) };
 }
 
 /** sudo sets HOME to root's, but `${HOME}` in a configuration means that of its author. */

@@ -6,14 +6,34 @@ import { shellWords } from "../../base/shell.ts";
 import { SERVICE_PROGRAM } from "../../daemon/config/installed_service.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { exists, realPath } from "../certs/write_files.ts";
-import { makeFolder, putFile } from "./files.ts";
+import { putFile } from "./files.ts";
 import { runTool, SYSTEM_PATH } from "./system.ts";
 
-const COMMAND = "/usr/local/bin/pinnace";
-const CURRENT = `${SERVICE_PROGRAM}/current`;
-const STAGED = `${SERVICE_PROGRAM}/staged`;
-const PREVIOUS = `${SERVICE_PROGRAM}/previous`;
-const LAUNCHER = `${CURRENT}/pinnace`;
+/** A file or folder that is prepared beside its place, and whose last version can be put back. */
+interface Slot {
+  readonly current: string;
+  readonly staged: string;
+  readonly previous: string;
+}
+
+const FOLDER: Slot = {
+  current: `${SERVICE_PROGRAM}/current`,
+  staged: `${SERVICE_PROGRAM}/staged`,
+  previous: `${SERVICE_PROGRAM}/previous`,
+};
+
+const COMMAND = slotInBin("pinnace");
+
+/** SELinux lets systemd start a file in `bin`, but none below `lib`. */
+const STARTER = slotInBin("pinnace-service");
+
+const SLOTS = [FOLDER, COMMAND, STARTER];
+
+/** The service's copy of the binary, or the script that runs its copy of the bundle. */
+const PROGRAM = `${FOLDER.current}/pinnace`;
+
+/** The file that the unit starts. */
+export const UNIT_PROGRAM: string = STARTER.current;
 
 /** A test checks that these match the binary's. */
 export const RUNTIME_FLAGS: readonly string[] = [
@@ -30,6 +50,12 @@ export const RUNTIME_FLAGS: readonly string[] = [
 
 const BUNDLE_FLAGS = ["--quiet", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
 
+/** Keep Deno from reading a package.json, and from looking for an update. */
+export const BUNDLE_VARIABLES = { DENO_NO_PACKAGE_JSON: "1", DENO_NO_UPDATE_CHECK: "1" } as const;
+
+/** Deno then cannot open its debugger. See `../debug_signal.ts`. */
+const BLOCK_SIGNAL = "--block-signal=USR1";
+
 export type Program =
   | { readonly kind: "binary" }
   | { readonly kind: "bundle"; readonly entry: string };
@@ -44,58 +70,98 @@ export function runningProgram(): Program {
   );
 }
 
+/** Returns the command that starts the running program once more. */
+export function commandOf(program: Program): string[] {
+  if (program.kind === "binary") return [Deno.execPath()];
+  return bundleCommand(Deno.execPath(), program.entry);
+}
+
 /** Does the copying, which a running service does not notice. */
 export async function stageProgram(program: Program): Promise<void> {
   await runTool("install", "-d", "-m", "755", SERVICE_PROGRAM);
-  dropPreviousProgram();
-  const executable = Deno.execPath();
-  if (program.kind === "binary") {
-    if (executable !== COMMAND) putFile(COMMAND, Deno.readFileSync(executable), 0o755);
-    else Deno.chmodSync(COMMAND, 0o755);
-    return;
+  dropSpareCopies();
+  if (program.kind === "bundle") await stageBundle(program.entry);
+  else {
+    for (const path of [`${FOLDER.staged}/pinnace`, COMMAND.staged]) {
+      await runTool("install", "-D", "-m", "755", Deno.execPath(), path);
+    }
   }
-  rmSync(STAGED, { recursive: true, force: true });
-  await runTool("install", "-D", "-m", "755", executable, `${STAGED}/deno`);
-  const folder = dirname(program.entry);
-  const chunks = [...Deno.readDirSync(folder)].map(({ name }) => join(folder, name))
-    .filter((path) => path.endsWith(".js"));
-  await runTool("install", "-D", "-m", "644", "-t", `${STAGED}/bundle`, ...chunks);
-  const entry = `${CURRENT}/bundle/${basename(program.entry)}`;
-  const command = [`${CURRENT}/deno`, "run", ...RUNTIME_FLAGS, ...BUNDLE_FLAGS, entry];
-  const script = [
-    "#!/bin/sh",
-    "export DENO_NO_PACKAGE_JSON=1 DENO_NO_UPDATE_CHECK=1",
-    `exec ${shellWords(command)} "$@"`,
-  ];
-  putFile(`${STAGED}/pinnace`, `${script.join("\n")}\n`, 0o755);
-}
-
-/** Returns the path to run. The service must be stopped, because it loads its chunks on demand. */
-export function activateProgram({ kind }: Program): string {
-  if (exists(CURRENT)) Deno.renameSync(CURRENT, PREVIOUS);
-  if (kind === "binary") return COMMAND;
-  Deno.renameSync(STAGED, CURRENT);
+  putScript(STARTER.staged, [`exec ${PROGRAM} "$@"`]);
   const isOnPath = SYSTEM_PATH.split(":").some((folder) => exists(`${folder}/pinnace`));
-  if (!isOnPath) {
-    makeFolder(dirname(COMMAND));
-    Deno.symlinkSync(LAUNCHER, COMMAND);
+  if (!isOnPath && program.kind === "bundle") Deno.symlinkSync(PROGRAM, COMMAND.staged);
+  await runTool("sync", "--file-system", FOLDER.staged, STARTER.staged);
+}
+
+/** The service must be stopped, because it loads the chunks of a bundle on demand. */
+export function activateProgram(): void {
+  for (const { current, staged, previous } of SLOTS.filter(({ staged }) => exists(staged))) {
+    if (exists(current)) Deno.renameSync(current, previous);
+    Deno.renameSync(staged, current);
   }
-  return LAUNCHER;
 }
 
-/** Reverts {@link activateProgram}, if that has replaced a bundle. */
+/** Puts back whatever {@link activateProgram} has replaced. */
 export function restoreProgram(): void {
-  if (!exists(PREVIOUS)) return;
-  rmSync(CURRENT, { recursive: true, force: true });
-  Deno.renameSync(PREVIOUS, CURRENT);
+  for (const { current, previous } of SLOTS.filter(({ previous }) => exists(previous))) {
+    remove(current);
+    Deno.renameSync(previous, current);
+  }
 }
 
-export function dropPreviousProgram(): void {
-  rmSync(PREVIOUS, { recursive: true, force: true });
+export function dropSpareCopies(): void {
+  for (const { staged, previous } of SLOTS) [staged, previous].forEach(remove);
 }
 
 /** A binary stays, because it may be the only copy. */
 export function removeProgram(): void {
-  if (realPath(COMMAND) === realPath(LAUNCHER)) Deno.removeSync(COMMAND);
-  rmSync(SERVICE_PROGRAM, { recursive: true, force: true });
+  dropSpareCopies();
+  if (realPath(COMMAND.current) === realPath(PROGRAM)) remove(COMMAND.current);
+  remove(STARTER.current);
+  remove(SERVICE_PROGRAM);
+}
+
+/** Whether an installation replaces the program at this path. */
+export function isReplaced(path: string, { kind }: Program): boolean {
+  return [UNIT_PROGRAM, PROGRAM].includes(path) || realPath(path) === realPath(PROGRAM) ||
+    (kind === "binary" && path === COMMAND.current);
+}
+
+async function stageBundle(entry: string): Promise<void> {
+  const { current, staged } = FOLDER;
+  await runTool("install", "-D", "-m", "755", Deno.execPath(), `${staged}/deno`);
+  const folder = dirname(entry);
+  const chunks = [...Deno.readDirSync(folder)].map(({ name }) => join(folder, name))
+    .filter((path) => path.endsWith(".js"));
+  await runTool("install", "-D", "-m", "644", "-t", `${staged}/bundle`, ...chunks);
+  // The option needs GNU coreutils 8.31.
+  const canBlock = await runTool("env", BLOCK_SIGNAL, "true").then(() => true, () => false);
+  const command = [
+    ...canBlock ? ["/usr/bin/env", BLOCK_SIGNAL] : [],
+    ...bundleCommand(`${current}/deno`, `${current}/bundle/${basename(entry)}`),
+  ];
+  putScript(`${staged}/pinnace`, [
+    ...Object.entries(BUNDLE_VARIABLES).map(([name, value]) => `export ${name}=${value}`),
+    `exec ${shellWords(command)} "$@"`,
+  ]);
+}
+
+function bundleCommand(deno: string, entry: string): string[] {
+  return [deno, "run", ...RUNTIME_FLAGS, ...BUNDLE_FLAGS, entry];
+}
+
+function putScript(path: string, lines: readonly string[]): void {
+  putFile(path, ["#!/bin/sh", ...lines, ""].join("\n"), 0o755);
+}
+
+function slotInBin(name: string): Slot {
+  const folder = "/usr/local/bin";
+  return {
+    current: `${folder}/${name}`,
+    staged: `${folder}/.${name}.staged`,
+    previous: `${folder}/.${name}.previous`,
+  };
+}
+
+function remove(path: string): void {
+  rmSync(path, { recursive: true, force: true });
 }

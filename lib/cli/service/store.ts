@@ -5,7 +5,7 @@ import { SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { isFolder } from "../../daemon/config/store_path.ts";
 import { ConfigRecordStore, readConfigRecord } from "../../store/config_record.ts";
 import { disk } from "../../store/file_system.ts";
-import { lockStore, StoreLockedError } from "../../store/store_lock.ts";
+import { holdStore, StoreLockedError } from "../../store/store_lock.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { exists, realPath } from "../certs/write_files.ts";
 import { runTool } from "./system.ts";
@@ -16,12 +16,15 @@ const COPYING = `${SERVICE_STORE}/.copying`;
 /** Copies the store at `place`, unless the service has one. Returns the lines to print. */
 export async function copyStore(place: string): Promise<string[]> {
   if (!hasFiles(place) || realPath(place) === realPath(SERVICE_STORE)) return [];
-  await using _lock = exists(`${place}/lock`) ? await lock(place) : undefined;
+  using _lock = await hold(place);
   if (hasFiles(SERVICE_STORE) && !exists(COPYING)) {
     return [`Kept the store ${SERVICE_STORE}. The service does not use ${place}.`];
   }
   Deno.mkdirSync(COPYING, { recursive: true, mode: 0o700 });
-  await runTool("cp", "-R", "--preserve=timestamps", `${place}/.`, SERVICE_STORE);
+  // An interrupted copy may have left a link, and the store's owner may have made any.
+  const options = ["-R", "--preserve=timestamps", "--remove-destination"];
+  await runTool("cp", ...options, `${place}/.`, SERVICE_STORE);
+  await runTool("find", `${SERVICE_STORE}/`, "!", "-type", "f", "!", "-type", "d", "-delete");
   rmSync(`${SERVICE_STORE}/lock`, { force: true });
   await runTool("sync", "--file-system", SERVICE_STORE);
   Deno.removeSync(COPYING);
@@ -43,10 +46,9 @@ export async function adoptStore(config: string): Promise<void> {
   await runTool("chown", "-R", "pinnace:pinnace", realPath(SERVICE_STORE));
 }
 
-async function lock(place: string): Promise<AsyncDisposable> {
+async function hold(place: string): Promise<Disposable | undefined> {
   try {
-    const started = new Date().toISOString();
-    return await lockStore(place, { pid: Deno.pid, host: Deno.hostname(), started });
+    return await holdStore(place);
   } catch (error) {
     if (!(error instanceof StoreLockedError)) throw error;
     const holder = error.owner ? `process ${error.owner.pid}` : "another process";

@@ -13,10 +13,10 @@ const TOOL_TIMEOUT = 120_000;
 
 export const RETRY_HINT = "correct that, and run this command again";
 
-export type Say = (...lines: readonly string[]) => Promise<void>;
+type Say = (...lines: readonly string[]) => Promise<void>;
 
 /** Runs a command that needs root and systemd, and returns its exit code. */
-export function changeSystem(command: (say: Say) => Promise<void>): Promise<number> {
+export function changeSystem(command: (say: Say) => Promise<number | void>): Promise<number> {
   return reportErrors(async ({ out }) => {
     // https://www.freedesktop.org/software/systemd/man/latest/sd_booted.html
     if (!exists("/run/systemd/system")) {
@@ -30,10 +30,10 @@ export function changeSystem(command: (say: Say) => Promise<void>): Promise<numb
       ]);
     }
     try {
-      await command(async (...lines) => void await out.write(linesToText(lines)));
+      return await command(async (...lines) => void await out.write(linesToText(lines)));
     } catch (error) {
       const isExpected = error instanceof StoreError || error instanceof Error && "code" in error;
-      throw isExpected ? new SetupError(error.message, RETRY_HINT) : error;
+      throw isExpected ? new SetupError(errorMessage(error), RETRY_HINT) : error;
     }
   });
 }

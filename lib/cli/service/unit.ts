@@ -37,6 +37,7 @@ export function dropIn({ program, config, writable, ports }: UnitOptions): strin
     "[Service]",
     "ExecStart=",
     `ExecStart=${program} --config ${configWord} --store ${SERVICE_STORE}`,
+    "SyslogIdentifier=pinnace",
     ...writable.map((folder) => `ReadWritePaths=${quoted(`-${folder}`)}`),
     ...ports.some((port) => port < 1024) ? LOW_PORTS : [],
     "# An older or hand-written unit may lack the rest.",
@@ -76,6 +77,11 @@ export async function writeUnit(
 
 export function unitProperty(name: string): Promise<string> {
   return runTool("systemctl", "show", "--value", "--property", name, UNIT);
+}
+
+/** Returns the file that the loaded unit starts. */
+export async function unitProgram(): Promise<string | undefined> {
+  return /\bpath=(.+?) ; argv/.exec(await unitProperty("ExecStart"))?.[1];
 }
 
 /** Returns the path that the loaded unit passes to a flag, unless it has spaces. */

@@ -1,18 +1,15 @@
 /** Keeps `pinnace join` from destroying the key of another site, or the key for another receiver. */
-import { basename, dirname, join, resolve } from "node:path";
-import { formatHostPort } from "../../base/host_port.ts";
-import { expandAddress } from "../../config/settings/expand_address.ts";
-import { expandTlsFiles } from "../../config/settings/expand_files.ts";
+import { basename, dirname, join } from "node:path";
+import { readServiceRecord } from "../../daemon/config/installed_service.ts";
 import { sha256 } from "../../enrol/record.ts";
 import { certificatesIn, readSiteFile } from "../../enrol/site_files.ts";
 import type { Token } from "../../enrol/token.ts";
 import { certificateNames } from "../../net/tls/identity.ts";
-import { tlsPaths } from "../../net/tls/tls_files.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
-import { exists, type NewFile, realPath } from "../certs/write_files.ts";
+import { exists, isInside, type NewFile } from "../certs/write_files.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "../init/defaults.ts";
-import { readConfig } from "../read_config.ts";
+import { addressesUsing, dialledBy, normalAddress } from "./dialled.ts";
 
 /**
  * Throws if the folder's key is needed elsewhere. If that cannot be ruled out, as at a receiver that
@@ -30,7 +27,7 @@ export async function protectExistingKey(
   if (!exists(keyPath) || !(exists(certPath) || exists(caPath))) return [];
 
   const config = join(folder, CONFIG_FILE);
-  const dialled = addressesUsing(keyPath, config);
+  const dialled = addressesUsing(keyPath, dialledBy(config));
   const other = dialled.find((address) => address !== normalAddress(token.address));
   const hasSameCa = certificatesIn(await readSiteFile(caPath))
     .some(({ raw }) => sha256(raw) === token.ca);
@@ -38,7 +35,9 @@ export async function protectExistingKey(
   if (isSameReceiver || await isKnownToReceiver()) return [];
   if (other !== undefined) {
     throw new SetupError(`${keyPath} is for the receiver at ${other}, not ${token.address}`, [
-      `to use both, join with another --dir, and add a sink with its TLS folder to ${config}`,
+      `to use both, join with another --dir, and add a sink with its TLS folder to ${
+        inUse(config)
+      }`,
       `to leave ${other}, first change the sink's address to ${token.address}`,
     ]);
   }
@@ -46,6 +45,13 @@ export async function protectExistingKey(
     throw new SetupError(`${keyPath} is for a receiver with another CA`, moveAway(tls));
   }
   return await copiesOf(tls);
+}
+
+/** An installed service reads only its copy of a configuration. */
+function inUse(config: string): string {
+  const record = readServiceRecord();
+  const isCopied = record.kind === "installed" && isInside(config, record.service.source);
+  return isCopied ? record.service.config : config;
 }
 
 async function refuseOtherIdentity(certPath: string, source: string): Promise<void> {
@@ -61,22 +67,6 @@ async function refuseOtherIdentity(certPath: string, source: string): Promise<vo
 
 function moveAway(tls: string): string {
   return `choose another --dir, or move ${tls} away if its key is no longer needed`;
-}
-
-/** Returns the addresses of the sinks that present this key, as far as they can be read. */
-function addressesUsing(keyPath: string, config: string): string[] {
-  const settings = exists(config) ? readConfig(config).result.settings : undefined;
-  return (settings?.sinks ?? []).flatMap(({ address, tls }) => {
-    const expanded = tls && expandTlsFiles(tls.files, { folder: resolve(dirname(config)) });
-    const key = expanded?.ok ? tlsPaths(expanded.files).key : undefined;
-    if (key === undefined || realPath(key) !== realPath(keyPath)) return [];
-    return normalAddress(address ?? "") ?? [];
-  });
-}
-
-function normalAddress(address: string): string | undefined {
-  const expanded = expandAddress(address);
-  return expanded.ok ? formatHostPort(expanded.host.toLowerCase(), expanded.port) : undefined;
 }
 
 async function copiesOf(tls: string): Promise<NewFile[]> {

@@ -125,7 +125,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
           ...proxy === flags.proxy ? [] : [`Set ${PASSWORD_VARIABLE} to the proxy's password.`],
         ],
       "",
-      ...stepsAfterJoin(path, { isNew: !hasConfig }, service),
+      ...stepsAfterJoin(path, { isNew: !hasConfig, address, tls, proxy, tunnel }, service),
     ]));
   });
 }
@@ -196,10 +196,7 @@ async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags)
   const read = await readSmallFile(tokenFile!, MAX_TOKEN_FILE, { pipes: true, transcode: toUtf8 });
   if (read.ok) return read.text;
   // The path is not quoted, because it may be the token by mistake.
-  throw new SetupError(
-    `the file of --token-file ${read.missing ? "does not exist" : "cannot be read"}`,
-    hint,
-  );
+  throw new SetupError(`the file of --token-file ${read.reason}`, hint);
 }
 
 function routeOf({ address }: Token, { proxy }: JoinFlags): Route {

@@ -10,6 +10,9 @@ export const SERVICE_PROGRAM = "/usr/local/lib/pinnace";
 /** Every user may read it, unlike the configuration. */
 export const SERVICE_RECORD = `${SERVICE_PROGRAM}/service.json`;
 
+/** Set for the process that an installation starts to stop, replace and start the service. */
+export const SWAP_VARIABLE = "PINNACE_SWAP";
+
 export interface InstalledService {
   /** The service's `--config`. */
   readonly config: string;

@@ -1,16 +1,20 @@
 /** The decisions of `service install`, in temporary folders. Nothing here touches systemd. */
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { lchownSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { SetupError } from "../../../lib/cli/certs/setup_error.ts";
 import { canRead } from "../../../lib/cli/service/account.ts";
 import { type Originals, planChanges } from "../../../lib/cli/service/changes.ts";
 import { checkpoint } from "../../../lib/cli/service/checkpoint.ts";
 import { parseEnvironment, withVariables } from "../../../lib/cli/service/environment.ts";
+import { putFile } from "../../../lib/cli/service/files.ts";
 import { planLayout } from "../../../lib/cli/service/layout.ts";
 import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
 import { readValidConfig, refuseLosingServices } from "../../../lib/cli/service/plan.ts";
 import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
+import { withKeysOfAddresses } from "../../../lib/cli/service/receivers.ts";
 import { dropIn } from "../../../lib/cli/service/unit.ts";
+import { dialledBy } from "../../../lib/cli/sites/dialled.ts";
 import { certificatesToPem, keyToPem } from "../../../lib/net/tls/pem.ts";
 import { createRoot } from "../../../lib/net/tls/sign.ts";
 import { PERMISSIONS, V8_FLAGS } from "../../../scripts/compile.ts";
@@ -43,7 +47,13 @@ class Machine implements Disposable {
       target: join(this.root, "etc/pinnace"),
       canStay: (path) => path.startsWith(join(this.root, "public")),
     });
-    const { write, remove, originals } = planChanges(layout, this.#originals);
+    const dialling = (path: string) => ({ config: path, sinks: dialledBy(path) });
+    const { write, remove, originals } = withKeysOfAddresses(
+      planChanges(layout, this.#originals),
+      layout,
+      this.#originals,
+      { offered: dialling(config), installed: dialling(layout.config) },
+    );
     for (const folder of layout.folders) Deno.mkdirSync(folder, { recursive: true });
     for (const { to, content } of write) this.write({ [relative(this.root, to)]: `${content}` });
     for (const path of remove) Deno.removeSync(path);
@@ -104,7 +114,10 @@ sinks:
     kubernetes:
       kubeconfig: ${kubeconfig} # stays
 `;
-  const kubeconfig = (key: string): string => `users: [{ user: { client-key: ${key} } }]`;
+  const kubeconfig = (key: string): string => `
+current-context: a
+contexts: [{ name: a, context: { user: a } }]
+users: [{ name: a, user: { client-key: ${key} } }]`;
   machine.write({
     "fra/pinnace.yaml": config("../shared", "../public/s", `${root}/fra/token`, "../public/kube"),
     "fra/token": "secret",
@@ -160,6 +173,59 @@ Deno.test("service: the later certificate wins with its key, whichever file is n
   assertEquals(machine.install(), ["fra/pinnace.yaml"]);
   machine.write({ ...await identity("fra", 2022), ...renewed });
   assertEquals(machine.install(), ["fra/tls/tls.crt", "fra/tls/tls.key"]);
+});
+
+Deno.test("service: a key goes with its address, whichever certificate is newer", async () => {
+  using machine = new Machine();
+  const first = await identity("fra", 2020);
+  const standby = { ...await identity("b", 2021), "b/pinnace.yaml": EDGE.replace("9901", "9902") };
+  machine.write({ ...first, "fra/pinnace.yaml": EDGE, ...standby });
+  machine.install("b/pinnace.yaml");
+  Deno.removeSync(`${machine.root}/etc/pinnace/pinnace.yaml`);
+  machine.install();
+  assertEquals(machine.installed("tls/tls.key"), first["fra/tls/tls.key"]);
+
+  // The installed configuration is newer, so it would stay, with its address.
+  assertThrows(() => machine.install("b/pinnace.yaml"), SetupError, "is for localhost:9902");
+});
+
+Deno.test("service: of a kubeconfig, it copies only the contexts of its sinks", () => {
+  using machine = new Machine();
+  const names = ["lab", "test", "prod"];
+  const kubeconfig = {
+    "current-context": "lab",
+    contexts: names.map((name) => ({ name, context: { cluster: name, user: name } })),
+    clusters: names.map((name) => ({ name, cluster: { server: `https://${name}.test` } })),
+    users: names.map((name) => ({ name, user: { token: name, "client-key": `${name}.key` } })),
+  };
+  machine.write({
+    ...Object.fromEntries(names.map((name) => [`kube/${name}.key`, name])),
+    "kube/config": JSON.stringify(kubeconfig),
+    "fra/pinnace.yaml": `sinks:
+  - { name: a, kubernetes: { kubeconfig: ../kube/config } }
+  - { name: b, kubernetes: { kubeconfig: ../kube/config, context: test } }`,
+  });
+  const copied = ["fra/pinnace.yaml", "kube/config", "kube/lab.key", "kube/test.key"];
+  assertEquals(machine.install(), copied);
+  assertEquals(JSON.parse(machine.installed(`external${machine.root}/kube/config`)), {
+    "current-context": "lab",
+    contexts: kubeconfig.contexts.slice(0, 2),
+    clusters: kubeconfig.clusters.slice(0, 2),
+    users: kubeconfig.users.slice(0, 2),
+  });
+  assertEquals(machine.install(), []);
+});
+
+Deno.test("service: writes through no link of a user", () => {
+  using machine = new Machine();
+  machine.write({ "roots/file": "kept" });
+  const link = `${machine.root}/link`;
+  Deno.symlinkSync("roots", link);
+  if (Deno.lstatSync(link).uid === 0) lchownSync(link, 1000, 1000);
+  for (const name of ["file", "new/file"]) {
+    assertThrows(() => putFile(`${link}/${name}`, "", 0o600), SetupError, "is a link");
+  }
+  assertEquals(Deno.readTextFileSync(`${link}/file`), "kept");
 });
 
 Deno.test("service: a repeat repairs a damaged key or certificate, and keeps a newer key", async () => {

@@ -1,0 +1,91 @@
+/**
+ * Runs the swap in a process with its own session and systemd scope. It then finishes even if the
+ * command is killed, or if its SSH session ends because that ran through the service's tunnel.
+ */
+import { Buffer } from "node:buffer";
+import { deserialize, serialize } from "node:v8";
+import { SWAP_VARIABLE } from "../../daemon/config/installed_service.ts";
+import { SetupError } from "../certs/setup_error.ts";
+import { EXIT } from "../exit.ts";
+import { onReload, onStop } from "../interrupt.ts";
+import { print } from "../output/terminal.ts";
+import type { Plan } from "./plan.ts";
+import { BUNDLE_VARIABLES, commandOf, type Program } from "./program.ts";
+import { swap, SWAP_NAME, type SwapOutput } from "./swap.ts";
+import { changeSystem, runTool, SYSTEM_PATH } from "./system.ts";
+
+/** What the command sends to the process, on its standard input. */
+interface Order {
+  readonly plan: Plan;
+  readonly program: Program;
+  /** The configuration's variables. The runtime must not start with them: `HOME` is a user's. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+const SCOPE = `${SWAP_NAME}.scope`;
+
+const SEE_RESULT = `sudo journalctl -t ${SWAP_NAME}`;
+
+export async function refuseDuringSwap(): Promise<void> {
+  const state = await runTool("systemctl", "show", "--value", "--property", "ActiveState", SCOPE);
+  if (["inactive", "failed"].includes(state)) return;
+  throw new SetupError("another installation is still running", `wait for it: ${SEE_RESULT} -f`);
+}
+
+/** The program must be staged. Returns the exit code of the process, which prints the result. */
+export async function swapInOwnProcess(plan: Plan, program: Program): Promise<number> {
+  using _stop = onStop(() => {
+    void print(
+      "The installation is not interrupted, so that the service runs again.\n",
+      Deno.stderr,
+    );
+  });
+  // A scope, because SELinux would not let systemd start this program as a service.
+  const scope = ["--scope", "--collect", "--quiet", `--unit=${SCOPE}`];
+  const child = new Deno.Command("systemd-run", {
+    args: [...scope, ...commandOf(program), "service", "install"],
+    clearEnv: true,
+    env: { ...BUNDLE_VARIABLES, PATH: SYSTEM_PATH, [SWAP_VARIABLE]: "1" },
+    stdin: "piped",
+    detached: true,
+  }).spawn();
+  const order: Order = { plan, program, environment: Deno.env.toObject() };
+  const sent = ReadableStream.from([serialize(order)]).pipeTo(child.stdin);
+  // If the process has not read it, its exit code tells.
+  await sent.catch(() => {});
+  const { code, signal } = await child.status;
+  if (signal === null) return code === 0 ? EXIT.ok : EXIT.failure;
+  throw new SetupError(`the installation was ended by ${signal}`, [
+    "the service may be stopped; run this command again",
+  ]);
+}
+
+/** The main function of that process. */
+export async function runSwap(): Promise<number> {
+  using _stop = onStop(() => {});
+  using _reload = onReload(() => {});
+  return await changeSystem(async () => {
+    const { plan, program, environment } = await readOrder();
+    for (const [name, value] of Object.entries(environment)) Deno.env.set(name, value);
+    // Nothing is printed before the end, because the terminal may be stalled or gone.
+    const output: SwapOutput = { out: [], err: [] };
+    try {
+      await swap(plan, program, output);
+    } finally {
+      await print(output.err.join(""), Deno.stderr);
+      await print(output.out.join(""), Deno.stdout);
+    }
+  });
+}
+
+async function readOrder(): Promise<Order> {
+  const bytes = Buffer.concat(await Array.fromAsync(Deno.stdin.readable));
+  try {
+    return deserialize(bytes);
+  } catch {
+    throw new SetupError(
+      "the installation was interrupted before it changed anything",
+      "run it again",
+    );
+  }
+}

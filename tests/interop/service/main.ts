@@ -1,0 +1,28 @@
+/**
+ * The part of `service_test.ts` that runs inside `isolate.sh`. Each scenario gets a new machine.
+ *
+ * @module
+ */
+import { print, runScript } from "../../../scripts/script.ts";
+import { FULL } from "../../scale.ts";
+import { Machine } from "../requests/machine.ts";
+import { HOME } from "../requests/programs.ts";
+import { openClusterNetwork, openSiteNetwork } from "../tunnel/network.ts";
+import { joinTwoReceivers } from "./two_receivers.ts";
+import { upgradeBinary, upgradeRelease, upgradeTarball } from "./upgrades.ts";
+
+const SCENARIOS = FULL
+  ? [upgradeTarball, upgradeBinary, upgradeRelease, joinTwoReceivers]
+  : [upgradeTarball];
+
+await runScript(async () => {
+  await Deno.mkdir(HOME);
+  await openClusterNetwork();
+  for (const [index, scenario] of SCENARIOS.entries()) {
+    // The network ends with the namespaces of isolate.sh.
+    const network = await openSiteNetwork(new AsyncDisposableStack(), index + 1);
+    await scenario(await Machine.boot(scenario.name, network.machine), network.machine);
+    print(`${scenario.name}: passed`);
+  }
+});
+Deno.exit(0);

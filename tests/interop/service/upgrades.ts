@@ -1,0 +1,129 @@
+/**
+ * Upgrades that are interrupted or fail. Afterwards the service runs, and the message says as what.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { cp } from "node:fs/promises";
+import { dirname } from "node:path";
+import { arch } from "node:process";
+import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
+import { until } from "../lib/wait.ts";
+import { binary } from "../lib/binaries.ts";
+import type { Machine } from "../requests/machine.ts";
+import { PATIENTLY } from "../requests/node.ts";
+import { write, writeScript } from "../requests/programs.ts";
+
+const PACKAGE = "/usr/local/lib/node_modules/pinnace";
+const DENO = `${PACKAGE}/node_modules/@deno/linux-${arch}-glibc/deno`;
+const RUN = `${DENO} run --quiet --no-config ${RUNTIME_FLAGS.join(" ")}`;
+
+const EDGE = "instance: fra\nadmin: 127.0.0.1:15014\nlisten: []\nservices: []";
+
+/** Makes Deno pass for a compiled binary at the path in `BINARY`. */
+const STANDALONE = `
+  Object.defineProperty(Deno, "build", { value: { ...Deno.build, standalone: true } });
+  Object.defineProperty(Deno, "execPath", { value: () => Deno.env.get("BINARY") });`;
+
+export async function upgradeTarball(machine: Machine): Promise<void> {
+  await installWithLinkedLock(machine);
+  await survivesDebugSignal(machine);
+  await survivesLostSession(machine);
+
+  const failing = `'1i if (Deno.args[0] === "--config") Deno.exit(1);'`;
+  await machine.shell(`sed -i ${failing} ${PACKAGE}/bundle/main.js`);
+  await assertUndone(machine, "pinnace service install", /the previous version runs again/);
+}
+
+export async function upgradeBinary(machine: Machine): Promise<void> {
+  await writeBinaries(machine);
+  await write(`${machine.root}/root/pinnace.yaml`, EDGE);
+  await machine.shell("/root/good service install --config pinnace.yaml");
+  await survivesDebugSignal(machine);
+  await assertUndone(machine, "/root/bad service install", /the previous version runs again/);
+  await machine.shell("cmp /root/good /usr/local/bin/pinnace");
+
+  await machine.shell("install /root/bad /usr/local/bin/pinnace");
+  await assertUndone(machine, "pinnace service install", /the previous version runs again/);
+
+  await machine.shell("install -o 1000 /root/good /usr/local/bin/pinnace");
+  await machine.shell("pinnace service install");
+  assertEquals(await machine.shell("stat -c %U /usr/local/bin/pinnace"), "root\n");
+  await machine.shell("pinnace service uninstall");
+  assertEquals(await machine.shell("ls -A /usr/local/bin"), "node\npinnace\nsudo\n");
+}
+
+export async function upgradeRelease(machine: Machine): Promise<void> {
+  const release = dirname(await Deno.realPath(binary("pinnace-0.4.0")));
+  await cp(`${release}/bundle`, `${machine.root}/root/old`, { recursive: true });
+  await write(`${machine.root}/root/pinnace.yaml`, EDGE);
+  await machine.shell(`${RUN} old/main.js service install --config pinnace.yaml`);
+  assertMatch(await programOf(machine), /^\/usr\/local\/lib\//);
+  await machine.shell("pinnace service install");
+  await assertStartedFromBin(machine);
+  await machine.shell("pinnace status");
+}
+
+async function installWithLinkedLock(machine: Machine): Promise<void> {
+  await write(`${machine.root}/root/fra/pinnace.yaml`, EDGE);
+  await machine.shell("echo kept > note; mkdir fra/data; ln -s /root/note fra/data/lock");
+  const said = await machine.shell("pinnace service install --config fra/pinnace.yaml");
+  assertMatch(said, /^The service is running Pinnace \d/m);
+  assertEquals(await machine.shell("cat note"), "kept\n");
+  await assertStartedFromBin(machine);
+}
+
+/** SELinux would not let systemd follow a link into `lib`. */
+async function assertStartedFromBin(machine: Machine): Promise<void> {
+  const program = await programOf(machine);
+  assertMatch(await machine.shell(`realpath ${program}`), /^\/usr\/local\/bin\/[^/]+$/);
+}
+
+async function survivesDebugSignal(machine: Machine): Promise<void> {
+  const state = () => machine.shell("systemctl show --property=MainPID pinnace; ss -ltnH");
+  const before = await state();
+  await machine.shell("systemctl kill --signal=USR1 pinnace; pinnace status");
+  await until("no further port is open", async () => await state() === before);
+}
+
+/** The session ends as soon as the service has stopped, and all its processes are killed. */
+async function survivesLostSession(machine: Machine): Promise<void> {
+  const results = () => machine.shell("journalctl -t pinnace-install -o cat");
+  const oldPid = await pidOf(machine);
+  const oldResults = await results();
+  await machine.shell(`
+    systemd-run --scope --quiet --unit=session pinnace service install 2>&1 | cat > said &
+    while kill -0 ${oldPid} 2> /dev/null && kill -0 $!; do sleep 0.02; done
+    kill -KILL $!
+    systemctl kill --signal=KILL session.scope`);
+  await until("a result is logged", async () => await results() !== oldResults, PATIENTLY);
+  assertMatch((await results()).slice(oldResults.length), /^The service is running Pinnace \d/);
+  assertNotEquals(await pidOf(machine), oldPid);
+  await machine.shell("pinnace status");
+  const isOver = () => machine.shell("! systemctl is-active pinnace-install.scope");
+  await until("the installation has ended", isOver);
+}
+
+async function assertUndone(machine: Machine, command: string, message: RegExp): Promise<void> {
+  const said = await machine.shell(`${command} 2>&1 || echo "exit code $?"`);
+  assertMatch(said, message);
+  assert(said.endsWith("exit code 1\n"), said);
+  await until("the service answers", () => machine.shell("pinnace status"), PATIENTLY);
+}
+
+/** Writes two stand-ins for the binary: `good`, and `bad`, whose server does not start. */
+async function writeBinaries({ root }: Machine): Promise<void> {
+  await write(`${root}/local/standalone.js`, STANDALONE);
+  const start =
+    `BINARY=$0 exec ${RUN} --preload /usr/local/standalone.js ${PACKAGE}/bundle/main.js "$@"`;
+  await writeScript(`${root}/root/good`, start);
+  await writeScript(`${root}/root/bad`, `[ "$1" != --config ] || exit 1\n${start}`);
+}
+
+async function pidOf(machine: Machine): Promise<string> {
+  return (await machine.shell("systemctl show --value --property=MainPID pinnace")).trim();
+}
+
+async function programOf(machine: Machine): Promise<string> {
+  return /path=(\S+)/.exec(await machine.shell("systemctl show --property=ExecStart pinnace"))![1]!;
+}

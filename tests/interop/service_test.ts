@@ -1,0 +1,9 @@
+/** Installs and upgrades the service on machines with a real systemd. See `service/main.ts`. */
+import { interopTest } from "./lib/binaries.ts";
+import { runIsolated } from "./requests/isolated.ts";
+
+interopTest(
+  "service: no installation cuts off a site",
+  ["pinnace-0.4.0", "containerd"],
+  () => runIsolated(new URL("./service/main.ts", import.meta.url)),
+);
