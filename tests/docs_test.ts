@@ -1,4 +1,5 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertNotMatch } from "@std/assert";
+import { helmCommands } from "./helm_manual.ts";
 import { ROOT } from "./source_files.ts";
 
 Deno.test("docs: the ADR index lists every decision in order, under its number", () => {
@@ -29,4 +30,14 @@ Deno.test("docs: other pages have the README's seven commands, which the cluster
     commandsOf("packaging/helm/pinnace-receiver/README.md").slice(0, 5),
     path.slice(0, 5),
   );
+});
+
+Deno.test("docs: one `helm` command applies all settings, so that none undoes another", () => {
+  const [command, ...others] = helmCommands("install", "upgrade");
+  assertEquals(others, []);
+  assert(command!.includes(" --values receiver.yaml "));
+  const notes = Deno.readTextFileSync(
+    `${ROOT}/packaging/helm/pinnace-receiver/templates/NOTES.txt`,
+  );
+  for (const text of [command!, notes]) assertNotMatch(text, /--set|--reuse-values/);
 });

@@ -11,12 +11,14 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
+import { cpSync } from "node:fs";
 import { dump, load, loadAll } from "js-yaml";
 import { KINDS } from "../../lib/model/kind.ts";
 import { Authority, TempFolder } from "../net/tls/certificates.ts";
 import { initAndInvite } from "./enrolment/init_cluster.ts";
+import { followHelmManual } from "./kubernetes/documented_helm.ts";
 import { interopTest } from "./lib/binaries.ts";
-import { helm, type Values } from "./lib/chart.ts";
+import { CHART, helm, inCheckout, type Values } from "./lib/chart.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Kube, KUBE_PEERS, type PolicyRule } from "./lib/kube.ts";
 import { Pod } from "./lib/kube_pod.ts";
@@ -262,6 +264,35 @@ interopTest("chart: one value turns tunnels on, and the others adjust them", ["h
   );
 });
 
+interopTest("chart: works as a dependency, with any field of the Service", ["helm"], async () => {
+  await using parent = await TempFolder.create();
+  cpSync(CHART, parent.at("charts/pinnace-receiver"), { recursive: true });
+  const alias = "edgeHub";
+  const condition = `${alias}.enabled`;
+  const dependencies = [{ name: "pinnace-receiver", version: "*", alias, condition }];
+  await parent.write(
+    "Chart.yaml",
+    dump({ apiVersion: "v2", name: "platform", version: "1.0.0", dependencies }),
+  );
+  const spec = {
+    loadBalancerClass: "example.org/lb",
+    ipFamilies: ["IPv6", "IPv4"],
+    allocateLoadBalancerNodePorts: false,
+    healthCheckNodePort: 30002,
+  };
+  const metadata = { labels: { pool: "public" }, annotations: { "example.org/size": "2" } };
+  const render = async (enabled: boolean) => {
+    const service = { type: "LoadBalancer", port: 443, spec, ...metadata };
+    await parent.write("values.yaml", dump({ [alias]: { ...REQUIRED, enabled, service } }));
+    return loadAll(await inCheckout(parent, "helm template a .")).filter(Boolean) as KubeObject[];
+  };
+  assertEquals(await render(false), []);
+  assertObjectMatch((await render(true)).find(({ kind }) => kind === "Service")!, {
+    metadata: { name: "a-edgehub", ...metadata },
+    spec: { type: "LoadBalancer", ports: [{ name: "tls-receive", port: 443 }], ...spec },
+  });
+});
+
 interopTest("chart: the uninstall hook has the replicas' pod settings", ["helm"], async () => {
   const scheduling = {
     nodeSelector: { pool: "mesh" },
@@ -488,5 +519,6 @@ interopTest(
     await t.step("with a Role per namespace", () => installForShop(site, "pinnace"));
     await t.step("edits, removals and a new pod", () => reachesTheMesh(site, "pinnace"));
     await t.step("from `init cluster` to an invitation", () => initAndInvite(kube));
+    await t.step("the manual's `helm` commands lose no setting", () => followHelmManual(kube));
   },
 );

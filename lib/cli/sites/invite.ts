@@ -16,14 +16,14 @@ import { certificatesOf } from "../../net/tls/tls_files.ts";
 import { trustStore, verifyChain } from "../../net/tls/x509/verify_chain.ts";
 import { DAY } from "../certs/defaults.ts";
 import { ArgumentError, linesToText, SetupError } from "../certs/setup_error.ts";
-import { EDGE_KINDS, RECEIVE_PORT } from "../init/defaults.ts";
+import { EDGE_KINDS } from "../init/defaults.ts";
 import { folderOf, parseReceiver } from "../init/plan.ts";
 import { safeJson, type Screens } from "../output/terminal.ts";
 import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
 import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
-import { exposedPort } from "./service_port.ts";
+import { readDialledPort } from "./service_port.ts";
 import { recordWithdrawals } from "./withdrawal.ts";
 import { parseCertificate } from "../../net/tls/x509/certificate.ts";
 
@@ -37,9 +37,6 @@ export interface InviteFlags extends ReceiverFlags, GrantFlags {
 const MAX_DAYS = 90;
 
 const CLUSTER_NAME = /^[^.:]+$|\.svc(?:\.cluster\.local)?$/;
-
-const ASSUMED_PORT = "warning: cannot see a LoadBalancer or NodePort Service of the receiver; " +
-  `unless sites dial port ${RECEIVE_PORT}, invite again with --address HOST:PORT\n`;
 
 /** Stores an invitation, which replaces any unused one of the site, and prints its token. */
 export function invite(name: string, flags: InviteFlags): Promise<number> {
@@ -124,7 +121,8 @@ function requireTunnels({ tunnel }: Profile, { cluster }: Receiver): void {
   throw new SetupError("the receiver does not accept tunnels", [
     cluster === undefined
       ? "add `tunnel: { address: ITS_IP, ports: 21000-21999 }` under `receive`, and restart it"
-      : "set the chart's value tunnel.enabled=true, and wait until all pods are replaced",
+      : "set tunnel.enabled=true in the chart's values file, repeat `helm upgrade`, and wait " +
+        "until all pods are replaced",
     "or omit --tunnel, if the mesh has a route to the site's endpoints",
   ]);
 }
@@ -153,9 +151,10 @@ async function addressOf(
   }
   const external = hosts.find(isExternal) ?? hosts.find((one) => !one.includes("*"));
   if (cluster !== undefined && external !== undefined) {
-    const port = await exposedPort(cluster);
-    if (port === undefined) await err.write(ASSUMED_PORT);
-    return formatHostPort(external, port ?? RECEIVE_PORT);
+    const { port, doubt } = await readDialledPort(cluster);
+    const remedy = `unless sites dial port ${port}, invite again with --address HOST:PORT`;
+    if (doubt !== undefined) await err.write(`warning: ${doubt}; ${remedy}\n`);
+    return formatHostPort(external, port);
   }
   const bound = listensOn === undefined ? undefined : expandAddress(listensOn);
   if (bound?.ok && bound.port !== 0) {

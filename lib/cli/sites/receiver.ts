@@ -179,7 +179,8 @@ async function findReplicas(connection: Connection, given: string | undefined): 
   const profile = await store.readProfile();
   if (profile === undefined) {
     throw new SetupError("found no receiver with enrolment in the cluster", [
-      "set the chart's value enrol.enabled=true, and wait until a replica is ready",
+      "set enrol.enabled=true in the chart's values file, repeat `helm upgrade`, and wait " +
+      "until a replica is ready",
       "if it is ready, name its namespace with --receiver-namespace",
     ]);
   }

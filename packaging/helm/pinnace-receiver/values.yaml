@@ -86,6 +86,10 @@ service:
   nodePort: 0
   loadBalancerSourceRanges: []
   annotations: {}
+  labels: {}
+  # Any field of the Service's spec, such as loadBalancerClass or externalTrafficPolicy. It replaces
+  # the chart's own field of that name.
+  spec: {}
 
 resources:
   requests: { cpu: 100m, memory: 256Mi }

@@ -60,6 +60,11 @@ Deno.test("init cluster: the flags reach the values and the printed commands", a
     namespaces: ["shop", "123"],
     config: { receive: { serviceRanges: ["fd00::/108"] } },
   });
+  const written = await Deno.readTextFile(root.at("receiver.yaml"));
+  const annotations = { "service.beta.kubernetes.io/aws-load-balancer-scheme": "internet-facing" };
+  assertObjectMatch(load(written.replace("# annotations:", "annotations:")) as object, {
+    service: { port: 443, annotations },
+  });
   assertMatch(stderr, /helm upgrade --install .* --namespace hub .* --kube-context 'a b'\n/);
   assertMatch(stderr, /invite fra --namespace shop --receiver-namespace hub --context 'a b'\n/);
 });

@@ -40,6 +40,9 @@ export async function initAndInvite(kube: Kube): Promise<void> {
   const { stdout, stderr } = await pinnace(...invite);
   assertMatch(stdout, /to rx.example.org:9901,/);
   assertMatch(stderr, /warning: .* unless sites dial port 9901/);
+
+  await install({ service: { type: "ClusterIP", port: 443 } });
+  assertMatch(await succeeds(...invite), /to rx.example.org:443,/);
 }
 
 /** Returns the written values. */

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
+import { basename, dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../net/tls/certificates.ts";
 import { binary } from "./binaries.ts";
@@ -26,13 +28,30 @@ export async function helmUninstall(args: readonly string[]): Promise<string> {
   return await run(["uninstall", ...args], home);
 }
 
-async function run(args: string[], home: TempFolder): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(binary("helm"), {
-    args,
-    clearEnv: true,
-    env: { HOME: home.path },
-  }).output();
+/** Runs a line of shell in a folder that has `packaging/`, as a checkout does. */
+export async function inCheckout(
+  folder: TempFolder,
+  line: string,
+  env: Readonly<Record<string, string>> = {},
+): Promise<string> {
+  const packaging = folder.at("packaging");
+  if (!existsSync(packaging)) await Deno.symlink(resolve(CHART, "../.."), packaging);
+  const PATH = `${dirname(binary("helm"))}:${Deno.env.get("PATH")}`;
+  return await outputOf("sh", {
+    args: ["-c", line],
+    cwd: folder.path,
+    env: { HOME: folder.path, PATH, ...env },
+  });
+}
+
+function run(args: string[], home: TempFolder): Promise<string> {
+  return outputOf(binary("helm"), { args, env: { HOME: home.path } });
+}
+
+async function outputOf(program: string, options: Deno.CommandOptions): Promise<string> {
+  const command = new Deno.Command(program, { ...options, clearEnv: true });
+  const { success, stdout, stderr } = await command.output();
   const [out, err] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
-  if (!success) throw new Error(`helm ${args.join(" ")}: ${err}${out}`);
+  if (!success) throw new Error(`${basename(program)} ${options.args?.join(" ")}: ${err}${out}`);
   return out!;
 }

@@ -57,7 +57,7 @@ async function prepareWorkstation(): Promise<void> {
 async function enableTunnelAndMerging(): Promise<void> {
   const path = `${HOME}/receiver.yaml`;
   const written = await Deno.readTextFile(path);
-  const edited = written.replace("tunnel: { enabled: false }", "tunnel: { enabled: true }");
+  const edited = written.replace("tunnel:\n  enabled: false", "tunnel:\n  enabled: true");
   await write(path, `${edited}receive: { merge: endpoints }`);
 }
 

@@ -16,11 +16,17 @@ export function valuesText({ image, namespaces, port, serviceRanges }: ClusterRe
   const ranges = serviceRanges.length === 0
     ? "# receive: { serviceRanges: [10.96.0.0/12] }"
     : `receive: { serviceRanges: ${JSON.stringify(serviceRanges)} }`;
-  return `# Values of the chart pinnace-receiver. Apply a change with \`helm upgrade\`.
+  return `# Values of the chart pinnace-receiver. Keep every setting here, and apply a change by repeating
+# \`helm upgrade\` with this file. That command discards values that were given with --set.
 image: { ${imageKeys.join(", ")} }
-service: { type: LoadBalancer, port: ${port} }
+service:
+  type: LoadBalancer
+  port: ${port}
+  # The AWS Load Balancer Controller gives the Service a public address only with this annotation.
+  # annotations: { service.beta.kubernetes.io/aws-load-balancer-scheme: internet-facing }
 namespaces: ${JSON.stringify(namespaces)} # for the sites' services
-tunnel: { enabled: false } # true carries traffic to sites behind NAT
+tunnel:
+  enabled: false # true carries traffic to sites behind NAT
 enrol: { enabled: true }
 liveness: replica
 tls: { existingSecret: ${TLS_SECRET} }

@@ -1,8 +1,8 @@
-{{/* The name of the release's objects. It leaves room for a suffix. */}}
+{{/* The name of the release's objects. It leaves room for a suffix. An alias may have capitals. */}}
 {{- define "receiver.name" -}}
 {{- $name := printf "%s-%s" .Release.Name .Chart.Name -}}
 {{- if contains "pinnace" .Release.Name }}{{ $name = .Release.Name }}{{ end -}}
-{{- $name | replace "." "-" | trunc 56 | trimSuffix "-" -}}
+{{- $name | lower | replace "." "-" | trunc 56 | trimSuffix "-" -}}
 {{- end }}
 
 {{- define "receiver.selector" -}}
@@ -63,6 +63,18 @@ securityContext:
   readOnlyRootFilesystem: true
   allowPrivilegeEscalation: false
   capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* The spec of the Service. `pinnace invite` finds it by the name of its port. */}}
+{{- define "receiver.serviceSpec" -}}
+{{- $service := .Values.service -}}
+{{- $port := dict "name" "tls-receive" "port" (int $service.port) "targetPort" "receive" -}}
+{{- with $service.nodePort }}{{ $_ := set $port "nodePort" (int .) }}{{ end -}}
+{{- $selector := include "receiver.selector" . | fromYaml -}}
+{{- $spec := dict "type" $service.type "selector" $selector "ports" (list $port) -}}
+{{- with $service.loadBalancerSourceRanges }}{{ $_ := set $spec "loadBalancerSourceRanges" . }}{{ end -}}
+{{- range $key, $value := $service.spec }}{{ $_ := set $spec $key $value }}{{ end -}}
+{{- toYaml $spec -}}
 {{- end }}
 
 {{/* The name of the Secret with the TLS files. */}}

@@ -1,24 +1,9 @@
-{{- $service := .Values.service -}}
+{{- $metadata := include "receiver.metadata" . | fromYaml -}}
+{{- $_ := merge $metadata.labels (.Values.service.labels | default dict) -}}
+{{- with .Values.service.annotations }}{{ $_ = set $metadata "annotations" . }}{{ end -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "receiver.metadata" . | nindent 2 }}
-  {{- with $service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- toYaml $metadata | nindent 2 }}
 spec:
-  type: {{ $service.type }}
-  {{- with $service.loadBalancerSourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  selector:
-    {{- include "receiver.selector" . | nindent 4 }}
-  ports:
-    - name: tls-receive
-      port: {{ int $service.port }}
-      targetPort: receive
-      {{- with $service.nodePort }}
-      nodePort: {{ int . }}
-      {{- end }}
+  {{- include "receiver.serviceSpec" . | nindent 2 }}

@@ -1,0 +1,55 @@
+/**
+ * Follows the manual's `helm` commands, as printed, on a real API server.
+ *
+ * @module
+ */
+import { assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
+import { dump, load } from "js-yaml";
+import { isMapping } from "../../../lib/base/is_mapping.ts";
+import { documentedValues, helmCommands } from "../../helm_manual.ts";
+import { TempFolder } from "../../net/tls/certificates.ts";
+import { succeeds } from "../enrolment/bench.ts";
+import { inCheckout, type Values } from "../lib/chart.ts";
+import type { Kube } from "../lib/kube.ts";
+
+const FILE = "receiver.yaml";
+
+/** Installs or replaces the release `pinnace` in the namespace `pinnace`. */
+export async function followHelmManual(kube: Kube): Promise<void> {
+  await using folder = await TempFolder.create();
+  const run = (line: string) => inCheckout(folder, line, { KUBECONFIG: kube.kubeconfig });
+  const read = async () => load(await Deno.readTextFile(folder.at(FILE))) as Values;
+  await succeeds("certs", "ca", folder.at("ca"));
+  await succeeds(
+    ...["init", "cluster", "--host", "rx.example.org", "--namespace", "till"],
+    ...["--image", "me/pinnace", "--ca", folder.at("ca"), "--dir", folder.path],
+    ...["--kubeconfig", kube.kubeconfig],
+  );
+  const [copyValues] = helmCommands("get");
+  const [printed] = helmCommands("upgrade");
+  // No controller runs the pods, so they never become ready.
+  const apply = `${printed} --wait=hookOnly`;
+
+  const additions = documentedValues();
+  await folder.write(FILE, dump(additions.reduce(withKeys, await read())));
+  await run(apply);
+  await run(`${apply} --reuse-values --set replicas=3`);
+  const before = await run("helm get manifest pinnace --namespace pinnace");
+  for (const setting of [/replicas: 3/, /kind: PeerAuthentication/, /metadata.name: shop/]) {
+    assertMatch(before, setting);
+  }
+
+  await run(copyValues!);
+  await run(apply);
+  assertEquals(await run("helm get manifest pinnace --namespace pinnace"), before);
+  for (const addition of additions) assertObjectMatch(await read(), addition);
+}
+
+/** Adds keys to the mappings that exist, as the manual tells its reader to. */
+function withKeys(values: Values, added: Values): Values {
+  const merged = Object.entries(added).map(([key, value]) => {
+    const before = values[key];
+    return [key, isMapping(before) && isMapping(value) ? withKeys(before, value) : value];
+  });
+  return { ...values, ...Object.fromEntries(merged) };
+}
