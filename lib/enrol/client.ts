@@ -6,7 +6,7 @@ import { errorMessage } from "../base/error_message.ts";
 import { formatHostPort } from "../base/host_port.ts";
 import { untilAborted } from "../base/until_aborted.ts";
 import { ConnectError } from "../net/connect_error.ts";
-import { connectThrough, type Proxy, ProxyError } from "../net/dial/connect_proxy.ts";
+import { connectThrough, type Proxy, ProxyRefusal } from "../net/dial/connect_proxy.ts";
 import { connectTcp } from "../net/dial/tcp.ts";
 import { completeClientTls, secureClient } from "../net/tls/client_tls.ts";
 import { certificatesToPem } from "../net/tls/pem.ts";
@@ -42,6 +42,8 @@ interface Exchange {
 
 /** For a whole exchange, in milliseconds. */
 const TIMEOUT = 20_000;
+
+const HTTPS_PORT = 443;
 
 const ANSWER = "the receiver's answer";
 const CHECK_RECEIVER = "check that the receiver runs at that address with `receive.enrol`, and " +
@@ -131,12 +133,23 @@ async function exchange(
     const isWrongServer = error instanceof ConnectError &&
       !["closed", "handshake"].includes(error.code);
     const message = `cannot enrol at ${formatHostPort(host, port)}: ${errorMessage(error)}`;
-    throw new TransientError(isWrongServer ? "unreachable" : setback, message, remedyFor(error));
+    const isAtProxy = proxy !== undefined && setback === "unreachable";
+    const remedy = isAtProxy ? proxyRemedyFor(error, port) : remedyFor(error);
+    throw new TransientError(isWrongServer ? "unreachable" : setback, message, remedy);
   }
 }
 
+/** Proxies refuse a port with various statuses, so each gets the advice on ports. */
+function proxyRemedyFor(error: unknown, port: number): string {
+  if (!(error instanceof ProxyRefusal)) return "check the proxy, then try again";
+  if (error.wantsCredentials) return error.remedy!;
+  const check = "check that the proxy allows and can reach this host and port";
+  if (port === HTTPS_PORT) return check;
+  return `${check}; many allow only port ${HTTPS_PORT}, so offer the receiver on that port, ` +
+    `and invite the site with --address HOST:${HTTPS_PORT}`;
+}
+
 function remedyFor(error: unknown): string {
-  if (error instanceof ProxyError) return "check the proxy, then try again";
   if (error instanceof ConnectError && error.code === "unknownCa") {
     return "check that the address leads to the receiver; if its root CA was replaced, " +
       "let it serve its old certificate, with both CAs in ca.crt, until this site has renewed";

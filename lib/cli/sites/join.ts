@@ -32,6 +32,7 @@ import { readPipe } from "../input/read_pipe.ts";
 import { proxyOf } from "../../net/dial/targets.ts";
 import { stepsAfterJoin } from "./after_join.ts";
 import { protectExistingKey } from "./existing_key.ts";
+import { withUnusedProxy } from "./unused_proxy.ts";
 
 export interface JoinFlags {
   readonly tokenFile?: string;
@@ -67,7 +68,8 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
       if (reason !== announced) await err.write(linesToText([`Waiting to try again: ${reason}.`]));
       announced = reason;
     };
-    const ca = await withRetries((signal) => fetchCa(route, token.ca, signal), systemClock, onWait);
+    const ca = await withRetries((signal) => fetchCa(route, token.ca, signal), systemClock, onWait)
+      .catch((error) => Promise.reject(withUnusedProxy(error, route, processEnvironment)));
     const ask: Ask = (key, request) =>
       withRetries(
         (signal) => requestCertificate(route, { ca, key }, request, signal),

@@ -35,6 +35,12 @@ export function requestProxy(url: URL, environment: Environment = processEnviron
   return proxy ? { ok: true, proxy } : unusable(names[0]!, "http://, https:// or socks5://");
 }
 
+/** Returns the name of a variable that sets a proxy for the target, for any protocol. */
+export function proxyVariableFor(target: HostPort, environment: Environment): string | undefined {
+  if (isDirect(target, environment)) return undefined;
+  return variablesSet(["HTTPS_PROXY", "ALL_PROXY", "HTTP_PROXY"], environment)[0];
+}
+
 function unusable(name: string, schemes: string): ProxyChoice {
   return {
     ok: false,

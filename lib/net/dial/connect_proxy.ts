@@ -26,6 +26,24 @@ export class ProxyError extends ConnectError {
   }
 }
 
+/** The proxy has answered with an HTTP status other than 2xx. */
+export class ProxyRefusal extends ProxyError {
+  constructor(
+    readonly status: number,
+    message: string,
+    options?: ConnectErrorOptions,
+    code?: ConnectCode,
+  ) {
+    super(message, options, code);
+  }
+
+  get wantsCredentials(): boolean {
+    return CREDENTIAL_STATUSES.includes(this.status);
+  }
+}
+
+const CREDENTIAL_STATUSES: readonly number[] = [401, 407];
+
 /** Maximum size of the response headers, in bytes. */
 const MAX_HEADER_SIZE = 8192;
 
@@ -95,27 +113,29 @@ function readHead(socket: Socket): Promise<{ head: string; rest: Buffer }> {
 }
 
 function checkResponse(head: string, hasCredentials: boolean): void {
-  const status = /^HTTP\/1\.[01] (\d{3})(?: (.*))?$/.exec(head.split("\r\n", 1)[0]!);
-  if (status === null) throw notHttp();
-  const [, code, reason = ""] = status;
+  const statusLine = /^HTTP\/1\.[01] (\d{3})(?: (.*))?$/.exec(head.split("\r\n", 1)[0]!);
+  if (statusLine === null) throw notHttp();
+  const [, code, reason = ""] = statusLine;
+  const status = Number(code);
   if (code!.startsWith("2")) return;
   const refusal = `the proxy refused: ${sanitizeStatusMessage(`${code} ${reason}`.trim())}`;
   if (code!.startsWith("5")) {
     const remedy =
       "the proxy could not connect: check the address, that the server is running, and that the " +
       "proxy can resolve and reach it";
-    throw new ProxyError(refusal, { remedy }, "proxyUpstream");
+    throw new ProxyRefusal(status, refusal, { remedy }, "proxyUpstream");
   }
-  if (code === "403") {
-    throw new ProxyError(refusal, {
+  if (status === 403) {
+    throw new ProxyRefusal(status, refusal, {
       remedy: "have the proxy allow CONNECT to this host and port; many allow only port 443",
     });
   }
-  if (code !== "401" && code !== "407") throw new ProxyError(refusal);
+  if (!CREDENTIAL_STATUSES.includes(status)) throw new ProxyRefusal(status, refusal);
   const remedy = hasCredentials
     ? "correct the user and password in the proxy URL; only Basic authentication is supported"
     : NO_CREDENTIALS_HINT;
-  throw new ProxyError(refusal, { remedy, advice: hasCredentials ? BAD_CREDENTIALS_HINT : remedy });
+  const advice = hasCredentials ? BAD_CREDENTIALS_HINT : remedy;
+  throw new ProxyRefusal(status, refusal, { remedy, advice });
 }
 
 const NO_CREDENTIALS_HINT = "add credentials to the proxy URL: http://USER:PASSWORD@PROXY";
