@@ -15,6 +15,7 @@ import type { Collections } from "../publish/source_states.ts";
 import type { Overlay } from "../rollout/overlay.ts";
 import type { StateFile } from "../store/state_file.ts";
 import { TUNNEL_KINDS } from "../tunnel/marks.ts";
+import { bypassingClients } from "../tunnel/mesh_bypass.ts";
 import type { PortLease } from "../tunnel/port_table.ts";
 import { LocalRoutes } from "../receiver/single/tunnel/local_routes.ts";
 import { refuseOwnPorts } from "../tunnel/own_ports.ts";
@@ -154,7 +155,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     if (cache.current !== undefined) overlay.refresh([], monotonicClock.now());
   }
 
-  #createHub({ address, forwarded, connectionsPerSite }: TunnelSettings): TunnelHub {
+  #createHub({ address, forwarded, connectionsPerSite, mesh }: TunnelSettings): TunnelHub {
     const { authorize, limiter, log } = this.#options;
     const logger = log.logger("tunnel");
     // The address may appear later, as a virtual IP does.
@@ -165,6 +166,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       // The ports have no authentication, and the receiver may also have a public address.
       host: forwarded ? "" : address,
       connectionsPerSite,
+      refusedClients: bypassingClients({ mesh }),
       limiter,
       authorize: (peer) => {
         const verdict = authorize(peer);

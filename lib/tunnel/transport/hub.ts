@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
+import { unmapAddress } from "../../base/host_port.ts";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import {
   type DeadBackend,
@@ -29,6 +30,8 @@ export interface TunnelHubOptions {
   readonly host: string;
   /** Read for each connection. */
   readonly connectionsPerSite: number;
+  /** The IP addresses that may not use the routes' ports, as a socket reports them. */
+  readonly refusedClients?: readonly string[];
   /** Names the source of a verified certificate. The site is told the reason for a refusal. */
   readonly authorize: (peer: Required<TunnelPeer>) => TunnelVerdict;
   /** Read for each new tunnel, and every second for each open one. */
@@ -63,6 +66,7 @@ export interface CurrentTunnel {
 /** The sites that are asked to dial. Their handshakes share the thread with the traffic. */
 const ASK_RATE = { burst: 50, perSecond: 50 };
 const STREAMS_PER_TUNNEL = 1e9;
+const BYPASSED_MESH = "refused a client on the pod's own node, which bypasses the mesh's policies";
 const SHUTTING_DOWN = "the receiver is shutting down";
 
 /** Pass it to the receive port as `tunnels`. Disposing it resets all connections. */
@@ -297,6 +301,14 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     this.#options.onChange?.(source, statusOf(site));
   }
 
+  /** A socket that has no address any more could be from a refused one. */
+  #isRefusedClient(socket: Socket): boolean {
+    const { refusedClients = [] } = this.#options;
+    if (refusedClients.length === 0) return false;
+    const address = socket.remoteAddress;
+    return address === undefined || refusedClients.includes(unmapAddress(address));
+  }
+
   #carry(socket: Socket, { source, target }: TunnelRoute): void {
     if (socket.destroyed) return; // while the port's watch held it
     socket.on("error", () => {}); // "close" follows
@@ -307,6 +319,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       socket.resetAndDestroy();
     };
     if (current === undefined) return refuse();
+    if (this.#isRefusedClient(socket)) return refuse(BYPASSED_MESH);
     const refusal = state.admit(target, connectionsPerSite);
     if (refusal !== undefined) return refuse(refusal);
     const { link } = current;

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { ConnectionLimiter } from "../../../lib/net/listen/connection_limiter.ts";
+import { bypassingClients } from "../../../lib/tunnel/mesh_bypass.ts";
 import { isLocalAddress } from "../../../lib/tunnel/transport/backend.ts";
 import { HeldTimers } from "../../held_timers.ts";
 import { freePort } from "../../interop/lib/ports.ts";
@@ -49,6 +50,21 @@ Deno.test("tunnel: a server may speak first, and read on after its own end", asy
   assertEquals([await caller.outcome(), caller.text], ["end", "220 ready"]);
   caller.socket.end("QUIT");
   await until(() => heard === "QUIT.", "the server has read to the end");
+});
+
+Deno.test("tunnel: in the mesh, refuses the addresses that bypass ztunnel, and no others", async () => {
+  assertEquals(bypassingClients({}), []);
+  assertEquals(bypassingClients({ mesh: "ambient" }), [
+    "169.254.7.127",
+    "fd16:9254:7127:1337:ffff:ffff:ffff:ffff",
+  ]);
+  const node = "127.0.0.2";
+  await using pair = await TunnelPair.start({ refusedClients: [node] });
+  await pair.site();
+  const port = await pair.backend(echo);
+  assertEquals(await pair.connect(port, node).outcome(), "ECONNRESET");
+  await pair.connect(port).echoes();
+  assertEquals(pair.accepted.size, 1);
 });
 
 Deno.test("tunnel: passes resets on in both directions", async () => {

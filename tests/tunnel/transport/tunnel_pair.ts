@@ -109,8 +109,8 @@ export class TunnelPair implements AsyncDisposable {
     return port;
   }
 
-  connect(port: number): Caller {
-    return this.stack.use(new Caller(port));
+  connect(port: number, localAddress?: string): Caller {
+    return this.stack.use(new Caller(port, localAddress));
   }
 
   /** Advances the clock in steps that leave time for I/O. */
@@ -133,8 +133,9 @@ export class Caller implements Disposable {
   text = "";
   #outcome: string | undefined;
 
-  constructor(port: number) {
-    this.socket = net.connect({ host: "127.0.0.1", port, allowHalfOpen: true });
+  constructor(port: number, localAddress?: string) {
+    const from = localAddress === undefined ? {} : { localAddress };
+    this.socket = net.connect({ host: "127.0.0.1", port, allowHalfOpen: true, ...from });
     this.socket.on("data", (chunk: Buffer) => this.text += chunk.toString("latin1"));
     this.socket.on("end", () => this.#outcome ??= "end");
     this.socket.on("error", ({ code }: NodeJS.ErrnoException) => this.#outcome ??= code);
