@@ -30,11 +30,12 @@ import { type Applied, appliedOf } from "../enrol/applied.ts";
 import { sourcesUnder } from "../fleet/dns_names.ts";
 import type { SiteContact } from "../model/fleet.ts";
 import type { ReplicaRecords } from "../receiver/replica/records/replica_records.ts";
-import { shortName } from "../fleet/fleet.ts";
+import { type EnrolledSite, shortName } from "../fleet/fleet.ts";
 import { unmapAddress } from "../base/host_port.ts";
 import { claimedNames, isGenuine } from "../enrol/refused_client.ts";
 import type { RefusedDial } from "../fleet/refusals.ts";
 import { nameInCertificate } from "../receiver/stream/source_name.ts";
+import { CertificateTrust } from "./fleet/certificate_trust.ts";
 
 export interface EnrolmentOptions {
   /** The base of relative paths. */
@@ -69,6 +70,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   readonly #firstRead = new AbortController();
   readonly #connections = new Map<Socket, { secured: TLSSocket; presented: Presented }>();
   readonly #alerts = new Map<string, Alert>();
+  readonly #trust = new CertificateTrust();
   readonly #tasks: Promise<void>[] = [];
   #settings: Settings;
   #rules: readonly SourceRule[] = [];
@@ -89,7 +91,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
       log: options.log,
       now: monotonicClock.now,
       cas: async () => (await readProfile(this.#settings, options.folder)).cas,
-      issue: (request) => this.#issue(request),
+      issue: (request, cas) => this.#issue(request, cas),
     });
   }
 
@@ -100,6 +102,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   async start(): Promise<void> {
     const { signal } = this.#abort;
     if (clusterOf(this.#settings) !== undefined) {
+      this.#followCertificate();
       return await this.#startReplica();
     }
     const store = new FileSiteStore(this.#options.storeFolder, signal);
@@ -112,6 +115,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     this.#repeat(READING, RETRY_INTERVAL, (ok) => this.#follow(store, ok));
     this.#repeat("remove a revoked site", RETRY_INTERVAL, () => this.#removeRevoked());
     this.#repeat(CONFIRMING, RETRY_INTERVAL, () => this.#confirm(store));
+    this.#followCertificate();
   }
 
   /** Takes the settings that can change at run time, such as the namespaces of a sink. */
@@ -137,8 +141,13 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     return this.#roster.records;
   }
 
+  /** The records as the fleet shows them. */
+  get sites(): readonly EnrolledSite[] {
+    return this.#trust.assess(this.records);
+  }
+
   alerts(): Alert[] {
-    return [...this.#alerts.values()];
+    return [...this.#alerts.values(), ...this.#trust.alerts(this.records, monotonicClock.now())];
   }
 
   serve(secured: TLSSocket, address: string): void {
@@ -202,6 +211,11 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
   }
 
+  #followCertificate(): void {
+    const refresh = () => this.#trust.refresh(this.#settings, this.#options.folder);
+    this.#repeat("read the receiver's certificate", PROFILE_INTERVAL, refresh);
+  }
+
   async #startReplica(): Promise<void> {
     const { signal } = this.#abort;
     const { ReplicaRecords } = await import("../receiver/replica/records/replica_records.ts");
@@ -263,11 +277,11 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     raw.destroy();
   }
 
-  async #issue(request: CertificateRequest): Promise<Outcome> {
+  async #issue(request: CertificateRequest, cas: string): Promise<Outcome> {
     const { issue } = await import("../enrol/issuer.ts");
     if (this.#store === undefined) throw new Error("the cluster is unreachable");
     if (!this.#roster.isCurrent) throw new Error("the site records cannot be read");
-    const outcome = await issue(this.#store, request, this.#enrol, Date.now(), this.records);
+    const outcome = await issue(this.#store, request, this.#enrol, Date.now(), this.records, cas);
     // The edge connects right after the answer, and the port must know its key by then.
     const { source, credential } = outcome.record;
     for (let waited = 0; waited < CATCH_UP_TIMEOUT; waited += CATCH_UP_INTERVAL) {

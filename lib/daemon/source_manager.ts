@@ -203,7 +203,7 @@ export class SourceManager implements AsyncDisposable {
   }
 
   fleet(receive: ReceiveSettings): Fleet | undefined {
-    return this.#backends.fleet(receive, this.#enrolment?.records ?? []);
+    return this.#backends.fleet(receive, this.#enrolment?.sites ?? []);
   }
 
   /** Returns the `include` entries whose last attempt to connect failed. */

@@ -7,6 +7,7 @@ import { formatCertDate } from "../net/tls/format_date.ts";
 import { certificatesToPem, keyToPem, pemBlocks } from "../net/tls/pem.ts";
 import { createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sign.ts";
 import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
+import { confirm } from "./confirmed_cas.ts";
 import { EnrolError, RefusalError } from "./error.ts";
 import type { CertificateRequest } from "./messages.ts";
 import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
@@ -40,6 +41,7 @@ export async function createEnrolmentCa(now: number): Promise<string> {
  * Ensures that the site's record has a current certificate, or rejects with a {@link RefusalError}.
  * One write both spends the invitation and names the key, so a request is safe to repeat. A renewal
  * goes to the record among `known` that has its key, because a damaged certificate names no site.
+ * `cas` are the receiver's current CAs, which the request may confirm.
  */
 export async function issue(
   store: SiteStore,
@@ -47,6 +49,7 @@ export async function issue(
   settings: EnrolSettings,
   now: number,
   known: readonly SiteRecord[] = [],
+  cas?: string,
 ): Promise<Outcome> {
   const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
   if (publicKey === undefined) {
@@ -91,8 +94,9 @@ export async function issue(
     const renewed = isCurrent ? held : await sign(ca);
     const issuer = renewed.issuer + (isRotated ? earlierIssuers(held) : "");
     const trusts = request.type === "renew" ? request.trusts : held.trusts;
+    const confirmation = confirm(held, trusts, cas);
     event = isCurrent ? undefined : "renewed";
-    return { ...before, credential: { ...held, ...renewed, issuer, trusts } };
+    return { ...before, credential: { ...held, ...renewed, issuer, ...confirmation } };
   });
   return { record, event };
 }

@@ -60,6 +60,8 @@ const recordSchema = z.object({
     expires: z.int(),
     /** The digest of the receiver's CAs that the edge has reported to trust. */
     trusts: digestSchema.optional(),
+    /** The CAs with that digest, as PEM. A receiver before 0.5.0 drops them when it writes. */
+    trustedCas: z.string().optional(),
   }).optional(),
   /** Never cleared: from then on, no key but that of `credential` is accepted for the name. */
   revoked: z.object({

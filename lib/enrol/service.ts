@@ -20,7 +20,7 @@ export interface ServiceOptions {
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
   readonly cas: () => Promise<string>;
-  readonly issue: (request: CertificateRequest) => Promise<Outcome>;
+  readonly issue: (request: CertificateRequest, cas: string) => Promise<Outcome>;
 }
 
 const CLIENT_RATE: Rate = { burst: 30, perSecond: 3 };
@@ -82,7 +82,8 @@ export class EnrolService {
     }
     const cas = await this.#options.cas();
     if (request.type === "cas") return { type: "cas", cas };
-    const { record: { source, grants, credential }, event } = await this.#options.issue(request);
+    const { record, event } = await this.#options.issue(request, cas);
+    const { source, grants, credential } = record;
     const { certificate, key: fingerprint } = credential!;
     if (event !== undefined) {
       this.#options.log.info(`site ${event}`, { source, address, fingerprint });

@@ -28,6 +28,10 @@ const TABLE = {
     title: "A certificate expires soon, or has expired",
     isWebhookOnly: true,
   },
+  certificateUntrusted: {
+    severity: "critical",
+    title: "Sites cannot verify the receiver's certificate",
+  },
   sinkBehind: { severity: "critical", title: "A sink lacks the current data" },
   tunnelDown: { severity: "critical", title: "A tunnel is down" },
   sourceDown: { severity: "warning", title: "A source is unreachable" },

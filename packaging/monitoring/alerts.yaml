@@ -319,6 +319,16 @@ groups:
             Peers may lack that source's services. For its name,
             run: pinnace status --admin {{ $labels.instance }}
 
+      - alert: PinnaceCertificateUntrusted
+        expr: pinnace_alerts{kind="certificateUntrusted"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Sites cannot verify the certificate of {{ $labels.instance }}"
+          description: >-
+            A restart of the receiver would cut them off. Serve a certificate from their CA again.
+            For the sites, run: pinnace status --admin {{ $labels.instance }}
+
       - alert: PinnaceEnrolmentFailed
         expr: pinnace_alerts{kind="enrolmentFailed"} > 0
         labels: { severity: warning }

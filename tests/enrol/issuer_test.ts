@@ -96,6 +96,22 @@ Deno.test("enrolment: renews the recorded key when due, up to the limit after ex
   assertEquals(await renew(55 + 90 + 364), "renewed");
 });
 
+Deno.test("enrolment: a record keeps the CAs that its site has confirmed", async () => {
+  await using folder = await TempFolder.create();
+  const store = await invitedStore(folder);
+  const request = await joinRequest();
+  await issue(store, request, SETTINGS, NOW);
+  const storedAfter = async (reported: string, current: string) => {
+    const renewal = { type: "renew", source, csr: request.csr, trusts: sha256(reported) } as const;
+    const { record } = await issue(store, renewal, SETTINGS, NOW, [], current);
+    return record.credential!.trustedCas;
+  };
+  assertEquals(await storedAfter("old", "old"), "old");
+  assertEquals(await storedAfter("old", "new"), "old");
+  assertEquals(await storedAfter("new", "new"), "new");
+  assertEquals(await storedAfter("edited", "new"), undefined);
+});
+
 Deno.test("enrolment: a certificate outlasts rotations until the next regular renewal", async () => {
   await using folder = await TempFolder.create();
   const store = await invitedStore(folder);

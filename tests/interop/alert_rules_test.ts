@@ -62,6 +62,7 @@ const KINDS: Readonly<
     [string, number]
   >
 > = {
+  certificateUntrusted: ["CertificateUntrusted", 1],
   checksBlocked: ["ChecksBlocked", 5],
   configIncomplete: ["ConfigIncomplete", 1],
   failingOpen: ["FailingOpen", 1],

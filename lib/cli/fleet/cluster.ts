@@ -1,10 +1,15 @@
 /** Reads the fleet from the Leases of a receiver's replicas, none of which has to be running. */
 import { DAMAGED_HINT, parseRecord } from "../../enrol/record.ts";
+import { ServedCertificate } from "../../enrol/served_certificate.ts";
 import { buildFleet } from "../../fleet/fleet.ts";
 import type { Fleet } from "../../model/fleet.ts";
 import { leaseScope, listLeases } from "../../receiver/replica/directory.ts";
 import { contactsOf } from "../../receiver/replica/lease_records.ts";
-import { ClusterSiteStore, receiverNamespaces } from "../../receiver/replica/site_store.ts";
+import {
+  ClusterSiteStore,
+  listedProfile,
+  receiverNamespaces,
+} from "../../receiver/replica/site_store.ts";
 import { ApiError, OutageError } from "../../sinks/kubernetes/api/errors.ts";
 import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
 import {
@@ -85,5 +90,8 @@ async function readFleet(
     ]);
     return [];
   });
-  return buildFleet(contacts, records, client.serverTime, incomplete, shared);
+  const profile = await listedProfile(connection.resources, namespace, signal);
+  const served = profile && new ServedCertificate(profile, client.serverTime);
+  const sites = served?.assess(records) ?? records;
+  return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
 }

@@ -30,6 +30,18 @@ export async function receiverNamespaces(
   return (await resources.list(scope, {}, ({ metadata }) => metadata.namespace, signal)).objects;
 }
 
+/** Reads the profile of a namespace's receiver, for a user who may only list Leases. */
+export async function listedProfile(
+  resources: Resources,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<Profile | undefined> {
+  const scope = { kind: LEASE, namespace, labelSelector: `${LABEL}=receiver` };
+  const leases = await new Objects(resources, scope, signal).list((lease) => lease);
+  const lease = leases.find(({ metadata }) => metadata.name === SHARED_NAME);
+  return lease && parseJson(profileSchema, textOf(lease));
+}
+
 export class ClusterSiteStore implements SiteStore {
   readonly place: string;
   readonly copies: SiteCopies;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { dump, load } from "js-yaml";
 import { isMapping } from "../../../lib/base/is_mapping.ts";
 import { documentedValues, helmCommands } from "../../helm_manual.ts";
@@ -31,7 +31,8 @@ export async function followHelmManual(kube: Kube): Promise<void> {
   const apply = `${printed} --wait=hookOnly`;
 
   const additions = documentedValues();
-  await folder.write(FILE, dump(additions.reduce(withKeys, await read())));
+  const values = additions.reduce(withKeys, await read());
+  await folder.write(FILE, dump(values));
   await run(apply);
   await run(`${apply} --reuse-values --set replicas=3`);
   const before = await run("helm get manifest pinnace --namespace pinnace");
@@ -42,13 +43,14 @@ export async function followHelmManual(kube: Kube): Promise<void> {
   await run(copyValues!);
   await run(apply);
   assertEquals(await run("helm get manifest pinnace --namespace pinnace"), before);
-  for (const addition of additions) assertObjectMatch(await read(), addition);
+  assertEquals(await read(), { ...values, replicas: 3 });
 }
 
-/** Adds keys to the mappings that exist, as the manual tells its reader to. */
+/** Adds to the mappings and lists that exist, as the manual tells its reader to. */
 function withKeys(values: Values, added: Values): Values {
   const merged = Object.entries(added).map(([key, value]) => {
     const before = values[key];
+    if (Array.isArray(before) && Array.isArray(value)) return [key, [...before, ...value]];
     return [key, isMapping(before) && isMapping(value) ? withKeys(before, value) : value];
   });
   return { ...values, ...Object.fromEntries(merged) };
