@@ -258,7 +258,10 @@ fullTest("enrolment: a site that cannot save a new root CA needs no visit", asyn
       await edge.expect("it renews", () => /renewed the certificate/.test(edge.stderr), PATIENCE);
       assert(await isNamed());
       await edge[Symbol.asyncDispose]();
+      assertNotMatch(receiver.stderr, /certificateUntrusted/);
       await serve("new", ["old", "new"]);
+      const hasAlert = () => /firing.*certificateUntrusted.*fra/.test(receiver.stderr);
+      await receiver.expect("it raises an alert", hasAlert, PATIENCE);
       await distrusts();
       await serve("old", ["old", "new"]);
       await runUntil(connected, /restart would lose/);
