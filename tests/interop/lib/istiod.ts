@@ -10,6 +10,9 @@ import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
 import type { WaitOptions } from "./wait.ts";
 
+/** The variable has the absolute path of another binary, such as that of a release. */
+const ISTIOD = Deno.env.get("ISTIOD") || binary("istiod");
+
 /** An object as returned by istiod's debug endpoint. */
 export interface IstioObject {
   readonly kind: string;
@@ -121,7 +124,7 @@ export class Istiod implements AsyncDisposable {
     const [http, grpc, monitoring] = freePorts(3) as [number, number, number];
     const process = Process.start({
       name: "istiod",
-      command: binary("istiod"),
+      command: ISTIOD,
       args: flags({
         registries: "Kubernetes",
         kubeconfig: `${folder}/kubeconfig`,

@@ -12,7 +12,16 @@ import { missingForNode } from "../lib/node_peers.ts";
 
 const ISOLATE = fileURLToPath(new URL("./isolate.sh", import.meta.url));
 
-const INHERITED_ENV = ["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "SEED", "TEST_FULL", "EVENTS"];
+const INHERITED_ENV = [
+  "PATH",
+  "HOME",
+  "DENO_DIR",
+  "XDG_CACHE_HOME",
+  "SEED",
+  "TEST_FULL",
+  "EVENTS",
+  "ISTIOD",
+];
 
 /** Throws if the script fails, and then keeps the logs. */
 export async function runIsolated(script: URL): Promise<void> {
