@@ -32,7 +32,13 @@ Deno.test("join: takes a token as it is pasted, but not two, nor a part of one",
 
 Deno.test("join: says how an installed service gets the new key", () => {
   const service = { config: "/installed/pinnace.yaml", source: "/fra", admin: undefined };
-  const result = { isNew: false, address: "standby.test:443", tls: "/lis/tls", tunnel: true };
+  const result = {
+    isNew: false,
+    namespace: "shop",
+    address: "standby.test:443",
+    tls: "/lis/tls",
+    tunnel: true,
+  };
   const steps = (config: string) => stepsAfterJoin(config, result, service).join("\n");
   assertMatch(steps("/fra/pinnace.yaml"), /^.*now refused.*\n.*service install --config \/fra$/);
   assertMatch(steps(service.config), /^Restart the service/);

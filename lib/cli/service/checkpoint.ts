@@ -1,4 +1,5 @@
 /** Lets a failed installation put back the files that the service was running with. */
+import { Buffer } from "node:buffer";
 import { lchownSync, lutimesSync, rmSync, symlinkSync } from "node:fs";
 import { exists } from "../certs/write_files.ts";
 import { putFile } from "./files.ts";
@@ -23,7 +24,10 @@ function remember(path: string): Restore {
   }
   const content = Deno.readFileSync(path);
   return () => {
-    putFile(path, content, mode! & 0o777);
+    // On a full disk, the write that failed has left the file as it was.
+    const isIntact = exists(path) && Deno.lstatSync(path).mode === mode &&
+      Buffer.from(content).equals(Deno.readFileSync(path));
+    if (!isIntact) putFile(path, content, mode! & 0o777);
     lchownSync(path, uid!, gid!);
     // The next installation compares the times.
     lutimesSync(path, mtime!, mtime!);

@@ -1,5 +1,6 @@
 /** Writes the service's files, with their owners and modes. */
 import { dirname, join } from "node:path";
+import { errorMessage } from "../../base/error_message.ts";
 import { isWithin } from "../../config/files/paths.ts";
 import { SERVICE_FOLDER } from "../../daemon/config/installed_service.ts";
 import { SetupError } from "../certs/setup_error.ts";
@@ -7,10 +8,14 @@ import { exists, realPath } from "../certs/write_files.ts";
 import type { Account } from "./account.ts";
 import type { Changes, Originals } from "./changes.ts";
 import type { Layout } from "./layout.ts";
+import { RETRY_HINT } from "./system.ts";
 
 /** Names with a leading dot are not read as configuration. */
 export const HISTORY = `${SERVICE_FOLDER}/.installed`;
 const BACKUPS = `${SERVICE_FOLDER}/.replaced`;
+
+/** The usual unit in which file systems allocate, in bytes. */
+const BLOCK = 4096;
 
 /** The record of the last installation. It outlasts `uninstall`, as the files do. */
 export interface History {
@@ -44,6 +49,8 @@ export function putFile(path: string, content: string | Uint8Array, mode: number
     file.syncSync();
     Deno.chmodSync(temporary, mode); // whatever the umask is
     Deno.renameSync(temporary, path);
+  } catch (error) {
+    throw new SetupError(`cannot write ${path}: ${errorMessage(error)}`, RETRY_HINT);
   } finally {
     if (exists(temporary)) Deno.removeSync(temporary);
   }
@@ -76,6 +83,15 @@ export function backUp(paths: readonly string[]): string[] {
   Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const path of present) putFile(join(folder, path), Deno.readFileSync(path), 0o600);
   return [`Saved the previous files in ${folder}.`];
+}
+
+/** Throws if the new files, their backups and the records would not fit. */
+export function requireSpace({ write }: Changes): void {
+  if (!exists(SERVICE_FOLDER)) return;
+  const size = write.reduce((sum, { content }) => sum + 2 * (content.length + BLOCK), 8 * BLOCK);
+  const probe = `${SERVICE_FOLDER}/.space`;
+  putFile(probe, new Uint8Array(size), 0o600);
+  Deno.removeSync(probe);
 }
 
 export function applyChanges(layout: Layout, changes: Changes, account: Account): void {

@@ -4,10 +4,11 @@ import { readServiceRecord, SERVICE_RECORD } from "../../daemon/config/installed
 import { linesToText, SetupError } from "../certs/setup_error.ts";
 import { print } from "../output/terminal.ts";
 import type { StoreFlags } from "../run/store_choice.ts";
-import { readHistory } from "./files.ts";
+import { readHistory, requireSpace } from "./files.ts";
 import { planInstallation } from "./plan.ts";
+import { requireFreePorts } from "./ports.ts";
 import { runningProgram, stageProgram } from "./program.ts";
-import { refuseDuringSwap, swapInOwnProcess } from "./swap_process.ts";
+import { lockInstallation, swapInOwnProcess } from "./swap_process.ts";
 import { changeSystem } from "./system.ts";
 import { UNIT, unitProperty } from "./unit.ts";
 
@@ -21,9 +22,11 @@ export function install(
     if (await unitProperty("LoadState") === "masked") {
       throw new SetupError(`${UNIT} is masked`, "run `sudo systemctl unmask pinnace` first");
     }
-    await refuseDuringSwap();
+    using _lock = await lockInstallation();
     const plan = await planInstallation({ ...flags, config: resolve(given ?? installedConfig()) });
     await print(linesToText(plan.warnings.map((text) => `warning: ${text}`)), Deno.stderr);
+    await requireFreePorts(plan.listeners);
+    requireSpace(plan.changes);
     await stageProgram(program);
     return await swapInOwnProcess(plan, program);
   });

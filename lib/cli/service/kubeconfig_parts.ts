@@ -1,7 +1,8 @@
-/** Leaves out of kubeconfigs what the sinks do not use, such as an administrator's other contexts. */
+/** Decides which contexts of a kubeconfig the service gets: only those that its sinks use. */
 import { isMapping } from "../../base/is_mapping.ts";
 import { parseKubeconfig } from "../../sinks/kubernetes/api/kubeconfig.ts";
 import { SetupError } from "../certs/setup_error.ts";
+import { exists } from "../certs/write_files.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -38,6 +39,27 @@ export function usedParts(uses: readonly KubeconfigUse[]): Map<string, UsedPart>
     parts.set(file, { fields, text: isWhole ? undefined : `${JSON.stringify(fields, null, 2)}\n` });
   }
   return parts;
+}
+
+/** An operator's `kubectl config use-context` must not move a sink to another cluster. */
+export function refuseOtherContext(
+  uses: readonly KubeconfigUse[],
+  writes: readonly { readonly from: string; readonly to: string }[],
+): void {
+  const followed = uses.filter(({ context }) => context === undefined).flatMap(({ files }) =>
+    files
+  );
+  for (
+    const { from, to } of writes.filter(({ from, to }) => followed.includes(from) && exists(to))
+  ) {
+    const before = read(to)["current-context"];
+    const now = read(from)["current-context"];
+    if (!before || before === now) continue;
+    throw new SetupError(
+      `the service uses the context ${before}, but that of ${from} is now ${now || "unset"}`,
+      "name the one that you want in the sink's `kubernetes.context`, and run this command again",
+    );
+  }
 }
 
 /** Returns a context with its cluster and user, as far as they are defined. */

@@ -18,7 +18,7 @@ import { SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
 import { exists } from "../certs/write_files.ts";
 import { type ReadConfig, readConfig } from "../read_config.ts";
-import { type UsedPart, usedParts } from "./kubeconfig_parts.ts";
+import { type KubeconfigUse, type UsedPart, usedParts } from "./kubeconfig_parts.ts";
 
 /** A value that names files. All paths but `written` are absolute. */
 export interface Reference {
@@ -61,7 +61,7 @@ export function referencesOf(config: string, read: ReadConfig): Reference[] {
     return [{ ...common, kind: "include", parts: [written], paths }];
   });
 
-  const used = usedKubeconfigs(read, base);
+  const used = usedParts(kubeconfigUses(read));
   for (const { settings } of read.written) {
     for (const [path, written] of stringsIn(settings)) {
       const forms = schemasAt(settingsSchema, path).flatMap(formsOf);
@@ -88,12 +88,13 @@ export function credential(
   return { kind: "credential", written, parts, holders, base, paths };
 }
 
-function usedKubeconfigs({ result }: ReadConfig, base: string): Map<string, UsedPart> {
-  return usedParts(result.settings!.sinks.flatMap((sink) => {
+export function kubeconfigUses({ result, folder }: ReadConfig): KubeconfigUse[] {
+  return result.settings!.sinks.flatMap((sink) => {
     const { kubeconfig, context } = (sink as Partial<KubernetesSinkSettings>).kubernetes ?? {};
     if (kubeconfig === undefined) return [];
-    return { files: presentParts(kubeconfig, base).map((part) => resolve(base, part)), context };
-  }));
+    const files = presentParts(kubeconfig, folder).map((part) => resolve(folder, part));
+    return { files, context };
+  });
 }
 
 /** Returns the files of a kubeconfig's path, or of a list of them, that exist. */

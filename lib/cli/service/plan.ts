@@ -1,6 +1,7 @@
 /** Works out an installation, and refuses a bad one before a running service is disturbed. */
 import { resolve } from "node:path";
 import { plainCommand } from "../../base/shell.ts";
+import type { HostPort } from "../../config/settings/address.ts";
 import {
   SERVICE_ENVIRONMENT,
   SERVICE_FOLDER,
@@ -17,7 +18,8 @@ import { type Account, canRead, createAccount } from "./account.ts";
 import { type Changes, planChanges } from "./changes.ts";
 import { loadServiceEnvironment, type Variables } from "./environment.ts";
 import { type History, readHistory } from "./files.ts";
-import { type Layout, planLayout } from "./layout.ts";
+import { refuseOtherContext } from "./kubeconfig_parts.ts";
+import { type Copy, type Layout, planLayout } from "./layout.ts";
 import * as needs from "./needs.ts";
 import { type Dialling, refuseDroppingReceiver, withKeysOfAddresses } from "./receivers.ts";
 import { runTool } from "./system.ts";
@@ -34,6 +36,8 @@ export interface Plan {
   readonly caVariables: Variables;
   /** The store that the configuration has used so far. It need not exist. */
   readonly store: string;
+  /** The addresses that the service will listen on, as far as they are known before the copying. */
+  readonly listeners: readonly HostPort[];
   readonly warnings: readonly string[];
 }
 
@@ -75,13 +79,23 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
   if (installed !== undefined && !isInPlace) {
     changes = withKeysOfAddresses(changes, layout, originals, { offered, installed });
   }
+  refuseOtherContext(needs.kubeconfigUses(read), changes.write);
   if (!isInPlace) await refuseOtherName(layout, changes);
   for (const { from, to } of changes.write) {
     if (isInside(from, folderOf(config)) || renewed.includes(from)) continue;
     warnings.push(`the service reads ${to}, a copy that does not follow changes of ${from}`);
   }
   const source = isInPlace ? history?.source ?? config : config;
-  return { source, history, account, layout, changes, caVariables, store, warnings };
+  const listeners = expectedListeners(read, layout, changes);
+  return { source, history, account, layout, changes, caVariables, store, listeners, warnings };
+}
+
+/** Throws if the installed configuration stays as it is, and is invalid. */
+function expectedListeners(read: ReadConfig, { config }: Layout, changes: Changes): HostPort[] {
+  const isConfig = ({ kind }: Copy): boolean => kind !== "credential";
+  if (!changes.keep.some(isConfig)) return needs.listenersOf(read.result.settings!);
+  const isMixed = changes.write.some(isConfig) || changes.remove.length > 0;
+  return isMixed ? [] : needs.listenersOf(readValidConfig(config).result.settings!);
 }
 
 /** Throws a {@link SetupError} with the first errors of the configuration, if it has any. */

@@ -19,8 +19,8 @@ export function refuseDroppingReceiver(offered: Dialling, installed: Dialling): 
   throw new SetupError(
     `the service pushes to ${dropped.address}, and ${offered.config} does not`,
     [
-      `to use both, add the sink of ${offered.config} to ${installed.config}, with another name ` +
-      `and the full path of its \`tls\`, and run: ${repeatCommand(installed)}`,
+      `to use the key of ${offered.config}, add or edit a sink in ${installed.config}, with the ` +
+      `full path of its \`tls\`, and run: ${repeatCommand(installed)}`,
       `to leave ${dropped.address}, move ${installed.config} away, and run this command again`,
     ],
   );

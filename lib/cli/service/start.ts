@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { HostPort } from "../../config/settings/address.ts";
 import { SetupError } from "../certs/setup_error.ts";
+import { isListening } from "./ports.ts";
 import { RETRY_HINT, runTool } from "./system.ts";
 import { UNIT, unitProperty } from "./unit.ts";
 
@@ -13,19 +14,10 @@ const START_TIMEOUT = 120_000;
 const POLLS_WITH_PORT = 4;
 const POLLS_WITHOUT_PORT = 20;
 
-/** The service must be stopped. */
-export async function requireFreePorts(listeners: readonly HostPort[]): Promise<void> {
-  for (const listener of listeners) {
-    if (!await isListening(listener)) continue;
-    const hint = "stop it, or change that port in the configuration";
-    throw new SetupError(`another program listens on port ${listener.port}`, hint);
-  }
-}
-
 /** Throws a {@link SetupError} with the service's last messages if it does not stay up. */
 export async function startService([listener]: readonly HostPort[]): Promise<void> {
   const since = `@${(Date.now() / 1000).toFixed(3)}`;
-  await runTool("systemctl", "enable", "--now", UNIT);
+  await runTool("systemctl", "start", UNIT);
   const pid = await unitProperty("MainPID");
   const deadline = performance.now() + START_TIMEOUT;
   let remaining = listener === undefined ? POLLS_WITHOUT_PORT : POLLS_WITH_PORT;
@@ -38,14 +30,4 @@ export async function startService([listener]: readonly HostPort[]): Promise<voi
   const log = await runTool("journalctl", "-u", UNIT, "--since", since, "-o", "cat");
   const lines = log.split("\n").slice(-8).map((line) => `journal: ${line}`);
   throw new SetupError("the service does not start", [...lines, RETRY_HINT]);
-}
-
-async function isListening({ host, port }: HostPort): Promise<boolean> {
-  try {
-    const signal = AbortSignal.timeout(1000);
-    (await Deno.connect({ hostname: host || "127.0.0.1", port, signal })).close();
-    return true;
-  } catch {
-    return false;
-  }
 }

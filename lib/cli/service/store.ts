@@ -15,9 +15,9 @@ const COPYING = `${SERVICE_STORE}/.copying`;
 
 /** Copies the store at `place`, unless the service has one. Returns the lines to print. */
 export async function copyStore(place: string): Promise<string[]> {
-  if (!hasFiles(place) || realPath(place) === realPath(SERVICE_STORE)) return [];
+  if (!isOtherStore(place)) return [];
   using _lock = await hold(place);
-  if (hasFiles(SERVICE_STORE) && !exists(COPYING)) {
+  if (!needsCopy(place)) {
     return [`Kept the store ${SERVICE_STORE}. The service does not use ${place}.`];
   }
   Deno.mkdirSync(COPYING, { recursive: true, mode: 0o700 });
@@ -29,6 +29,26 @@ export async function copyStore(place: string): Promise<string[]> {
   await runTool("sync", "--file-system", SERVICE_STORE);
   Deno.removeSync(COPYING);
   return [`Copied the store ${place} to ${SERVICE_STORE}.`];
+}
+
+/** Whether {@link copyStore} would copy anything. */
+export function needsCopy(place: string): boolean {
+  return isOtherStore(place) && (!hasFiles(SERVICE_STORE) || exists(COPYING));
+}
+
+/** Reverts {@link copyStore}. The original stays in use, so a later installation must copy it again. */
+export async function dropCopiedStore(): Promise<void> {
+  if (!isFolder(SERVICE_STORE)) return;
+  await runTool(
+    "find",
+    `${SERVICE_STORE}/`,
+    "-mindepth",
+    "1",
+    "!",
+    "-name",
+    "lost+found",
+    "-delete",
+  );
 }
 
 /** Makes the store belong to the service's user and to `config`. The service must be stopped. */
@@ -55,6 +75,10 @@ async function hold(place: string): Promise<Disposable | undefined> {
     const hint = "stop it, and run this command again";
     throw new SetupError(`${holder} already runs this configuration`, hint);
   }
+}
+
+function isOtherStore(place: string): boolean {
+  return hasFiles(place) && realPath(place) !== realPath(SERVICE_STORE);
 }
 
 function hasFiles(folder: string): boolean {

@@ -27,6 +27,7 @@ import {
 } from "./files.ts";
 import { listenersOf, PROXY_VARIABLES, referencesOf, renewedFiles, variablesOf } from "./needs.ts";
 import { type Plan, readValidConfig } from "./plan.ts";
+import { requireFreePorts } from "./ports.ts";
 import {
   activateProgram,
   dropSpareCopies,
@@ -35,8 +36,8 @@ import {
   restoreProgram,
   UNIT_PROGRAM,
 } from "./program.ts";
-import { requireFreePorts, startService } from "./start.ts";
-import { adoptStore, copyStore } from "./store.ts";
+import { startService } from "./start.ts";
+import { adoptStore, copyStore, dropCopiedStore, needsCopy } from "./store.ts";
 import { runTool } from "./system.ts";
 import {
   DROP_IN,
@@ -54,13 +55,27 @@ export const SWAP_NAME = "pinnace-install";
 /** The text for the standard streams. */
 export type SwapOutput = Readonly<Record<"out" | "err", string[]>>;
 
+/** The service as it was before the swap. */
+interface Before {
+  readonly wasInstalled: boolean;
+  readonly wasRunning: boolean;
+  /** Whether its unit runs the very file of this program, so that the old version is gone. */
+  readonly wasOverwritten: boolean;
+  readonly lackedStore: boolean;
+  readonly restoreFiles: Restore;
+}
+
 /** The program must be staged. Throws the cause if the new version does not run. */
 export async function swap(plan: Plan, program: Program, output: SwapOutput): Promise<void> {
-  const wasRunning = !["inactive", "failed"].includes(await unitProperty("ActiveState"));
-  const wasOverwritten = program.kind === "binary" && await unitProgram() === Deno.execPath();
-  const restoreFiles = checkpoint(filesChangedBy(plan));
+  const before: Before = {
+    wasInstalled: await unitProperty("LoadState") === "loaded",
+    wasRunning: !["inactive", "failed"].includes(await unitProperty("ActiveState")),
+    wasOverwritten: program.kind === "binary" && await unitProgram() === Deno.execPath(),
+    lackedStore: needsCopy(plan.store),
+    restoreFiles: checkpoint(filesChangedBy(plan)),
+  };
   try {
-    if (wasRunning) await runTool("systemctl", "stop", UNIT);
+    if (before.wasRunning) await runTool("systemctl", "stop", UNIT);
     output.out.push(linesToText([
       ...await copyStore(plan.store),
       ...installFiles(plan),
@@ -68,9 +83,8 @@ export async function swap(plan: Plan, program: Program, output: SwapOutput): Pr
     ]));
     await installUnit(plan, output);
   } catch (error) {
-    const result = wasRunning
-      ? await rollBack(plan, restoreFiles, wasOverwritten)
-      : "The service does not run.";
+    const canUndo = before.wasInstalled || before.wasRunning;
+    const result = canUndo ? await rollBack(plan, before) : "The service does not run.";
     await report(`The installation failed. ${result}`, output, errorMessage(error));
     throw error;
   }
@@ -110,29 +124,28 @@ function filesChangedBy({ changes: { write, remove } }: Plan): string[] {
 }
 
 /**
- * Returns a sentence that says what runs now. The service is started again even if the files cannot
- * be put back, as on a full disk. `wasOverwritten` means that the old unit runs this very file.
+ * Returns a sentence that says what runs now. A service that ran is started again even if the files
+ * cannot be put back.
  */
-async function rollBack(
-  { history }: Plan,
-  restoreFiles: Restore,
-  wasOverwritten: boolean,
-): Promise<string> {
+async function rollBack({ history }: Plan, before: Before): Promise<string> {
+  const { wasRunning, wasOverwritten, lackedStore, restoreFiles } = before;
   let obstacle: string | undefined;
   try {
     await runTool("systemctl", "stop", UNIT);
     restoreProgram();
     restoreFiles();
+    if (lackedStore) await dropCopiedStore();
     if (history !== undefined) await adoptStore(history.config);
     await runTool("systemctl", "daemon-reload");
   } catch (error) {
     obstacle = errorMessage(error);
   }
-  const isRunning = await startService([]).then(() => true, () => false);
+  const isRunning = wasRunning && await startService([]).then(() => true, () => false);
   const state = isRunning ? "runs" : "does not run";
   if (obstacle !== undefined) {
     return `The service ${state}, and not all changes could be undone: ${obstacle}.`;
   }
+  if (!wasRunning) return "Undid the changes. The service is stopped, as it was before.";
   if (!isRunning) {
     return "Undid the changes, but the service does not run with the old files either.";
   }
@@ -183,6 +196,7 @@ async function installUnit(plan: Plan, output: SwapOutput): Promise<void> {
   const record: InstalledService = { config, source, admin };
   putFile(SERVICE_RECORD, JSON.stringify(record), 0o644);
   await startService(listeners);
+  await runTool("systemctl", "enable", UNIT);
 }
 
 /** Returns the folders that the service writes to. */

@@ -24,12 +24,16 @@ interface Order {
 
 const SCOPE = `${SWAP_NAME}.scope`;
 
-const SEE_RESULT = `sudo journalctl -t ${SWAP_NAME}`;
-
-export async function refuseDuringSwap(): Promise<void> {
+/** Excludes other commands. Throws if one runs, or if the swap of one that was killed still does. */
+export async function lockInstallation(): Promise<Disposable> {
+  using stack = new DisposableStack();
+  const options = { write: true, create: true, mode: 0o600 };
+  const file = stack.use(Deno.openSync(`/run/${SWAP_NAME}.lock`, options));
+  const isLocked = file.tryLockSync(true);
   const state = await runTool("systemctl", "show", "--value", "--property", "ActiveState", SCOPE);
-  if (["inactive", "failed"].includes(state)) return;
-  throw new SetupError("another installation is still running", `wait for it: ${SEE_RESULT} -f`);
+  if (isLocked && ["inactive", "failed"].includes(state)) return stack.move();
+  const hint = `wait for its result: sudo journalctl -f -t ${SWAP_NAME}`;
+  throw new SetupError("another installation is still running", hint);
 }
 
 /** The program must be staged. Returns the exit code of the process, which prints the result. */

@@ -6,13 +6,13 @@ import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_ser
 import { exists } from "../certs/write_files.ts";
 import { backUp, readHistory } from "./files.ts";
 import { removeProgram } from "./program.ts";
-import { refuseDuringSwap } from "./swap_process.ts";
+import { lockInstallation } from "./swap_process.ts";
 import { changeSystem, runTool } from "./system.ts";
 import { CACHE, DROP_IN, isUnitEdited, UNIT, UNIT_FILE, unitProperty } from "./unit.ts";
 
 export function uninstall(): Promise<number> {
   return changeSystem(async (say) => {
-    await refuseDuringSwap();
+    using _lock = await lockInstallation();
     const history = readHistory();
     const state = await unitProperty("LoadState");
     if (state !== "not-found") await runTool("systemctl", "disable", "--now", UNIT);

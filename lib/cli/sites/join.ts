@@ -127,7 +127,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
           ...proxy === flags.proxy ? [] : [`Set ${PASSWORD_VARIABLE} to the proxy's password.`],
         ],
       "",
-      ...stepsAfterJoin(path, { isNew: !hasConfig, address, tls, proxy, tunnel }, service),
+      ...stepsAfterJoin(path, { isNew: !hasConfig, address, tls, ...joined }, service),
     ]));
   });
 }

@@ -8,6 +8,7 @@ import { type Originals, planChanges } from "../../../lib/cli/service/changes.ts
 import { checkpoint } from "../../../lib/cli/service/checkpoint.ts";
 import { parseEnvironment, withVariables } from "../../../lib/cli/service/environment.ts";
 import { putFile } from "../../../lib/cli/service/files.ts";
+import { refuseOtherContext } from "../../../lib/cli/service/kubeconfig_parts.ts";
 import { planLayout } from "../../../lib/cli/service/layout.ts";
 import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
 import { readValidConfig, refuseLosingServices } from "../../../lib/cli/service/plan.ts";
@@ -214,6 +215,16 @@ Deno.test("service: of a kubeconfig, it copies only the contexts of its sinks", 
     users: kubeconfig.users.slice(0, 2),
   });
   assertEquals(machine.install(), []);
+});
+
+Deno.test("service: a repeat does not follow the operator to another current context", () => {
+  using machine = new Machine();
+  machine.write({ original: "current-context: prod", copy: "current-context: lab" });
+  const write = { from: `${machine.root}/original`, to: `${machine.root}/copy` };
+  const repeat = (context?: string) =>
+    refuseOtherContext([{ files: [write.from], context }], [write]);
+  assertThrows(() => repeat(), SetupError, "uses the context lab");
+  repeat("prod");
 });
 
 Deno.test("service: writes through no link of a user", () => {

@@ -12,9 +12,9 @@ import type { Machine } from "../requests/machine.ts";
 import { PATIENTLY } from "../requests/node.ts";
 import { execute, HOME, launch, write } from "../requests/programs.ts";
 import { type Host, PRIVATE, PUBLIC } from "../tunnel/network.ts";
+import { INSTALLED } from "./upgrades.ts";
 
 const BACKEND = fileURLToPath(new URL("../requests/backend.ts", import.meta.url));
-const INSTALLED = "/etc/pinnace/pinnace.yaml";
 
 const { command, args } = processLaunch();
 const PINNACE = [command, ...args];
@@ -50,6 +50,10 @@ class Receiver {
       services: [],
     });
     await this.start();
+    return await this.invite();
+  }
+
+  async invite(): Promise<string> {
     const invitation = await this.run("invite", "fra", "--namespace=shop", "--tunnel", "-ojson");
     return JSON.parse(invitation).token;
   }
@@ -107,6 +111,12 @@ export async function joinTwoReceivers(machine: Machine, host: Host): Promise<vo
   await standby.run("revoke", "fra");
   await until("the tunnel is closed", () => standby.request().then(() => false, () => true));
   assertEquals(await first.request(), "orders");
+
+  const again = await machine.shell(`pinnace join ${await standby.invite()} --dir standby --force`);
+  const [, tls, command] = /set `tls` of the sink standby to (\S+), and run:\n +(.*)/.exec(again)!;
+  await edit(machine, INSTALLED, (text) => text.replace(/tls: \/etc\S+/, `tls: ${tls}`));
+  await machine.shell(command!);
+  for (const receiver of [first, standby]) await receiver.reachesSite();
 
   // Each key goes with its address, whichever certificate is newer.
   await machine.shell(`rm ${INSTALLED}`);

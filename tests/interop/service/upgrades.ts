@@ -18,6 +18,8 @@ const PACKAGE = "/usr/local/lib/node_modules/pinnace";
 const DENO = `${PACKAGE}/node_modules/@deno/linux-${arch}-glibc/deno`;
 const RUN = `${DENO} run --quiet --no-config ${RUNTIME_FLAGS.join(" ")}`;
 
+export const INSTALLED = "/etc/pinnace/pinnace.yaml";
+
 const EDGE = "instance: fra\nadmin: 127.0.0.1:15014\nlisten: []\nservices: []";
 
 /** Makes Deno pass for a compiled binary at the path in `BINARY`. */
@@ -29,6 +31,7 @@ export async function upgradeTarball(machine: Machine): Promise<void> {
   await installWithLinkedLock(machine);
   await survivesDebugSignal(machine);
   await survivesLostSession(machine);
+  await refusesTakenPort(machine);
 
   const failing = `'1i if (Deno.args[0] === "--config") Deno.exit(1);'`;
   await machine.shell(`sed -i ${failing} ${PACKAGE}/bundle/main.js`);
@@ -42,6 +45,11 @@ export async function upgradeBinary(machine: Machine): Promise<void> {
   await survivesDebugSignal(machine);
   await assertUndone(machine, "/root/bad service install", /the previous version runs again/);
   await machine.shell("cmp /root/good /usr/local/bin/pinnace");
+
+  await machine.shell("systemctl disable --now pinnace");
+  assertMatch(await machine.shell("! /root/bad service install"), /is stopped, as it was before/);
+  await machine.shell("! systemctl is-enabled pinnace && systemctl start pinnace");
+  await until("the service answers", () => machine.shell("pinnace status"), PATIENTLY);
 
   await machine.shell("install /root/bad /usr/local/bin/pinnace");
   await assertUndone(machine, "pinnace service install", /the previous version runs again/);
@@ -102,6 +110,18 @@ async function survivesLostSession(machine: Machine): Promise<void> {
   await machine.shell("pinnace status");
   const isOver = () => machine.shell("! systemctl is-active pinnace-install.scope");
   await until("the installation has ended", isOver);
+}
+
+/** The running service ignores such an edit, but could not start with it. */
+async function refusesTakenPort(machine: Machine): Promise<void> {
+  const pid = await pidOf(machine);
+  const listen = `'require("net").createServer().listen(15020, "127.0.0.1")'`;
+  await machine.shell(`systemd-run --quiet /usr/local/bin/node -e ${listen}`);
+  await until("the port is taken", () => machine.shell("ss -ltn | grep :15020"));
+  await machine.shell(`sed -i 's/^listen:.*/listen: [127.0.0.1:15020]/' ${INSTALLED}`);
+  assertMatch(await machine.shell("! pinnace service install 2>&1"), /listens on port 15020/);
+  assertEquals(await pidOf(machine), pid);
+  await machine.shell(`sed -i 's/^listen:.*/listen: []/' ${INSTALLED}`);
 }
 
 async function assertUndone(machine: Machine, command: string, message: RegExp): Promise<void> {
