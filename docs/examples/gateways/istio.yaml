@@ -29,5 +29,5 @@ spec:
   gateways: [istio-system/edge]
   http:
     - match: [{ uri: { prefix: /old/ } }]
-      redirect: { prefixRewrite: /new/, redirectCode: 301 }
+      redirect: { uri: /new/, redirectCode: 301 }
     - route: [{ destination: { host: www.shop.example.com } }]
