@@ -93,7 +93,15 @@ const OTHER_COMMAND =
 
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
-  "docs/install.md": ["--include", "--no-healthcheck", "--prefix", "--preserve-env", "--target"],
+  "docs/install.md": [
+    "--include",
+    "--no-healthcheck",
+    "--prefix",
+    "--preserve-env",
+    "--set",
+    "--target",
+  ],
+  "packaging/helm/pinnace-receiver/README.md": ["--set", "--values"],
 };
 
 /** Returns the lines of a page's code blocks, and its inline code. */
