@@ -9,9 +9,10 @@ import { SetupError } from "../certs/setup_error.ts";
 import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
 import { print } from "../output/terminal.ts";
+import type { Output } from "./apply_plan.ts";
 import type { Plan } from "./plan.ts";
 import { BUNDLE_VARIABLES, commandOf, type Program } from "./program.ts";
-import { swap, SWAP_NAME, type SwapOutput } from "./swap.ts";
+import { swap, SWAP_NAME } from "./swap.ts";
 import { changeSystem, runTool, SYSTEM_PATH } from "./system.ts";
 
 /** What the command sends to the process, on its standard input. */
@@ -72,7 +73,7 @@ export async function runSwap(): Promise<number> {
     const { plan, program, environment } = await readOrder();
     for (const [name, value] of Object.entries(environment)) Deno.env.set(name, value);
     // Nothing is printed before the end, because the terminal may be stalled or gone.
-    const output: SwapOutput = { out: [], err: [] };
+    const output: Output = { out: [], err: [] };
     try {
       await swap(plan, program, output);
     } finally {
