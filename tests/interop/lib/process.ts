@@ -138,7 +138,13 @@ export class Process implements AsyncDisposable {
 
   /** Sends a signal if the process is still running. */
   signal(signal: Deno.Signal): void {
-    if (this.#status === undefined) this.#child.kill(signal);
+    if (this.#status !== undefined) return;
+    try {
+      this.#child.kill(signal);
+    } catch (error) {
+      // Deno knows of the exit a moment before the status arrives here.
+      if (!(error instanceof TypeError && error.message.includes("terminated"))) throw error;
+    }
   }
 
   /** Waits at most `deadline` milliseconds for the process to exit. */
