@@ -26,7 +26,6 @@ const SUFFIX = "_test.ts";
  * with each other and one of {@link STEADY_LOAD}. The longest come first.
  */
 const WAITING = [
-  "network",
   "nacos",
   "replay",
   "envoy_operation",
@@ -45,8 +44,11 @@ const WAITING = [
   "mcp_sink",
 ];
 
-/** These send requests at a fixed rate, or time an outage. Two at once can leave too little CPU. */
-const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel", "istiod_edits"];
+/**
+ * These send requests at a fixed rate, time an outage, or make handshakes within the default limits
+ * while they load 10,000 services. Two at once can leave too little CPU.
+ */
+const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel", "istiod_edits", "network"];
 
 /** These do not depend on timing, and run on the CPU time that the two groups above leave. */
 const BACKGROUND = [
@@ -191,7 +193,7 @@ async function main(args: readonly string[]): Promise<void> {
   const others = jobs.filter((job) => !grouped.includes(job));
   const untimed = [{ jobs: others, width: cores + 1 }, { jobs: onNode, width: 1 }];
   await runSuite(
-    [{ jobs: waiting, width: cores + 1 }, { jobs: loading, width: 1 }, {
+    [{ jobs: waiting, width: cores }, { jobs: loading, width: 1 }, {
       jobs: background,
       width: 2,
     }],
