@@ -15,7 +15,7 @@ import { BUNDLE_VARIABLES, commandOf, type Program } from "./program.ts";
 import { swap, SWAP_NAME } from "./swap.ts";
 import { changeSystem, runTool, SYSTEM_PATH } from "./system.ts";
 
-/** What the command sends to the process, on its standard input. */
+/** The order for a swap, which the command writes to the standard input of its process. */
 interface Order {
   readonly plan: Plan;
   readonly program: Program;
