@@ -88,7 +88,7 @@ function servesOther(offer: Offer, state: HostState, current: readonly HostState
   );
 }
 
-/** So is an offer for other hosts, while its site has another for the entry. `own` are all of them. */
+/** Whether an offer is for other hosts, while another of its site's `own` still offers the entry. */
 function standsBeside(offer: Offer, { definition }: HostState, own: readonly Offer[]): boolean {
   return !hostsOf(offer).some((host) => definition.hosts.includes(host)) &&
     own.some((other) => other !== offer && accepts(other, definition));
