@@ -8,6 +8,7 @@ import { eventsSchema } from "../lib/admin/event_schema.ts";
 import { diffSchema } from "../lib/cli/diff/report.ts";
 import { explanationSchema } from "../lib/cli/explain/schema.ts";
 import { findingsReportSchema } from "../lib/cli/validate/findings_report.ts";
+import { pingSchema } from "../lib/daemon/ping/report.ts";
 import { resourceLineSchema } from "../lib/admin/resource_schema.ts";
 import { statusSchema } from "../lib/admin/status_schema.ts";
 import { syncSchema } from "../lib/admin/sync_schema.ts";
@@ -47,6 +48,11 @@ export function validateJsonSchema(): string {
   return jsonSchema("Findings of pinnace validate", findingsReportSchema);
 }
 
+/** Returns the JSON Schema of `pinnace ping --format json` and of `/api/v1/ping`. */
+export function pingJsonSchema(): string {
+  return jsonSchema("The steps of a request to a service", pingSchema);
+}
+
 function jsonSchema(title: string, schema: z.ZodType): string {
   const described = z.toJSONSchema(schema, { target: "draft-2020-12" });
   return JSON.stringify({ title, ...described }, null, 2) + "\n";
@@ -61,6 +67,7 @@ if (import.meta.main) {
     validate: validateJsonSchema(),
     diff: diffJsonSchema(),
     explain: explainJsonSchema(),
+    ping: pingJsonSchema(),
   };
   for (const [name, text] of Object.entries(schemas)) {
     const place = new URL(`../docs/api/${name}.schema.json`, import.meta.url);

@@ -16,7 +16,7 @@ Deno.test("docs: the ADR index lists every decision in order, under its number",
   });
 });
 
-Deno.test("docs: other pages have the README's seven commands, which the cluster test runs", () => {
+Deno.test("docs: other pages have the README's eight commands, which the cluster test runs", () => {
   const commandsOf = (page: string): string[] => {
     const text = Deno.readTextFileSync(`${ROOT}/${page}`);
     const blocks = [...text.matchAll(/```sh\n(.*?)\n```/gs)].map(([, block]) => block!);
@@ -24,8 +24,8 @@ Deno.test("docs: other pages have the README's seven commands, which the cluster
     return lines.slice(lines.findIndex((line) => line.startsWith("docker build")));
   };
   const path = commandsOf("README.md");
-  assertEquals(path.length, 7);
-  assertEquals(commandsOf("docs/getting-started.md").slice(0, 7), path);
+  assertEquals(path.length, 8);
+  assertEquals(commandsOf("docs/getting-started.md").slice(0, 8), path);
   assertEquals(
     commandsOf("packaging/helm/pinnace-receiver/README.md").slice(0, 5),
     path.slice(0, 5),

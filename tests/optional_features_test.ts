@@ -13,7 +13,7 @@ const MARKER = "lib/health/check_marker.ts";
 const COMMANDS = /^lib\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
 
 function isOptional(path: string): boolean {
-  return /^lib\/(health|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
+  return /^lib\/(health|daemon\/ping|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
     !KEYS.test(path) && path !== MARKER;
 }
 

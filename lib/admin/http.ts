@@ -11,6 +11,7 @@ import type { AdminSources } from "./sources.ts";
 import type { AdminToken } from "./token.ts";
 import { listBlocked, MAX_LISTED_BLOCKS } from "./blocked.ts";
 import { addFleetRoutes, FLEET_PATHS } from "./fleet_routes.ts";
+import { addPingRoute, PING_PATH } from "./ping_route.ts";
 
 export interface AdminOptions {
   readonly host: string;
@@ -52,6 +53,7 @@ const PATHS = [
   ...FLEET_PATHS,
   "/api/v1/sources",
   "POST /api/v1/sources/NAME/forget",
+  PING_PATH,
 ];
 
 /** Creates the Hono app without binding a port. No route reads a body, so none has a size limit. */
@@ -116,6 +118,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   });
   addRolloutRoutes(app, sources.rollout);
   addFleetRoutes(app, sources);
+  if (sources.ping) addPingRoute(app, sources.ping);
   app.get("/api/v1/sources", (context) => context.json({ sources: sources.status().sources }));
   app.post(
     "/api/v1/sources/:name/forget",

@@ -5,6 +5,7 @@ import type { EndpointHealth } from "./checks_schema.ts";
 import type { Consumer } from "./consumer.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
 import type { Health } from "./health.ts";
+import type { PingRequest } from "./ping_route.ts";
 import type { ListingRequest } from "./resource_listing.ts";
 import type { RolloutControl } from "./rollout_routes.ts";
 import type { Status } from "./status.ts";
@@ -44,6 +45,8 @@ export interface AdminSources {
   readonly blocked?: () => readonly BlockedAt[];
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;
+  /** Dials a service's endpoints, and returns the report of `pinnace ping`. */
+  readonly ping?: (request: PingRequest) => Promise<object>;
   /** Removes a disconnected source. */
   readonly forget: (name: string) => Promise<Outcome>;
   readonly confirm: (

@@ -10,6 +10,7 @@ import { addExplainCommand } from "./explain/flags.ts";
 import { addHealthcheckCommand } from "./healthcheck/flags.ts";
 import { addHelpCommand } from "./help/flags.ts";
 import { addInitCommands } from "./init/flags.ts";
+import { addPingCommand } from "./ping/flags.ts";
 import { addProbeCommand } from "./probe/command.ts";
 import { addRenderCommand } from "./render/flags.ts";
 import { addRulesCommand } from "./rules/flags.ts";
@@ -48,6 +49,7 @@ export const COMMANDS: Readonly<Record<string, readonly AddCommand[]>> = {
   "Manage a running instance:": [
     addStatusCommand,
     addFleetCommand,
+    addPingCommand,
     addSnapshotCommands,
     addSourceCommands,
     addHealthcheckCommand,

@@ -147,6 +147,8 @@ export class AdminService implements AsyncDisposable {
           status: () => withSites(this.#status(), this.#sources.fleet?.(), this.#isReplica),
           sync: async () =>
             (await import("./sync_report.ts")).reportSync(this.#sources, this.commands),
+          ping: async (request) =>
+            (await import("./ping/action.ts")).ping(request, this.#sources, this.commands),
           checks: (service) => this.#sources.checks()?.endpoints(service) ?? [],
           served: this.#sources.served,
           events: (query) => this.#sources.events().list(query),

@@ -16,6 +16,7 @@ import type { SnapshotStore } from "../store/store.ts";
 import type { AdminListenerOptions } from "./admin_listener.ts";
 import type { DiskState } from "./config/config_follower.ts";
 import type { ReloadState } from "./config/reloader.ts";
+import type { ReceiverTunnels } from "./receiver_tunnels.ts";
 import type { Alert } from "../model/alerts.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { Publisher } from "../publish/publisher.ts";
@@ -64,6 +65,8 @@ export interface AdminServiceSources {
   readonly sources: () => readonly StatusSource[];
   /** The tunnels that this receiver holds or has held, by source. */
   readonly tunnels?: () => ReadonlyMap<string, TunnelStatus>;
+  /** Undefined while this receiver accepts no tunnels. */
+  readonly entrance?: () => ReceiverTunnels["entrance"];
   readonly fleet?: AdminSources["fleet"];
   readonly forget: AdminSources["forget"];
   readonly events: () => EventLog;

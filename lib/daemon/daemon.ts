@@ -441,6 +441,7 @@ export class Daemon implements AsyncDisposable {
       sources: () => this.#sources.statuses(this.#holds.list()),
       fleet: () => this.#settings?.receive && this.#sources.fleet(this.#settings.receive),
       tunnels: () => this.#sources.tunnels(),
+      entrance: () => this.#sources.tunnelling?.entrance,
       forget: (name) => this.#sources.sources.forget(name),
       events: () => this.#shared.telemetry.events,
       findings: () => [

@@ -133,7 +133,7 @@ function checkObstacle({ service, address, port, failures, lastError }: Endpoint
   return { kind: "check", subject: service, message };
 }
 
-function* waveObstacles(
+export function* waveObstacles(
   newest: Snapshot,
   rollout: Rollout,
   members: readonly Member[],

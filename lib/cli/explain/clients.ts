@@ -9,7 +9,7 @@ import type { Catalogue } from "../../view/served_service.ts";
 import { type SharedResource, shareOf } from "../../view/share.ts";
 import { isHidden } from "../../view/shared/served_parts.ts";
 import type { ConfigObject } from "../config_objects.ts";
-import type { KnownService } from "./find.ts";
+import type { KnownService } from "../../daemon/find_service.ts";
 import type { ClientExplanation, Explanation } from "./schema.ts";
 import { summarise } from "../probe/summary.ts";
 import { ruleLink } from "../validate/rule_docs.ts";

@@ -6,7 +6,7 @@ import { AdminError, type AdminOptions } from "../admin/client.ts";
 import { snapshotOf } from "../config_snapshot.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
-import { findService, knownServices } from "./find.ts";
+import { findService, knownServices } from "../../daemon/find_service.ts";
 import { explainWithHealth } from "./health.ts";
 import { type RunningState, withRunning } from "./running.ts";
 import type { Explanation } from "./schema.ts";

@@ -7,7 +7,7 @@ import { entriesOf } from "../../rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { makeSnapshot } from "../../snapshot/snapshot.ts";
 import { type AdminOptions, requestOptional } from "../admin/client.ts";
-import type { KnownService } from "./find.ts";
+import type { KnownService } from "../../daemon/find_service.ts";
 import type { Explanation } from "./schema.ts";
 import { explainService, type ExplainSources } from "./service.ts";
 import { fetchBlocked } from "../status/blocked.ts";

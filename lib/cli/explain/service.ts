@@ -14,7 +14,7 @@ import { type ConfigObject, objectsOf, ownerOf } from "../config_objects.ts";
 import { forRevision } from "../config_snapshot.ts";
 import { audiencesOf } from "./audiences.ts";
 import { clientsOf } from "./clients.ts";
-import type { KnownService } from "./find.ts";
+import type { KnownService } from "../../daemon/find_service.ts";
 import type { Explanation } from "./schema.ts";
 import { findingJson } from "../validate/findings_report.ts";
 import { type ReadConfig, shortPath, withShortPath } from "../read_config.ts";

@@ -22,7 +22,7 @@ import { safeJson, type Screens } from "../output/terminal.ts";
 import { grantWarnings } from "./grant_warnings.ts";
 import { checkGrantable, describeGrants, type GrantFlags, grantsOf } from "./grants.ts";
 import { adviseOnMeshes, describeAdvice } from "./mesh_advice.ts";
-import { type Receiver, type ReceiverFlags, withReceiver } from "./receiver.ts";
+import { type Receiver, receiverArguments, type ReceiverFlags, withReceiver } from "./receiver.ts";
 import { readDialledPort } from "./service_port.ts";
 import { recordWithdrawals } from "./withdrawal.ts";
 import { parseCertificate } from "../../net/tls/x509/certificate.ts";
@@ -92,6 +92,9 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
         "",
         "On the edge, run:",
         `  ${command}`,
+        "",
+        "Once the edge runs with its services, test one of them from here:",
+        `  ${plainCommand("ping", "SERVICE", ...receiverArguments(flags))}`,
       ]),
     );
   });

@@ -20,6 +20,7 @@ import {
   targetOf,
   withCluster,
 } from "../cluster/connection.ts";
+import { optionName } from "../flags.ts";
 import { folderOf } from "../init/plan.ts";
 import type { Screens } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
@@ -82,6 +83,12 @@ async function warnOfMissingCopy(store: SiteStore, { err }: Screens): Promise<vo
   await err.write(
     linesToText([`warning: the change is stored, but its copy is left to the replicas: ${reason}`]),
   );
+}
+
+/** Returns the arguments with which another command finds the same receiver. */
+export function receiverArguments(flags: ReceiverFlags): string[] {
+  const names = ["config", "store", "kubeconfig", "context", "receiverNamespace"] as const;
+  return names.flatMap((name) => flags[name] ? [`--${optionName(name)}`, flags[name]] : []);
 }
 
 /** Returns the source name for a site's name or SPIFFE ID. */

@@ -14,6 +14,7 @@ import {
   codeOf,
   connectFailure,
   failed,
+  NO_SUCH_NAME,
   PASSED,
   type Probe,
   type ProbeResult,
@@ -75,7 +76,7 @@ export function networkProbe(
       return blocked(`the DNS resolver does not work (${cause})`);
     }
     const first = Math.max(0, addresses.indexOf(preferred.get(target) ?? ""));
-    let worst = failed(`${CANNOT_CONNECT}the name does not exist`);
+    let worst = failed(CANNOT_CONNECT + NO_SUCH_NAME);
     for (let tried = 0; tried < addresses.length && !attempt.signal.aborted; tried++) {
       const address = addresses[(first + tried) % addresses.length]!;
       const result = await checkAddress(address, target, prepared, attempt);

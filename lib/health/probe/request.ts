@@ -64,6 +64,11 @@ export function resultOfStatus(
   return failed(`HTTP status ${code}${remedy}`);
 }
 
+/** Returns the status that {@link resultOfStatus} has named in an error, if it is such an error. */
+export function statusIn(error: string): number | undefined {
+  return Number(/^HTTP status (\d+)/.exec(error)?.[1]) || undefined;
+}
+
 /** Describes a connection that closed before the response. */
 export function closedEarly({ check }: CheckTarget): string {
   const remedy = check.tls === undefined ? "`tls`" : "a client certificate";

@@ -31,6 +31,9 @@ export function blocked(error: string): ProbeResult {
 /** Starts the error of a failure that every kind of check of that address would share. */
 export const CANNOT_CONNECT = "cannot connect: ";
 
+export const REFUSED = "connection refused";
+export const NO_SUCH_NAME = "the name does not exist";
+
 const OUT_OF_FILES = "out of file descriptors; raise the open file limit";
 const OUT_OF_PORTS = "no local address or port is available";
 const DENIED = "this machine does not permit the connection";
@@ -48,7 +51,7 @@ const OUR_FAULTS: Readonly<Record<string, string>> = {
 };
 
 const ENDPOINT_FAULTS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: "connection refused",
+  ECONNREFUSED: REFUSED,
   ECONNRESET: "connection reset",
   EHOSTUNREACH: "host unreachable",
   EHOSTDOWN: "host down",

@@ -6,6 +6,7 @@
 import { print, runScript } from "../../../scripts/script.ts";
 import { FULL } from "../../scale.ts";
 import { SEED } from "../../seed.ts";
+import { checkPings } from "./pings.ts";
 import { fullPlan, namedPlan, nameOf, type Scenario, shortPlan } from "./plan.ts";
 import { now } from "./traffic.ts";
 import { Trial } from "./trial.ts";
@@ -14,16 +15,21 @@ import { startWorld } from "./world.ts";
 /** The most seconds for which the short form follows the aftermath of its last event. */
 const LAST_AFTERMATH = 10;
 
+/** `ping` stands for the checks of that command. Without a list, they run before the events. */
+const NAMES = Deno.env.get("EVENTS");
+
 function choosePlan(): Scenario[] {
-  const names = Deno.env.get("EVENTS");
-  if (names) return namedPlan(names);
+  if (NAMES === "ping") return [];
+  if (NAMES) return namedPlan(NAMES);
   return FULL ? fullPlan(SEED) : shortPlan();
 }
 
 async function main(): Promise<void> {
   const plan = choosePlan();
-  const trial = new Trial(await startWorld());
+  const world = await startWorld();
   print(`the cluster and the sites started in ${Math.round(now())} s`);
+  if (!NAMES || NAMES === "ping") await checkPings(world);
+  const trial = new Trial(world);
   const failed: string[] = [];
   for (const scenario of plan) {
     const maxAftermath = !FULL && scenario === plan.at(-1) ? LAST_AFTERMATH : Infinity;

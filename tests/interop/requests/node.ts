@@ -60,6 +60,8 @@ const API_FLAGS = {
   "client-ca-file": "pki/ca.crt",
   "tls-cert-file": "pki/apiserver.crt",
   "tls-private-key-file": "pki/apiserver.key",
+  "kubelet-client-certificate": "pki/apiserver-kubelet-client.crt",
+  "kubelet-client-key": "pki/apiserver-kubelet-client.key",
   "feature-gates": "SizeBasedListCostEstimate=false", // it needs a newer etcd
   "service-account-issuer": "https://kubernetes.default.svc",
   "service-account-key-file": "pki/sa.pub",
@@ -81,6 +83,9 @@ const KUBELET = {
   apiVersion: "kubelet.config.k8s.io/v1beta1",
   kind: "KubeletConfiguration",
   featureGates: { KubeletInUserNamespace: true },
+  // For `kubectl exec`. The API server has authorized the user.
+  authentication: { x509: { clientCAFile: `${HOME}/pki/ca.crt` } },
+  authorization: { mode: "AlwaysAllow" },
   clusterDNS: [PUBLIC],
   clusterDomain: "cluster.local",
   cgroupDriver: "cgroupfs",

@@ -1,0 +1,96 @@
+/** Implements `pinnace ping`: chooses whom to ask, and prints the report. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import type { PingRequest } from "../../admin/ping_route.ts";
+import {
+  readServiceRecord,
+  SERVICE_FOLDER,
+  SERVICE_STORE,
+} from "../../daemon/config/installed_service.ts";
+import { defaultStore, isFolder } from "../../daemon/config/store_path.ts";
+import { replicaSink } from "../../model/kubernetes_sinks.ts";
+import type { PingReport } from "../../daemon/ping/report.ts";
+import { fallbackAddress } from "../admin/address.ts";
+import type { AdminOptions } from "../admin/locate.ts";
+import { ArgumentError, linesToText, reportErrors } from "../certs/setup_error.ts";
+import { describeEntry } from "../check/text.ts";
+import { defaultKubeconfig } from "../cluster/default_kubeconfig.ts";
+import { EXIT } from "../exit.ts";
+import { safeJson } from "../output/terminal.ts";
+import { readConfig } from "../read_config.ts";
+import type { ReceiverFlags } from "../sites/receiver.ts";
+import { pingCluster } from "./cluster.ts";
+import { pingInstance } from "./instance.ts";
+
+export interface PingFlags extends AdminOptions, ReceiverFlags {
+  readonly path?: string;
+  /** In milliseconds. */
+  readonly timeout?: number;
+  readonly format?: "text" | "json";
+}
+
+/** The part of `--timeout` for the steps. The rest is for starting and printing. */
+const TIME_SHARE = 0.9;
+
+/** Where the image and the chart have the configuration. */
+const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;
+
+export function ping(request: PingRequest, flags: PingFlags): Promise<number> {
+  return reportErrors(async ({ out }) => {
+    const report = await follow({ ...request, timeout: TIME_SHARE * request.timeout }, flags);
+    const isJson = flags.format === "json";
+    await out.write(isJson ? `${safeJson(report, 2)}\n` : describe(report, out.colours));
+    return report.ok ? EXIT.ok : EXIT.failure;
+  });
+}
+
+async function follow(request: PingRequest, flags: PingFlags): Promise<PingReport> {
+  const { admin, config, store, tokenFile, kubeconfig, context, receiverNamespace } = flags;
+  if ((kubeconfig ?? context ?? receiverNamespace) !== undefined) {
+    const replica = replicaConfig(config);
+    if (admin === undefined && (config === undefined || replica !== undefined)) {
+      return await pingCluster(request, flags, replica);
+    }
+    const hint = "omit --kubeconfig, --context and --receiver-namespace, which select replicas";
+    throw new ArgumentError(`${admin ?? config} is asked through its admin listener`, hint);
+  }
+  const namesInstance = (admin ?? config ?? store ?? tokenFile) !== undefined ||
+    fallbackAddress().origin === "PINNACE_ADMIN";
+  if (!namesInstance) {
+    return defaultKubeconfig() === undefined
+      ? await pingInstance(request, { ...flags, ...localInstance() })
+      : await pingCluster(request, flags);
+  }
+  // As for `grant`, the configuration of a replica that runs elsewhere stands for its cluster.
+  const isElsewhere = admin === undefined && store === undefined && tokenFile === undefined &&
+    config !== undefined && !isFolder(defaultStore(resolve(config)));
+  const replica = isElsewhere && !isInPod() ? replicaConfig(config) : undefined;
+  return await (replica ? pingCluster(request, flags, replica) : pingInstance(request, flags));
+}
+
+function replicaConfig(path: string | undefined): Parameters<typeof pingCluster>[2] {
+  if (path === undefined) return undefined;
+  const { result: { settings }, folder } = readConfig(path);
+  return settings && replicaSink(settings) && { settings, folder };
+}
+
+function isInPod(): boolean {
+  return Deno.env.has("KUBERNETES_SERVICE_HOST");
+}
+
+/** Returns the flags of the installed service, or of the container in which the command runs. */
+function localInstance(): AdminOptions {
+  const record = readServiceRecord();
+  if (record.kind === "installed") {
+    const { config, admin } = record.service;
+    // The configuration may need variables that only the service has.
+    return { ...(admin === undefined ? { config } : { admin }), store: SERVICE_STORE };
+  }
+  return isInPod() && existsSync(POD_CONFIG) ? { config: POD_CONFIG, store: SERVICE_STORE } : {};
+}
+
+function describe(report: PingReport, colours: boolean): string {
+  const { service: name, hosts: [kind = name], result, steps, untested } = report;
+  return describeEntry({ role: "service", name, kind, result, steps }, colours) +
+    linesToText(untested.map((part) => `Not tested: ${part}.`));
+}

@@ -1,0 +1,80 @@
+/** `pinnace ping` from a workstation. The interop test `requests` runs it with real pods. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { delimiter } from "node:path";
+import { pingReport } from "../../../lib/daemon/ping/report.ts";
+import { StubCluster } from "../cluster/stub_cluster.ts";
+import { processLaunch } from "../../program.ts";
+import { fullTest } from "../../scale.ts";
+import { failureOf, PATIENT, ping } from "./rig.ts";
+
+function addService(cluster: StubCluster, name: string, owner: string, address: string): void {
+  cluster.addEntry(`shop/${name}`, owner, {}, {
+    hosts: [`${name}.shop.svc.cluster.local`],
+    ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
+    resolution: "STATIC",
+    endpoints: [{ address }],
+  });
+}
+
+async function startCluster(): Promise<StubCluster> {
+  const cluster = await StubCluster.start();
+  cluster.addLease("fra", 1);
+  cluster.addLease("ams", 600);
+  addService(cluster, "web", "fra", "192.0.2.10");
+  addService(cluster, "local", "fra", "127.0.0.1");
+  addService(cluster, "away", "ams", "192.0.2.11");
+  addService(cluster, "direct", "box", "192.0.2.12");
+  return cluster;
+}
+
+Deno.test("ping: finds in the cluster what needs no pod", async () => {
+  await using cluster = await startCluster();
+  const failure = async (name: string) => failureOf(await ping(name, ...cluster.flags));
+  assertMatch(await failure("local"), /^endpoint: fra, 127.0.0.1:8080.* call itself.* the tunnel/);
+  assertMatch(await failure("away"), /^site: ams declares it, but is disconnected/);
+
+  const missing = await ping("other", ...cluster.flags);
+  assertMatch(failureOf(missing), /^site: the cluster has no service other/);
+  assertMatch(missing.steps[1]!.detail, /possible cause: .*disconnected: ams$/);
+
+  const direct = await ping("direct", ...cluster.flags);
+  assertEquals(direct.result, "unchecked");
+  assertMatch(direct.endpoints[0]!.detail, /no pod to dial from/);
+
+  cluster.intercept = ({ plural, namespace }) =>
+    plural === "serviceentries" && namespace === undefined ? 403 : undefined;
+  assertMatch(await failure("away"), /^site: ams /);
+  cluster.intercept = () => 403;
+  assertMatch(await failure("away"), /^receiver: .*must allow listing/);
+});
+
+fullTest("ping: takes a pod's verdict, or prints the command that it could not run", async () => {
+  await using cluster = await startCluster();
+  const endpoint = { site: "fra", servicePort: 80, address: "192.0.2.10", port: 8080 };
+  const endpoints = [{ ...endpoint, status: "ok", detail: "accepted" } as const];
+  const answer = JSON.stringify(pingReport({ service: "shop/web", steps: [], endpoints }));
+  await Deno.writeTextFile(cluster.at("answer"), answer);
+  const withKubectl = async (script: string): Promise<string> => {
+    await Deno.writeTextFile(cluster.at("kubectl"), `#!/bin/sh\n${script}`, { mode: 0o755 });
+    const { command, args, cwd } = processLaunch();
+    const { code, stdout } = await new Deno.Command(command, {
+      args: [...args, "ping", "web", ...cluster.flags, ...PATIENT],
+      cwd,
+      env: { PATH: cluster.at("") + delimiter + Deno.env.get("PATH") },
+    }).output();
+    return `${code} ${new TextDecoder().decode(stdout)}`;
+  };
+
+  const passed = await withKubectl(
+    `test "$KUBECONFIG" = ${cluster.at("kubeconfig")} && cat ${cluster.at("answer")}`,
+  );
+  assertMatch(passed, /^0 .*: passed\n.*ok +endpoint +fra, 192.0.2.10:8080/s);
+  const forbidden = await withKubectl("echo 'cannot create resource pods/exec' >&2; exit 1");
+  assertMatch(forbidden, /^1 .*: not checked\n.*ok +delivery.*not tested: .*pods\/exec/s);
+  assertMatch(
+    forbidden,
+    /run: kubectl .* --namespace hub exec hub-0 .* -- pinnace ping shop\/web /,
+  );
+  const old = await withKubectl(`echo "error: unknown option '--timeout'" >&2; exit 2`);
+  assertMatch(old, /^1 .*the pod hub-0 runs a release without ping/s);
+});
