@@ -5,10 +5,11 @@ import { addConnectionOptions } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { emptyFlagError, formatOption } from "../flags.ts";
+import type { CommandContext } from "../run/flags.ts";
 import { timeoutOf } from "../status/flags.ts";
 import type { PingFlags } from "./ping.ts";
 
-export function addPingCommand(program: Command, exit: Exit): void {
+export function addPingCommand(program: Command, exit: Exit, context: CommandContext): void {
   const command: Command = program.command("ping")
     .description("Follow a request to a service, and name the step that fails")
     .argument("<service>", "Name, namespace/name or host, optionally with :PORT")
@@ -34,6 +35,9 @@ export function addPingCommand(program: Command, exit: Exit): void {
     const request = { service, port: given ?? suffix, path, timeout };
     const error = emptyFlagError(flags) ?? pingRequestError(request);
     if (error !== undefined) command.error(`error: ${error}`);
-    exit(await (await import("./ping.ts")).ping(request, flags));
+    const { ping } = await import("./ping.ts");
+    // The start of the process counts too, but on a slow machine it must not take all the time.
+    const spent = context.ownsProcess ? Math.min(performance.now(), timeout / 2) : 0;
+    exit(await ping({ ...request, timeout: timeout - spent }, flags));
   });
 }

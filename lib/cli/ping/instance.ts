@@ -60,6 +60,9 @@ function explain({ status, message }: AdminError): Step {
       "instance's --config and --store, or pass --token-file";
     return unverified("receiver", `nothing was tested: ${message}`, remedy);
   }
+  if (status === undefined) {
+    return failed("receiver", message.replaceAll("\n", " "), "correct that, and run ping again");
+  }
   const remedy = "check that it runs; name a single receiver or an edge with --config, and " +
     "replicas with --context or --kubeconfig";
   return failed("receiver", message, remedy);

@@ -29,8 +29,8 @@ export interface PingFlags extends AdminOptions, ReceiverFlags {
   readonly format?: "text" | "json";
 }
 
-/** The part of `--timeout` for the steps. The rest is for starting and printing. */
-const TIME_SHARE = 0.9;
+/** The part of `--timeout` for the steps. The rest is for printing. */
+const TIME_SHARE = 0.95;
 
 /** Where the image and the chart have the configuration. */
 const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;

@@ -192,7 +192,8 @@ export function withOwnProblems(
     kind: "alert",
     severity: "error",
     site: nameOf(part),
-    message: "a change is held",
+    subject: "held",
+    message: "a removal waits for confirmation",
     remedy: message,
   }));
   const errors = (reload()?.findings ?? []).filter(({ severity }) => severity === "error")

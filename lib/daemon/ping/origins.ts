@@ -1,6 +1,7 @@
 /** The first step of `ping`: who declares a service, or why nobody seems to. Does no I/O. */
 import { listFirst, plural } from "../../base/text.ts";
 import { problemText } from "../../fleet/query.ts";
+import type { AlertKind } from "../../model/alerts.ts";
 import { type FleetSite, SITE_SCHEME } from "../../model/fleet.ts";
 import { failed, ok, type Step, unverified, warning } from "../../plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
@@ -9,6 +10,9 @@ import type { Destination, Origin, Problem } from "./destination.ts";
 
 /** The most sites or problems that get a step of their own. */
 const MAX_LISTED = 5;
+
+/** The alerts of a site whose newest files are not what it sends. */
+const DELAYS: readonly string[] = ["held", "pinned"] satisfies AlertKind[];
 
 const RECONNECT = "start its edge, or run `pinnace check` there to see why it cannot connect";
 
@@ -67,7 +71,8 @@ export function relatedProblems(
 ): Step[] {
   const names = new Set(origins.flatMap((one) => [one, ...one.members]).map(({ name }) => name));
   const isSiteWide = ({ kind, subject, site }: Problem): boolean =>
-    names.has(site) && (kind === "config" || (kind === "tunnel" && subject === undefined));
+    names.has(site) &&
+    (kind === "config" || (kind === "tunnel" && !subject) || DELAYS.includes(subject ?? ""));
   return problems.filter((one) => nameIn(one) === key || isSiteWide(one))
     .slice(0, MAX_LISTED).map((one) => problemStep("delivery", one));
 }
@@ -78,7 +83,11 @@ export function explainAbsence(query: string, destination: Destination): Step[] 
   const own = problems.filter((one) => concerns(one, query));
   const block = own.find(({ subject }) => subject?.startsWith(`${SERVICE_ENTRY} `));
   if (block !== undefined) {
-    const detail = `${name} lacks it: ${problemText(block)}`;
+    // A change that only depends on a blocked one does not repeat the cause.
+    const cause = problems.find(({ site, subject }) =>
+      site === block.site && block.message === `waits for ${subject}`
+    );
+    const detail = `${name} lacks it: ${problemText(block)}${cause ? `, ${cause.message}` : ""}`;
     return [
       ok("site", `${block.site} declares it`),
       failed("delivery", detail, remedyOf(block)),
@@ -89,24 +98,30 @@ export function explainAbsence(query: string, destination: Destination): Step[] 
   const detail = `${name} has no service ${query}, and knows of no site or file that declares it`;
   const remedy = `add it to \`services\` at its site, or correct the name: ` +
     suggestService(query, services);
-  return [failed("site", detail, remedy), ...possibleCauses(destination)];
+  return [failed("site", detail, remedy), ...possibleCauses(query, destination)];
 }
 
 /** A receiver cannot see the services that a site has not sent, so any of these may hide one. */
-function possibleCauses({ sites, problems }: Destination): Step[] {
+function possibleCauses(query: string, { sites, problems }: Destination): Step[] {
   const named = (state: FleetSite["state"]): string =>
     listFirst(sites.filter((site) => site.state === state).map(({ name }) => name), MAX_LISTED);
   const [away, invited] = [named("disconnected"), named("invited")];
   const join = "run the command that `pinnace invite` printed, and start the edge";
-  const delays = problems.filter(({ kind, severity }) =>
-    kind === "alert" || (severity === "error" && kind !== "health")
-  );
+  const delays = problems.filter((problem) => mayHide(problem, query));
   const steps = [
     ...away ? [warning("site", `these sites are disconnected: ${away}`, RECONNECT)] : [],
     ...invited ? [warning("site", `these sites have not joined: ${invited}`, join)] : [],
     ...delays.slice(0, MAX_LISTED).map((one) => problemStep("site", one)),
   ];
   return steps.map((step) => ({ ...step, detail: `a possible cause: ${step.detail}` }));
+}
+
+/** An error in one service stops its whole file, and a blocked entry may have any host. */
+function mayHide(problem: Problem, query: string): boolean {
+  const { kind, severity, subject } = problem;
+  if (nameIn(problem) === undefined) return kind === "alert" || severity === "error";
+  const isEntry = kind === "blocked" && subject!.startsWith(`${SERVICE_ENTRY} `);
+  return kind === "config" || (isEntry && query.includes("."));
 }
 
 /** A problem has the name of its object but not the hosts, unless its message quotes one. */

@@ -104,6 +104,21 @@ fullTest("ping: names the pin, the broken file and the sink that keep a service 
   await failsWith("web", /^delivery: the sink hq is not connected.*check --sink hq/);
 });
 
+fullTest("ping: names the wave that lacks a service, and the hold that keeps one", async () => {
+  await using web = new WebBackend();
+  const services = Array.from({ length: 20 }, (_, at) => service(`s${at}`, web.port));
+  const waves = "push: { waves: { advance: manual } }\npeers: [{ match: { id: late }, wave: 2 }]";
+  await using edge = await Running.start(quickLaunch(), config(services, waves));
+  await edge.write(config([service("new", web.port)], waves));
+  await eventually(async () => {
+    const failure = failureOf(await ping("new", ...flagsOf(edge)));
+    assertMatch(failure, /^delivery: .*wave 2 lacks .*snapshots promote --wave 1/);
+  });
+  const { result, steps } = await ping("s0", ...flagsOf(edge));
+  assertEquals(result, "passed");
+  assert(steps.some(({ remedy }) => remedy?.includes("snapshots confirm")));
+});
+
 fullTest("ping: a single receiver tells a dead backend from its open tunnel port", async () => {
   await using web = new WebBackend();
   await using mesh = new Mesh();

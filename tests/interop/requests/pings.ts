@@ -42,7 +42,7 @@ export async function checkPings({ fra }: World): Promise<void> {
   await Promise.all([
     expect("pinnace ping ordres", "failed at site", /did you mean orders\?/),
     expect(`pinnace ping ${hostOf("ungranted")}`, "failed at delivery", /blocked.*--host/s),
-    expect("pinnace ping loopback", "failed at (delivery|endpoint)", /loopback.*tunnel/is),
+    expect("pinnace ping loopback", "failed at delivery", /127\.0\.0\.1.*loopback/),
     expect("pinnace ping orders:81", "failed at delivery", /without the port 81/),
   ]);
   await expect("pinnace ping behind-nat", "failed at endpoint", /no route.*turn on the tunnel/s);
