@@ -1,7 +1,15 @@
 /** `pinnace ping` from a workstation. The interop test `requests` runs it with real pods. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { delimiter } from "node:path";
-import { pingReport } from "../../../lib/daemon/ping/report.ts";
+import { type PingReport, pingReport } from "../../../lib/daemon/ping/report.ts";
+import type { TunnelStatus } from "../../../lib/model/tunnel.ts";
+import {
+  type LeaseObject,
+  replicaLeaseName,
+  ROLE_KEY,
+} from "../../../lib/receiver/replica/lease_rules.ts";
+import { portLease, tunnelLease } from "../../../lib/receiver/replica/tunnel/records.ts";
+import { place, PLACEMENT_KEY, standInFor } from "../../../lib/sinks/kubernetes/placement.ts";
 import { StubCluster } from "../cluster/stub_cluster.ts";
 import { processLaunch } from "../../program.ts";
 import { fullTest } from "../../scale.ts";
@@ -46,6 +54,48 @@ Deno.test("ping: finds in the cluster what needs no pod", async () => {
   assertMatch(await failure("away"), /^site: ams /);
   cluster.intercept = () => 403;
   assertMatch(await failure("away"), /^receiver: .*must allow listing/);
+});
+
+Deno.test("ping: says why a replica has taken a tunnelled endpoint out of service", async () => {
+  await using cluster = await startCluster();
+  const addLease = ({ metadata, spec = {} }: LeaseObject): void => {
+    const stored = { ...metadata, namespace: "hub", uid: metadata.name, resourceVersion: "1" };
+    cluster.objects = cluster.objects.filter((one) => one.metadata.name !== metadata.name);
+    cluster.objects.push({ plural: "leases", metadata: stored, spec });
+  };
+  const target = "192.168.1.10:8080";
+  const holder = "hub-0/abc";
+  const renewed = cluster.objects[0]!.spec;
+  const metadata = { name: replicaLeaseName(holder), labels: { [ROLE_KEY]: "replica" } };
+  addLease({ metadata, spec: { ...renewed, holderIdentity: holder } });
+  addLease(portLease({ port: 21000, site: "fra", target }));
+  const planned = {
+    hosts: ["till.shop.svc.cluster.local"],
+    ports: [{ name: "http", number: 80, protocol: "HTTP" }],
+    resolution: "STATIC",
+    endpoints: [{ address: standInFor("hub", "fra"), ports: { http: 21000 } }],
+  };
+  const { spec, annotation } = place(
+    "ServiceEntry",
+    { spec: planned, labels: {} },
+    () => undefined,
+  );
+  cluster.addEntry("shop/till", "fra", { annotations: { [PLACEMENT_KEY]: annotation } }, spec);
+  const withTunnel = (status: Partial<TunnelStatus>): Promise<PingReport> => {
+    const entrance = {
+      address: "10.0.0.5",
+      identity: "spiffe://mesh/hub",
+      listening: [],
+      taken: [],
+    };
+    addLease(tunnelLease({ source: "fra", holder, ...entrance, status: status as TunnelStatus }));
+    return ping("till", ...cluster.flags);
+  };
+
+  const dead = await withTunnel({ state: "up", deadBackends: [{ target, reason: "refused" }] });
+  assertMatch(failureOf(dead), /fra, 192.168.1.10:8080 by tunnel.*backend is dead: refused/);
+  assertMatch(dead.untested.at(-1)!, /whether the mesh admits the caller/);
+  assertEquals((await withTunnel({ state: "down" })).endpoints[0]!.cause, "tunnelDown");
 });
 
 fullTest("ping: takes a pod's verdict, or prints the command that it could not run", async () => {

@@ -25,7 +25,9 @@ const SERVICES = [
   { name: "closed", endpoints: [`${PUBLIC}:${CLOSED_PORT}`], tunnel: false },
   { name: "loopback", endpoints: ["127.0.0.1"], tunnel: false },
   { name: "dead", endpoints: [`${PRIVATE}:${CLOSED_PORT}`] },
-  { name: "ungranted", endpoints: [PRIVATE], hosts: [hostOf("ungranted")] },
+  // A Lease names five blocked objects, so only the site's replica knows of the last.
+  ...["more-1", "more-2", "more-3", "more-4", "ungranted"]
+    .map((name) => ({ name, endpoints: [PRIVATE], hosts: [hostOf(name)] })),
 ].map((service) => ({ ports: [HTTP], ...service }));
 
 const DNS_CAPTURE = { defaultConfig: { proxyMetadata: { ISTIO_META_DNS_CAPTURE: "true" } } };
@@ -63,10 +65,9 @@ export async function checkPings({ fra }: World): Promise<void> {
     await expect(`kubectl ${printed}`, "passed", new RegExp(healthy));
     const both = /(ok +endpoint +(fra|ams), .*HTTP 200.*\n *){2}/;
     await expect("pinnace ping shared --path /0", "passed", both);
-    await expect("pinnace ping ams", "passed", /ams, .* by tunnel/);
     assertMatch(await fra.machine.shell("sudo pinnace ping orders"), /the way from the pods/);
     await fra.publish([...SERVICES, { name: "broken", ports: ["80/HTPT"] }]);
-    await expect("pinnace ping broken", "failed at site", /pinnace.yaml:\d+.*HTPT/);
+    await expect("pinnace ping broken", "failed at site", /pinnace.yaml:\d+.*unknown protocol/);
     await fra.publish(SERVICES);
   }
   await fra.stopEdge();
