@@ -1,12 +1,12 @@
 /** Asks a running receiver or edge to follow the request. */
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { shellWord } from "../../base/shell.ts";
+import { untilAborted } from "../../base/until_aborted.ts";
 import { type PingReport, pingReport, pingSchema } from "../../daemon/ping/report.ts";
 import { failed, type Step, unverified } from "../../plugin/diagnosis/step.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { findMismatch } from "../admin/identity.ts";
 import { locate } from "../admin/locate.ts";
-import { untilAborted } from "../../base/until_aborted.ts";
 
 /** The part of the time that the instance gets. The rest is for its response. */
 const TIME_SHARE = 0.9;

@@ -36,8 +36,8 @@ export async function followRequest(
 
   const declared = originSteps(origins);
   if (hasFailure(declared)) return stop(declared);
+  if (hasFailure(delivered.steps)) return stop([...declared, ...delivered.steps]);
   const steps = [...declared, ...delivered.steps, ...relatedProblems(key, origins, destination)];
-  if (hasFailure(steps)) return stop(steps);
   const ports = service.ports.filter((port) => isWanted(port, request));
   const unusable = portFailure(request, service, ports);
   if (unusable !== undefined) return stop([...steps, unusable]);

@@ -1,6 +1,9 @@
 /** Reads for `ping` what an edge or a single receiver serves. */
+import { describeHealth } from "../../admin/checks.ts";
+import { formatHostPort } from "../../base/host_port.ts";
 import { isLoopback } from "../../base/loopback.ts";
 import { systemSlices } from "../../base/slices.ts";
+import { parseHostPort } from "../../config/settings/address.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../convert/source_label.ts";
 import { blockProblem } from "../../fleet/blocked.ts";
 import { type FleetSite, SITE_SCHEME } from "../../model/fleet.ts";
@@ -16,8 +19,6 @@ import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import { serviceOfEntry, toEndpoint } from "../../view/service_of_entry.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
-import { describeHealth } from "../../admin/checks.ts";
-import { formatHostPort } from "../../base/host_port.ts";
 import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { type KnownService, knownService } from "../find_service.ts";
@@ -154,15 +155,14 @@ export class InstanceDestination implements Destination {
 
   /** Whether a cluster or another machine gets the service's own addresses. */
   #hasRemoteClients(key: string, { annotations }: Service): boolean {
-    const isRemote = (address: string): boolean =>
-      !isLoopback(address.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1"));
     const given = this.#sources.consumers().filter((one) => isGiven(one, key));
     const sessions = new Map(this.#sources.sessions().map((one) => [one.key, one]));
     return given.some(({ key: stream, sink }) => {
       const config = this.#newest.settings.sinks.find(({ name }) => name === sink);
       if (config?.tunnel && annotations[TUNNEL_ANNOTATION] !== "false") return false;
       if (stream === undefined) return config?.kind === "kubernetes";
-      return isRemote(sessions.get(stream)?.address ?? "localhost");
+      const { address = "localhost" } = sessions.get(stream) ?? {};
+      return !isLoopback(parseHostPort(address)?.host ?? address);
     });
   }
 

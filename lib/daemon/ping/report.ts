@@ -91,7 +91,7 @@ function endpointSteps(endpoints: readonly EndpointReport[]): Step[] {
     };
   });
   for (const [status, { length }] of Map.groupBy(sorted.slice(MAX_STEPS), (one) => one.status)) {
-    steps.push({ step: "endpoint", status, detail: `${plural(length, "more endpoint")}` });
+    steps.push({ step: "endpoint", status, detail: plural(length, "more endpoint") });
   }
   return steps;
 }
