@@ -12,8 +12,12 @@ const MARKER = "lib/health/check_marker.ts";
 /** Commands other than `run` are themselves imported on use. */
 const COMMANDS = /^lib\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
 
+/** The admin action of `ping`, and the search for a service that it shares with `explain`. */
+const PING = /^lib\/daemon\/(ping\/|find_service\.ts)/;
+
 function isOptional(path: string): boolean {
-  return /^lib\/(health|daemon\/ping|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
+  if (PING.test(path)) return true;
+  return /^lib\/(health|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
     !KEYS.test(path) && path !== MARKER;
 }
 

@@ -76,7 +76,14 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
       const flags = ["--namespace", "shop", ...config];
       const [, own] = /^instance: "?([\w.-]+)/m.exec(await bench.read("receiver/pinnace.yaml"))!;
       await fails(/the receiver's own name/, "invite", own!, ...flags);
-      const { stderr } = await pinnace("invite", "oslo", "--kind", "ServiceEntry", ...flags);
+      const { stdout, stderr } = await pinnace(
+        "invite",
+        "oslo",
+        "--kind",
+        "ServiceEntry",
+        ...flags,
+      );
+      assertMatch(stdout, /\n {2}pinnace ping SERVICE --config \S+.*\n$/);
       assertMatch(
         stderr,
         /replaces the default kinds.*--kind VirtualService --kind DestinationRule/,

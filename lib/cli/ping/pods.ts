@@ -53,7 +53,7 @@ export class Pods {
     const key = `${service.namespace}/${service.name}`;
     const name = endpoints.values().flatMap(({ origin }) => origin.members)
       .find(({ replica }) => replica !== undefined)?.replica;
-    const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel!.replica ??
+    const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel?.replica ??
       (name === undefined ? undefined : { name, namespace });
     const asked = new Map<string, Promise<(endpoint: ServedEndpoint) => Verdict>>();
     return await Promise.all(endpoints.map(async (endpoint) => {

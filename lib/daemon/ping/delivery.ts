@@ -41,7 +41,7 @@ function waveSteps(key: string, sources: AdminServiceSources, { admin }: Command
   const rollout = sources.rollout();
   const newest = sources.cache.current!.snapshot;
   const versionIn = (snapshot: Snapshot | undefined): string | undefined =>
-    snapshot?.collections.get(SERVICE_ENTRY)!.get(key)?.version;
+    snapshot?.collections.get(SERVICE_ENTRY)?.get(key)?.version;
   const versions = rollout.waves.map((wave) => versionIn(rollout.of(wave)?.snapshot));
   if (versions.every((version) => version === versionIn(newest))) return [];
   const isMissing = versions.includes(undefined);

@@ -67,7 +67,7 @@ export class RoutePorts implements AsyncDisposable {
 
   /** Returns the route of a port, whether or not that is listening. */
   routeAt(number: number): TunnelRoute | undefined {
-    return this.#bySite.values().find((ports) => ports.has(number))?.get(number)!.route;
+    return this.#bySite.values().find((ports) => ports.has(number))?.get(number)?.route;
   }
 
   /** Returns the sites with a port that another program has taken. {@link set} then reports it. */
