@@ -161,11 +161,12 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   refused(client: RefusedClient): void {
     const claimed = nameInCertificate(claimedNames(client));
     if (claimed === undefined || !("name" in claimed)) return;
-    if (!isGenuine(client, this.#roster.find(claimed.name), Date.now())) return;
+    const isVerified = isGenuine(client, this.#roster.find(claimed.name), Date.now());
+    if (!isVerified && !this.#mayBeLostSite(client, claimed.name)) return;
     this.#options.onRefused({
       source: claimed.name,
       cause: "certificate",
-      reason: `its certificate ${client.fault}`,
+      reason: `its ${isVerified ? "" : "unverified "}certificate ${client.fault}`,
       address: unmapAddress(client.address),
     });
   }
@@ -184,6 +185,19 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     await Promise.all(this.#tasks);
     for (const raw of this.#connections.keys()) raw.destroy();
     await this.#replica?.leave();
+  }
+
+  /**
+   * Whether a refused client may be a site whose record was lost, together with the CA that could
+   * prove it. Anyone can claim that, so it counts only while no site has joined, and never against
+   * a source that is connected.
+   */
+  #mayBeLostSite({ chain }: RefusedClient, name: string): boolean {
+    const hasJoinedSites = this.records.some(({ credential }) => credential !== undefined);
+    if (hasJoinedSites || !this.#roster.isCurrent || this.#roster.find(name)) return false;
+    if (!presentedBy(chain[0]!, this.#enrol.trustDomain).isEnrolled) return false;
+    return !this.#options.contacts(this.#settings)
+      .some(({ source, isConnected }) => source === name && isConnected);
   }
 
   /** Runs a step until disposal, with an alert from a failure until it ends or calls `ok`. */

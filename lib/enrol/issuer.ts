@@ -9,6 +9,7 @@ import { createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sig
 import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
 import { confirm } from "./confirmed_cas.ts";
 import { EnrolError, RefusalError } from "./error.ts";
+import { RESTORE_OR_REJOIN } from "./roster.ts";
 import type { CertificateRequest } from "./messages.ts";
 import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
 import { BACKDATE } from "../model/certificate_expiry.ts";
@@ -106,7 +107,9 @@ function ownerOf(key: string, claimed: string | undefined, known: readonly SiteR
     .filter(({ credential, revoked }) => credential?.key === key || revoked?.keys.includes(key))
     .map(({ source }) => source);
   const owner = owners.find((source) => source === claimed) ?? owners[0] ?? claimed;
-  if (owner === undefined) throw new RefusalError("no site record names this key", INVITE_AGAIN);
+  if (owner === undefined) {
+    throw new RefusalError("no site record names this key", RESTORE_OR_REJOIN);
+  }
   return owner;
 }
 

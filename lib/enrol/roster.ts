@@ -36,6 +36,11 @@ interface Entry {
 
 const REJOIN = "get a new token with `pinnace invite`, and use it with `pinnace join --force`";
 
+/** A new invitation would work, but must be carried to every site, and its grants typed again. */
+export const RESTORE_OR_REJOIN: string =
+  "if the receiver lost its records, restore a backup (`sites/` in its store, or the replicas' " +
+  "ConfigMaps); get a new token with `pinnace invite` for `pinnace join --force` only if there is none";
+
 /** A DNS name counts as the short name of a site, so that it can be revoked too. */
 export function presentedBy(leaf: Uint8Array, trustDomain: string): Presented {
   const parsed = parseCertificate(leaf);
@@ -123,7 +128,10 @@ export class Roster {
     // With a second name, a certificate could pass by one record and be named by another.
     if (isEnrolled && ids.length === 1 && credential?.key === key) return { ca: credential.issuer };
     if (entries.some(({ record }) => record?.revoked)) return { refusal: `is revoked; ${REJOIN}` };
-    if (isEnrolled) return { refusal: `has a key that no site record names; ${REJOIN}` };
+    if (isEnrolled) {
+      const remedy = entries.length === 0 ? RESTORE_OR_REJOIN : REJOIN;
+      return { refusal: `has a key that no site record names; ${remedy}` };
+    }
     // Beside a URI, a DNS name does not name the source, and may match another site by chance.
     const own = uris.length > 0
       ? uris.map((uri) => this.find(uri))

@@ -23,6 +23,12 @@ const GOAWAY_CAUSES: readonly Cause[] = [
     "add a name of the client certificate to `allow` of the server's listener",
   ],
   [
+    /GOAWAY, code 12: (your certificate .*); if the receiver lost its records/s,
+    "tls",
+    "if the receiver has lost its site records, restore them there from a backup; without one, " +
+    "run `pinnace invite` at the receiver, then `pinnace join --force` with its token here",
+  ],
+  [
     /GOAWAY, code 12: (your certificate .*); get a new token/s,
     "tls",
     "run `pinnace invite` at the receiver, then `pinnace join --force` with its token here",
