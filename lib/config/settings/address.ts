@@ -23,7 +23,24 @@ export function parseWildcard(text: string): HostPort | undefined {
   return parsed && { host: "", port: parsed.port };
 }
 
-export const ADDRESS_HINT = "use host:port, such as 127.0.0.1:15010 or [::1]:15010";
+const XDS_PORT = 15010;
+
+const USUAL_PORTS: ReadonlyMap<unknown, number> = new Map([
+  ["sinks", 9901],
+  ["receive", 9901],
+  ["admin", 15014],
+]);
+
+/** Returns the port for examples of an address under a top-level key of the configuration. */
+export function usualPort(key?: unknown): number {
+  return USUAL_PORTS.get(key) ?? XDS_PORT;
+}
+
+export function addressHint(port: number): string {
+  return `use host:port, such as 127.0.0.1:${port} or [::1]:${port}`;
+}
+
+export const ADDRESS_HINT: string = addressHint(XDS_PORT);
 
 /** Returns the hint for a port without a host. */
 export function portAdvice(port: number | string): string {
@@ -31,14 +48,17 @@ export function portAdvice(port: number | string): string {
   return parseHostPort(address) === undefined ? ADDRESS_HINT : `add the host: write ${address}`;
 }
 
-/** Explains why `text` is not an address. Only the hint quotes parts of it. */
-export function explainAddress(text: string): { readonly cause?: string; readonly hint: string } {
+/** Explains why `text` is not an address. Only the hint quotes parts of it, or has `port`. */
+export function explainAddress(
+  text: string,
+  port: number = XDS_PORT,
+): { readonly cause?: string; readonly hint: string } {
   const [, scheme, rest = ""] = /^([a-z][a-z0-9+.-]*):\/\/\/?(.*?)\/?$/is.exec(text) ?? [];
   if (scheme?.toLowerCase() === "unix") {
-    return { cause: "Unix sockets are not supported", hint: ADDRESS_HINT };
+    return { cause: "Unix sockets are not supported", hint: addressHint(port) };
   }
   if (scheme !== undefined) {
-    const hint = parseHostPort(rest) ? `write ${quoted(rest)}` : ADDRESS_HINT;
+    const hint = parseHostPort(rest) ? `write ${quoted(rest)}` : addressHint(port);
     const tls = /^(?:https|grpcs|tls)$/i.test(scheme) ? ", and set `tls`" : "";
     return { cause: "it must not have a scheme", hint: hint + tls };
   }
@@ -46,18 +66,18 @@ export function explainAddress(text: string): { readonly cause?: string; readonl
     return { cause: "it has no host", hint: portAdvice(text.replace(":", "")) };
   }
   if (/^(?:[\w.-]+|\[[\da-f:.]+\]):?$/i.test(text)) {
-    const example = quoted(`${text.replace(/:$/, "")}:15010`);
+    const example = quoted(`${text.replace(/:$/, "")}:${port}`);
     return { cause: "it has no port", hint: `add the port, as in ${example}` };
   }
   if (/^[\da-f]*:[\da-f]*:[\da-f:.]*$/i.test(text) && /::|(?:.*:){7}/.test(text)) {
-    const hint = 'put the host in brackets and quote the address, as in "[::1]:15010"';
+    const hint = `put the host in brackets and quote the address, as in "[::1]:${port}"`;
     return { cause: "an IPv6 host needs brackets", hint };
   }
   if (Number(/:(\d+)$/.exec(text)?.[1]) > 65535) {
-    return { cause: "the port is above 65535", hint: ADDRESS_HINT };
+    return { cause: "the port is above 65535", hint: addressHint(port) };
   }
   const [, address = ""] = /^([^/]*)\//.exec(text) ?? [];
-  if (parseHostPort(address) === undefined) return { hint: ADDRESS_HINT };
+  if (parseHostPort(address) === undefined) return { hint: addressHint(port) };
   return { cause: "it must not have a path", hint: `write ${quoted(address)}` };
 }
 

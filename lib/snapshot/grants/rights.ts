@@ -1,6 +1,13 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
 import type { MeshNetwork } from "./mesh_network.ts";
 import { matchesAny } from "../../base/pattern.ts";
+import {
+  allowedAddresses,
+  allowedGateways,
+  allowedHosts,
+  allowedKinds,
+  allowedNamespaces,
+} from "./allowed.ts";
 import type { Claims } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
 import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
@@ -112,7 +119,11 @@ export class Rights {
     const { kind, namespace, exportTo, gateways } = claims;
     const { confined, metadata } = this.#grants;
     if (!this.#mayWrite(namespace)) {
-      yield { reason: `it is in the namespace ${namespace}`, grant: ["namespaces", namespace] };
+      const allowed = allowedNamespaces(this.#grants);
+      yield {
+        reason: `it is in the namespace ${namespace}, but ${allowed}`,
+        grant: ["namespaces", namespace],
+      };
     }
     // Ambient mode ignores the `exportTo` of an entry.
     const affectsOnlyOwnClients = !confined && kind !== SERVICE_ENTRY && gateways.length === 0 &&
@@ -122,7 +133,11 @@ export class Rights {
       for (const range of claims.addresses) yield* this.#checkRange(range, claims);
     }
     for (const gateway of gateways.filter((one) => !this.#mayAttachTo(one))) {
-      yield { reason: `it attaches to the Gateway ${gateway}`, grant: ["gateways", gateway] };
+      const allowed = allowedGateways(this.#grants);
+      yield {
+        reason: `it attaches to the Gateway ${gateway}, but ${allowed}`,
+        grant: ["gateways", gateway],
+      };
     }
     for (const key of confined || metadata ? claims.metadataKeys : []) {
       if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
@@ -161,7 +176,8 @@ export class Rights {
       (confined || hosts) && !isGranted &&
       !isDefaultHost(host, namespace ?? claims.namespace, domain)
     ) {
-      yield { reason: `its host ${host} is not a default host`, grant, isHostWithdrawn: true };
+      const allowed = allowedHosts(this.#grants, claims.namespace, domain);
+      yield { reason: `its host ${host} needs a grant: ${allowed}`, grant, isHostWithdrawn: true };
     } else if (confined && !isGranted && isDottedServiceHost(host)) {
       // 0.3.0 served such a host without a grant.
       const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
@@ -221,7 +237,8 @@ export class Rights {
       one.hosts.every((host) => hosts.includes(host) && this.#hosts.includes(host));
     const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
     if (!isGranted && (confined || addresses)) {
-      yield { reason: `it chooses the address ${text}`, grant };
+      const allowed = allowedAddresses(this.#grants);
+      yield { reason: `it chooses the address ${text}, but ${allowed}`, grant };
     } else if (!isGranted && isWide && isLimited(this.#grants)) {
       yield { reason: `its address ${text} can cover those of other services`, grant };
     } else if (
@@ -236,7 +253,10 @@ export class Rights {
   *#checkConfined(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
     const { kind, hosts, hasSelector, hasTcpRoutes, sharedListener } = claims;
     const kinds: readonly string[] = this.#grants.kinds ?? GENERATED_KINDS;
-    if (!kinds.includes(kind)) yield { reason: `its kind is ${kind}`, grant: ["kinds", kind] };
+    if (!kinds.includes(kind)) {
+      const allowed = allowedKinds(this.#grants);
+      yield { reason: `its kind is ${kind}, but ${allowed}`, grant: ["kinds", kind] };
+    }
     if (hasSelector && !kinds.includes("WorkloadEntry")) {
       yield { reason: "it has a workloadSelector", grant: ["kinds", "WorkloadEntry"] };
     }

@@ -61,7 +61,7 @@ export async function confinesEndpoints(s, sinks, merge) {
   await site.edit(pay([A, C]));
   await site.synced();
   await receiver.edit(confinedTo({}));
-  await alerts(/not a default host/);
+  await alerts(/may declare only/);
   await site.edit(pay([A, B]));
   await site.behind(/cannot change where/);
   await serves(A);
