@@ -245,7 +245,7 @@ function describeSink(
       {
         behind: {
           since: timestampOf(behind.since),
-          reason: behind.reason.slice(0, MAX_ERROR_LENGTH),
+          reason: truncateError(behind.reason),
         },
       }),
     links: links.map(({ address, state, attempts, lastError, standbyFor }) => ({

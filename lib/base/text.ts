@@ -17,9 +17,31 @@ export function listFirst(items: readonly string[], limit: number): string {
   return items.slice(0, limit).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** Cuts the text after `maxLength` UTF-16 code units, and marks the cut with `…`. */
+/** A suggested command: in backticks, or else up to the end of its clause. */
+const COMMAND =
+  /`(?:sudo )?(?:pinnace|kubectl|helm) [a-z-][^`]*`?|(?<=: |\brun )(?:sudo )?(?:pinnace|kubectl|helm) [a-z-](?:(?!; | \| ).)*/g;
+
+/** The characters after a cut that tell whether a command starts before it. */
+const COMMAND_LOOKAHEAD = 20;
+
+/** Whether a message suggests a command, and so must be shown whole. */
+export function hasCommand(text: string): boolean {
+  return text.search(COMMAND) >= 0;
+}
+
+/**
+ * Returns the first `length` UTF-16 code units of the text, without a command that they would cut.
+ * A part of a command may do something else when it is pasted.
+ */
+export function sliceOutsideCommand(text: string, length: number): string {
+  const cut = text.slice(0, length + COMMAND_LOOKAHEAD).matchAll(COMMAND)
+    .find(({ index, 0: command }) => index < length && length < index + command.length);
+  return text.slice(0, cut?.index ?? length);
+}
+
+/** Cuts the text after at most `maxLength` UTF-16 code units, and marks the cut with `…`. */
 export function truncate(text: string, maxLength: number): string {
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+  return text.length > maxLength ? `${sliceOutsideCommand(text, maxLength)}…` : text;
 }
 
 /** Whether two lists have the same strings in the same order. */

@@ -1,9 +1,9 @@
 /** The `--config` flag of the commands that take one configuration. */
 import type { EventEmitter } from "node:events";
 import type { Command } from "commander";
-import { plainCommand } from "../base/shell.ts";
 import { emptyFlagError } from "./flags.ts";
 import { CONFIG_FILE } from "./init/defaults.ts";
+import { missingConfigAdvice, retryWith, takeDefaultConfig } from "./input/default_config.ts";
 import { exists, isPipe, looksLikePath } from "./input/paths.ts";
 import { commandPath } from "./strict_command.ts";
 
@@ -20,8 +20,8 @@ export function withFilenameAlias(command: Command): Command {
 }
 
 /**
- * Returns the value of `--config`, or the command's positional `file`. Ends the command with a usage
- * error unless there is exactly one.
+ * Returns the value of `--config`, the command's positional `file`, or else the default. Ends the
+ * command with a usage error unless there is exactly one.
  */
 export function requiredConfig(command: Command, file?: string): string {
   if (file !== undefined) {
@@ -35,9 +35,9 @@ export function requiredConfig(command: Command, file?: string): string {
   const flags = command.opts<{ readonly config?: string }>();
   // Commander would report a missing required option instead of a misspelt one, so check here.
   if (flags.config === undefined) {
-    return command.error(
+    return takeDefaultConfig(command) ?? command.error(
       `error: --config is required, for example --config ${CONFIG_FILE}\n` +
-        missingConfigAdvice(command),
+        missingConfigAdvice(),
     );
   }
   const empty = emptyFlagError(flags);
@@ -54,13 +54,6 @@ export function refusePipedConfig(command: Command): void {
   );
 }
 
-/** Suggests the configuration in the working directory, or else how to create one. */
-export function missingConfigAdvice(command: Command): string {
-  return exists(CONFIG_FILE)
-    ? `To use the one in this directory, run: ${retryWith(command, CONFIG_FILE)}`
-    : `To create ${CONFIG_FILE}, run: pinnace init`;
-}
-
 /** Ends the command with a usage error for an argument, and suggests `--config` if it is a file. */
 export function refuseArgument(command: Command, stray: string): never {
   const isConfig = command.opts()["config"] === undefined && !isPipe(stray) &&
@@ -69,14 +62,4 @@ export function refuseArgument(command: Command, stray: string): never {
     ? `\nTo use it as the configuration, run: ${retryWith(command, stray, stray)}`
     : "";
   return command.error(`error: unexpected argument '${stray}'${advice}`);
-}
-
-/** Returns the command line as it was typed, with `--config` and without the argument `stray`. */
-function retryWith(command: Command, config: string, stray?: string): string {
-  if (command.parent) return retryWith(command.parent, config, stray);
-  const { rawArgs } = command as Command & { readonly rawArgs: readonly string[] };
-  const strayAt = rawArgs.findLastIndex((arg) => arg === stray);
-  const args = rawArgs.filter((_, at) => at !== strayAt);
-  const end = args.includes("--") ? args.indexOf("--") : args.length;
-  return plainCommand(...args.toSpliced(end, 0, "--config", config));
 }

@@ -14,13 +14,17 @@ class OutputOption extends Option {
   }
 }
 
-/** A command that never drops a value silently, and accepts `-o` wherever it has `--format`. */
+/** A command that never drops a value silently, with `-o` for `--format` and `-n` for `--namespace`. */
 export class StrictCommand extends Command {
   /** A warning for each flag whose earlier values were overridden. */
   readonly overridden: Map<Option, string> = new Map();
 
   override createCommand(name?: string): Command {
     return new StrictCommand(name);
+  }
+
+  override createOption(flags: string, description?: string): Option {
+    return new Option(flags.replace(/^--namespace /, "-n, $&"), description);
   }
 
   override addOption(option: Option): this {

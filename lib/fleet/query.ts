@@ -96,6 +96,22 @@ export function problemText({ file, line, column, subject, message }: SiteProble
   return [place, subject, message].filter(Boolean).join(": ");
 }
 
+/** Joins the problems that differ only in their subject, so that each cause is explained once. */
+export function mergeProblems(problems: readonly SiteProblem[]): SiteProblem[] {
+  const byCause = Map.groupBy(problems, ({ subject: _, ...cause }) => JSON.stringify(cause));
+  return Array.from(byCause.values(), (alike) => {
+    const subjects = new Set(alike.flatMap(({ subject }) => subject ?? []));
+    return { ...alike[0]!, subject: [...subjects].join(", ") || undefined };
+  });
+}
+
+/** Returns the last error of a site's tunnel, or a reference to the problem that quotes it. */
+export function lastTunnelError({ tunnel, problems }: FleetSite): string | undefined {
+  const error = tunnel?.lastError?.message;
+  const isQuoted = error && problems.some(({ message }) => message.includes(error));
+  return isQuoted ? "see the site's problems" : error;
+}
+
 /** Returns a site's first problem and the number of others, or an empty string. */
 export function summarizeProblems({ problems, report }: FleetSite): string {
   if (problems[0] === undefined) return "";

@@ -5,7 +5,7 @@
 import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { Collection } from "../../snapshot/collection.ts";
 import { type Labels, readWorkloadLabels } from "../../wire/entry_head.ts";
-import { type ServiceSpec, specOf } from "./service_summary.ts";
+import { type ServiceSpec, specOf } from "../service_spec.ts";
 
 export interface Service {
   readonly entry: Resource;

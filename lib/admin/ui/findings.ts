@@ -2,6 +2,7 @@
 import { dirname, sep } from "node:path";
 import { withoutPrefix } from "../../base/text.ts";
 import { FILE_MOUNT_RULE } from "../../config/files/file_mounts.ts";
+import { Mentions } from "../mentions.ts";
 import type { Status } from "../status.ts";
 import {
   type Action,
@@ -48,11 +49,19 @@ export function findingsPage({ status, query }: PageInput): Page {
   };
 }
 
-export function findingTable(findings: readonly Finding[], status: Status): Markup {
+export function findingTable(
+  findings: readonly Finding[],
+  status: Status,
+  mentions = new Mentions(status, [], ""),
+): Markup {
+  const problemOf = ({ message, hint, subject }: Finding): Content => {
+    const text = mentions.once(message, "Findings", subject ?? "the row above");
+    return [prose(text), text === message && detail(prose(hint))];
+  };
   const rows = findings.map((one) => [
     badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
     [one.file === undefined ? "at run time" : code(locationOf(one, status)), detail(one.subject)],
-    [prose(one.message), detail(prose(one.hint))],
+    problemOf(one),
     code(one.rule),
   ]);
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);

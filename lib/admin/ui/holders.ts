@@ -2,10 +2,11 @@
 import type { Collection } from "../../snapshot/collection.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Consumer } from "../consumer.ts";
+import { BLOCKED_TITLE } from "./blocked.ts";
 import { changedServices, type Resources, type Service } from "./changed_services.ts";
 import type { State } from "./markup.ts";
 import type { PageInput } from "./page.ts";
-import { Blocks, explainBlock, keyOf } from "../../model/blocks.ts";
+import { Blocks, keyOf } from "../../model/blocks.ts";
 import { GENERATED_KINDS } from "../../model/generated_names.ts";
 
 export interface Holding extends State {
@@ -29,7 +30,10 @@ export const HAS_IT: Holding = holding("good", "Has it", "It acknowledged this v
 const UNKNOWN = holding("warn", "Unknown", "It is not connected");
 const OLDER = holding("idle", "Awaiting rollout", "A wave or a pin keeps this version from it");
 const PENDING = holding("warn", "Unconfirmed", "It has not acknowledged this version");
-const REJECTED = holding("bad", "Unconfirmed", "It rejected a push");
+const REJECTED = holding("bad", "Rejected", "It rejected a push");
+const STAGED = holding("idle", "Syncing", `See ${BLOCKED_TITLE}`);
+const BLOCKED = holding("bad", "Blocked", `See ${BLOCKED_TITLE}`);
+const REFUSED = holding("bad", "Rejected", `See ${BLOCKED_TITLE}`);
 const UNUSED = holding("idle", "Not sent", "It did not request it, or may not see it", false);
 
 /** Lists the sinks first, then the peers that connected to Pinnace. */
@@ -73,8 +77,8 @@ export function* holdingOf(
   return (service) => {
     const { entry: { name }, spec } = service;
     const block = GENERATED_KINDS.map((kind) => blocks.get(keyOf({ kind, name }))).find(Boolean);
-    if (block?.code === "staged") return holding("idle", "Syncing", explainBlock(block));
-    if (block !== undefined) return holding("bad", "Blocked", explainBlock(block));
+    if (block?.code === "staged") return STAGED;
+    if (block !== undefined) return block.code === "rejected" ? REFUSED : BLOCKED;
     if (isUnreleased(service)) return OLDER;
     if (offered?.get(name) === undefined) return UNUSED;
     if (blocks.omitted > 0) {

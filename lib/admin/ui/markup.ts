@@ -2,7 +2,7 @@
 import { html as escapingHtml } from "hono/html";
 import type { HtmlEscapedString } from "hono/utils/html";
 import { duration, escapeControls } from "../../base/display.ts";
-import { truncate } from "../../base/text.ts";
+import { hasCommand, truncate } from "../../base/text.ts";
 
 export type Markup = HtmlEscapedString;
 
@@ -67,8 +67,12 @@ export function detail(text: Content): Content {
 /** Longer messages are cut. The API has them in full. In UTF-16 code units. */
 const MAX_MESSAGE_LENGTH = 500;
 
+/** The limit for a message with a command, which usually comes last. */
+const MAX_LENGTH_WITH_COMMAND = 2500;
+
 export function brief(message = ""): string {
-  return truncate(message.trim(), MAX_MESSAGE_LENGTH);
+  const limit = hasCommand(message) ? MAX_LENGTH_WITH_COMMAND : MAX_MESSAGE_LENGTH;
+  return truncate(message.trim(), limit);
 }
 
 const TIMESTAMP = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
@@ -78,7 +82,13 @@ export function prose(message = ""): Content {
   if (message === "") return "";
   const readable = (time: string): string => Date.parse(time) >= 0 ? utc(Date.parse(time)) : time;
   return message.split(/`([^`]+)(?:`|(?<=…)$)/)
-    .map((part, at) => at % 2 === 1 ? code(part) : part.replace(TIMESTAMP, readable));
+    .map((part, at) => at % 2 === 1 ? quoted(part) : part.replace(TIMESTAMP, readable));
+}
+
+/** A click selects the whole of a command. It has no copy button, because it may quote a peer. */
+function quoted(text: string): Markup {
+  const isCommand = hasCommand(`\`${text}`) && text.includes(" --");
+  return isCommand ? html`<code class="command">${text}</code>` : code(text);
 }
 
 export function note(text: Content): Markup {

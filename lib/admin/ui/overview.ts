@@ -3,6 +3,7 @@ import { duration } from "../../base/display.ts";
 import { formatCauses } from "../../model/cause.ts";
 import { MAX_NAMED } from "../../publish/guard.ts";
 import type { Consumer } from "../consumer.ts";
+import type { Mentions } from "../mentions.ts";
 import type { Status } from "../status.ts";
 import { diagram } from "./diagram.ts";
 import { healthOverview } from "./health.ts";
@@ -31,7 +32,7 @@ import {
 import { type Page, type PageInput, replicaNote } from "./page.ts";
 import { type Problem, problemsOf } from "./problems.ts";
 import { serviceLink } from "./service_summary.ts";
-import { blockedSection } from "./blocked.ts";
+import { blockedSection, pageProblems } from "./blocked.ts";
 import { fleetOverview } from "./fleet.ts";
 import { siteLink } from "./site_summary.ts";
 
@@ -44,10 +45,13 @@ const STARTUP_MS = 10_000;
 
 export function overviewPage(input: PageInput): Page {
   const problems = problemsOf(input);
+  const listed = pageProblems(input);
+  const cards = problems.slice(0, MAX_DETAILED + MAX_LISTED)
+    .map((one) => alertCard(one, listed.mentions, input));
   const rest = problems.slice(MAX_DETAILED);
   const others = [
     html`<summary>${count(rest.length, "more alert")}</summary>`,
-    rest.slice(0, MAX_LISTED).map((one) => alertCard(one, input)),
+    cards.slice(MAX_DETAILED),
     rest.length > MAX_LISTED && note(link("peers", "All sinks and sources")),
   ];
   return {
@@ -57,12 +61,12 @@ export function overviewPage(input: PageInput): Page {
       section(
         "Alerts",
         problems.length === 0 && html`<p class="alert good"><b>No alert is firing.</b></p>`,
-        problems.slice(0, MAX_DETAILED).map((one) => alertCard(one, input)),
+        cards.slice(0, MAX_DETAILED),
         rest.length > 0 && html`<details>${others}</details>`,
       ),
+      blockedSection(listed, input.now),
       fleetOverview(input),
       section("Delivery", diagram(input), replicaNote(input.status)),
-      blockedSection(input),
       healthOverview(input),
       rolloutSection(input.status.rollout),
       section(
@@ -74,12 +78,12 @@ export function overviewPage(input: PageInput): Page {
   };
 }
 
-function alertCard(problem: Problem, input: PageInput): Markup {
-  const { tone, title, reason, since, consumers, removes, sites, more } = problem;
+function alertCard(problem: Problem, mentions: Mentions, input: PageInput): Markup {
+  const { kind = "", tone, title, reason, since, consumers, removes, sites, more } = problem;
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
     Sites: sites && commas(sites.slice(0, 5).map(siteLink), 5, sites.length),
-    Why: prose(brief(reason)),
+    Why: prose(brief(mentions.alert({ kind, message: reason }, `the alert “${title}”`))),
     "Out of date": consumers && lacking(consumers),
     ...(consumers && relatedChange(consumers, since, input)),
     Next: problem.advice,

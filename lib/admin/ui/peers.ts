@@ -40,6 +40,8 @@ import {
 import type { FleetSite } from "../../model/fleet.ts";
 import { siteLink } from "./site_summary.ts";
 import { TUNNEL_BADGES, TUNNEL_COLUMNS, tunnelRow } from "./tunnel.ts";
+import { BLOCKED_TITLE, pageProblems } from "./blocked.ts";
+import type { Mentions } from "../mentions.ts";
 import { listTunnels } from "../tunnel_text.ts";
 
 interface List<Item> {
@@ -49,12 +51,16 @@ interface List<Item> {
   /** The fields that a search looks at, besides the state. */
   readonly wordsOf: (item: Item) => readonly (string | undefined)[];
   readonly columns: readonly string[];
-  readonly rowOf: (item: Item, state: Condition, input: PageInput) => Content[];
+  readonly rowOf: (item: Item, state: Condition) => Content[];
 }
 
 export async function peersPage(input: PageInput): Promise<Page> {
   const { status: { sinks, sources, peers }, query, sliced } = input;
   const states = new States(input);
+  const { mentions } = pageProblems(input, { section: `${BLOCKED_TITLE} on the overview` });
+  const explained = (state: Condition, list: string, row: string): Condition => (
+    { ...state, reason: state.reason && mentions.once(state.reason, list, row) }
+  );
   const lists = [
     await sliced(listSection({
       title: "Sinks",
@@ -62,7 +68,7 @@ export async function peersPage(input: PageInput): Promise<Page> {
       stateOf: (sink) => states.ofSink(sink),
       wordsOf: ({ name, address }) => [name, address],
       columns: ["Sink", "State", "Lag", "Connections", "Reason"],
-      rowOf: sinkRow,
+      rowOf: (sink, state) => sinkRow(sink, explained(state, "Sinks", sink.name), input),
     }, input)),
     await sliced(listSection({
       title: "Sources",
@@ -70,7 +76,8 @@ export async function peersPage(input: PageInput): Promise<Page> {
       stateOf: (source) => states.ofSource(source),
       wordsOf: ({ name, instance, address }) => [name, instance, address],
       columns: ["Source", "State", "Last push", "Resources", "Reason"],
-      rowOf: (source, state) => sourceRow(source, states.siteOf(source), state, input),
+      rowOf: (source, state) =>
+        sourceRow(source, states.siteOf(source), explained(state, "Sources", source.name), input),
     }, input)),
     await sliced(listSection({
       title: "Tunnels",
@@ -78,7 +85,7 @@ export async function peersPage(input: PageInput): Promise<Page> {
       stateOf: ({ state }) => TUNNEL_BADGES[state],
       wordsOf: ({ name, address }) => [name, address, "tunnel"],
       columns: TUNNEL_COLUMNS,
-      rowOf: (tunnel) => tunnelRow(tunnel, input.now),
+      rowOf: (tunnel) => tunnelRow(tunnel, mentions, input.now),
     }, input)),
     await sliced(listSection({
       title: "Streams",
@@ -86,7 +93,7 @@ export async function peersPage(input: PageInput): Promise<Page> {
       stateOf: (peer) => states.ofPeer(peer),
       wordsOf: ({ sink, node, address, identity, kind }) => [sink, node, address, identity, kind],
       columns: ["Peer", "State", "Lag", "Subscriptions", "Last NACK"],
-      rowOf: peerRow,
+      rowOf: (peer, state) => peerRow(peer, state, mentions, input),
     }, input)),
   ];
   const form = searchForm("peers", "Name, address, identity, type or state", query);
@@ -119,7 +126,7 @@ function* listSection<Item>(list: List<Item>, input: PageInput): Generator<void,
     input.query,
     list.title.toLowerCase(),
   );
-  const rows = items.map((one) => list.rowOf(one.item, one, input));
+  const rows = items.map((one) => list.rowOf(one.item, one));
   return rows.length > 0 && section(list.title, table(list.title, list.columns, rows), pager);
 }
 
@@ -165,7 +172,7 @@ function sourceRow(
   ];
 }
 
-function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
+function peerRow(peer: Peer, state: Condition, mentions: Mentions, { now }: PageInput): Content[] {
   const { address, identity, kind, protocol, wave, openedAt, oldestUnackedMs } = peer;
   const nacks = peer.subscriptions
     .filter(({ lastNack, nackResolved }) => lastNack !== undefined && !nackResolved).slice(0, 2);
@@ -179,7 +186,7 @@ function peerRow(peer: Peer, state: Condition, { now }: PageInput): Content[] {
     oldestUnackedMs !== undefined && duration(oldestUnackedMs),
     subscriptionsCell(peer),
     nacks.map(({ type, lastNack, lastNackAt, nacks }) => [
-      html`<div>${prose(brief(lastNack))}</div>`,
+      html`<div>${prose(brief(mentions.once(lastNack!, "Streams", peerName(peer))))}</div>`,
       detail([
         `${shortTypeName(type)}, ${count(nacks, "NACK")}`,
         lastNackAt && [", ", age(lastNackAt, now), " ago"],

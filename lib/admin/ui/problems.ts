@@ -18,6 +18,8 @@ import { summarizeProblems } from "../../fleet/query.ts";
 import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
 
 export interface Problem {
+  /** Set if the problem is a firing alert. */
+  readonly kind?: string;
   readonly tone: "bad" | "warn";
   readonly title: string;
   readonly reason: string;
@@ -175,6 +177,7 @@ function* sourceProblems({ sources, alerts, replica }: Status, states: States): 
     const { tone, label, reason = "", since } = sourceState(source);
     // The fleet reports absent sites, because it knows of revocations and of other replicas.
     if (replica && source.state !== "connected") continue;
+    if (label === "Rejected" && hasRefusedObjects(states.siteOf(source))) continue;
     if (label === "Disconnected" && states.siteOf(source) && !source.lastError) continue;
     if (tone === "good" || tone === "idle" || (tone === "warn" && alerted.has(source.name))) {
       continue;
@@ -182,6 +185,11 @@ function* sourceProblems({ sources, alerts, replica }: Status, states: States): 
     const more = href("peers", { q: source.name });
     yield { tone, title: `Source ${source.name} ${verbOf(label)}`, reason, since, more };
   }
+}
+
+/** Whether the problem of the site stands for that of its source. */
+function hasRefusedObjects(site: FleetSite | undefined): boolean {
+  return site?.state === "error" && site.problems[0]?.kind === "blocked";
 }
 
 function* findingProblems(status: Status): Iterable<Problem> {
@@ -238,7 +246,7 @@ function alertProblem(alert: Status["alerts"][number], status: Status): Problem 
       .replaceAll(action.command, "the command below");
   const { kind, subject: name, since, resources: removes } = alert;
   const link = kind === "failingOpen" && name !== undefined && { more: href("service", { name }) };
-  return { tone, title, reason, since, removes, action, ...link };
+  return { kind, tone, title, reason, since, removes, action, ...link };
 }
 
 function actionFor(

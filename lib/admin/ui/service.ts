@@ -31,20 +31,15 @@ import {
   pinNote,
   replicaNote,
 } from "./page.ts";
-import {
-  type EndpointSpec,
-  originOf,
-  parseRecord,
-  portsOf,
-  type ServiceSpec,
-  specOf,
-} from "./service_summary.ts";
-import { blockedSection } from "./blocked.ts";
+import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
+import { originOf, parseRecord } from "./service_summary.ts";
+import { blockedSection, pageProblems } from "./blocked.ts";
 
 export async function servicePage(input: PageInput): Promise<Page> {
   const { snapshot, status, query, sliced } = input;
   const name = query["name"] ?? "";
   const entry = snapshot?.collections.get("ServiceEntry")?.get(name);
+  const listed = pageProblems(input, { name });
   const heading = html`<h1>${name || "Service"}</h1>`;
   if (snapshot === undefined || entry === undefined) {
     const missing = replicaNote(status) ||
@@ -56,7 +51,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
         heading,
         pinNote(status),
         missing,
-        blockedSection(input, name),
+        blockedSection(listed, input.now),
         changesOf([name], input),
       ],
     };
@@ -78,8 +73,8 @@ export async function servicePage(input: PageInput): Promise<Page> {
         purpose: "See what each client type receives",
         command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
       }),
-      findings.length > 0 && section("Findings", findingTable(findings, status)),
-      blockedSection(input, name),
+      findings.length > 0 && section("Findings", findingTable(findings, status, listed.mentions)),
+      blockedSection(listed, input.now),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
       healthSection(checks, input),
       section("Endpoints", endpointList(endpoints, query)),

@@ -1,47 +1,9 @@
-/** Reads the displayed fields and the origin of a service from a snapshot. */
-import { renderResource } from "../../convert/render.ts";
+/** The link, the origin and the searchable text of a service. */
 import type { Resource } from "../../model/resource.ts";
 import type { ServiceRecord } from "../../model/service.ts";
 import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
+import { portsOf, specOf } from "../service_spec.ts";
 import { href, link, type Markup } from "./markup.ts";
-
-type Labels = Readonly<Record<string, string>>;
-
-/** The fields of a WorkloadEntry, in Istio's JSON. */
-export interface EndpointSpec {
-  readonly address?: string;
-  readonly ports?: Readonly<Record<string, number>>;
-  readonly labels?: Labels;
-  readonly locality?: string;
-  readonly weight?: number;
-}
-
-/** The fields of a ServiceEntry, in Istio's JSON. */
-export interface ServiceSpec {
-  readonly hosts?: readonly string[];
-  readonly addresses?: readonly string[];
-  readonly ports?: readonly { number?: number; protocol?: string; targetPort?: number }[];
-  readonly location?: string;
-  readonly resolution?: string;
-  readonly endpoints?: readonly EndpointSpec[];
-  readonly workloadSelector?: { readonly labels?: Labels };
-  readonly exportTo?: readonly string[];
-}
-
-/** Returns undefined for an object that cannot be decoded, such as one from a newer release. */
-export function specOf<Spec = ServiceSpec>(resource: Resource): Spec | undefined {
-  try {
-    return renderResource(resource).spec as Spec;
-  } catch {
-    return undefined;
-  }
-}
-
-export function portsOf({ ports = [] }: ServiceSpec): string[] {
-  return ports.map(({ number, targetPort, protocol }) =>
-    `${number}${targetPort ? `:${targetPort}` : ""}${protocol ? `/${protocol}` : ""}`
-  );
-}
 
 export function serviceLink(name: string): Markup {
   return link(href("service", { name }), name);

@@ -4,7 +4,18 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { Service } from "./changed_services.ts";
 import { unhealthyDetail } from "./health.ts";
 import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
-import { badge, commas, type Content, count, detail, html, note, table } from "./markup.ts";
+import {
+  badge,
+  byUrgency,
+  commas,
+  type Content,
+  count,
+  detail,
+  html,
+  note,
+  type State,
+  table,
+} from "./markup.ts";
 import {
   type Page,
   paged,
@@ -14,14 +25,8 @@ import {
   searchFor,
   searchForm,
 } from "./page.ts";
-import {
-  originOf,
-  portsOf,
-  searchText,
-  serviceLink,
-  type ServiceSpec,
-  specOf,
-} from "./service_summary.ts";
+import { portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
+import { originOf, searchText, serviceLink } from "./service_summary.ts";
 
 const COLUMNS = ["Service", "Ports", "Endpoints", "Origin", "Who has it"];
 
@@ -58,8 +63,8 @@ function* search(snapshot: Snapshot, query: PageInput["query"]): Generator<void,
 
 interface Row extends Service {
   having: number;
-  /** The names of the holders that should have the service and do not. */
-  readonly lacking: string[];
+  /** The holders that should have the service and do not. */
+  readonly lacking: (State & { readonly name: string })[];
 }
 
 function* rowsOf(
@@ -77,7 +82,7 @@ function* rowsOf(
     for (const row of rows) {
       const holding = check(row);
       if (holding === HAS_IT) row.having++;
-      else if (holding.wanted) row.lacking.push(holder.name);
+      else if (holding.wanted) row.lacking.push({ ...holding, name: holder.name });
     }
     yield;
   }
@@ -104,7 +109,15 @@ function endpointsCell(spec: ServiceSpec | undefined): Content {
 function holdersCell({ having, lacking }: Row): Content {
   const total = having + lacking.length;
   if (total === 0) return badge({ tone: "idle", label: "Nobody" });
-  const tone = lacking.length === 0 ? "good" : "warn";
-  const missing = lacking.length > 0 && detail(["unconfirmed: ", commas(lacking, 2)]);
+  const isRefused = lacking.some(({ tone }) => tone === "bad");
+  const tone = lacking.length === 0 ? "good" : isRefused ? "bad" : "warn";
+  const byState = Map.groupBy(
+    lacking.toSorted(byUrgency),
+    ({ tone, label }) => tone === "bad" ? label.toLowerCase() : "unconfirmed",
+  );
+  const missing = Array.from(
+    byState,
+    ([label, holders]) => detail([`${label}: `, commas(holders.map(({ name }) => name), 2)]),
+  );
   return [badge({ tone, label: `${having} of ${total}` }), missing];
 }

@@ -1,7 +1,13 @@
 /** The page of one site: its problems, its shared hosts, its connection and its last report. */
 import { duration } from "../../base/display.ts";
-import { explainMissingSite, findSite, grantLines } from "../../fleet/query.ts";
-import type { FleetSite, SiteProblem, SiteState } from "../../model/fleet.ts";
+import { explainMissingSite, findSite, grantLines, mergeProblems } from "../../fleet/query.ts";
+import {
+  type FleetSite,
+  SITE_SCHEME,
+  type SiteProblem,
+  type SiteState,
+} from "../../model/fleet.ts";
+import { receiverFlagsOf, withReceiverFlags } from "../receiver_commands.ts";
 import { describeHosts, describeOwner, describeRole } from "../shared_host_text.ts";
 import { fleetPage } from "./fleet.ts";
 import {
@@ -78,7 +84,7 @@ export function sitePage(input: PageInput): Page | Promise<Page> {
       html`<div class="heading"><h1>${site.name}</h1><p>${badge(state)}</p>${back}</div>`,
       incompleteNotice(input),
       explanation && html`<p class="alert ${state.tone}">${explanation}</p>`,
-      problemSection(site),
+      problemSection(withReceiverFlags(site, receiverFlagsOf(input.status))),
       sharedHostSection(site),
       html`<div class="panels">${panels}</div>`,
     ],
@@ -89,7 +95,7 @@ function problemSection({ problems, report }: FleetSite): Content {
   const omitted = report?.omitted ?? 0;
   return problems.length + omitted > 0 && section(
     "Problems",
-    problems.map(problemCard),
+    mergeProblems(problems).map(problemCard),
     omitted > 0 && note(`${count(omitted, "more problem")} did not fit in the report.`),
   );
 }
@@ -138,6 +144,11 @@ function connectionSection(site: FleetSite, { status, now }: PageInput): Markup 
       "Connected for": isConnected && connectedAt && age(connectedAt, now),
       Replica: isConnected && replica,
       Certificate: certificateExpires && describeExpiry(Date.parse(certificateExpires), now),
+      Services: isLocal &&
+        link(
+          href("services", { q: memberOf ? SITE_SCHEME + memberOf : source }),
+          "Those that are served",
+        ),
       Delivery: isLocal && link(href("peers", { q: source }), "Resources and last push"),
     }),
   );

@@ -1,7 +1,8 @@
 /** The parts of the pages that show a tunnel. */
-import { tunnelStateOf } from "../../fleet/query.ts";
+import { lastTunnelError, tunnelStateOf } from "../../fleet/query.ts";
 import type { FleetSite } from "../../model/fleet.ts";
 import type { TunnelStatus } from "../../model/tunnel.ts";
+import type { Mentions } from "../mentions.ts";
 import {
   describeConnections,
   describeDeadBackends,
@@ -28,13 +29,14 @@ export const TUNNEL_BADGES: Readonly<Record<TunnelStatus["state"], State>> = {
 
 export const TUNNEL_COLUMNS = ["Tunnel", "State", "Connections", "Traffic", "Last error"];
 
-export function tunnelRow(tunnel: ListedTunnel, now: number): Content[] {
+export function tunnelRow(tunnel: ListedTunnel, mentions: Mentions, now: number): Content[] {
+  const error = mentions.once(tunnel.lastError?.message ?? "", "Tunnels", tunnel.name);
   return [
     [html`<b>${tunnel.name}</b>`, detail(tunnel.address)],
     stateOf(tunnel, now),
     [describeConnections(tunnel), detail(describeDeadBackends(tunnel))],
     describeTraffic(tunnel),
-    lastErrorOf(tunnel, now),
+    lastErrorOf(tunnel, error, now),
   ];
 }
 
@@ -52,7 +54,7 @@ export function tunnelSection(site: FleetSite, now: number): Content {
       State: tunnel ? stateOf(tunnel, now) : badge(TUNNEL_BADGES.down),
       Connections: tunnel && describeConnections(tunnel),
       Traffic: tunnel && describeTraffic(tunnel),
-      "Last error": tunnel && lastErrorOf(tunnel, now),
+      "Last error": tunnel && lastErrorOf(tunnel, lastTunnelError(site), now),
     }),
   );
 }
@@ -61,6 +63,10 @@ function stateOf({ state, since }: TunnelStatus, now: number): Content {
   return [badge(TUNNEL_BADGES[state]), detail(["for ", age(since, now)])];
 }
 
-function lastErrorOf({ lastError }: TunnelStatus, now: number): Content {
-  return lastError && [prose(brief(lastError.message)), detail([age(lastError.at, now), " ago"])];
+function lastErrorOf(
+  { lastError }: TunnelStatus,
+  message: string | undefined,
+  now: number,
+): Content {
+  return lastError && [prose(brief(message)), detail([age(lastError.at, now), " ago"])];
 }

@@ -9,7 +9,8 @@ import { addAdminTlsOptions } from "./tls_flags.ts";
 
 export const STORE: Option = new Option(
   "--store <dir>",
-  "Snapshot store directory (default: data/ next to the configuration)",
+  "Store with the snapshots, and a receiver's site records and enrolment CA " +
+    "(default: data/ next to the configuration)",
 );
 
 const ADMIN = new Option(

@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import { type Example, withExamples } from "../examples.ts";
 import { formatOption } from "../flags.ts";
+import { takeDefaultConfig } from "../input/default_config.ts";
 import {
   addClusterOptions,
   type ClusterCommandFlags,
@@ -56,6 +57,11 @@ export function addClusterCommands(program: Command, exit: (code: number) => voi
 }
 
 function checkFlags(command: Command): void {
+  const { sink, config, yes = false } = command.opts<ClusterCommandFlags>();
+  if (sink !== undefined && config === undefined) {
+    const isDestructive = yes || command.name() === "release-tunnels";
+    command.setOptionValue("config", takeDefaultConfig(command, { isDestructive }));
+  }
   const problem = commandError(command.opts<ClusterCommandFlags>(), command.args);
   if (problem !== undefined) command.error(`error: ${problem}`);
 }

@@ -15,6 +15,12 @@ export function defaultKubeconfig(
     .find(hasKubeconfig);
 }
 
+/** Whether a command without flags has a cluster: that of a kubeconfig, or of its own pod. */
+export function hasDefaultCluster(): boolean {
+  return defaultKubeconfig() !== undefined ||
+    Boolean(processEnvironment("KUBERNETES_SERVICE_HOST"));
+}
+
 /** Says why {@link defaultKubeconfig} found nothing. */
 export function describeNoKubeconfig(): string {
   const listed = processEnvironment("KUBECONFIG");

@@ -5,6 +5,7 @@ import { addClusterOptions, type ClusterFlags, clusterFlagsError } from "../clus
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { formatOption, optionName } from "../flags.ts";
+import { takeDefaultConfig } from "../input/default_config.ts";
 import { flaggedFiles, withFiles } from "../input/flags.ts";
 import { isStdin } from "../input/paths.ts";
 
@@ -25,6 +26,8 @@ const CLUSTER_FLAGS = ["namespace", "owner"] as const;
 
 const CLUSTER_SELECTORS = ["sink", "kubeconfig", "context"] as const;
 
+const OLD_SIDE_FLAGS = ["admin", "owner", ...CLUSTER_SELECTORS] as const;
+
 export function addDiffCommand(program: Command, exit: Exit): void {
   const command = withExamples(
     addDiffOptions(program.command("diff")),
@@ -36,7 +39,10 @@ export function addDiffCommand(program: Command, exit: Exit): void {
     ["Show what a Kubernetes sink would write", "diff --sink prod pinnace.yaml"],
   );
   command.action(async (_old: unknown, _new: unknown, flags: DiffFlags) => {
-    const done = await runDiff(flags, sidesOf(command));
+    const given = sidesOf(command);
+    const hasOldSide = OLD_SIDE_FLAGS.some((name) => flags[name] !== undefined);
+    const sides = given.length === 0 && hasOldSide ? [takeDefaultConfig(command)] : given;
+    const done = await runDiff(flags, sides);
     if (typeof done === "string") return command.error(`error: ${done}`);
     exit(done);
   });

@@ -117,11 +117,19 @@ function* objectsIn({ collections, origins }: Snapshot): Generator<SideObject, v
 
 /**
  * Reads the published snapshot of a running instance, or the snapshot whose ID starts with `id`.
- * Rejects with a {@link SideError} or an AdminError.
+ * `only` selects one kind. Rejects with a {@link SideError} or an AdminError.
  */
-export async function runningSide(options: AdminOptions, id?: string): Promise<DiffSide> {
+export async function runningSide(
+  options: AdminOptions,
+  id?: string,
+  only?: string,
+): Promise<DiffSide> {
   const label = options.admin ?? "the running instance";
-  const query = id === undefined ? "" : `?snapshot=${encodeURIComponent(id)}`;
+  const selection = new URLSearchParams({
+    ...(id !== undefined && { snapshot: id }),
+    ...(only !== undefined && { kind: only }),
+  });
+  const query = selection.size === 0 ? "" : `?${selection}`;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;
   let isComplete = false;

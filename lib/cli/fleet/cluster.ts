@@ -1,10 +1,11 @@
 /** Reads the fleet from the Leases of a receiver's replicas, none of which has to be running. */
+import { shellWords } from "../../base/shell.ts";
 import { DAMAGED_HINT, parseRecord } from "../../enrol/record.ts";
 import { ServedCertificate } from "../../enrol/served_certificate.ts";
 import { buildFleet } from "../../fleet/fleet.ts";
 import type { Fleet } from "../../model/fleet.ts";
 import { leaseScope, listLeases } from "../../receiver/replica/directory.ts";
-import { contactsOf } from "../../receiver/replica/lease_records.ts";
+import { contactsOf, type LeaseRecords } from "../../receiver/replica/lease_records.ts";
 import {
   ClusterSiteStore,
   listedProfile,
@@ -23,27 +24,32 @@ import {
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import type { Screens } from "../output/terminal.ts";
-import { readSharedHosts } from "./cluster_hosts.ts";
+import { readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
+import type { ShowFleet } from "./services.ts";
 
 /** Passes the fleet to `use`, and returns the exit code. */
 export function withClusterFleet(
   flags: ReceiverFlags,
-  use: (fleet: Fleet) => Promise<void>,
+  use: ShowFleet,
 ): Promise<number> {
   return reportErrors(async (screens) => {
-    const read = async (connection: Connection): Promise<Fleet> => {
+    const read = async (connection: Connection): Promise<void> => {
       const namespace = flags.receiverNamespace ??
         await chooseNamespace(connection, searchNamespaces(connection));
-      const fleet = await readFleet(connection, namespace, screens);
+      const leases = await listLeases(connection.resources.client, namespace, connection.signal);
+      const fleet = await readFleet(connection, namespace, leases, screens);
       if (fleet.sites.length === 0) {
         await warn(screens, [
           `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
         ]);
       }
-      return fleet;
+      await use(fleet, async (site) => ({
+        entries: await readSiteEntries(connection, site, leases),
+        receiverFlags: flagsFor(flags, connection),
+      }));
     };
     try {
-      await use(await withCluster(targetOf(flags), read));
+      await withCluster(targetOf(flags), read);
     } catch (error) {
       if (error instanceof NoClusterError) {
         throw new ArgumentError(error.message, "for a single receiver, pass its --admin address");
@@ -56,6 +62,18 @@ export function withClusterFleet(
       );
     }
   });
+}
+
+/** Returns the flags that select the same replicas, whichever context is the current one. */
+function flagsFor(flags: ReceiverFlags, { resources }: Connection): string {
+  const selection = {
+    "--kubeconfig": flags.kubeconfig,
+    "--context": resources.client.access.context,
+    "--receiver-namespace": flags.receiverNamespace,
+  };
+  return shellWords(
+    Object.entries(selection).flatMap(([flag, value]) => value ? [flag, value] : []),
+  );
 }
 
 /** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */
@@ -72,10 +90,10 @@ async function searchNamespaces({ resources, signal }: Connection): Promise<stri
 async function readFleet(
   connection: Connection,
   namespace: string,
+  leases: LeaseRecords,
   screens: Screens,
 ): Promise<Fleet> {
   const { resources: { client }, signal } = connection;
-  const leases = await listLeases(client, namespace, signal);
   // Later requests advance the server's time, in which these Leases would seem to expire.
   const contacts = contactsOf(leases, client.serverTime);
   const texts = await new ClusterSiteStore(client, namespace, signal).list();

@@ -1,17 +1,20 @@
-/** Reads the shared hosts of a cluster once, with the reader that replicas use. */
+/** Reads the shared hosts of a cluster with the reader that replicas use, and the entries of a site. */
+import type { ServiceSpec } from "../../admin/service_spec.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
-import type { SharedHost } from "../../model/fleet.ts";
+import type { FleetSite, SharedHost } from "../../model/fleet.ts";
 import type { LeaseRecords } from "../../receiver/replica/lease_records.ts";
 import { isShareable } from "../../receiver/replica/sharing/definition.ts";
 import { listSharedHosts } from "../../receiver/replica/sharing/list_hosts.ts";
 import { SharedEntries } from "../../receiver/replica/sharing/shared_entries.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
-import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
+import { ApiError, hasStatus, OutageError } from "../../sinks/kubernetes/api/errors.ts";
 import type { ApiObject } from "../../sinks/kubernetes/api/resources.ts";
 import { ObjectIndex } from "../../sinks/kubernetes/object_index.ts";
-import { OWNER_KEY } from "../../sinks/kubernetes/objects.ts";
+import { OWNER_KEY, summarizeLive } from "../../sinks/kubernetes/objects.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
+import { writtenFor } from "../cluster/search.ts";
+import { ownerOf, type ServedEntries } from "./services.ts";
 
 /** Rejects with an ApiError or an OutageError unless it can read all of them. */
 export async function readSharedHosts(
@@ -22,21 +25,48 @@ export async function readSharedHosts(
   if (owners.length === 0) return [];
   const namespaces = new Set(owners.flatMap(({ writtenTo }) => writtenTo));
   const objects = new ObjectIndex();
-  await listOwned(connection, SERVICE_ENTRY, namespaces, objects);
+  const index = (kind: string): Promise<void> =>
+    listOwned(connection, kind, namespaces, (one) => objects.observe(objects.summarize(kind, one)));
+  await index(SERVICE_ENTRY);
   if (!objects.ofKind(SERVICE_ENTRY).some(isShareable)) return [];
-  await listOwned(connection, WORKLOAD_ENTRY, namespaces, objects);
+  await index(WORKLOAD_ENTRY);
   const sites = new Set(owners.map(({ owner }) => owner));
   return listSharedHosts(new SharedEntries(objects).read(), (site) => sites.has(site));
 }
 
-/** Adds Pinnace's objects to the index: of all namespaces, or of `fallback` if that is forbidden. */
+/** Returns the ServiceEntries that the cluster has for a site, or why they cannot be read. */
+export async function readSiteEntries(
+  connection: Connection,
+  site: FleetSite,
+  leases: LeaseRecords,
+): Promise<ServedEntries | string> {
+  const owner = ownerOf(site);
+  const own = [...leases.values()].filter((lease) => lease.owner === owner);
+  const namespaces = new Set(own.flatMap(({ writtenTo }) => writtenTo));
+  const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));
+  const entries = new Map<string, ServiceSpec>();
+  const read = (object: ApiObject): void => {
+    const live = summarizeLive(SERVICE_ENTRY, object);
+    if (writtenFor(live) !== owner && !shared.has(live.name)) return;
+    entries.set(live.name, JSON.parse(live.spec));
+  };
+  try {
+    await listOwned(connection, SERVICE_ENTRY, namespaces, read);
+    return entries;
+  } catch (error) {
+    if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
+    // A site that has written nothing needs no right to list.
+    return hasStatus(error, 403) && namespaces.size === 0 ? entries : error.message;
+  }
+}
+
+/** Reads Pinnace's objects: of all namespaces, or of `fallback` if that is forbidden. */
 async function listOwned(
   { resources, signal }: Connection,
   kind: string,
   fallback: ReadonlySet<string>,
-  objects: ObjectIndex,
+  read: (object: ApiObject) => void,
 ): Promise<void> {
-  const read = (object: ApiObject): void => objects.observe(objects.summarize(kind, object));
   const list = async (namespace: string): Promise<void> => {
     await resources.list({ kind, namespace, labelSelector: OWNER_KEY }, {}, read, signal);
   };

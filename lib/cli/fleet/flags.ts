@@ -1,6 +1,7 @@
 /** Flags of `pinnace fleet`. */
 import { type Command, Option } from "commander";
 import { SITE_STATES } from "../../model/fleet.ts";
+import { fallbackAddress } from "../admin/address.ts";
 import { adminCommand } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
@@ -12,13 +13,15 @@ const ADMIN_FLAGS = ["admin", "config", "store", "tokenFile", "ca", "cert", "key
 export function addFleetCommand(program: Command, exit: Exit): void {
   const command: Command = program.command("fleet")
     .description("Show the version, state and problems of every site")
-    .argument("[name]", "Name or SPIFFE ID of a site to show in detail");
+    .argument("[name]", "Name or SPIFFE ID of a site to show in detail, with its services");
   const action = async (flags: FleetFlags, [name]: string[]): Promise<number> => {
     if (name === "") command.error("error: the name must not be empty");
     if (name !== undefined && (flags.state ?? flags.version ?? flags.search ?? flags.problems)) {
       command.error("error: a name cannot be combined with a filter; omit one of them");
     }
-    return await (await import("./fleet.ts")).showFleet(name, flags);
+    const isNamed = fallbackAddress().origin !== "default" ||
+      ADMIN_FLAGS.some((flag) => command.getOptionValueSource(flag) === "cli");
+    return await (await import("./fleet.ts")).showFleet(name, flags, isNamed);
   };
   adminCommand(command, action, exit)
     .addOption(
@@ -50,7 +53,7 @@ export function addFleetCommand(program: Command, exit: Exit): void {
     .addOption(formatOption("json"));
   withExamples(
     command,
-    ["List the sites of a receiver", "fleet --admin 127.0.0.1:15014"],
+    ["List the sites of the receiver on this machine, or else of the cluster", "fleet"],
     ["List the sites of replicas that need attention", "fleet --context prod --problems"],
     ["Show one site", "fleet fra --kubeconfig kc"],
   );

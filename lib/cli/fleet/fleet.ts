@@ -1,58 +1,86 @@
 /** Implements `pinnace fleet`. */
+import { DEFAULT_ADMIN } from "../../admin/address.ts";
+import { receiverFlagsOf, withReceiverFlags } from "../../admin/receiver_commands.ts";
+import { statusSchema } from "../../admin/status_schema.ts";
 import { escapeControls } from "../../base/display.ts";
-import { isMapping } from "../../base/is_mapping.ts";
 import { explainMissingSite, findSite, type FleetFilter, listFleet } from "../../fleet/query.ts";
-import type { Fleet, SiteState } from "../../model/fleet.ts";
+import type { Fleet, FleetSite, SiteState } from "../../model/fleet.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { runAdminCommand } from "../admin/command.ts";
 import type { Located } from "../admin/locate.ts";
+import { hasDefaultCluster } from "../cluster/default_kubeconfig.ts";
+import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
-import { safeJson, standardScreens } from "../output/terminal.ts";
+import { safeJson, type Screen, standardScreens } from "../output/terminal.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
-import { fleetLines, siteLines } from "./text.ts";
+import { fetchFleet, findLocalReceiver } from "./local_receiver.ts";
+import { fetchEntries, listServices, type ShowFleet, type SiteDetails } from "./services.ts";
+import { type FleetLayout, fleetLines, siteLines } from "./text.ts";
 
 export interface FleetFlags extends AdminOptions, ReceiverFlags, Omit<FleetFilter, "states"> {
   readonly state?: readonly SiteState[];
   readonly format?: "text" | "json";
 }
 
-/** Returns the exit code, which does not depend on the state of the sites. */
-export async function showFleet(name: string | undefined, flags: FleetFlags): Promise<number> {
+/**
+ * Returns the exit code, which does not depend on the state of the sites. `isNamed` tells whether
+ * the user has named an admin API, by a flag or a variable.
+ */
+export async function showFleet(
+  name: string | undefined,
+  flags: FleetFlags,
+  isNamed: boolean,
+): Promise<number> {
   let printed: number = EXIT.ok;
-  const show = async (fleet: Fleet): Promise<void> => {
-    printed = await printFleet(fleet, name, flags);
+  const show: ShowFleet = async (fleet, detailsOf) => {
+    printed = await printFleet(fleet, name, flags, detailsOf);
   };
-  const read = (flags.kubeconfig ?? flags.context ?? flags.receiverNamespace) === undefined
-    ? await runAdminCommand(flags, async (located) => await show(await fetchFleet(located)))
-    : await (await import("./cluster.ts")).withClusterFleet(flags, show);
+  const admin = await chooseAdmin(flags, isNamed);
+  const read = admin === undefined
+    ? await (await import("./cluster.ts")).withClusterFleet(flags, show)
+    : await runAdminCommand(
+      admin,
+      async (located) => await show(await fetchFleet(located), (site) => askDetails(located, site)),
+    );
   return read === EXIT.ok ? printed : read;
 }
 
-export async function fetchFleet(options: Located): Promise<Fleet> {
-  const body = await requestAdmin(options, "/api/v1/fleet").catch((error) => {
-    if (!(error instanceof AdminError)) throw error;
-    if (error.status === "none" && options.origin === "default") {
-      throw new AdminError(`${error.message}; for a cluster, use --context or --kubeconfig`);
-    }
-    if (error.status !== 404) throw error;
-  });
-  if (isMapping(body) && Array.isArray(body["sites"]) && body["sites"].every(isSite)) {
-    return body as unknown as Fleet;
+/** Returns undefined if the fleet is to be read from a cluster. */
+async function chooseAdmin(flags: FleetFlags, isNamed: boolean): Promise<AdminOptions | undefined> {
+  if ((flags.kubeconfig ?? flags.context ?? flags.receiverNamespace) !== undefined) {
+    return undefined;
   }
-  throw new AdminError(
-    `${options.admin} has no view of the fleet; check that it is a receiver's admin address, and upgrade that receiver`,
+  if (isNamed) return flags;
+  const local = await findLocalReceiver(flags);
+  if (local !== undefined) return local;
+  if (!hasDefaultCluster()) return flags;
+  await standardScreens().err.write(
+    `note: no receiver answers at ${DEFAULT_ADMIN}, so the fleet is read from the cluster\n`,
   );
+  return undefined;
 }
 
-function isSite(value: unknown): boolean {
-  return isMapping(value) && Array.isArray(value["problems"]) &&
-    ["name", "source", "state"].every((key) => typeof value[key] === "string");
+async function askDetails(located: Located, site: FleetSite): Promise<SiteDetails> {
+  try {
+    const { data: status } = statusSchema.safeParse(await requestAdmin(located, "/api/v1/status"));
+    const receiverFlags = status ? receiverFlagsOf(status) : "";
+    if (status?.replica && !(site.isConnected && site.replica === status.instance)) {
+      const entries = "this replica knows only those of the sites that are connected to it; " +
+        "use --context or --kubeconfig";
+      return { entries, receiverFlags };
+    }
+    return { entries: await fetchEntries(located, site), receiverFlags };
+  } catch (error) {
+    if (!(error instanceof AdminError || error instanceof SideError)) throw error;
+    return { entries: error.message, receiverFlags: "" };
+  }
 }
 
 async function printFleet(
   fleet: Fleet,
   name: string | undefined,
   flags: FleetFlags,
+  detailsOf: Parameters<ShowFleet>[1],
 ): Promise<number> {
   const { out, err } = standardScreens();
   const site = name === undefined ? undefined : findSite(fleet, name);
@@ -63,14 +91,36 @@ async function printFleet(
   if (fleet.incomplete !== undefined) {
     await err.write(`warning: sites may be missing: ${escapeControls(fleet.incomplete)}\n`);
   }
-  const selected = listFleet(fleet, { ...flags, states: flags.state });
-  if (flags.format === "json") {
-    await out.write(`${safeJson(site ?? selected, 2)}\n`);
+  if (site !== undefined) {
+    await printSite(site, await detailsOf(site), flags);
     return EXIT.ok;
   }
-  const width = out.size()?.columns;
-  const layout = { colours: out.colours, now: Date.now(), ...(width && { width }) };
-  const lines = site ? siteLines(site, layout) : fleetLines(selected, fleet.sites.length, layout);
+  const selected = listFleet(fleet, { ...flags, states: flags.state });
+  const lines = flags.format === "json"
+    ? [safeJson(selected, 2)]
+    : fleetLines(selected, fleet.sites.length, layoutOf(out));
   await out.write(`${lines.join("\n")}\n`);
   return EXIT.ok;
+}
+
+async function printSite(
+  site: FleetSite,
+  { entries, receiverFlags }: SiteDetails,
+  { format }: FleetFlags,
+): Promise<void> {
+  const { out, err } = standardScreens();
+  const isListed = typeof entries !== "string";
+  if (!isListed) {
+    await err.write(`warning: cannot list the site's services: ${escapeControls(entries)}\n`);
+  }
+  const services = isListed ? listServices(site, entries) : undefined;
+  const lines = format === "json"
+    ? [safeJson({ ...site, services }, 2)]
+    : siteLines(withReceiverFlags(site, receiverFlags), layoutOf(out), services);
+  await out.write(`${lines.join("\n")}\n`);
+}
+
+function layoutOf(screen: Screen): FleetLayout {
+  const width = screen.size()?.columns;
+  return { colours: screen.colours, now: Date.now(), ...(width && { width }) };
 }

@@ -4,6 +4,8 @@ import { plural } from "../../base/text.ts";
 import {
   countFleet,
   grantLines,
+  lastTunnelError,
+  mergeProblems,
   problemText,
   summarizeProblems,
   tunnelStateOf,
@@ -19,9 +21,10 @@ import {
   textLine,
 } from "../output/text_table.ts";
 import { describeConnections, describeTraffic } from "../../admin/tunnel_text.ts";
+import { SERVICE_COLUMNS, serviceRows, type SiteService } from "./services.ts";
 import { PART_COLUMNS, partRows, SUMMARY_COLUMNS, summaryRows } from "./shared_hosts.ts";
 
-interface FleetLayout extends Layout {
+export interface FleetLayout extends Layout {
   /** In milliseconds since the epoch. */
   readonly now: number;
 }
@@ -69,13 +72,18 @@ export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): st
     ...tableLines(COLUMNS, rows, layout),
     "",
     `${share}${plural(total, "site")}: ${counts.join(", ")}`,
-    ...sharedHostLines(SUMMARY_COLUMNS, summaryRows(fleet.sharedHosts), layout),
+    ...sectionLines("SHARED HOSTS", SUMMARY_COLUMNS, summaryRows(fleet.sharedHosts), layout),
   ];
 }
 
 /** Lines are not cut to the terminal's width, because no other output has the whole text. */
-export function siteLines(site: FleetSite, { colours, now }: FleetLayout): string[] {
-  const { report, problems, tunnel } = site;
+export function siteLines(
+  site: FleetSite,
+  { colours, now }: FleetLayout,
+  services: readonly SiteService[] = [],
+): string[] {
+  const { report, tunnel } = site;
+  const problems = mergeProblems(site.problems);
   const time = (at: string | undefined): string | undefined =>
     at && `${at} (${relativeTime(Date.parse(at), now)})`;
   const facts: Record<string, Cell | undefined> = {
@@ -97,7 +105,7 @@ export function siteLines(site: FleetSite, { colours, now }: FleetLayout): strin
     "Tunnel connections": tunnel && describeConnections(tunnel),
     "Tunnel traffic": tunnel && describeTraffic(tunnel),
     "Last tunnel error": tunnel?.lastError &&
-      `${time(tunnel.lastError.at)}: ${tunnel.lastError.message}`,
+      `${time(tunnel.lastError.at)}: ${lastTunnelError(site)}`,
   };
   const lines: Cell[][] = Object.entries(facts)
     .flatMap(([label, value]) =>
@@ -109,15 +117,21 @@ export function siteLines(site: FleetSite, { colours, now }: FleetLayout): strin
   }
   return [
     ...lines.map((line) => textLine(line, { colours })),
-    ...sharedHostLines(PART_COLUMNS, partRows(site.sharedHosts), { colours }),
+    ...sectionLines("SERVICES", SERVICE_COLUMNS, serviceRows(services), { colours }),
+    ...sectionLines("SHARED HOSTS", PART_COLUMNS, partRows(site.sharedHosts), { colours }),
   ];
 }
 
-function sharedHostLines(columns: readonly Column[], rows: Cell[][], layout: Layout): string[] {
+function sectionLines(
+  title: string,
+  columns: readonly Column[],
+  rows: Cell[][],
+  layout: Layout,
+): string[] {
   if (rows.length === 0) return [];
   return [
     "",
-    textLine([cell("SHARED HOSTS", "bold")], layout),
+    textLine([cell(title, "bold")], layout),
     ...tableLines(columns, rows, layout),
   ];
 }

@@ -5,8 +5,18 @@ import { shellWord } from "../../base/shell.ts";
 import { optionName } from "../flags.ts";
 import { exists, isPipe, looksLikePath } from "../input/paths.ts";
 
+/** Not `service`, which is the nearest name but installs the systemd service. */
+const LIST_SERVICES = [
+  "To list the services in your files:  pinnace render --kind ServiceEntry -o names",
+  "To list those of a site:             pinnace fleet SITE",
+].join("\n");
+
 /** Ends with a usage error that suggests a similar subcommand of `parent`, or a use for a file. */
 export function unknownCommand(parent: Command, word: string): never {
+  const asksForServices = parent.name() === "service"
+    ? /^(?:list|ls)$/i.test(word)
+    : parent.parent === null && /^(?:services|svcs?)$/i.test(word);
+  if (asksForServices) parent.error(`error: unknown command '${word}'\n${LIST_SERVICES}`);
   const near = nearest(word, parent.commands.map((command) => command.name()));
   const isFile = parent.parent === null &&
     (looksLikePath(word) || (near === undefined && exists(word)));

@@ -1,7 +1,7 @@
 /** The flags and arguments of the commands that read any number of files once. */
 import type { Command } from "commander";
-import { missingConfigAdvice } from "../config_flags.ts";
 import { collect } from "../flags.ts";
+import { missingConfigAdvice, takeDefaultConfig } from "./default_config.ts";
 import { exists, looksLikePath } from "./paths.ts";
 
 /** Adds `-f` and `-c`, which collect their values in one list. */
@@ -25,8 +25,8 @@ export function flaggedFiles(command: Command): readonly string[] {
 }
 
 /**
- * Returns the flagged files followed by `positional`. Ends the command with a usage error if there
- * are none; `unused` are the arguments that the user may have meant as files.
+ * Returns the flagged files followed by `positional`, or else the default. Ends the command with a
+ * usage error if there are none; `unused` are the arguments that the user may have meant as files.
  */
 export function requiredFiles(
   command: Command,
@@ -36,10 +36,12 @@ export function requiredFiles(
   const files = [...flaggedFiles(command), ...positional];
   if (files.includes("")) command.error("error: the configuration's path must not be empty");
   if (files.length > 0) return files;
+  const fallback = takeDefaultConfig(command);
+  if (fallback !== undefined) return [fallback];
   const why = unused.length === 0 ? "" : ` (there is no file ${JSON.stringify(unused[0])})`;
   return command.error(
     `error: no configuration given${why}; pass a file or directory, or - for standard input\n` +
-      missingConfigAdvice(command),
+      missingConfigAdvice(),
   );
 }
 

@@ -24,7 +24,7 @@ export function looksLikePath(text: string): boolean {
   return isStdin(text) || /\.(ya?ml|json)$|^\.{0,2}[/\\]|^\.\.?$|[/\\]$|^[a-z]:[/\\]/i.test(text);
 }
 
-function statOf(path: string): Deno.FileInfo | undefined {
+export function statOf(path: string): Deno.FileInfo | undefined {
   try {
     return Deno.statSync(path);
   } catch {

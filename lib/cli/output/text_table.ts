@@ -1,6 +1,7 @@
 /** Lays out text tables and shrinks columns to fit the terminal. Widths are in terminal cells. */
 import { truncateToWidth, widthOf } from "./text_width.ts";
 import { escapeControls } from "../../base/display.ts";
+import { hasCommand } from "../../base/text.ts";
 import { paint, type Style, type StyledText } from "./terminal.ts";
 
 export interface Column {
@@ -30,6 +31,8 @@ export function textOf(one: Cell): string {
 
 /** Number of spaces between columns. */
 const GAP = 2;
+
+const CONTINUATION = "    ";
 
 /** Returns the width of the table with every column shrunk to its minimum. */
 export function minTableWidth(
@@ -68,6 +71,36 @@ export function textLine(pieces: readonly Cell[], { width, colours }: Layout): s
     if (text !== piece.text) break;
   }
   return out.join("");
+}
+
+/**
+ * Like {@link textLine}, but `isWhole` continues a long message on further lines. One with a command
+ * stays on one line, which the terminal wraps, so that it can be pasted.
+ */
+export function messageLines(pieces: readonly Cell[], layout: Layout, isWhole = false): string[] {
+  const { colours, width } = layout;
+  if (hasCommand(pieces.map(textOf).join(""))) return [textLine(pieces, { colours })];
+  if (!isWhole || width === undefined) return [textLine(pieces, layout)];
+  return wrap(pieces.map(escapeCell), width)
+    .map((line) => line.map((word) => paint(word, colours)).join(""));
+}
+
+/** Breaks lines between words, and indents all but the first. */
+function wrap(pieces: readonly StyledText[], width: number): StyledText[][] {
+  const lines: StyledText[][] = [[]];
+  let used = 0;
+  for (const { text, style } of pieces) {
+    for (let word of text.split(/(?<=\S)(?= )/)) {
+      if (used > CONTINUATION.length && used + widthOf(word) > width) {
+        word = CONTINUATION + word.trimStart();
+        lines.push([]);
+        used = 0;
+      }
+      lines.at(-1)!.push({ text: word, style });
+      used += widthOf(word);
+    }
+  }
+  return lines;
 }
 
 /** Returns the indexes and natural widths of the columns that have any content. */

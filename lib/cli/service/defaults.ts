@@ -1,16 +1,11 @@
 /** Lets the other commands work with the installed service without further flags. */
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { escapeControls } from "../../base/display.ts";
-import {
-  type InstalledService,
-  SERVICE_ENVIRONMENT,
-  SERVICE_STORE,
-} from "../../daemon/config/installed_service.ts";
+import { type InstalledService, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { print } from "../output/terminal.ts";
 import { commandPath } from "../strict_command.ts";
-import { loadServiceEnvironment } from "./environment.ts";
+import { adoptServiceEnvironment, maySeeServiceConfig } from "./environment.ts";
 
 /** The commands that go to the default admin address unless one of {@link TARGETS} is given. */
 const ADMIN_COMMANDS = ["status", "fleet", "snapshots", "sources", "healthcheck"];
@@ -35,8 +30,8 @@ export async function applyServiceDefaults(
 
   const words = [...Object.values(command.opts()), ...command.args].flat();
   if (!words.some((word) => names(word, service.config))) return;
-  if (maySeeConfig()) loadServiceEnvironment();
-  else await print("note: reading the service's configuration needs sudo\n", Deno.stderr);
+  const problem = adoptServiceEnvironment();
+  if (problem !== undefined) await print(`note: ${problem}\n`, Deno.stderr);
 }
 
 /** Ends a command whose store or instance the record would have selected. Warns in any other. */
@@ -59,16 +54,12 @@ function usesDefaultAdmin(command: Command): boolean {
 
 function selectService(command: Command, { config, admin }: InstalledService): void {
   // The configuration is more current than the recorded address.
-  if (hasOption(command, "--config") && maySeeConfig()) {
-    command.setOptionValue("config", config);
+  if (hasOption(command, "--config") && maySeeServiceConfig()) {
+    command.setOptionValueWithSource("config", config, "default");
   } else if (admin !== undefined) {
-    command.setOptionValue("admin", admin).setOptionValue("store", SERVICE_STORE);
+    command.setOptionValueWithSource("admin", admin, "default");
+    command.setOptionValueWithSource("store", SERVICE_STORE, "default");
   }
-}
-
-/** Only root and the service's group can look into its folder. */
-function maySeeConfig(): boolean {
-  return existsSync(SERVICE_ENVIRONMENT);
 }
 
 function hasOption(command: Command, flag: string): boolean {

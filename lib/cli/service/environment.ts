@@ -2,6 +2,7 @@
  * The file with the service's variables.
  * https://www.freedesktop.org/software/systemd/man/latest/systemd.exec.html#EnvironmentFile=
  */
+import { existsSync } from "node:fs";
 import { SERVICE_ENVIRONMENT } from "../../daemon/config/installed_service.ts";
 
 export type Variables = ReadonlyMap<string, string>;
@@ -49,4 +50,16 @@ export function loadServiceEnvironment(): string[] {
     Deno.env.set(name, value);
   }
   return replaced;
+}
+
+/** Only root and the service's group can look into its folder. */
+export function maySeeServiceConfig(): boolean {
+  return existsSync(SERVICE_ENVIRONMENT);
+}
+
+/** Prepares this process to read the service's configuration. Returns a note if it may not. */
+export function adoptServiceEnvironment(): string | undefined {
+  if (!maySeeServiceConfig()) return "reading the service's configuration needs sudo";
+  loadServiceEnvironment();
+  return undefined;
 }

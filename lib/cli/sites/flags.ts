@@ -126,7 +126,11 @@ function addReceiverOptions(command: Command): Command {
     .option("--kubeconfig <file>", "Kubeconfig (default: KUBECONFIG, else ~/.kube/config)")
     .option("--context <name>", "Context in the kubeconfig (default: its current-context)")
     .option("--receiver-namespace <name>", "Namespace of the replicas (default: search for it)")
-    .hook("preAction", refuseEmptyFlags);
+    .hook("preAction", refuseEmptyFlags)
+    .hook(
+      "preAction",
+      async () => (await import("./default_receiver.ts")).selectLocalReceiver(command),
+    );
 }
 
 function refuseEmptyFlags(command: Command): void {

@@ -1,8 +1,9 @@
 /** Fetches and formats the blocked objects of a running instance. */
 import { type Cell, cell, type Column } from "../output/text_table.ts";
 import { type BlockedList, blockedSchema } from "../../admin/blocked_schema.ts";
-import { explainBlock, keyOf } from "../../model/blocks.ts";
+import { keyOf } from "../../model/blocks.ts";
 import { placeOfBlock } from "../../admin/blocked.ts";
+import { explainBlocks } from "../../admin/mentions.ts";
 import { duration } from "../../base/display.ts";
 import type { AdminOptions } from "../admin/locate.ts";
 import { requestOptional } from "../admin/client.ts";
@@ -16,18 +17,18 @@ export const BLOCKED_COLUMNS: readonly Column[] = [
 ];
 
 /** `now` is in milliseconds since the epoch. */
-export function blockedRows({ count, objects }: BlockedList, now: number): Cell[][] {
-  const details = objects.map(explainBlock);
-  const detailAt = (at: number): Cell => {
-    const first = details.indexOf(details[at]!);
-    return first === at ? details[at]! : cell(`as for ${keyOf(objects[first]!)}`, "dim");
-  };
+export function blockedRows(
+  { count, objects }: BlockedList,
+  now: number,
+  details: readonly string[] = explainBlocks(objects),
+): Cell[][] {
+  const detailOf = (text: string): Cell => /^(?:as for|see) /.test(text) ? cell(text, "dim") : text;
   const rows = objects.map((one, at) => [
     keyOf(one),
     placeOfBlock(one),
     cell(one.code, one.code === "staged" ? "dim" : one.waitsFor === undefined ? "bad" : "warn"),
     duration(now - Date.parse(one.since)),
-    detailAt(at),
+    detailOf(details[at]!),
   ]);
   if (count > rows.length) {
     rows.push([`and ${count - rows.length} more`, "", "", "", "see /api/v1/blocked"]);

@@ -3,18 +3,20 @@
  * On a narrow terminal, problems move to a separate line below the row.
  */
 import { ACK_OVERDUE_MS } from "../../admin/thresholds.ts";
+import type { Mentions } from "../../admin/mentions.ts";
 import type { Status } from "../../admin/status.ts";
 import { shortTypeName } from "../../model/kind.ts";
 import { duration } from "../../base/display.ts";
+import { hasCommand } from "../../base/text.ts";
 import type { Style } from "../output/terminal.ts";
 import {
   type Cell,
   cell,
   type Column,
   type Layout,
+  messageLines,
   minTableWidth,
   tableLines,
-  textLine,
   textOf,
 } from "../output/text_table.ts";
 
@@ -54,14 +56,20 @@ const [IDENTITY, UNACKED, NACK] = [2, 8, 9];
 /** Returns the header and peer lines, problems first. `verbose` adds a row per subscription. */
 export function peerLines(
   peers: readonly Peer[],
+  mentions: Mentions,
   { verbose, now, ...layout }: Layout & { readonly verbose: boolean; readonly now: number },
 ): { readonly columns: string; readonly groups: readonly (readonly string[])[] } {
   const groups = peers.toSorted((a, b) => urgency(b) - urgency(a)).map((peer) => {
     const row = [...nameCells(peer), ...subscriptionCells(peer, now)];
-    return { peer, rows: verbose ? [row, ...subscriptionRows(peer, now)] : [row] };
+    // With `verbose`, NACKs are shown on the subscription rows instead.
+    const rows = verbose ? [row.with(NACK, ""), ...subscriptionRows(peer, now)] : [row];
+    const once = (nack: Cell): Cell =>
+      cell(mentions.once(textOf(nack), "PEERS", peer.address), "bad");
+    return { peer, rows: rows.map((one) => one.with(NACK, once(one[NACK]!))) };
   });
   const all = groups.flatMap(({ rows }) => rows);
-  const isNarrow = minTableWidth(COLUMNS, all) > (layout.width ?? Infinity);
+  const isNarrow = minTableWidth(COLUMNS, all) > (layout.width ?? Infinity) ||
+    (layout.width !== undefined && all.some((row) => hasCommand(textOf(row[NACK]!))));
   const [columns = "", ...lines] = isNarrow
     ? tableLines(NARROW.map(columnOf), all.map((row) => NARROW.map(({ at }) => row[at]!)), layout)
     : tableLines(COLUMNS, all, layout);
@@ -72,10 +80,8 @@ export function peerLines(
       rows.flatMap((row, at) => {
         const line = lines[next++]!;
         if (!isNarrow) return [line];
-        // With `verbose`, NACKs are shown on the subscription rows instead.
-        const noteRow = verbose && at === 0 ? row.with(NACK, "") : row;
-        const note = noteOf(noteRow, at === 0 && urgency(peer) > 0);
-        return note.length === 0 ? [line] : [line, textLine(["  ", ...note], layout)];
+        const note = noteOf(row, at === 0 && urgency(peer) > 0);
+        return note.length === 0 ? [line] : [line, ...messageLines(["  ", ...note], layout)];
       })
     ),
   };
@@ -91,8 +97,11 @@ function columnOf({ at, minWidth }: (typeof NARROW)[number]): Column {
  */
 function noteOf(row: readonly Cell[], detailed: boolean): Cell[] {
   const [identity, unacked, nack] = [row[IDENTITY]!, row[UNACKED]!, row[NACK]!];
+  const lastNack = textOf(nack) === "" ? [] : [["last NACK: ", nack]];
+  // Text after a command would be pasted with it.
+  if (hasCommand(textOf(nack))) return lastNack.flat();
   const parts = [
-    ...(textOf(nack) === "" ? [] : [["last NACK: ", nack]]),
+    ...lastNack,
     ...(detailed && textOf(unacked) !== "" ? [["unacked for ", unacked]] : []),
     ...(detailed && textOf(identity) !== "" ? [[identity]] : []),
   ];

@@ -1,4 +1,5 @@
 /** Fits the sections of the status into the height of the terminal. */
+import { heightOf, linesWithin } from "../output/text_width.ts";
 
 /** A titled table whose rows can be omitted to save space. */
 export interface Section {
@@ -12,6 +13,8 @@ export interface Section {
 export interface SectionLayout {
   /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;
+  /** The terminal wraps a longer line, which then takes several. Unlimited if absent. */
+  readonly width?: number;
   /** A counter that increases over time. Selects the first section if not all of them fit. */
   readonly rotation: number;
   /** Formats the title of a section with the number of omitted rows. */
@@ -31,27 +34,29 @@ export function sectionLines(
   sections: readonly Section[],
   layout: SectionLayout,
 ): string[] {
-  const { rows = Infinity, rotation, titleLine } = layout;
+  const { rows = Infinity, width, rotation, titleLine } = layout;
   const all = sections.flatMap(({ title, columns, groups }) => [
     ...["", titleLine(title, 0), columns],
     ...groups.flat(),
   ]);
-  if (head.length + all.length <= rows) return [...head, ...all];
+  if (rows === Infinity || heightOf([...head, ...all], width) <= rows) return [...head, ...all];
   const top = truncateLines(
     head,
     Math.max(1, rows - (sections.length > 0 ? MIN_SECTION_LINES + 1 : 0)),
+    width,
   );
-  const fitting = Math.floor((rows - top.length) / MIN_SECTION_LINES);
+  const left = rows - heightOf(top, width);
+  const fitting = Math.floor(left / MIN_SECTION_LINES);
   const first = fitting < sections.length ? rotation % sections.length : 0;
   const rotated = [...sections.slice(first), ...sections.slice(0, first)];
   const shown = rotated.slice(0, Math.max(1, fitting));
-  const shares = sharesOf(shown, rows - top.length - 2 * shown.length);
-  return [...top, ...shown.flatMap((one, at) => sharedLines(one, shares[at]!, titleLine))];
+  const shares = sharesOf(shown, left - 2 * shown.length, width);
+  return [...top, ...shown.flatMap((one, at) => sharedLines(one, shares[at]!, layout))];
 }
 
 /** Returns the number of row lines allotted to each section. */
-function sharesOf(sections: readonly Section[], lines: number): number[] {
-  const needs = sections.map(({ groups }) => groups.flat().length);
+function sharesOf(sections: readonly Section[], lines: number, width?: number): number[] {
+  const needs = sections.map(({ groups }) => heightOf(groups.flat(), width));
   const shares = needs.map(() => 0);
   let left = lines;
   // Allot the smallest section first, so that the others share what it does not use.
@@ -66,18 +71,18 @@ function sharesOf(sections: readonly Section[], lines: number): number[] {
 function sharedLines(
   { title, columns, groups }: Section,
   share: number,
-  titleLine: SectionLayout["titleLine"],
+  { titleLine, width }: SectionLayout,
 ): string[] {
   const lines: string[] = [];
   let shown = 0;
-  while (lines.length < share && shown < groups.length) {
-    lines.push(...groups[shown++]!.slice(0, share - lines.length));
+  while (heightOf(lines, width) < share && shown < groups.length) {
+    lines.push(...linesWithin(groups[shown++]!, share - heightOf(lines, width), width));
   }
   return [titleLine(title, groups.length - shown), columns, ...lines];
 }
 
-function truncateLines(lines: readonly string[], limit: number): readonly string[] {
-  if (lines.length <= limit) return lines;
-  const shown = Math.max(1, limit - 1);
-  return [...lines.slice(0, shown), `… ${lines.length - shown} more lines`].slice(0, limit);
+function truncateLines(lines: readonly string[], limit: number, width?: number): readonly string[] {
+  if (heightOf(lines, width) <= limit) return lines;
+  const shown = linesWithin(lines, Math.max(1, limit - 1), width);
+  return [...shown, `… ${lines.length - shown.length} more lines`].slice(0, limit);
 }

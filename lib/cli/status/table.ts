@@ -1,5 +1,6 @@
 /** Formats the status of a running instance as text. Does no I/O. */
 import { EXPIRY_WARNING_MS } from "../../admin/thresholds.ts";
+import { Mentions } from "../../admin/mentions.ts";
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../model/cause.ts";
 import { configLine, FINDING_COLUMNS, findingRows, runtimeLine } from "./findings.ts";
@@ -13,12 +14,13 @@ import {
   cell,
   type Column,
   type Layout,
+  messageLines,
   minTableWidth,
   tableLines,
   textLine,
   textOf,
 } from "../output/text_table.ts";
-import { plural, withoutPrefix } from "../../base/text.ts";
+import { hasCommand, plural, withoutPrefix } from "../../base/text.ts";
 import { BLOCKED_COLUMNS, blockedRows } from "./blocked.ts";
 import { SUMMARY_COLUMNS, summaryRows } from "../fleet/shared_hosts.ts";
 import { siteLines } from "./sites.ts";
@@ -43,28 +45,41 @@ const ROTATION_MS = 4000;
 
 /** Formats the status to fit within the layout's `width` and `rows`. */
 export function statusLines(status: Status, layout: StatusLayout): string[] {
+  const mentions = new Mentions(status, status.blocked?.objects ?? [], "BLOCKED");
+  const head = headLines(status, mentions, layout);
   const findings = findingRows(status.findings, layout.verbose);
-  const blocked = status.blocked ? blockedRows(status.blocked, layout.now) : [];
+  const details = mentions.blockDetails("the alert held");
+  const blocked = status.blocked ? blockedRows(status.blocked, layout.now, details) : [];
   const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];
-  const shared = summaryRows(status.sharedHosts);
+  // The last column of these tables has the problem, and the column `nameAt` names the row.
+  const problems = (title: string, columns: readonly Column[], rows: Cell[][], nameAt = 0) => {
+    const shortened = rows.map((row) => {
+      const last = row.at(-1)!;
+      const text = mentions.once(textOf(last), title, textOf(row[nameAt]!) || "the row above");
+      return row.with(-1, typeof last === "string" ? text : { ...last, text });
+    });
+    const isReferredTo = rows.some((row) => mentions.hasCause(textOf(row.at(-1)!)));
+    return section(title, columns, shortened, layout, isReferredTo && layout.rows === undefined);
+  };
   const sections: readonly Section[] = [
-    { title: "BLOCKED", ...section(BLOCKED_COLUMNS, blocked, layout) },
-    { title: "FINDINGS", ...section(FINDING_COLUMNS, findings, layout) },
-    { title: "HEALTH", ...section(HEALTH_COLUMNS, failing, layout) },
-    { title: "SHARED HOSTS", ...section(SUMMARY_COLUMNS, shared, layout) },
-    { title: "WAVES", ...section(WAVE_COLUMNS, waveRows(status.rollout), layout) },
-    { title: "PEERS", ...peerLines(status.peers, layout) },
-    { title: "SINKS", ...section(SINK_COLUMNS, sinkRows(status, layout), layout) },
-    { title: "SOURCES", ...section(SOURCE_COLUMNS, sourceRows(status, layout), layout) },
-    { title: "TUNNELS", ...section(TUNNEL_COLUMNS, tunnelRows(status, layout), layout) },
-    { title: "CHANGES", ...section(EVENT_COLUMNS, eventRows(status, layout), layout) },
+    section("BLOCKED", BLOCKED_COLUMNS, blocked, layout, layout.rows === undefined),
+    problems("FINDINGS", FINDING_COLUMNS, findings, 2),
+    problems("HEALTH", HEALTH_COLUMNS, failing, 1),
+    section("SHARED HOSTS", SUMMARY_COLUMNS, summaryRows(status.sharedHosts), layout),
+    section("WAVES", WAVE_COLUMNS, waveRows(status.rollout), layout),
+    { title: "PEERS", ...peerLines(status.peers, mentions, layout) },
+    problems("SINKS", SINK_COLUMNS, sinkRows(status, layout)),
+    problems("SOURCES", SOURCE_COLUMNS, sourceRows(status, layout)),
+    problems("TUNNELS", TUNNEL_COLUMNS, tunnelRows(status, layout)),
+    section("CHANGES", EVENT_COLUMNS, eventRows(status, layout), layout),
   ];
   const { rows, now } = layout;
   return sectionLines(
-    headLines(status, layout),
+    head,
     sections.filter(({ groups }) => groups.length > 0),
     {
       ...(rows === undefined ? {} : { rows }),
+      ...(layout.width === undefined ? {} : { width: layout.width }),
       rotation: Math.floor(now / ROTATION_MS),
       titleLine: (title, more) =>
         textLine([cell(title, "bold"), more === 0 ? "" : `  … ${more} more`], layout),
@@ -72,35 +87,32 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
   );
 }
 
-/** Lays out a table as a section. If it is too wide, the last column moves below each row. */
+/**
+ * Lays out a table as a section. If it is too wide, the last column moves below each row. That
+ * column is never cut if it has a command, or if `isWhole`.
+ */
 function section(
+  title: string,
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
   layout: StatusLayout,
-): Omit<Section, "title"> {
+  isWhole = false,
+): Section {
   const { width = Infinity } = layout;
-  const isNarrow = minTableWidth(columns, rows) > width ||
-    (width < Infinity && rows.some((row) => staysWhole(row.slice(-1), layout)));
+  const mustNotCut = isWhole || rows.some((row) => hasCommand(textOf(row.at(-1)!)));
+  const unshrunk = columns.with(-1, { title: columns.at(-1)!.title });
+  const isNarrow = minTableWidth(mustNotCut ? unshrunk : columns, rows) > width;
   const [head = "", ...lines] = isNarrow
     ? tableLines(columns.slice(0, -1), rows.map((row) => row.slice(0, -1)), layout)
-    : tableLines(columns, rows, layout);
+    : tableLines(mustNotCut ? unshrunk : columns, rows, layout);
   const below = (row: readonly Cell[]) => {
     const last = row.at(-1) ?? "";
-    return !isNarrow || textOf(last) === "" ? [] : [lineOf(["  ", last], layout)];
+    return !isNarrow || textOf(last) === "" ? [] : messageLines(["  ", last], layout, isWhole);
   };
-  return { columns: head, groups: lines.map((line, at) => [line, ...below(rows[at]!)]) };
+  return { title, columns: head, groups: lines.map((line, at) => [line, ...below(rows[at]!)]) };
 }
 
-/** A truncated command cannot be pasted, so the terminal wraps it, unless the height is limited. */
-function staysWhole(pieces: readonly Cell[], { rows }: StatusLayout): boolean {
-  return rows === undefined && /\b(?:pinnace|kubectl) [a-z]/.test(pieces.map(textOf).join(""));
-}
-
-function lineOf(pieces: readonly Cell[], layout: StatusLayout): string {
-  return textLine(pieces, staysWhole(pieces, layout) ? { colours: layout.colours } : layout);
-}
-
-function headLines(status: Status, layout: StatusLayout): string[] {
+function headLines(status: Status, mentions: Mentions, layout: StatusLayout): string[] {
   const { instance, version, startedAt, listen, reload, findings, alerts, certificates } = status;
   const lines: Cell[][] = [
     layout.warning === undefined ? [] : [cell(layout.warning, "bad")],
@@ -112,19 +124,25 @@ function headLines(status: Status, layout: StatusLayout): string[] {
       portsOf(status, "sources", ", accepting sources on "),
     ],
     snapshotLine(status, layout),
-    ...(status.withheld ?? []).map(({ message }) => [cell("not serving", "warn"), `: ${message}`]),
+    ...(status.withheld ?? []).map((
+      { message },
+    ) => [cell("not serving", "warn"), `: ${mentions.once(message, "above")}`]),
     configLine(status, reload && `configuration loaded ${age(reload.at, layout)} ago`),
     ...siteLines(status),
     healthLine(status.health),
     runtimeLine(findings, layout.verbose),
-    ...alerts.map(({ kind, since, message }) => [
-      cell(`alert: ${kind}`, "bad"),
-      ` for ${age(since, layout)}: ${message}`,
+    ...alerts.map((alert) => [
+      cell(`alert: ${alert.kind}`, "bad"),
+      ` for ${age(alert.since, layout)}: `,
+      mentions.alert(alert, `the alert ${alert.kind}`, alert.subject),
     ]),
-    ...certificates.flatMap((one) => certificateLine(one, layout)),
+    ...certificates.flatMap((one) => certificateLine(one, mentions, layout)),
     layout.page === undefined ? [] : [`status page: ${layout.page}`],
   ];
-  return lines.filter((line) => line.length > 0).map((line) => lineOf(line, layout));
+  return lines.filter((line) => line.length > 0).flatMap((line) => {
+    const isReferredTo = mentions.hasCause(line.map(textOf).join(""));
+    return messageLines(line, layout, isReferredTo && layout.rows === undefined);
+  });
 }
 
 function portsOf({ listen }: Status, use: "peers" | "sources", lead: string): string {
@@ -157,15 +175,17 @@ function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
 
 function certificateLine(
   { use, subject, notAfter, warnAt, unsaved, problem }: Status["certificates"][number],
+  mentions: Mentions,
   { now }: StatusLayout,
 ): Cell[][] {
+  const once = (message: string): string => mentions.once(message, `the certificate for ${use}`);
   if (subject === undefined || notAfter === undefined) {
-    return [[`certificate for ${use}: `, cell(problem ?? "unreadable", "bad")]];
+    return [[`certificate for ${use}: `, cell(once(problem ?? "unreadable"), "bad")]];
   }
   const left = Date.parse(notAfter) - now;
   const isDue = warnAt === undefined ? left <= EXPIRY_WARNING_MS : now >= Date.parse(warnAt);
   if (problem === undefined && !isDue) {
-    return unsaved ? [[`certificate for ${use} is not saved: `, cell(unsaved, "warn")]] : [];
+    return unsaved ? [[`certificate for ${use} is not saved: `, cell(once(unsaved), "warn")]] : [];
   }
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
@@ -175,7 +195,7 @@ function certificateLine(
   );
   const why = problem === undefined || repeatsExpiry
     ? ["; to renew it, see `pinnace certs renew --help`"]
-    : [": ", cell(problem, "bad")];
+    : [": ", cell(once(problem), "bad")];
   return [[`certificate for ${use} (${subject}) `, expiry, ...why]];
 }
 

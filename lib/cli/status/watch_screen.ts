@@ -1,9 +1,10 @@
 /** Redraws changing output in place on a terminal. Other streams get a new copy per change. */
 import { systemClock } from "../../base/clock.ts";
 import type { Screen } from "../output/terminal.ts";
+import { heightOf, linesWithin, widthOf } from "../output/text_width.ts";
 
 export interface Frame {
-  /** Must end with a newline and fit the width of the screen. */
+  /** Must end with a newline. */
   readonly text: string;
   /** Changes only when the frame is worth printing again. */
   readonly changeKey: string;
@@ -35,7 +36,7 @@ export async function watchScreen(screen: Screen, options: WatchOptions): Promis
     while (!signal.aborted) {
       const { text, changeKey } = await frames();
       if (signal.aborted) break;
-      if (inPlace) await screen.write(inPlaceText(text, screen.size()?.rows));
+      if (inPlace) await screen.write(inPlaceText(text, screen.size()));
       else if (changeKey !== last) {
         const gap = options.redraw && last !== undefined ? "\n" : "";
         await screen.write(gap + text);
@@ -48,12 +49,18 @@ export async function watchScreen(screen: Screen, options: WatchOptions): Promis
   }
 }
 
-/** Returns the output that overwrites the screen with `text`, truncated to `rows` lines. */
-function inPlaceText(text: string, rows: number | undefined): string {
+/** Returns the output that overwrites the screen with as many lines of `text` as fit. */
+function inPlaceText(text: string, size: ReturnType<Screen["size"]>): string {
+  const { columns = Infinity, rows = Infinity } = size ?? {};
   const lines = text.trimEnd().split("\n");
-  const shown = rows !== undefined && lines.length > rows
-    ? [...lines.slice(0, rows - 1), `… ${lines.length - rows + 1} more lines`]
+  const fitting = linesWithin(lines, rows - 1, columns);
+  const shown = heightOf(lines, columns) > rows
+    ? [...fitting, `… ${lines.length - fitting.length} more lines`]
     : lines;
   // Clear each line before writing it. Clearing after a full line would erase its last character.
-  return HOME + shown.map((line) => CLEAR_LINE + line).join("\n") + CLEAR_BELOW;
+  const overwrite = (line: string): string => {
+    const endsWithinLaterRow = widthOf(line) > columns && widthOf(line) % columns > 0;
+    return CLEAR_LINE + line + (endsWithinLaterRow ? CLEAR_LINE : "");
+  };
+  return HOME + shown.map(overwrite).join("\n") + CLEAR_BELOW;
 }

@@ -85,7 +85,7 @@ fullTest(
     await t.step("a service lists its endpoints, its origin and who acknowledged it", async () => {
       const orders = textOf(await shows(edge, "service?name=shop/orders", /prod-eu sink Has it/));
       assertMatch(orders, /Origin pinnace.yaml/);
-      assertMatch(orders, /istio Unconfirmed It rejected a push prod-us sink Unknown/);
+      assertMatch(orders, /istio Rejected It rejected a push prod-us sink Unknown/);
       assertMatch(orders, /192.0.2.11 grpc-443=8443 192.0.2.12 draining/);
       await shows(edge, "service?name=shop/stock", /gateway envoy Unconfirmed/);
       await shows(edge, "service?name=shop/billing", /istio Has it/);
@@ -214,7 +214,7 @@ fullTest(
     await shows(
       edge,
       "service?name=shop/a",
-      /web envoy Unconfirmed It rejected .* late istio Awaiting rollout.*192.0.2.2 .* changed WorkloadEntry shop\/vm/,
+      /web envoy Rejected It rejected .* late istio Awaiting rollout.*192.0.2.2 .* changed WorkloadEntry shop\/vm/,
     );
     const policy = { connectionPool: { tcp: { maxConnections: 5 } } };
     await write(

@@ -1,8 +1,5 @@
-/** Tests the advice for a configuration that is missing, or passed without `--config`. */
-import { fileURLToPath } from "node:url";
+/** Tests the advice for a configuration that is passed without `--config`. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { TempFolder } from "../../net/tls/certificates.ts";
-import { fullTest } from "../../scale.ts";
 import { pinnace } from "../command.ts";
 
 Deno.test("admin commands: a stray file is suggested as --config", async () => {
@@ -22,21 +19,4 @@ Deno.test("admin commands: a stray file is suggested as --config", async () => {
     const { code, stderr } = await pinnace("status", ...args);
     assertEquals([code, stderr.includes("run:")], [2, false]);
   }
-});
-
-// A child process, because the working directory is shared with other tests.
-fullTest("a missing configuration: suggests the one in the directory, or else init", async () => {
-  await using folder = await TempFolder.create();
-  const path = (name: string) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
-  const advice = async (...words: string[]) => {
-    const args = ["run", "-qA", "--no-check", "-c", path("deno.json"), path("main.ts"), ...words];
-    const { code, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd: folder.path })
-      .output();
-    assertEquals(code, 2);
-    return /run: (.*)/.exec(new TextDecoder().decode(stderr))?.[1];
-  };
-  assertEquals(await advice("check"), "pinnace init");
-  await folder.write("pinnace.yaml", "services: []\n");
-  assertEquals(await advice("check", "--strict"), "pinnace check --strict --config pinnace.yaml");
-  assertEquals(await advice("validate"), "pinnace validate --config pinnace.yaml");
 });

@@ -10,7 +10,7 @@ import { AdminError, type AdminOptions } from "../../admin/client.ts";
 import { findMismatch } from "../../admin/identity.ts";
 import { locate } from "../../admin/locate.ts";
 import { exists } from "../../certs/write_files.ts";
-import { fetchFleet } from "../../fleet/fleet.ts";
+import { fetchFleet } from "../../fleet/local_receiver.ts";
 import { notConfirmed } from "./wait.ts";
 
 /** In milliseconds. */

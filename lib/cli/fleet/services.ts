@@ -1,0 +1,98 @@
+/** The services of one site, for `pinnace fleet SITE`. */
+import { portsOf, type ServiceSpec, specOf } from "../../admin/service_spec.ts";
+import { listFirst } from "../../base/text.ts";
+import { siteSourceName } from "../../ingest/source_rules.ts";
+import { keyOf } from "../../model/blocks.ts";
+import type { Fleet, FleetSite } from "../../model/fleet.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import type { Located } from "../admin/locate.ts";
+import { runningSide } from "../diff/side.ts";
+import { type Cell, cell, type Column } from "../output/text_table.ts";
+
+export interface SiteService {
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly hosts: readonly string[];
+  readonly ports: readonly string[];
+  /** `outdated` is served, but its newest version is blocked. */
+  readonly state: "served" | "outdated" | "blocked" | "withdrawn";
+}
+
+/** The ServiceEntries that a receiver serves for a site, by `namespace/name`. */
+export type ServedEntries = ReadonlyMap<string, ServiceSpec>;
+
+/** The facts about one site that the fleet lacks. */
+export interface SiteDetails {
+  /** The site's entries, or the reason that they cannot be listed. */
+  readonly entries: ServedEntries | string;
+  /** The quoted flags with which `pinnace grant` finds this receiver. */
+  readonly receiverFlags: string;
+}
+
+export type ShowFleet = (
+  fleet: Fleet,
+  detailsOf: (site: FleetSite) => Promise<SiteDetails>,
+) => Promise<void>;
+
+export const SERVICE_COLUMNS: readonly Column[] = [
+  { title: "NAME" },
+  { title: "HOSTS" },
+  { title: "PORTS" },
+  { title: "STATE" },
+];
+
+/** The hosts and ports that a row names. The JSON has all. */
+const MAX_NAMED = 3;
+
+const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
+  served: cell("served", "good"),
+  outdated: cell("an earlier version is served, see above", "warn"),
+  blocked: cell("blocked, see above", "bad"),
+  withdrawn: cell("withdrawn, see SHARED HOSTS", "warn"),
+};
+
+/** Returns the name under which a receiver keeps a site's objects. An HA pair has one for both. */
+export function ownerOf({ source, memberOf }: FleetSite): string {
+  return memberOf === undefined ? source : siteSourceName(memberOf);
+}
+
+/** Rejects with an AdminError or a SideError. */
+export async function fetchEntries(options: Located, site: FleetSite): Promise<ServedEntries> {
+  const { objects } = await runningSide(options, undefined, SERVICE_ENTRY);
+  const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));
+  const own = objects.filter(({ source, resource }) =>
+    source === ownerOf(site) || shared.has(resource.name)
+  );
+  return new Map(own.map(({ resource }) => [resource.name, specOf(resource) ?? {}]));
+}
+
+/** Adds the entries that the site shares with their owner, and those that its problems name. */
+export function listServices(site: FleetSite, served: ServedEntries): SiteService[] {
+  const parts = new Map(site.sharedHosts?.entries.map((part) => [part.entry, part]));
+  const blocked = new Set(blockedEntries(site));
+  const names = new Set([...served.keys(), ...parts.keys(), ...blocked]);
+  const stateOf = (name: string): SiteService["state"] => {
+    if (blocked.has(name)) return served.has(name) ? "outdated" : "blocked";
+    return parts.get(name)?.state === "withdrawn" ? "withdrawn" : "served";
+  };
+  return [...names].sort().map((name) => {
+    const spec = served.get(name) ?? { hosts: parts.get(name)?.hosts ?? [] };
+    return { name, hosts: spec.hosts ?? [], ports: portsOf(spec), state: stateOf(name) };
+  });
+}
+
+function blockedEntries({ problems }: FleetSite): string[] {
+  const prefix = keyOf({ kind: SERVICE_ENTRY, name: "" });
+  return problems.flatMap(({ kind, subject }) =>
+    kind === "blocked" && subject?.startsWith(prefix) ? subject.slice(prefix.length) : []
+  );
+}
+
+export function serviceRows(services: readonly SiteService[]): Cell[][] {
+  return services.map(({ name, hosts, ports, state }) => [
+    name,
+    listFirst(hosts, MAX_NAMED),
+    listFirst(ports, MAX_NAMED),
+    STATE_CELLS[state],
+  ]);
+}
