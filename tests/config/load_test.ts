@@ -4,7 +4,8 @@ import type { McpSinkSettings } from "../../lib/model/settings.ts";
 import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { basename } from "node:path";
+import { stub } from "../stub.ts";
 import { fullTest } from "../scale.ts";
 
 Deno.test("load: reports a missing config path as unusable", () => {
@@ -562,9 +563,14 @@ Deno.test("load: does not read a file over the size limit", () => {
   using conf = new Case({ "c.yaml": "include: [a.yaml, big.yaml]\n", "a.yaml": services("a") });
   const big = conf.folder.write("big.yaml", "");
   Deno.truncateSync(big, 50 * 1024 * 1024);
-  const start = cpuTime();
+  const { readFileSync } = Deno;
+  const read: string[] = [];
+  using _reading = stub(Deno, "readFileSync", (path) => {
+    read.push(basename(String(path)));
+    return readFileSync(path);
+  });
   assertEquals(conf.names(), ["a"]);
-  assert(cpuTime() - start < 1000);
+  assertEquals(new Set(read), new Set(["c.yaml", "a.yaml"]));
   assertEquals(conf.findings(), [
     "big.yaml: error: file is 50 MiB; the limit is 32 MiB; split the services across several " +
     "files, or raise limits.file (included files only) [config/size]",
@@ -645,15 +651,13 @@ Deno.test("load: hasChanged detects added, deleted and edited files", () => {
 });
 
 Deno.test("load: rejects a file with too many values before parsing it", () => {
-  using conf = new Case({ "c.yaml": `services: [${"a,".repeat(6_100_000)}a]\n` });
-  const start = cpuTime();
+  // A parser would report the bracket.
+  using conf = new Case({ "c.yaml": `services: ]${"a,".repeat(6_100_000)}a]\n` });
   const { usable } = conf.load();
-  const took = cpuTime() - start;
   assertEquals([usable, conf.findings()], [false, [
     "c.yaml: error: file has more than 6000000 values; split the services across several " +
     "files [config/size]",
   ]]);
-  assert(took < 2000, `${took} ms of CPU time`);
 });
 
 fullTest("load: rejects files once the total size limit is exceeded", () => {

@@ -1,10 +1,10 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { ConflictFinder } from "../../lib/convert/conflict_finder.ts";
 import { type Claims, conflicts } from "../../lib/convert/conflicts.ts";
 import { service } from "./service.ts";
 import fc from "../fast_check.ts";
 import { fullTest, runs } from "../scale.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { assertLinearCost } from "../cpu_time.ts";
 
 function rulesAndServices(...services: Parameters<typeof conflicts>[0]) {
   return conflicts(services).map(({ rule, what, claimants }) => [rule, what, ...claimants]);
@@ -49,7 +49,7 @@ Deno.test("conflicts: lists each claimant once", () => {
   for (const [, , ...indexes] of found) assertEquals(indexes, [0, 1, 2, 3]);
 });
 
-fullTest("conflicts: checks 100,000 distinct or identical services quickly", () => {
+fullTest("conflicts: checks distinct or identical services in linear time", () => {
   const claims = (i: number, alias: string) => ({
     name: `s${i}`,
     namespace: "default",
@@ -57,13 +57,14 @@ fullTest("conflicts: checks 100,000 distinct or identical services quickly", () 
     ports: [{ name: "http", number: 80, protocol: "HTTP" }],
     aliases: [alias],
   });
-  const unlike = Array.from({ length: 100_000 }, (_, i) => claims(i, `a${i}`));
-  const alike = Array.from({ length: 100_000 }, () => claims(0, "a"));
-  const start = cpuTime();
-  assertEquals(conflicts(unlike), []);
-  assertEquals(conflicts(alike).length, 3);
-  const took = cpuTime() - start;
-  assert(took < 5_000, `${took} ms`);
+  assertLinearCost(100_000, (length) => {
+    const unlike = Array.from({ length }, (_, i) => claims(i, `a${i}`));
+    const alike = Array.from({ length }, () => claims(0, "a"));
+    return () => {
+      assertEquals(conflicts(unlike), []);
+      assertEquals(conflicts(alike).length, 3);
+    };
+  });
 });
 
 Deno.test("conflicts: a finder that has seen other lists gives the same result", () => {

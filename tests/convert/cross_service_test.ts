@@ -5,7 +5,7 @@ import { checkAcrossServices, FINDINGS_PER_PORT } from "../../lib/convert/cross_
 import type { Service } from "../../lib/model/service.ts";
 import { service } from "./service.ts";
 import { fullTest, runs } from "../scale.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { assertLinearCost } from "../cpu_time.ts";
 
 function tcp(name: string, parts: Partial<Service> = {}, number = 5432): Service {
   return service({ name, ports: [{ name: "tcp", number, protocol: "TCP" }], ...parts });
@@ -133,16 +133,17 @@ function overlap(x: string, y: string): boolean {
   return a.kind() === b.kind() && a.match(b, Math.min(aBits, bBits));
 }
 
-fullTest("cross-service checks: handles 100,000 services quickly", () => {
+fullTest("cross-service checks: take linear time", () => {
   const one = tcp("one");
-  const alike = Array.from({ length: 100_000 }, (_, i) => ({ ...one, name: `s${i}` }));
-  const nested = alike.map((service, i) => ({
-    ...service,
-    addresses: [`10.${i & 255}.${(i >> 8) & 255}.0/${24 + i % 9}`],
-  }));
-  const start = cpuTime();
-  assertEquals(checkAcrossServices(alike).length, FINDINGS_PER_PORT);
-  assert(checkAcrossServices(nested).length > 0);
-  const took = cpuTime() - start;
-  assert(took < 5_000, `${took} ms`);
+  assertLinearCost(100_000, (length) => {
+    const alike = Array.from({ length }, (_, i) => ({ ...one, name: `s${i}` }));
+    const nested = alike.map((service, i) => {
+      const network = i % (length * 0.6);
+      return { ...service, addresses: [`10.${network & 255}.${network >> 8}.0/${24 + i % 9}`] };
+    });
+    return () => {
+      assertEquals(checkAcrossServices(alike).length, FINDINGS_PER_PORT);
+      assert(checkAcrossServices(nested).length > 0);
+    };
+  });
 });

@@ -442,26 +442,32 @@ Deno.test("publisher: disposal saves pending data, stops publishing and never ha
   assertEquals(c.published.length, 0);
 });
 
-fullTest("publisher: changing one of 10,000 services takes little main thread time", async () => {
-  const clock: Clock = { now: () => 0, sleep: () => new Promise(() => {}) };
-  const cache = new SnapshotCache();
-  const publisher = new Publisher({ cache, store: new ScriptedStore(), clock });
-  publisher.take(loadOf(entriesOf(names(0, 10_000), "x".repeat(300))), { changedAt: 1 });
-  await publisher.idle();
-  let best = Infinity;
-  for (let round = 0; round < 5; round++) {
-    // Ten changes per reading, because CPU time advances in steps of 10 ms.
-    const loads = Array.from({ length: 10 }, (_, i) => loadOf({ "a/svc-5000": `${round}.${i}` }));
-    const start = cpuTime();
-    for (const load of loads) {
-      publisher.take(load, { changedAt: 2 });
-      await publisher.idle();
+fullTest(
+  "publisher: changing one of 10,000 services costs a small part of loading all",
+  async () => {
+    const clock: Clock = { now: () => 0, sleep: () => new Promise(() => {}) };
+    const cache = new SnapshotCache();
+    const publisher = new Publisher({ cache, store: new ScriptedStore(), clock });
+    const all = loadOf(entriesOf(names(0, 10_000), "x".repeat(300)));
+    const began = cpuTime();
+    publisher.take(all, { changedAt: 1 });
+    await publisher.idle();
+    const whole = cpuTime() - began;
+    let best = Infinity;
+    for (let round = 0; round < 5; round++) {
+      // Ten changes per reading, because CPU time advances in steps of 10 ms.
+      const loads = Array.from({ length: 10 }, (_, i) => loadOf({ "a/svc-5000": `${round}.${i}` }));
+      const start = cpuTime();
+      for (const load of loads) {
+        publisher.take(load, { changedAt: 2 });
+        await publisher.idle();
+      }
+      best = Math.min(best, (cpuTime() - start) / loads.length);
     }
-    best = Math.min(best, (cpuTime() - start) / loads.length);
-  }
-  assert(best < 5, `${best} ms`);
-  assertEquals(cache.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
-});
+    assert(best <= whole / 10, `${best} ms for a change, ${whole} ms for all`);
+    assertEquals(cache.current?.snapshot.collections.get("ServiceEntry")?.size, 10_000);
+  },
+);
 
 Deno.test("publisher: applies a large load in slices and publishes only after the last", async () => {
   await using b = bench(new ScriptedStore());

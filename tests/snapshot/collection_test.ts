@@ -5,7 +5,7 @@ import { Collection } from "../../lib/snapshot/collection.ts";
 import { composeDelta, encodeResources, flatten, type Format } from "../../lib/wire/compose.ts";
 import { deltaDiscoveryResponseCodec } from "../../lib/wire/messages.ts";
 import { fullTest, isSampled, runs } from "../scale.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { cpuTimeOf } from "../cpu_time.ts";
 
 const ANY = "type.googleapis.com/istio.mcp.v1alpha1.Resource";
 const FORMATS: readonly Format[] = ["sotw", "delta", "mcp"];
@@ -222,24 +222,23 @@ fullTest("collection: adds 200,000 resources after a single one", () => {
   assertEquals(grown.patch([], later.map((r) => r.name)).size, 1);
 });
 
-fullTest(
-  "collection: patches, hashes and diffs one of 100,000 resources in milliseconds",
-  () => {
-    let collection = Collection.of(ANY, many(100_000));
+fullTest("collection: a change of one resource costs a small part of a rebuild", () => {
+  const resources = many(100_000);
+  let collection = Collection.empty(ANY);
+  const rebuild = cpuTimeOf(() => {
+    collection = Collection.of(ANY, resources);
     collection.version;
-    const times: number[] = [];
-    for (let i = 0; i < 21; i++) {
-      const begin = cpuTime();
+  });
+  const times = Array.from({ length: 21 }, (_, i) =>
+    cpuTimeOf(() => {
       const next = collection.patch([resource(nameOf(i * 4999), `${i + 2}`)], []);
       assertEquals(next.diff(collection).changed.length, 1);
       assert(next.version !== collection.version);
-      times.push(cpuTime() - begin);
       collection = next;
-    }
-    const median = times.sort((a, b) => a - b)[10]!;
-    assert(median < 50, `${median} ms`); // 1 to 2 ms on an idle machine
-  },
-);
+    }));
+  const median = times.sort((a, b) => a - b)[10]!;
+  assert(median < rebuild / 5, `${median} ms for a change, ${rebuild} ms for a rebuild`);
+});
 
 function hex(pieces: readonly Uint8Array[]): string[] {
   return pieces.map((piece) => piece.toHex());

@@ -21,7 +21,7 @@ import {
   resourcesCodec,
 } from "../../lib/wire/messages.ts";
 import { fullTest } from "../scale.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { assertLinearCost } from "../cpu_time.ts";
 
 const ANY = mcpResourceCodec.typeUrl;
 
@@ -174,16 +174,16 @@ Deno.test("compose: does not copy shared pieces", () => {
   assert(composeMcp(e, [shared]).pieces.some((piece) => piece === shared));
 });
 
-fullTest("compose: encodes 100,000 removed names quickly", () => {
+fullTest("compose: encodes 100,000 removed names in linear time", () => {
   const removed = Array.from({ length: 100_000 }, (_, i) => `namespace-é-${i % 9}/service-${i}`);
   const e = { type: "t", version: "v", nonce: "1", removed, incremental: true };
-  const start = cpuTime();
-  const messages = [composeDelta(e, []), composeMcp(e, [])];
-  const took = cpuTime() - start;
-  const [delta, mcp] = messages.map(bytesOf);
+  const [delta, mcp] = [composeDelta(e, []), composeMcp(e, [])].map(bytesOf);
   assertEquals(deltaDiscoveryResponseCodec.decode(delta!).removedResources, removed);
   assertEquals(resourcesCodec.decode(mcp!).removedResources, removed);
-  assert(took < 2000, `${took} ms`); // 0.1 s on an idle machine
+  assertLinearCost(removed.length, (size) => {
+    const part = { ...e, removed: removed.slice(0, size) };
+    return () => [composeDelta(part, []), composeMcp(part, [])];
+  });
 });
 
 Deno.test("compose: handles resources larger than a megabyte", () => {

@@ -3,7 +3,7 @@ import fc from "../fast_check.ts";
 import { decode, encode, MAX_FIELDS, WireError } from "../../lib/wire/codec.ts";
 import { arbitraryMessage, messageTypes, nameOf, root } from "./arbitrary.ts";
 import { fullTest, runs, scaled } from "../scale.ts";
-import { cpuTime } from "../cpu_time.ts";
+import { assertLinearCost } from "../cpu_time.ts";
 
 const REQUEST = "istio.mcp.v1alpha1.RequestResources";
 const DELTA = "envoy.service.discovery.v3.DeltaDiscoveryRequest";
@@ -137,21 +137,20 @@ Deno.test("hostile bytes: the field limit is configurable and counts nested and 
   assertThrows(() => decode(STRUCT, unknown, { fields: 1 }), WireError, "more than 1 fields");
 });
 
-fullTest("hostile bytes: decodes 100,000 initial_resource_versions quickly", () => {
-  const versions: Record<string, string> = {};
-  for (let i = 0; i < 100_000; i++) {
-    versions[`namespace-${i % 50}/service-${i}`] = i.toString(16).padStart(16, "0");
-  }
-  const bytes = encode(DELTA, { initialResourceVersions: versions });
-  const start = cpuTime();
-  const read = decode<{ initialResourceVersions: Record<string, string> }>(DELTA, bytes);
-  const took = cpuTime() - start;
-  assertEquals(Object.keys(read.initialResourceVersions).length, 100_000);
-  assertEquals(
-    read.initialResourceVersions["namespace-49/service-99999"],
-    versions["namespace-49/service-99999"],
-  );
-  assert(took < 2000, `${took} ms`); // 0.1 s on an idle machine
+fullTest("hostile bytes: decodes 100,000 initial_resource_versions in linear time", () => {
+  assertLinearCost(100_000, (size) => {
+    const versions: Record<string, string> = {};
+    for (let i = 0; i < size; i++) {
+      versions[`namespace-${i % 50}/service-${i}`] = i.toString(16).padStart(16, "0");
+    }
+    const bytes = encode(DELTA, { initialResourceVersions: versions });
+    const last = `namespace-49/service-${size - 1}`;
+    return () => {
+      const read = decode<{ initialResourceVersions: Record<string, string> }>(DELTA, bytes);
+      assertEquals(Object.keys(read.initialResourceVersions).length, size);
+      assertEquals(read.initialResourceVersions[last], versions[last]);
+    };
+  });
 });
 
 /** Returns `depth` nested Structs. Each level is two messages. */

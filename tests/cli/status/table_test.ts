@@ -3,7 +3,7 @@ import { buildStatus, type Status } from "../../../lib/admin/status.ts";
 import { type StatusLayout, statusLines } from "../../../lib/cli/status/table.ts";
 import { widthOf } from "../../../lib/cli/output/text_width.ts";
 import { status, statusSources } from "../../admin/statuses.ts";
-import { cpuTime } from "../../cpu_time.ts";
+import { assertLinearCost } from "../../cpu_time.ts";
 
 const NOW = Date.UTC(2026, 0, 2);
 
@@ -209,12 +209,12 @@ Deno.test("status table: reports that no snapshot is published yet", () => {
   ]);
 });
 
-Deno.test("status table: renders 10,000 peers quickly", () => {
+Deno.test("status table: renders 10,000 peers in linear time", () => {
   const [peer] = status().peers;
-  const peers = Array.from({ length: 10_000 }, (_, key) => ({ ...peer!, key }));
-  const began = cpuTime();
-  assertEquals(lines({ peers }, { width: 100 }).length > 10_000, true);
-  assert(cpuTime() - began < 5000);
+  assertLinearCost(10_000, (length) => {
+    const peers = Array.from({ length }, (_, key) => ({ ...peer!, key }));
+    return () => assert(lines({ peers }, { width: 100 }).length > length);
+  });
 });
 
 Deno.test("status table: lists run-time findings instead of pointing to validate", () => {

@@ -1,6 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { TokenIndex } from "../../../lib/net/auth/token_index.ts";
-import { cpuTime } from "../../cpu_time.ts";
+import { assertLinearCost } from "../../cpu_time.ts";
 
 Deno.test("token index: prefers the first owner, ignores empty tokens and knows every name", () => {
   const index = new TokenIndex([["a", "one"], ["b", "one"], ["c", ""]], ["d"]);
@@ -20,10 +20,11 @@ Deno.test("token index: prefers the first owner, ignores empty tokens and knows 
   assertEquals([index.isEmpty, new TokenIndex([]).isEmpty], [false, true]);
 });
 
-Deno.test("token index: lookup stays fast with 10,000 tokens", () => {
-  const index = new TokenIndex(Array.from({ length: 10_000 }, (_, i) => [`edge-${i}`, `${i}`]));
-  const start = cpuTime();
-  for (let i = 0; i < 1000; i++) assertEquals(index.ownerOf(`no ${i}`), undefined);
-  const took = cpuTime() - start; // hashing every token per lookup would take minutes
-  assert(took < 5000, `${took} ms`);
+Deno.test("token index: the cost of a lookup does not grow with the number of tokens", () => {
+  assertLinearCost(10_000, (length) => {
+    const index = new TokenIndex(Array.from({ length }, (_, i) => [`edge-${i}`, `${i}`]));
+    return () => {
+      for (let i = 0; i < length; i++) assertEquals(index.ownerOf(`no ${i}`), undefined);
+    };
+  });
 });

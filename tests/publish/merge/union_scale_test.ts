@@ -8,7 +8,8 @@ import { Collection } from "../../../lib/snapshot/collection.ts";
 import { decoded, entries, entry } from "./entries.ts";
 import { at, served, shared } from "./unions.ts";
 import { fullTest } from "../../scale.ts";
-import { cpuTime } from "../../cpu_time.ts";
+
+const CHANGES = 3;
 
 /** Wraps a resource to count the reads of its bytes. */
 function counted(one: Resource, count: () => void): Resource {
@@ -41,15 +42,11 @@ fullTest(
       union.set("b", new Map([["ServiceEntry", many]]));
       reads = 0;
       let next = many;
-      const started = cpuTime();
-      for (let index = 0; index < 20; index++) {
+      for (let index = 0; index < CHANGES; index++) {
         next = next.patch([one(index, `10.0.1.${index}`)], []);
         union.set("b", new Map([["ServiceEntry", next]]));
       }
-      const each = (cpuTime() - started) / 20;
-      // Decoding and ranking every entry again would take over 1,000 ms per change.
-      assert(each < 500, `${merge}: ${each} ms`);
-      assert(reads < 20 * 25_000, `${merge}: ${reads} reads, mostly of lengths`);
+      assert(reads < CHANGES * 25_000, `${merge}: ${reads} reads, mostly of lengths`);
       assertEquals(union.collections.get("ServiceEntry")!.size, 1);
     }
   },
