@@ -14,7 +14,12 @@ import { addBlockMetrics, type BlockedAt } from "./blocked.ts";
 import { addFleetMetrics, siteReadings } from "./fleet_metrics.ts";
 import type { Fleet } from "../model/fleet.ts";
 import type { TunnelStatus } from "../model/tunnel.ts";
-import { addTunnelMetrics, type MeteredTunnels } from "./tunnel_metrics.ts";
+import {
+  addBackendMetrics,
+  addTunnelMetrics,
+  type MeteredBackends,
+  type MeteredTunnels,
+} from "./tunnel_metrics.ts";
 
 /** The stream fields that metrics read. */
 interface MeteredStream {
@@ -24,8 +29,7 @@ interface MeteredStream {
 }
 
 /** The sink fields that metrics read. */
-interface MeteredSink {
-  readonly name: string;
+interface MeteredSink extends MeteredBackends {
   /** The DNS error, while the sink's name does not resolve. */
   readonly unresolved?: string;
   readonly behind?: { readonly since: number };
@@ -99,6 +103,7 @@ export function addGauges(meters: Meters, sources: MetricSources): void {
   addBlockMetrics(meters, () => sources.blocked?.() ?? []);
   addCheckMetrics(meters, () => sources.checks?.());
   addTunnelMetrics(meters, () => tunnelsOf(sources));
+  addBackendMetrics(meters, sources.sinks);
 }
 
 function tunnelsOf(sources: MetricSources): MeteredTunnels[] {

@@ -24,7 +24,8 @@ export class Meters implements AsyncDisposable {
   readonly #provider = new MeterProvider({ readers: [this.#reader] });
   readonly #meter: Meter = this.#provider.getMeter("pinnace");
   readonly #serializer = new PrometheusSerializer("", false, undefined, true, true);
-  readonly #gauges: ((meter: Meter) => void)[] = [];
+  /** The metrics whose series may go away. */
+  readonly #transient: ((meter: Meter) => void)[] = [];
 
   /**
    * Registers a counter that is read on each scrape, so that hot paths only increment a number. The
@@ -34,9 +35,16 @@ export class Meters implements AsyncDisposable {
     observe(name, this.#meter.createObservableCounter(name, { description }), read);
   }
 
+  /** Like {@link counter}, but a series goes away when `read` no longer returns it. */
+  transientCounter(name: string, description: string, read: ReadSamples): void {
+    this.#transient.push((meter) =>
+      observe(name, meter.createObservableCounter(name, { description }), read)
+    );
+  }
+
   /** Registers a gauge that is read on each scrape. */
   gauge(name: string, description: string, read: ReadSamples): void {
-    this.#gauges.push((meter) =>
+    this.#transient.push((meter) =>
       observe(name, meter.createObservableGauge(name, { description }), read)
     );
   }
@@ -52,7 +60,7 @@ export class Meters implements AsyncDisposable {
    * cannot be read, because an omitted metric would look like one that has no samples.
    */
   async render(): Promise<string> {
-    const results = await Promise.all([this.#reader.collect(), this.#collectGauges()]);
+    const results = await Promise.all([this.#reader.collect(), this.#collectTransient()]);
     const errors = results.flatMap(({ errors }) => errors);
     if (errors.length > 0) {
       throw new AggregateError(errors, errors.map(errorMessage).join("; "));
@@ -68,15 +76,15 @@ export class Meters implements AsyncDisposable {
   }
 
   /**
-   * Collects the gauges with a new provider. A long-lived provider keeps stale label sets. It also
-   * keeps the value with the later wall-clock time, so gauges would freeze if the clock were set
-   * back.
+   * Collects the gauges and transient counters with a new provider. A long-lived provider keeps
+   * stale label sets. It also keeps the value with the later wall-clock time, so gauges would freeze
+   * if the clock were set back.
    */
-  async #collectGauges(): Promise<CollectionResult> {
+  async #collectTransient(): Promise<CollectionResult> {
     const reader = new OnDemandReader();
     const provider = new MeterProvider({ readers: [reader] });
     try {
-      for (const add of this.#gauges) add(provider.getMeter("pinnace"));
+      for (const add of this.#transient) add(provider.getMeter("pinnace"));
       return await reader.collect();
     } finally {
       await provider.shutdown();

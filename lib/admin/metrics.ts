@@ -69,6 +69,7 @@ export class Metrics implements AsyncDisposable {
   #denied = 0;
   #published = 0;
   #held = 0;
+  #droppedLines = 0;
   /** Caches the source list during a scrape. Several metrics read it, and each read rebuilds it. */
   #cachedSources: readonly MeteredSource[] | undefined;
 
@@ -133,6 +134,11 @@ export class Metrics implements AsyncDisposable {
   /** Records that a peer reached a limit. `limit` is a key of the `limits` setting. */
   limitReached(limit: LimitName): void {
     this.#limits.add(limit);
+  }
+
+  /** Records a tunnelled connection that the log's rate limit left out. */
+  connectionLineDropped(): void {
+    this.#droppedLines++;
   }
 
   /** Records a sink connection that failed or closed. */
@@ -273,6 +279,11 @@ export class Metrics implements AsyncDisposable {
       "pinnace_sink_failures_total",
       "Sink connections that failed or closed.",
       this.#sinkFailures,
+    );
+    this.#meters.counter(
+      "pinnace_connection_log_dropped_total",
+      "Tunnelled connections that the log left out because of its rate limit.",
+      () => [{ value: this.#droppedLines }],
     );
   }
 

@@ -1,11 +1,17 @@
 /** The metrics of the tunnels that end in this process. They have no samples without one. */
-import type { TunnelStatus } from "../model/tunnel.ts";
+import type { BackendCounts, TunnelStatus } from "../model/tunnel.ts";
 import type { Labels, Meters, ReadSamples } from "./meters.ts";
 
 /** The tunnel of a source, or those of a sink, which may lead to several receivers. */
 export interface MeteredTunnels {
   readonly labels: Labels;
   readonly tunnels: readonly TunnelStatus[];
+}
+
+/** A sink, with the counters of its tunnels by backend. */
+export interface MeteredBackends {
+  readonly name: string;
+  readonly backends?: ReadonlyMap<string, Readonly<BackendCounts>>;
 }
 
 type Count = Exclude<keyof TunnelStatus, "state" | "since" | "lastError" | "deadBackends">;
@@ -54,5 +60,34 @@ export function addTunnelMetrics(meters: Meters, current: () => readonly Metered
     read((all) =>
       Math.max(...all.map(({ lastError }) => lastError ? Date.parse(lastError.at) : 0)) / 1000
     ),
+  );
+}
+
+/** Only an edge has these, because a receiver would have series for every backend of every site. */
+export function addBackendMetrics(meters: Meters, sinks: () => readonly MeteredBackends[]): void {
+  const read = (count: keyof BackendCounts, more?: Labels): ReadSamples => () =>
+    sinks().flatMap(({ name: sink, backends }) =>
+      Array.from(backends ?? [], ([backend, counts]) => ({
+        value: counts[count],
+        labels: { sink, backend, ...more },
+      }))
+    );
+
+  meters.transientCounter(
+    "pinnace_tunnel_backend_connections_total",
+    "Connections that an edge was asked to carry to a backend.",
+    read("connections"),
+  );
+  meters.transientCounter(
+    "pinnace_tunnel_backend_failures_total",
+    "Connections that an edge could not carry to a backend.",
+    read("failures"),
+  );
+  const toSite = read("bytesToSite", { direction: "to_site" });
+  const fromSite = read("bytesFromSite", { direction: "from_site" });
+  meters.transientCounter(
+    "pinnace_tunnel_backend_bytes_total",
+    "Payload that an edge has carried for a backend, by direction.",
+    () => [...toSite(), ...fromSite()],
   );
 }

@@ -132,6 +132,7 @@ export class Delivery {
         storeFolder: options.storeFolder,
         limiter: shared.limiter,
         retainedTargets: this.retainedTargets,
+        connectionLog: telemetry.connections,
         collections,
         pulledFrom: hooks.pulledFrom,
         reports: {

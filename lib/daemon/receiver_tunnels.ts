@@ -27,7 +27,7 @@ import type { SharedParts } from "./shared_parts.ts";
 import type { Backend } from "../receiver/backend.ts";
 
 /** The parts of the daemon, other than the sources, that tunnels use. */
-export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache"> {
+export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache" | "telemetry"> {
   readonly file: StateFile<PortLease>;
   readonly isStoreCopied: boolean;
   readonly overlay: Overlay;
@@ -156,7 +156,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   }
 
   #createHub({ address, forwarded, connectionsPerSite, mesh }: TunnelSettings): TunnelHub {
-    const { authorize, limiter, log } = this.#options;
+    const { authorize, limiter, log, telemetry } = this.#options;
     const logger = log.logger("tunnel");
     // The address may appear later, as a virtual IP does.
     const addressProblem = () => forwarded ? undefined : whyNotLocal(address);
@@ -174,6 +174,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
         return refused === undefined ? verdict : { refused };
       },
       placementOf: (source) => this.#options.backend().placementOf(source),
+      onClosed: (site, connection) => telemetry.connections.record({ site }, connection),
       onBackendChange: ({ source, target: backend }, reason) => {
         if (reason === undefined) logger.info("a backend is reachable again", { source, backend });
         else logger.warn("closed the port of an unreachable backend", { source, backend, reason });

@@ -43,14 +43,22 @@ export interface LogOptions extends LogSettings {
 export class Log {
   readonly #handler: LineHandler;
   readonly #loggers = new Map<string, StdLogger>();
+  #hasConnections = false;
 
   constructor(options: LogOptions) {
     this.#handler = new LineHandler(options);
+    this.configure(options);
   }
 
-  /** Applies a new level and format to every logger immediately. */
+  /** Whether tunnelled connections are to be logged. */
+  get hasConnections(): boolean {
+    return this.#hasConnections;
+  }
+
+  /** Applies new settings to every logger immediately. */
   configure(settings: LogSettings): void {
     this.#handler.configure(settings);
+    this.#hasConnections = settings.connections ?? false;
   }
 
   /**
@@ -74,6 +82,12 @@ export class Log {
       this.#loggers.set(category, logger);
     }
     logger[level](message, fields);
+  }
+
+  /** Writes a line that a setting of its own has asked for, even below the minimum level. */
+  writeAtAnyLevel(level: LogLevel, category: string, message: string, fields: Fields): void {
+    const line = { time: new Date(), level, category, message, fields };
+    this.#handler.log(this.#handler.formatLine(line));
   }
 }
 
@@ -144,7 +158,6 @@ class LineHandler extends BaseHandler {
     this.#sink = options.sink;
     this.#colours = options.colours ?? false;
     this.#priorities = options.priorities ?? false;
-    this.configure(options);
   }
 
   configure(settings: LogSettings): void {
@@ -157,13 +170,16 @@ class LineHandler extends BaseHandler {
   }
 
   override format(record: LogRecord): string {
-    const line: Line = {
+    return this.formatLine({
       time: record.datetime,
       level: record.levelName.toLowerCase() as LogLevel,
       category: record.loggerName,
       message: record.msg,
       fields: record.args[0] as Fields,
-    };
+    });
+  }
+
+  formatLine(line: Line): string {
     const text = this.#json ? formatJson(line) : formatText(line, this.#colours);
     return this.#priorities ? PRIORITIES[line.level] + text : text;
   }

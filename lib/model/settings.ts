@@ -236,6 +236,8 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 export interface LogSettings {
   readonly level: LogLevel;
   readonly format: "text" | "json";
+  /** Whether each tunnelled connection is logged. */
+  readonly connections?: boolean | undefined;
 }
 
 /** The lowest and highest of some HTTP status codes. */

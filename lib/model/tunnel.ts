@@ -101,6 +101,34 @@ export function withDeadBackends(status: TunnelStatus, dead: readonly DeadBacken
   return dead.length > 0 ? { ...status, deadBackends: dead } : status;
 }
 
+/**
+ * `closed`: both sides ended it in order. `reset`: it was cut. `refused`: a limit or rule of either
+ * end kept it from the backend. `failed`: the edge could not connect to the backend.
+ */
+export type ConnectionOutcome = "closed" | "reset" | "refused" | "failed";
+
+/** A tunnelled connection that has ended, as one end saw it. */
+export interface ClosedConnection {
+  readonly backend: TunnelTarget;
+  /** The `address:port` that connected to the receiver, or a word if there is none. */
+  readonly client: string;
+  readonly bytesToSite: number;
+  readonly bytesFromSite: number;
+  /** In milliseconds. */
+  readonly duration: number;
+  readonly outcome: ConnectionOutcome;
+  /** Set unless the outcome is `closed`. */
+  readonly reason?: string;
+}
+
+/** One backend's part of the counters of an edge's tunnels. */
+export interface BackendCounts {
+  connections: number;
+  failures: number;
+  bytesToSite: number;
+  bytesFromSite: number;
+}
+
 /** An edge's tunnel to one receiver of a sink. */
 export interface SinkTunnelStatus extends TunnelStatus {
   readonly address: string;

@@ -16,7 +16,8 @@ import { ProblemReport, type Problems } from "./problem_report.ts";
 import type { Hold } from "../publish/types.ts";
 import type { BlockedObject } from "../model/blocks.ts";
 import type { ReportAudience, SiteReport } from "../model/fleet.ts";
-import type { SinkTunnelStatus } from "../model/tunnel.ts";
+import type { ConnectionLog } from "../log/connection_log.ts";
+import type { BackendCounts, SinkTunnelStatus } from "../model/tunnel.ts";
 import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 
 /** A destination for the published resources: an entry of `sinks`. */
@@ -64,6 +65,7 @@ export interface SinkStreams {
   /** The connection limit of the process, which tunnelled connections count against. */
   readonly limiter?: ConnectionLimiter;
   readonly retainedTargets?: Pick<RetainedTargets, "of">;
+  readonly connectionLog?: Pick<ConnectionLog, "record">;
   /** Maps MCP collections to kinds, under the current settings. */
   readonly collections: () => Resolver;
   /** Returns the sources that are pulled from the instance with this name. */
@@ -88,6 +90,8 @@ export interface SinkStatus {
   readonly links: readonly LinkStatus[];
   /** Absent unless the sink has `tunnel`. */
   readonly tunnels?: readonly SinkTunnelStatus[];
+  /** The counters of the backends that those tunnels have been asked for. */
+  readonly backends?: ReadonlyMap<string, Readonly<BackendCounts>>;
 }
 
 /** Records the deliveries and answers of a sink that has no stream. Disposed with the sink. */

@@ -45,8 +45,11 @@ const TUNNEL: TunnelStatus = {
   bytesFromSite: 20,
 };
 
+const COUNTS = { connections: 3, failures: 2, bytesToSite: 10, bytesFromSite: 20 };
+
 function sources(changed: Partial<MetricSources> = {}): MetricSources {
   const { snapshot, publisher, held, now } = statusSources();
+  const backends = new Map([["db:1", COUNTS]]);
   return {
     version: "0.1.0",
     startedAt: now,
@@ -66,7 +69,7 @@ function sources(changed: Partial<MetricSources> = {}): MetricSources {
       { protocol: "ads", oldestUnacked: now - 2000 },
       { protocol: "ads", oldestUnacked: undefined },
     ],
-    sinks: () => [{ name: "mesh-a", links: [{ state: { kind: "up" } }] }],
+    sinks: () => [{ name: "mesh-a", links: [{ state: { kind: "up" } }], backends }],
     sources: () => statusSources().sources,
     certificates: () => statusSources().certificates,
     connections: () => 2,
@@ -306,6 +309,23 @@ Deno.test("metrics: the tunnels of a sink are combined, and there is no series w
   const text = await metrics.render();
   assertStringIncludes(text, 'pinnace_tunnel_up{sink="hq"} 0\n');
   assertStringIncludes(text, 'pinnace_tunnel_bytes_total{sink="hq",direction="from_site"} 40\n');
-  await using unused = new Metrics(sources({ tunnels: undefined }));
+  await using unused = new Metrics(sources({ tunnels: undefined, sinks: () => [] }));
   assert(!(await unused.render()).includes("pinnace_tunnel"));
+});
+
+Deno.test("metrics: each backend of an edge has counters, which go away with it", async () => {
+  const backends = new Map([["db:1", COUNTS], ["web:80", COUNTS]]);
+  await using metrics = new Metrics(
+    sources({ sinks: () => [{ name: "hq", links: [], backends }] }),
+  );
+  assertStringIncludes(await metrics.render(), 'backend="web:80"');
+  backends.delete("web:80");
+  const text = await metrics.render();
+  assertStringIncludes(text, "# TYPE pinnace_tunnel_backend_bytes_total counter\n");
+  assertEquals(text.match(/^pinnace_tunnel_backend.*/gm), [
+    'pinnace_tunnel_backend_connections_total{sink="hq",backend="db:1"} 3',
+    'pinnace_tunnel_backend_failures_total{sink="hq",backend="db:1"} 2',
+    'pinnace_tunnel_backend_bytes_total{sink="hq",backend="db:1",direction="to_site"} 10',
+    'pinnace_tunnel_backend_bytes_total{sink="hq",backend="db:1",direction="from_site"} 20',
+  ]);
 });

@@ -24,6 +24,8 @@ export class Running implements AsyncDisposable {
   readonly admin: string;
   /** Used by the next start, so a test can upgrade or downgrade the instance. */
   launcher: Launcher;
+  /** Used by the next write. Releases up to 0.4.0 reject the setting. */
+  logsConnections = false;
   #process: Process | InProcess | undefined;
 
   private constructor(folder: string, launch: Launcher) {
@@ -65,7 +67,7 @@ export class Running implements AsyncDisposable {
     const head = [
       `listen: ["${this.address}"]`,
       `admin: "${this.admin}"`,
-      `log: { level: debug, format: json }`,
+      `log: { level: debug, format: json${this.logsConnections ? ", connections: true" : ""} }`,
     ];
     await Deno.writeTextFile(`${this.config}.new`, [...head, text].join("\n"));
     await Deno.rename(`${this.config}.new`, this.config);

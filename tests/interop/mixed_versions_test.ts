@@ -1,5 +1,5 @@
 /** Runs each earlier release beside this checkout, and upgrades it in place. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import { VERSION } from "../../lib/base/version.ts";
@@ -120,6 +120,17 @@ async function carriesTraffic(receiver, { tunnelAddress }) {
   return port;
 }
 
+/** Turns on the connection log of a running end, and returns its line for an exchange of `bytes`. */
+async function loggedExchange(end, { tunnelAddress }, port, bytes) {
+  end.running.logsConnections = true;
+  await end.write({});
+  return await end.expect("a connection is logged", async () => {
+    await exchange(tunnelAddress, port, bytes);
+    const line = end.running.process.text.find((line) => line.includes(`"bytesToSite":${bytes},`));
+    return line !== undefined && JSON.parse(line);
+  });
+}
+
 for (const release of TUNNEL_RELEASES.filter(isStarted)) {
   for (const oldRole of ["edge", "receiver"]) {
     interopTest(
@@ -136,12 +147,17 @@ for (const release of TUNNEL_RELEASES.filter(isStarted)) {
         const old = oldRole === "edge" ? site : receiver;
         assertEquals(await isCurrent(old), false);
         const port = await carriesTraffic(receiver, sites);
+        const line = await loggedExchange(old === site ? receiver : site, sites, port, 70);
+        assertObjectMatch(line, { backend, bytesFromSite: 78, outcome: "closed" });
+        assertMatch(line.site, /fra$/);
+        assertMatch(line.client, old === site ? /^127\.[\d.]+:\d+$/ : /^unknown$/);
 
         await old.stop();
         old.running.launcher = quickLaunch();
         await old.start();
         assertEquals(await isCurrent(old), true);
         assertEquals(await carriesTraffic(receiver, sites), port);
+        assertMatch((await loggedExchange(site, sites, port, 80)).client, /^127\.[\d.]+:\d+$/);
       },
     );
   }

@@ -270,6 +270,7 @@ admin:
 log:
   level: info                    # debug, info, warn, error
   format: text                   # or json, one object per line
+  connections: false             # true logs each tunnelled connection
 
 mcp:
   unknownCollection: empty       # response to a request for an unserved collection; or error

@@ -88,6 +88,9 @@ export const settingsSchema = mapping({
       .default("info"),
     format: z.enum(["text", "json"]).describe("Log format: human-readable text or JSON lines.")
       .default("text"),
+    connections: z.boolean().describe(
+      "Logs each tunnelled connection when it ends, whatever the level. Default: false.",
+    ).optional(),
   }).describe("Logging.").transform(toModel<LogSettings>()).prefault({}),
   mcp: mapping({
     unknownCollection: z.enum(["empty", "error"])

@@ -26,6 +26,7 @@ import {
 } from "./metering.ts";
 import { logListeners } from "./listener_log.ts";
 import { logLinks, logSessions, logSummaries } from "./peer_log.ts";
+import { ConnectionLog } from "../../log/connection_log.ts";
 import { DownTargets } from "../../log/down_targets.ts";
 import type { Commands } from "../command_flags.ts";
 import { logPublisher } from "./publish_log.ts";
@@ -45,6 +46,7 @@ export interface Telemetry extends Disposable {
   readonly receiver: ReceiverObserver;
   readonly pulls: PullObserver;
   readonly sources: (event: SourceEvent) => void;
+  readonly connections: ConnectionLog;
 }
 
 /**
@@ -63,8 +65,10 @@ export function createTelemetry(
   const changes = new Throttle(STATE_CHANGES);
   const publisher = [logPublisher(log, changes, admin), meterPublisher(metrics)];
   const sources = [logSources(log, changes), meterSources(metrics)];
+  const connections = new ConnectionLog(log, monotonicClock, () => metrics.connectionLineDropped());
   return {
     events,
+    connections,
     sessions: combineObservers(
       meterSessions(metrics),
       recordAnswers(events),
@@ -95,6 +99,7 @@ export function createTelemetry(
       subscription[Symbol.dispose]();
       summaries[Symbol.dispose]();
       changes[Symbol.dispose]();
+      connections[Symbol.dispose]();
     },
   };
 }

@@ -102,14 +102,15 @@ export class SinkDialer implements AsyncDisposable {
       ...(this.#unresolved === undefined ? {} : { unresolved: this.#unresolved }),
       ...(behind === undefined ? {} : { behind }),
       links: this.#links.tasks.map((link) => link.status()),
-      ...(this.#tunnelling && { tunnels: this.#tunnelling.status() }),
+      ...this.#tunnelling?.status(),
     };
   }
 
   /** Returns the last error of each stream and tunnel that is down. */
   failures(): string[] {
     const streams = this.#links.tasks.flatMap((link) => link.status().lastError ?? []);
-    const tunnels = this.#tunnelling?.status().filter(({ state }) => state === "down") ?? [];
+    const tunnels = this.#tunnelling?.status().tunnels.filter(({ state }) => state === "down") ??
+      [];
     return [...streams, ...tunnels.map(whyDown)];
   }
 

@@ -1,10 +1,10 @@
 /** Connects the links of a sink that has `tunnel` to its tunnels. Only such a sink loads this file. */
-import type { SinkContext } from "../../plugin/sink.ts";
+import type { SinkContext, SinkStatus } from "../../plugin/sink.ts";
 import { groupOf, type LinkTunnelling, type SinkTarget } from "./link.ts";
 import { ExpectedView } from "./expected_view.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import type { SiteProblem } from "../../model/fleet.ts";
-import type { Box, SinkTunnelStatus } from "../../model/tunnel.ts";
+import type { Box } from "../../model/tunnel.ts";
 import type { Sessions } from "../../server/session/sessions.ts";
 import { SinkTunnels, type TunnelLink } from "../../tunnel/edge/sink_tunnels.ts";
 import { SlicedMarker } from "../../tunnel/edge/sliced_marker.ts";
@@ -39,7 +39,9 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
   #findings = "[]";
 
   constructor(target: SinkTarget, context: SinkContext) {
-    const { log, clock, instance, streams: { sessions, limiter, retainedTargets } } = context;
+    const { log, clock, instance } = context;
+    const { sessions, limiter, retainedTargets, connectionLog } = context.streams;
+    const place = { site: instance, sink: target.name };
     const { heartbeat: _heartbeat, wave: _wave, collections: _collections, ...connection } = target;
     this.#target = target;
     this.#context = context;
@@ -60,6 +62,7 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
           clock,
           limiter,
           open,
+          onClosed: (connection) => connectionLog?.record(place, connection),
           retained: retainedTargets?.of(contentHash([this.#key])),
         }),
         users: 0,
@@ -105,8 +108,9 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     return this.#shared.tunnels.hostsToKeep(resolved);
   }
 
-  status(): SinkTunnelStatus[] {
-    return this.#shared.tunnels.status();
+  status(): Required<Pick<SinkStatus, "tunnels" | "backends">> {
+    const { tunnels } = this.#shared;
+    return { tunnels: tunnels.status(), backends: tunnels.backends.all };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -3,6 +3,7 @@
  * and does not depend on the configuration stream.
  */
 import type { Clock } from "../../base/clock.ts";
+import { BackendCounters } from "./backend_counters.ts";
 import { digestOf } from "./digest.ts";
 import { LOCAL_ADDRESS_RULE } from "./mark.ts";
 import { PermittedTargets, REMOVAL_GRACE } from "./permitted_targets.ts";
@@ -16,9 +17,11 @@ import type { Finding } from "../../model/finding.ts";
 import { type SiteProblem, TUNNEL_DOWN } from "../../model/fleet.ts";
 import {
   type Box,
+  type ClosedConnection,
   NOT_OFFERED,
   type SinkTunnelStatus,
   type TunnelStatus,
+  type TunnelTarget,
   whyDown,
 } from "../../model/tunnel.ts";
 import type { DialTarget } from "../../net/dial/dial_target.ts";
@@ -55,6 +58,7 @@ export interface SinkTunnelsOptions {
   readonly clock: Clock;
   readonly limiter?: TunnelClientOptions["limiter"];
   readonly retained?: TargetRecord | undefined;
+  readonly onClosed: (connection: ClosedConnection) => void;
   readonly open: (options: TunnelClientOptions) => Client;
 }
 
@@ -76,6 +80,7 @@ const REPORT_AFTER = 10_000;
 const NOT_OFFERED_PROBLEM: SiteProblem = { kind: "tunnel", severity: "error", ...NOT_OFFERED };
 
 export class SinkTunnels implements AsyncDisposable {
+  readonly backends = new BackendCounters();
   readonly #options: SinkTunnelsOptions;
   /** Oldest first. */
   readonly #tunnels = new Set<Tunnel>();
@@ -113,6 +118,7 @@ export class SinkTunnels implements AsyncDisposable {
     }
     this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
+    this.backends.prune((target) => this.#isPermitted(target));
     if (this.#tunnels.size === 0) return;
     this.#options.retained?.set([...this.#tunnels].flatMap(({ permitted }) => permitted.retained));
   }
@@ -210,6 +216,10 @@ export class SinkTunnels implements AsyncDisposable {
     return this.#links.some(({ lacksTunnel }) => lacksTunnel);
   }
 
+  #isPermitted(target: TunnelTarget): boolean {
+    return this.#tunnels.values().some(({ permitted }) => permitted.lookUp(target) !== undefined);
+  }
+
   #tunnelOf({ host, receiver }: TunnelLink): Tunnel | undefined {
     const all = [...this.#tunnels];
     return all.find(({ link }) => link.receiver === receiver) ??
@@ -280,7 +290,7 @@ export class SinkTunnels implements AsyncDisposable {
   }
 
   #open(link: Tunnel["link"], view: MarkedView): Tunnel {
-    const { target, limiter, process, retained } = this.#options;
+    const { target, limiter, process, retained, onClosed } = this.#options;
     const opening = { link, view, permitted: new PermittedTargets(retained?.get()) };
     const client = this.#options.open({
       target,
@@ -288,6 +298,8 @@ export class SinkTunnels implements AsyncDisposable {
       hosts: () => this.#hostsOf(opening.link),
       box: () => ({ process, digest: digestOf(opening.view) }),
       lookup: (target) => (this.#replaced.get(tunnel) ?? tunnel).permitted.lookUp(target),
+      countsOf: (target) => this.#isPermitted(target) ? this.backends.of(target) : undefined,
+      onClosed,
       onBackendFailure: (target, reason) => this.#logBackendFailure(target, reason),
       // The receiver may refuse the tunnel, or publish nothing, until it has a stream.
       onReturn: (host) => this.#links.find((link) => link.host === host)?.retryNow(),

@@ -5,6 +5,7 @@ import { type Clock, monotonicClock } from "../../base/clock.ts";
 import { unmapAddress } from "../../base/host_port.ts";
 import { TokenBucket } from "../../base/token_bucket.ts";
 import {
+  type ClosedConnection,
   type DeadBackend,
   type TunnelPlacement,
   type TunnelRoute,
@@ -16,6 +17,7 @@ import { sendGoAway } from "../../net/http2/goaway.ts";
 import { ConnectionLimiter, type PortQuota } from "../../net/listen/connection_limiter.ts";
 import type { PortTunnels, TunnelPeer } from "../../net/listen/listen_options.ts";
 import { BackendHealth } from "./backend_health.ts";
+import { clientOf } from "./client_address.ts";
 import { Link } from "./link.ts";
 import { decodeBox, isUrgent, NO_ADVICE } from "./notices.ts";
 import { SiteTunnels, type Tunnel } from "./site_tunnels.ts";
@@ -40,6 +42,8 @@ export interface TunnelHubOptions {
   readonly onBackendChange?: (route: TunnelRoute, reason: string | undefined) => void;
   /** Called when a source's tunnel goes up or down. */
   readonly onChange?: (source: string, status: TunnelStatus) => void;
+  /** Called once for each client that a route's port has accepted. */
+  readonly onClosed?: (source: string, connection: ClosedConnection) => void;
   /** The connection limit of the process. Default: a separate one. */
   readonly limiter?: ConnectionLimiter | undefined;
   readonly clock?: Clock;
@@ -258,7 +262,9 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
   #siteOf(source: string): Site {
     let site = this.#sites.get(source);
     if (site === undefined) {
-      const state = new TunnelState("hub", this.#quota);
+      const state = new TunnelState("hub", this.#quota, {
+        onClosed: (connection) => this.#options.onClosed?.(source, connection),
+      });
       const tunnels = new SiteTunnels();
       const health = new BackendHealth({
         clock: this.#clock,
@@ -314,8 +320,9 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     socket.on("error", () => {}); // "close" follows
     const { state, health, tunnels: { current } } = this.#siteOf(source);
     const { connectionsPerSite, streamsPerTunnel = STREAMS_PER_TUNNEL } = this.#options;
+    const client = clientOf(socket);
     const refuse = (message?: string) => {
-      state.refused(message);
+      state.refused(target, client, message);
       socket.resetAndDestroy();
     };
     if (current === undefined) return refuse();
@@ -323,7 +330,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     const refusal = state.admit(target, connectionsPerSite);
     if (refusal !== undefined) return refuse(refusal);
     const { link } = current;
-    const stream = link.session.open(target);
+    const stream = link.session.open(target, client);
     if (stream === undefined) {
       this.#quota.release();
       link.close("the tunnel has run out of stream IDs");

@@ -1,7 +1,7 @@
 /** Copies between one TCP connection and its stream, with backpressure in both directions. */
 
 import type { Socket } from "node:net";
-import type { TunnelTarget } from "../../model/tunnel.ts";
+import type { BackendCounts, ClosedConnection, TunnelTarget } from "../../model/tunnel.ts";
 import { isConnected, READ_SIZE, readDirectly, writeDirectly } from "./socket_io.ts";
 import { BASE_WINDOW } from "./http2/receive_window.ts";
 import type { Stream, StreamHandler } from "./http2/stream.ts";
@@ -17,11 +17,28 @@ export interface RelayOwner {
   /** Payload bytes into and out of the tunnel. */
   sent: number;
   received: number;
-  failed(message: string): void;
+  failed(relay: Relay, message: string): void;
   setUnanswered(relay: Relay, isUnanswered: boolean): void;
   /** Both the socket and the stream have closed. May be called again. */
   finished(relay: Relay): void;
 }
+
+type Ending = Pick<ClosedConnection, "outcome" | "reason">;
+
+/** The site's statuses for a target that it does not publish, and for a limit. */
+const REFUSALS: readonly (number | undefined)[] = [403, 503];
+const TUNNEL_CLOSED: Ending = { outcome: "reset", reason: "the tunnel closed" };
+/** For each end, the reset of its own socket, and that of the stream by the other end. */
+const RESETS: Readonly<Record<RelayOwner["end"], { near: Ending; far: Ending }>> = {
+  hub: {
+    near: { outcome: "reset", reason: "reset by the client" },
+    far: { outcome: "reset", reason: "reset by the backend or the edge" },
+  },
+  site: {
+    near: { outcome: "reset", reason: "reset by the backend" },
+    far: { outcome: "reset", reason: "reset by the client or the receiver" },
+  },
+};
 
 /** Reading pauses when more bytes than this wait for the tunnel. */
 const MAX_QUEUED = READ_SIZE;
@@ -39,6 +56,8 @@ let spare: Uint8Array | undefined;
 
 export class Relay implements StreamHandler {
   readonly target: TunnelTarget;
+  /** The counters of its backend. Only an edge has them. */
+  readonly counts: BackendCounts | undefined;
   readonly #link: Link;
   readonly #stream: Stream;
   readonly #owner: RelayOwner;
@@ -55,12 +74,25 @@ export class Relay implements StreamHandler {
   /** Whether the socket's peer has reset it. */
   #isBroken = false;
   #readAfterReset = 0;
+  readonly #startedAt: number;
+  #bytesToSite = 0;
+  #bytesFromSite = 0;
+  /** The first fault. Later ones are its effects. */
+  #fault: Ending | undefined;
   /** Cancels the attempt to connect, if the stream closes before it has a socket. */
   cancel: (() => void) | undefined;
 
   /** Data from the stream waits until {@link attach}. */
-  constructor(link: Link, stream: Stream, owner: RelayOwner, target: TunnelTarget) {
+  constructor(
+    link: Link,
+    stream: Stream,
+    owner: RelayOwner,
+    target: TunnelTarget,
+    counts: BackendCounts | undefined,
+  ) {
     this.target = target;
+    this.counts = counts;
+    this.#startedAt = link.clock.now();
     this.#link = link;
     this.#stream = stream;
     this.#owner = owner;
@@ -71,6 +103,24 @@ export class Relay implements StreamHandler {
 
   get quietTicks(): number {
     return this.#quietTicks;
+  }
+
+  /** Whether the edge has connected to the backend. */
+  get isAccepted(): boolean {
+    return this.#stream.isAccepted;
+  }
+
+  /** Describes the connection once it has finished. */
+  describe(): ClosedConnection {
+    return {
+      backend: this.target,
+      client: this.#stream.client,
+      bytesToSite: this.#bytesToSite,
+      bytesFromSite: this.#bytesFromSite,
+      duration: this.#link.clock.now() - this.#startedAt,
+      outcome: "closed",
+      ...this.#fault,
+    };
   }
 
   /** The stream must be open, and the socket must allow half-open connections. */
@@ -90,8 +140,10 @@ export class Relay implements StreamHandler {
     socket.on("close", () => {
       this.#socket = undefined;
       this.#memory.unstall();
+      const isCut = !socket.readableEnded || !socket.writableFinished;
+      if (isCut) this.#fault ??= RESETS[this.#owner.end].near;
       if (stream.state === "closed") return this.#finish();
-      if (!socket.readableEnded || !socket.writableFinished) session.reset(stream);
+      if (isCut) session.reset(stream);
       this.#link.flush();
     });
     this.deliver();
@@ -100,7 +152,7 @@ export class Relay implements StreamHandler {
 
   data(bytes: Uint8Array): void {
     this.#owner.received += bytes.length;
-    this.#moved(this.#owner.end === "hub");
+    this.#moved(this.#owner.end === "hub", bytes.length);
     this.#waiting.push(bytes);
     this.#link.afterInput(this);
   }
@@ -116,25 +168,28 @@ export class Relay implements StreamHandler {
 
   closed(isClean: boolean, failure?: string): void {
     this.cancel?.();
-    if (failure !== undefined) this.#owner.failed(failure);
+    if (!isClean) this.#fault ??= this.#faultOfStream(failure);
+    if (failure !== undefined) this.#owner.failed(this, failure);
     const socket = this.#socket;
     if (socket === undefined) return this.#finish();
     if (isClean) return;
     const followsAnswer = this.#owner.end === "hub" && !this.#link.isClosed && this.#hasAnswer;
-    if (!followsAnswer) return this.reset();
-    const timer = setTimeout(() => this.reset(), RESET_DELAY);
+    if (!followsAnswer) return this.#reset();
+    const timer = setTimeout(() => this.#reset(), RESET_DELAY);
     socket.once("close", () => clearTimeout(timer));
   }
 
-  /** Resets the socket, so that its peer cannot take a cut transfer for a complete one. */
-  reset(): void {
-    this.deliver();
-    this.#socket?.resetAndDestroy();
+  /** Ends a connection whose tunnel has closed. It finishes at once, because the process may exit. */
+  abandon(): void {
+    this.#fault ??= TUNNEL_CLOSED;
+    this.#reset();
+    this.#finish();
   }
 
   /** Resets both sides, and frees the slot before the return. */
   evict(reason: string): void {
-    this.#owner.failed(`a connection to ${this.target} was reset, because ${reason}`);
+    this.#fault ??= { outcome: "reset", reason };
+    this.#owner.failed(this, `a connection to ${this.target} was reset, because ${reason}`);
     this.#socket?.resetAndDestroy();
     this.#link.session.abort(this.#stream);
     this.#link.flush();
@@ -168,7 +223,7 @@ export class Relay implements StreamHandler {
     this.#owner.sent += chunk.length;
     this.#memory.read(chunk.length);
     if (socket.writableEnded) this.#memory.unstall();
-    this.#moved(this.#owner.end === "site");
+    this.#moved(this.#owner.end === "site", chunk.length);
     session.write(stream, chunk);
     this.#link.flush();
     if (this.#isBroken) this.#readAfterReset += chunk.length;
@@ -176,6 +231,20 @@ export class Relay implements StreamHandler {
     if (stream.queue.length <= Math.min(MAX_QUEUED, session.windowOf(stream))) return;
     this.#isPaused = true;
     socket.pause();
+  }
+
+  /** Resets the socket, so that its peer cannot take a cut transfer for a complete one. */
+  #reset(): void {
+    this.deliver();
+    this.#socket?.resetAndDestroy();
+  }
+
+  #faultOfStream(failure: string | undefined): Ending {
+    if (failure === undefined) {
+      return this.#link.isClosed ? TUNNEL_CLOSED : RESETS[this.#owner.end].far;
+    }
+    const outcome = REFUSALS.includes(this.#stream.refusal) ? "refused" : "failed";
+    return { outcome, reason: failure };
   }
 
   #noticeReset(): void {
@@ -192,10 +261,19 @@ export class Relay implements StreamHandler {
   /** Stops writing, but reads on: the kernel still has what the peer sent before its reset. */
   #break(socket: Socket): void {
     this.#isBroken = true;
+    this.#fault ??= RESETS[this.#owner.end].near;
     if (socket.readableEnded) socket.destroy();
   }
 
-  #moved(isFromBackend: boolean): void {
+  #moved(isFromBackend: boolean, bytes: number): void {
+    const { counts } = this;
+    if (isFromBackend) {
+      this.#bytesFromSite += bytes;
+      if (counts !== undefined) counts.bytesFromSite += bytes;
+    } else {
+      this.#bytesToSite += bytes;
+      if (counts !== undefined) counts.bytesToSite += bytes;
+    }
     this.#quietTicks = 0;
     this.#awaitsBackend = !isFromBackend;
     this.#hasAnswer ||= isFromBackend;

@@ -1,7 +1,14 @@
 /** The connections and counters of one site's tunnel, at either end. They outlast reconnects. */
 
-import type { TunnelStatus, TunnelTarget } from "../../model/tunnel.ts";
+import type {
+  BackendCounts,
+  ClosedConnection,
+  TunnelStatus,
+  TunnelTarget,
+} from "../../model/tunnel.ts";
 import type { PortQuota } from "../../net/listen/connection_limiter.ts";
+import { PROBE_CLIENT } from "./client_address.ts";
+import { printable } from "./http2/session.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 import { SiteMemory } from "./memory/site_memory.ts";
@@ -13,6 +20,14 @@ export const CONNECTION_SHARE = 1 / 2;
 const NO_CAPACITY = "tunnelled connections have taken half of `limits.connections`, " +
   "or their part of the open file limit; raise the lower one";
 
+/** The callbacks must not throw. */
+export interface ConnectionObserver {
+  /** Called once for each connection, also a refused one, but not for a probe that reaches nothing. */
+  readonly onClosed?: (connection: ClosedConnection) => void;
+  /** Returns the counters to which a new connection adds, if its backend has any. */
+  readonly countsOf?: (target: TunnelTarget) => BackendCounts | undefined;
+}
+
 /** The sites that draw on one quota share its slots. */
 const slotsByQuota = new WeakMap<PortQuota, SlotShare<Relay>>();
 
@@ -22,6 +37,7 @@ export class TunnelState implements RelayOwner {
   received = 0;
   readonly end: "hub" | "site";
   readonly #quota: PortQuota;
+  readonly #observer: ConnectionObserver;
   readonly #relays = new Map<Relay, SlotShare<Relay>>();
   readonly #processSlots: SlotShare<Relay>;
   readonly #siteSlots: SlotShare<Relay>;
@@ -32,9 +48,10 @@ export class TunnelState implements RelayOwner {
   #failed = 0;
   #lastError: TunnelStatus["lastError"];
 
-  constructor(end: "hub" | "site", quota: PortQuota) {
+  constructor(end: "hub" | "site", quota: PortQuota, observer: ConnectionObserver = {}) {
     this.end = end;
     this.#quota = quota;
+    this.#observer = observer;
     this.#processSlots = slotsByQuota.get(quota) ?? new SlotShare();
     slotsByQuota.set(quota, this.#processSlots);
     this.#siteSlots = new SlotShare(this.#processSlots);
@@ -72,23 +89,30 @@ export class TunnelState implements RelayOwner {
   /** Starts a connection in the slot that {@link admit} took for it. */
   relay(link: Link, stream: Stream, target: TunnelTarget): Relay {
     const slots = this.#backendSlots.get(target) ?? new SlotShare(this.#siteSlots);
-    const relay = new Relay(link, stream, this, target);
+    const relay = new Relay(link, stream, this, target, this.#count(target));
     this.#backendSlots.set(target, slots);
     this.#relays.set(relay, slots);
     slots.add(relay);
-    this.#total++;
     return relay;
   }
 
   /** Counts a connection that got no relay. Without a message, the last error stays. */
-  refused(message?: string): void {
-    this.#total++;
-    this.#failed++;
+  refused(target: TunnelTarget, client: string, message?: string): void {
+    this.#countFailure(this.#count(target));
     if (message !== undefined) this.error(message);
+    this.#report(false, {
+      backend: printable(target),
+      client,
+      bytesToSite: 0,
+      bytesFromSite: 0,
+      duration: 0,
+      outcome: "refused",
+      reason: message ?? "the tunnel is down",
+    });
   }
 
-  failed(message: string): void {
-    this.#failed++;
+  failed(relay: Relay, message: string): void {
+    this.#countFailure(relay.counts);
     this.error(message);
   }
 
@@ -107,11 +131,12 @@ export class TunnelState implements RelayOwner {
     slots.delete(relay);
     if (slots.taken === 0) this.#backendSlots.delete(relay.target);
     this.#quota.release();
+    this.#report(relay.isAccepted, relay.describe());
   }
 
   /** Also ends the connections that only wait for their reader, which need no tunnel. */
   resetAll(): void {
-    for (const relay of this.#relays.keys()) relay.reset();
+    for (const relay of this.#relays.keys()) relay.abandon();
   }
 
   status(): TunnelStatus {
@@ -126,6 +151,25 @@ export class TunnelState implements RelayOwner {
       bytesFromSite: isHub ? this.received : this.sent,
       ...(this.#lastError && { lastError: this.#lastError }),
     };
+  }
+
+  /** Counts a new connection, and returns the counters of its backend. */
+  #count(target: TunnelTarget): BackendCounts | undefined {
+    const counts = this.#observer.countsOf?.(target);
+    this.#total++;
+    if (counts !== undefined) counts.connections++;
+    return counts;
+  }
+
+  #countFailure(counts: BackendCounts | undefined): void {
+    this.#failed++;
+    if (counts !== undefined) counts.failures++;
+  }
+
+  /** The probes of a dead backend never end, and would crowd out the clients. */
+  #report(hasReachedBackend: boolean, connection: ClosedConnection): void {
+    const isFailedProbe = connection.client === PROBE_CLIENT && !hasReachedBackend;
+    if (!isFailedProbe) this.#observer.onClosed?.(connection);
   }
 }
 

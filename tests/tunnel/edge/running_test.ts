@@ -1,5 +1,5 @@
 /** Tests an edge with a tunnel and its receiver, as their operators see them. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { statusSchema } from "../../../lib/admin/status_schema.ts";
@@ -62,9 +62,8 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
   stack.defer(() => void server.close());
   const { receive, sink } = await pair(stack);
   const tunnel = { address: "127.0.0.1", ports: `${entrance}-${entrance}` };
-  const receiver = stack.use(
-    await Instance.start({ instance: "hq", receive: { ...receive, tunnel } }),
-  );
+  const receiverConfig = { instance: "hq", receive: { ...receive, tunnel } };
+  const receiver = stack.use(await Instance.start(receiverConfig));
   const plain = `127.0.0.1:${freePort()}`;
   const other = stack.use(await Instance.start({ instance: "other", receive: plain }));
   const config = (more: object = {}) =>
@@ -97,6 +96,12 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
       assertMatch(metrics, /^pinnace_tunnel_up\{(sink="hq"|source="fra")\} 1$/m);
       assertMatch(metrics, /^pinnace_tunnel_bytes_total\{.*"to_site".* 1$/m);
     }
+    assert(
+      (await get(edge, "metrics")).includes(
+        `pinnace_tunnel_backend_bytes_total{sink="hq",backend="127.0.0.1:${backend}",direction="to_site"} 1\n`,
+      ),
+    );
+    assert(!(await get(receiver, "metrics")).includes("pinnace_tunnel_backend"));
     assertMatch(await run(receiver, "fleet"), /fra .* ok +up, 1 open/);
     assertMatch(await run(receiver, "fleet", "fra"), /Tunnel traffic: +1 bytes to the site/);
     assertMatch(await get(receiver, "ui/fleet"), /tunnel up, 1 open/);
@@ -112,6 +117,26 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
     await assertEchoes(client);
     const { sinks } = await edge.status();
     assertEquals(sinks.find(({ name }) => name === "hq")!.tunnels![0]!.connections, 1);
+  });
+
+  await t.step("a reload turns on the log, also for a connection that is open", async () => {
+    const logged = open();
+    await assertEchoes(logged);
+    const log = { format: "json", connections: true };
+    receiver.write({ ...receiverConfig, log });
+    edge.write({ ...config({ heartbeat: "20s" }), log });
+    for (const one of [receiver, edge]) assertEquals((await one.wait()).code, 0);
+    const expected = {
+      site: "fra",
+      backend: `127.0.0.1:${backend}`,
+      client: `127.0.0.1:${logged.localPort}`,
+      bytesToSite: 1,
+      bytesFromSite: 1,
+      outcome: "closed",
+    };
+    logged.end();
+    assertObjectMatch(await receiver.logged(/connection ended/), expected);
+    assertObjectMatch(await edge.logged(/connection ended/), { ...expected, sink: "hq" });
   });
 
   await t.step("an edit of the sink's headers fails no connection", async () => {

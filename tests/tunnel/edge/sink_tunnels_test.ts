@@ -1,5 +1,6 @@
 /** Tests when an edge opens and closes tunnels, and for how long their targets are permitted. */
 import { assert, assertEquals } from "@std/assert";
+import { BackendCounters } from "../../../lib/tunnel/edge/backend_counters.ts";
 import { SinkTunnels, type TunnelLink } from "../../../lib/tunnel/edge/sink_tunnels.ts";
 import { monotonicNow, timestampOf } from "../../../lib/base/monotonic_time.ts";
 import { systemClock } from "../../../lib/base/clock.ts";
@@ -29,6 +30,7 @@ class Bench {
     target: { host: "hq.example.org", port: 9901, headers: {} },
     log: {} as Logger,
     clock: { ...systemClock, now: () => this.now },
+    onClosed: () => {},
     open: (options) => {
       this.clients.add(options);
       const status = { state: "down", since: timestampOf(this.now) } as TunnelStatus;
@@ -180,6 +182,35 @@ Deno.test("sink tunnels: a removed target is permitted while the mesh may still 
     "old:1,new:1",
   );
   assertEquals(bench.permittedAfter(1, {}), "new:1");
+});
+
+Deno.test("sink tunnels: a backend has one set of counters, for as long as it is permitted", () => {
+  const bench = new Bench();
+  const up = sending("old:1");
+  const counted = () =>
+    Array.from(bench.tunnels.backends.all, ([key, all]) => [key, all.connections]);
+  bench.hostsAfter(link("a", "one", up), link("c", "two", up));
+  for (const { countsOf } of bench.clients) {
+    countsOf!("old:1")!.connections++;
+    assertEquals(countsOf!("other:1"), undefined);
+  }
+  bench.permittedAfter(REMOVAL_GRACE - 1, sending("new:1", Blocks.NONE));
+  assertEquals(counted(), [["old:1", 2]]);
+  bench.permittedAfter(1, {});
+  assertEquals(counted(), []);
+});
+
+Deno.test("backend counters: those beyond 1,000 share one set, until there is room", () => {
+  const counters = new BackendCounters();
+  for (let port = 1; port <= 1005; port++) counters.of(`db:${port}`).connections++;
+  assertEquals([counters.all.size, counters.all.get("other")!.connections], [1001, 5]);
+  counters.prune((target) => target.startsWith("db:") && target !== "db:1");
+  counters.of("db:1005").connections++;
+  assertEquals(["db:1", "db:1005", "other"].map((key) => counters.all.get(key)?.connections), [
+    undefined,
+    1,
+    5,
+  ]);
 });
 
 Deno.test("sink tunnels: an outage is reported after 10 s, and raises an alert after a minute", () => {

@@ -21,6 +21,7 @@ import {
   writeUint32,
 } from "../../../net/http2/frames.ts";
 import { goaway } from "../../../net/http2/goaway.ts";
+import { readClient, UNKNOWN_CLIENT } from "../client_address.ts";
 import { FrameReader, MAX_DATA_FRAME, ProtocolError } from "./frame_reader.ts";
 import { decodeHeaders, encodeHeaders, type HeaderFields } from "./header_block.ts";
 import { BASE_WINDOW } from "./receive_window.ts";
@@ -52,6 +53,8 @@ const CONNECT_ERROR = 0xa;
 const NOTICE_FRAME = 0xf0;
 const TABLE_SIZE_SETTING = 1;
 const ERROR_HEADER = "x-pinnace-error";
+/** Earlier releases neither send nor read it. */
+const CLIENT_HEADER = "x-pinnace-client";
 /** Maximum characters of a message from or to the peer. */
 const MAX_MESSAGE = 500;
 /** Maximum frames other than DATA that wait for a peer that does not read. */
@@ -125,10 +128,14 @@ export class Session {
   }
 
   /** Hub only. Data may be written before the site answers. Undefined if no ID is left. */
-  open(target: string): Stream | undefined {
+  open(target: string, client: string = UNKNOWN_CLIENT): Stream | undefined {
     if (this.#lastStream === MAX_31_BITS) return undefined;
-    const stream = this.#add(this.#lastStream + 2);
-    const block = encodeHeaders({ ":method": "CONNECT", ":authority": target });
+    const stream = this.#add(this.#lastStream + 2, client);
+    const block = encodeHeaders({
+      ":method": "CONNECT",
+      ":authority": target,
+      [CLIENT_HEADER]: client,
+    });
     this.#send(FrameType.headers, FrameFlag.endHeaders, stream.id, block);
     return stream;
   }
@@ -145,6 +152,7 @@ export class Session {
       [ERROR_HEADER]: truncate(message, MAX_MESSAGE),
     });
     this.#send(FrameType.headers, FrameFlag.endHeaders | FrameFlag.endStream, stream.id, block);
+    stream.refusal = status;
     this.#close(stream, false, message);
   }
 
@@ -310,6 +318,7 @@ export class Session {
     stream.isAccepted = status === 200;
     if (stream.isAccepted) return stream.answer({ status, reason: "" });
     const reason = printable(fields.get(ERROR_HEADER) ?? "the site refused a connection");
+    stream.refusal = status;
     stream.answer({ status, reason });
     this.abort(stream, reason);
   }
@@ -318,7 +327,7 @@ export class Session {
     if (id % 2 === 0 || id <= this.#lastStream) {
       throw new ProtocolError(`stream ID ${id} is not new`);
     }
-    const stream = this.#add(id);
+    const stream = this.#add(id, readClient(fields.get(CLIENT_HEADER)));
     const target = fields.get(":method") === "CONNECT" ? fields.get(":authority") : undefined;
     if (target === undefined) this.refuse(stream, 405, "a tunnel carries only CONNECT requests");
     else this.#events.request?.(stream, target);
@@ -381,8 +390,8 @@ export class Session {
     this.#control.push(frame);
   }
 
-  #add(id: number): Stream {
-    const stream = new Stream(id);
+  #add(id: number, client: string): Stream {
+    const stream = new Stream(id, client);
     this.#lastStream = id;
     this.#streams.set(id, stream);
     return stream;

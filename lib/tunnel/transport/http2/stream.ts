@@ -35,12 +35,15 @@ export class Stream implements Linked<Stream> {
   receiveWindow = BASE_WINDOW;
   /** Whether the site has connected to the backend. */
   isAccepted = false;
+  /** The status with which the site has refused the request. */
+  refusal: number | undefined;
   hasPeerEnded = false;
   /** `ending` and `resetting` take effect after the queued data. */
   state: "open" | "ending" | "ended" | "resetting" | "closed" = "open";
   readonly queue = new ByteQueue();
 
-  constructor(readonly id: number) {}
+  /** `client` is safe to log. See client_address.ts. */
+  constructor(readonly id: number, readonly client: string) {}
 
   answer(answer: Answer | undefined): void {
     const { onAnswer } = this;
