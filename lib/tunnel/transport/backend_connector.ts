@@ -50,7 +50,7 @@ export class BackendConnector {
   async connect(link: Link, stream: Stream, target: string): Promise<void> {
     const { lookup, resolve = resolveBackend } = this.#options;
     const refuse = (status: number, message: string): void => {
-      this.#state.refused(message);
+      this.#state.refused(target, stream.client, message);
       link.session.refuse(stream, status, message);
     };
     const published = lookup(target);

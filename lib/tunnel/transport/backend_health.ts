@@ -6,6 +6,7 @@
 import { type Backoff, backoffDelay } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type DeadBackend, MAX_DEAD_BACKENDS, type TunnelTarget } from "../../model/tunnel.ts";
+import { PROBE_CLIENT } from "./client_address.ts";
 import type { Answer, Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 
@@ -125,7 +126,7 @@ export class BackendHealth implements Disposable {
       probes = probes.filter(({ stream }) => stream.state !== "closed");
       if (probes.length > 1) cancel(probes.pop()!);
       const link = this.#options.link();
-      const stream = link?.session.open(target);
+      const stream = link?.session.open(target, PROBE_CLIENT);
       if (link === undefined || stream === undefined) continue;
       this.observe(target, stream);
       link.session.end(stream);

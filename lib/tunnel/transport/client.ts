@@ -13,10 +13,15 @@ import { type Link, RefusedError } from "./link.ts";
 import { decodeAdvice, encodeBox, encodeGreeting, NO_ADVICE } from "./notices.ts";
 import { type Dial, OverlappingDials, SUPERSEDED } from "./overlapping_dials.ts";
 import { Redial } from "./redial.ts";
-import { CONNECTION_SHARE, TunnelState, untilDrained } from "./tunnel_state.ts";
+import {
+  CONNECTION_SHARE,
+  type ConnectionObserver,
+  TunnelState,
+  untilDrained,
+} from "./tunnel_state.ts";
 
 /** The callbacks must not throw. */
-export interface TunnelClientOptions extends BackendOptions {
+export interface TunnelClientOptions extends BackendOptions, ConnectionObserver {
   readonly target: DialTarget;
   /** Returns the target's addresses that may lead to this receiver, the best first. Default: any. */
   readonly hosts?: () => readonly string[];
@@ -63,7 +68,7 @@ export class TunnelClient implements AsyncDisposable {
     quotas.set(limiter, quota);
     this.#options = options;
     this.#clock = clock;
-    this.#state = new TunnelState("site", quota);
+    this.#state = new TunnelState("site", quota, options);
     this.#backends = new BackendConnector(options, this.#state, clock);
     this.#done = this.#run(this.#stopping.signal);
   }
