@@ -1,5 +1,5 @@
 /** Scenarios for tunnels on replicas, with real connections to the published endpoints. */
-import { assertEquals, assertFalse, assertMatch } from "@std/assert";
+import { assertEquals, assertFalse, assertMatch, assertObjectMatch } from "@std/assert";
 import type { Fleet } from "../../../lib/model/fleet.ts";
 import { pinnace } from "../../cli/command.ts";
 import { processLaunch } from "../../program.ts";
@@ -38,6 +38,22 @@ function fleetShows(replica: Instance, pattern: RegExp): Promise<boolean> {
   );
 }
 
+/** Turns on the connection log of a running replica. `connect` gets an answer of one byte. */
+async function assertLogsConnections(
+  replica: Instance,
+  site: string,
+  connect: () => Promise<unknown>,
+): Promise<void> {
+  replica.running.logsConnections = true;
+  await replica.write({});
+  const line = await replica.expect("a connection is logged", async () => {
+    await connect();
+    return replica.running.process.text.find((line) => line.includes("connection ended"));
+  });
+  assertObjectMatch(JSON.parse(line), { site, bytesFromSite: 1, outcome: "closed" });
+  assertMatch(JSON.parse(line).client, /^127\.[\d.]+:\d+$/);
+}
+
 const QUICK: Scenarios = {
   async "tunnels: the first replica to start removes a dead one's endpoints"(s) {
     const world = await TunnelWorld.create(s);
@@ -71,6 +87,7 @@ const QUICK: Scenarios = {
     site.balancer.moveTo({ config: one, tunnel: two });
     await world.serves(two, "db", "x@2", "y@2");
     await site.synced();
+    await assertLogsConnections(two, site.source, () => world.answers("db"));
     const before = await world.endpoints("db");
     await one.eventually("the fleet", async () => (await tunnelIn(one))?.state, "up");
     const flags = ["--kubeconfig", await s.kubeconfig(), "--receiver-namespace", s.name];
