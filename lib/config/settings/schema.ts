@@ -88,9 +88,10 @@ export const settingsSchema = mapping({
       .default("info"),
     format: z.enum(["text", "json"]).describe("Log format: human-readable text or JSON lines.")
       .default("text"),
+    // Absent while it is off, so that the settings equal those that earlier releases have stored.
     connections: z.boolean().describe(
       "Logs each tunnelled connection when it ends, whatever the level. Default: false.",
-    ).optional(),
+    ).transform((isOn) => isOn || undefined).optional(),
   }).describe("Logging.").transform(toModel<LogSettings>()).prefault({}),
   mcp: mapping({
     unknownCollection: z.enum(["empty", "error"])
