@@ -79,6 +79,18 @@ export class ClientCertificates implements Disposable {
     this.#restartPolling();
   }
 
+  /** Reads the certificates once, without polling. */
+  static async read(
+    uses: readonly ClientUse[],
+    clock: Clock,
+    signal: AbortSignal,
+  ): Promise<readonly StatusCertificate[]> {
+    using certificates = new ClientCertificates(clock);
+    certificates.#uses = uses;
+    certificates.#results = await certificates.#readAll(signal);
+    return certificates.list();
+  }
+
   /** Returns the last poll's results, omitting unread files and folders without a certificate. */
   list(): readonly StatusCertificate[] {
     return this.#uses.flatMap(({ use, files }): StatusCertificate[] => {
@@ -112,17 +124,23 @@ export class ClientCertificates implements Disposable {
 
   async #poll(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const results = new Map<string, ReadResult>();
-      for (const { files } of this.#uses) {
-        const key = keyOf(files);
-        if (!results.has(key)) results.set(key, await this.#read(files, signal));
-        if (signal.aborted) return;
-      }
+      const results = await this.#readAll(signal);
+      if (signal.aborted) return;
       this.#results = results;
       const shortest = Math.min(...results.values().map(({ lifetime }) => lifetime ?? Infinity));
       const interval = Math.max(MIN_POLL_INTERVAL, shortest / POLLS_PER_LIFETIME);
       await this.#clock.sleep(Math.min(POLL_INTERVAL, interval), signal);
     }
+  }
+
+  async #readAll(signal: AbortSignal): Promise<ReadonlyMap<string, ReadResult>> {
+    const results = new Map<string, ReadResult>();
+    for (const { files } of this.#uses) {
+      const key = keyOf(files);
+      if (!results.has(key)) results.set(key, await this.#read(files, signal));
+      if (signal.aborted) break;
+    }
+    return results;
   }
 
   async #read(files: TlsFiles, signal: AbortSignal): Promise<ReadResult> {

@@ -379,6 +379,7 @@ export class Daemon implements AsyncDisposable {
     return {
       configProblems: this.#configProblems,
       findings: this.#files.state?.findings,
+      loopbackAt: (sink) => this.#rules.loopbackAt(sink),
       checks: this.#live.results,
       outages: this.#sources.outages(),
       alerts: this.#alerts(),

@@ -14,6 +14,17 @@ const UNKNOWN: Finding = {
     "`kubectl get servicecidrs`, or let the Kubernetes sink list that resource",
 };
 
+/** `hasAnswered` tells whether the cluster of a Kubernetes sink has been asked for its ranges. */
+export function rangeFindings(
+  { receive, sinks = [] }: Partial<Settings>,
+  network: MeshNetwork,
+  hasAnswered: (sink: string) => boolean,
+): Finding[] {
+  if (!receive?.from.some(({ confined }) => confined) || network.hasServiceRanges) return [];
+  const isAsking = sinks.some(({ kind, name }) => kind === "kubernetes" && !hasAnswered(name));
+  return isAsking ? [] : [UNKNOWN];
+}
+
 export class MeshRanges {
   readonly #settings: () => Settings | undefined;
   readonly #log: FindingLog;
@@ -39,12 +50,7 @@ export class MeshRanges {
   }
 
   findings(): Finding[] {
-    const { receive, sinks = [] } = this.#settings() ?? {};
-    if (!receive?.from.some(({ confined }) => confined) || this.network.hasServiceRanges) return [];
-    const isAsking = sinks.some(({ kind, name }) =>
-      kind === "kubernetes" && !this.#bySink.has(name)
-    );
-    return isAsking ? [] : [UNKNOWN];
+    return rangeFindings(this.#settings() ?? {}, this.network, (sink) => this.#bySink.has(sink));
   }
 
   #update(): MeshNetwork {

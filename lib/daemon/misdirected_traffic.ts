@@ -3,34 +3,35 @@ import { Multimap } from "../base/indexes/multimap.ts";
 import { changesOf } from "../snapshot/changes_of.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import type { Finding } from "../model/finding.ts";
-import type { Settings } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Resource } from "../model/resource.ts";
-import { isOfRegistry, SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { readEndpointAddresses, readProtocolNames } from "../wire/entry_head.ts";
-import { isLoopback } from "../base/loopback.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { readProtocolNames } from "../wire/entry_head.ts";
 import { isOpaque } from "../model/opaque_protocol.ts";
 import { decodeEntry } from "../wire/decode_entry.ts";
-import { listFirst, plural } from "../base/text.ts";
-import { parseHostPort } from "../config/settings/address.ts";
-import { TUNNEL_ANNOTATION } from "../model/tunnel.ts";
+import { listFirst } from "../base/text.ts";
+import { loopbackFinding } from "../snapshot/loopback_objects.ts";
+import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
+import { boundedFindings } from "../model/bounded_findings.ts";
 
-/** The findings of one rule that are listed. */
-const MAX_FINDINGS = 20;
 const MAX_NAMED = 5;
 
 interface Facts {
   readonly host: string;
   readonly addresses: readonly string[];
   readonly opaquePorts: readonly number[];
-  /** A loopback endpoint of a registry's service. */
-  readonly loopback: string | undefined;
-  /** Whether a service with such an endpoint has `tunnel: false`. */
-  readonly avoidsTunnel: boolean;
 }
 
 interface Entry extends Facts {
   readonly name: string;
+}
+
+export const CAPTURED_PORT_RULE = "pinnace/tcp-captures-port";
+
+export interface ObjectFinding {
+  /** The kind of the finding's subject. */
+  readonly kind: string;
+  readonly finding: Finding;
 }
 
 /** Follows successive snapshots, and reads only the entries that have changed. */
@@ -42,8 +43,21 @@ export class MisdirectedTraffic {
   readonly #suspects = new Set<Entry>();
   readonly #byListener = new Multimap<Entry>();
   readonly #sharedListeners = new Set<string>();
+  readonly #loopback = new LoopbackRoutes();
+  #leaving: readonly LeavingObject[] = [];
 
-  findings({ collections, origins, settings }: Snapshot): Finding[] {
+  /** The objects of the last snapshot whose loopback endpoints leave the machine. */
+  get leaving(): readonly LeavingObject[] {
+    return this.#leaving;
+  }
+
+  /** Lists the first findings of each rule, and counts the rest. */
+  findings(snapshot: Snapshot): Finding[] {
+    return boundedFindings(this.allFindings(snapshot).map(({ finding }) => finding));
+  }
+
+  allFindings(snapshot: Snapshot): ObjectFinding[] {
+    const { collections, origins, settings } = snapshot;
     const all = collections.get(SERVICE_ENTRY)!;
     for (const { name, after } of changesOf(this.#last, all)) {
       const facts = after && readFacts(after);
@@ -55,18 +69,20 @@ export class MisdirectedTraffic {
     const entries = [...new Set([...this.#suspects, ...sharing])]
       .sort((a, b) => a.name < b.name ? -1 : 1);
     const isRemote = ({ name }: Entry) => origins?.get(SERVICE_ENTRY)?.get(name) !== undefined;
+    const ofPorts = [
+      ...capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
+      ...takenAddresses(entries, isRemote),
+    ];
+    this.#leaving = this.#loopback.leaving(snapshot);
     return [
-      capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
-      takenAddresses(entries, isRemote),
-      loopbackEndpoints(
-        entries.filter((one) => one.loopback !== undefined && reachesOtherMachines(one, settings)),
-      ),
-    ].flatMap(bounded);
+      ...ofPorts.map((finding) => ({ kind: SERVICE_ENTRY, finding })),
+      ...this.#leaving.map((one) => ({ kind: one.kind, finding: loopbackFinding(one) })),
+    ];
   }
 
   #add(entry: Entry): void {
     this.#entries.set(entry.name, entry);
-    if (entry.loopback !== undefined || capturesPorts(entry)) this.#suspects.add(entry);
+    if (capturesPorts(entry)) this.#suspects.add(entry);
     for (const listener of listenersOf(entry)) {
       this.#byListener.add(listener, entry);
       if (this.#byListener.count(listener) > 1) this.#sharedListeners.add(listener);
@@ -94,21 +110,15 @@ function capturesPorts({ addresses, opaquePorts }: Facts): boolean {
 }
 
 function readFacts(resource: Resource): Facts | undefined {
-  const loopback = readEndpointAddresses(resource.bytes)
-    ?.find((address) => /^(?:127\.|::|localhost$)/.test(address) && isLoopback(address));
-  const isLocal = loopback !== undefined && isOfRegistry(resource);
-  const entry = readProtocolNames(resource.bytes)?.some(isOpaque)
-    ? decodeEntry(resource)?.entry
-    : undefined;
-  if (entry === undefined && !isLocal) return undefined;
+  if (!readProtocolNames(resource.bytes)?.some(isOpaque)) return undefined;
+  const entry = decodeEntry(resource)?.entry;
   // With resolution NONE, a connection goes on to the address that it was made to.
-  const ports = entry === undefined || entry.resolution === "NONE" ? [] : entry.ports;
+  if (entry === undefined || entry.resolution === "NONE") return undefined;
+  const ports = entry.ports.filter(({ protocol }) => isOpaque(protocol));
   return {
-    host: entry?.hosts[0] ?? "",
-    addresses: entry?.addresses ?? [],
-    opaquePorts: ports.filter(({ protocol }) => isOpaque(protocol)).map(({ number }) => number),
-    loopback: isLocal ? loopback : undefined,
-    avoidsTunnel: isLocal && decodeEntry(resource)?.annotations[TUNNEL_ANNOTATION] === "false",
+    host: entry.hosts[0] ?? "",
+    addresses: entry.addresses,
+    opaquePorts: ports.map(({ number }) => number),
   };
 }
 
@@ -117,7 +127,7 @@ function capturedPorts(entries: readonly Entry[]): Finding[] {
   return entries.filter(capturesPorts)
     .map(({ name, host, opaquePorts }) => ({
       severity: "warning",
-      rule: "pinnace/tcp-captures-port",
+      rule: CAPTURED_PORT_RULE,
       subject: name,
       message: `${host} is TCP without an address, so a sidecar without DNS capture may send it ` +
         `the connections to any host on port ${listFirst(opaquePorts.map(String), MAX_NAMED)}`,
@@ -146,29 +156,4 @@ function takenAddresses(entries: readonly Entry[], isRemote: (entry: Entry) => b
     }
   }
   return findings;
-}
-
-function loopbackEndpoints(entries: readonly Entry[]): Finding[] {
-  return entries.map(({ name, loopback }) => ({
-    severity: "warning",
-    rule: "pinnace/registry-loopback",
-    subject: name,
-    message: `has the loopback endpoint ${loopback}, which leads a client on another machine, or ` +
-      "in a pod, to itself",
-    hint: "register an address that clients can reach, or leave the service out with `services`",
-  }));
-}
-
-function reachesOtherMachines({ avoidsTunnel }: Entry, { sinks, listen }: Settings): boolean {
-  const isOwn = (address: string) =>
-    address.startsWith("unix:") || isLoopback(parseHostPort(address)?.host ?? "");
-  const direct = sinks.filter(({ tunnel }) => tunnel === undefined || avoidsTunnel);
-  return [...direct, ...listen].some((one) => !("address" in one) || !isOwn(String(one.address)));
-}
-
-function bounded(findings: readonly Finding[]): readonly Finding[] {
-  if (findings.length <= MAX_FINDINGS) return findings;
-  const { subject: _, ...first } = findings[0]!;
-  const message = `the same applies to ${plural(findings.length - MAX_FINDINGS, "more service")}`;
-  return [...findings.slice(0, MAX_FINDINGS), { ...first, message }];
 }

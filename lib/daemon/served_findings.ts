@@ -8,6 +8,7 @@ import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
 import type { Source } from "../plugin/source.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import * as kinds from "../sources/mod.ts";
+import { isRemoteAddress } from "./loopback_routes.ts";
 import { MisdirectedTraffic } from "./misdirected_traffic.ts";
 
 /** Milliseconds. A check can read every service, so it must neither precede a push nor follow each. */
@@ -31,11 +32,18 @@ export class ServedFindings implements Disposable {
     return this.#findings;
   }
 
-  /** Without a remote source or a sink, this starts no timer. */
+  /** Returns the names of the objects whose loopback endpoints a sink gets without a tunnel. */
+  loopbackAt(sink: string): string[] {
+    const leaving = this.#latest === undefined ? [] : this.#misdirected.leaving;
+    return leaving.filter(({ sinks }) => sinks.includes(sink)).map(({ name }) => name);
+  }
+
+  /** Without a remote source, a sink or a listener for other machines, this starts no timer. */
   published(snapshot: Snapshot): void {
-    const { origins, settings: { pull, sinks } } = snapshot;
+    const { origins, settings: { pull, sinks, listen } } = snapshot;
     const hasRemoteObjects = origins?.values().some(({ size }) => size > 0);
-    const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0;
+    const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0 ||
+      listen.some(({ address }) => isRemoteAddress(address));
     this.#latest = isNeeded ? snapshot : undefined;
     if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
     else this.#report([]);

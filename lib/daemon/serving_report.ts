@@ -5,6 +5,7 @@ import type { Sources } from "../ingest/sources.ts";
 import type { Hidden } from "../publish/merge/union.ts";
 import { LOCAL_PART } from "../publish/source_states.ts";
 import type { HeldCandidate } from "../publish/types.ts";
+import type { Backend } from "../receiver/backend.ts";
 import type { LostConflicts, ServingReport } from "../server/services/admission.ts";
 
 /** The decisions of the guard and the union about the updates of sources. */
@@ -19,14 +20,22 @@ const MAX_EXAMPLES = 5;
 /** In UTF-16 code units. */
 const MAX_TEXT = 500;
 
-/** Returns undefined for an unknown source. */
+/**
+ * Returns undefined for an unknown source, and for a disconnected one without a problem. The objects
+ * that a stream could not add are forgotten with it, and `check` of 0.4.0 takes an empty report to
+ * mean that all are served.
+ */
 export function reportServing(
   name: string,
   sources: Pick<Sources, "standing">,
   verdicts: Verdicts,
+  { hasAllSources }: Pick<Backend, "hasAllSources">,
 ): ServingReport | undefined {
   const standing = sources.standing(name);
   if (standing === undefined) return undefined;
+  const isConnected = standing.state === "connected";
+  // Another replica may have the source by now.
+  if (!isConnected && !hasAllSources) return undefined;
   const { site, differing } = standing;
   const refused = standing.refused && truncate(standing.refused.message, MAX_TEXT);
   const { blocks } = standing;
@@ -37,7 +46,10 @@ export function reportServing(
   const part = site === undefined ? name : siteSourceName(site);
   const hold = verdicts.held().find((one) => one.part === part);
   const held = hold && { id: hold.id, removed: hold.verdict.removed, of: hold.verdict.of };
-  return { refused, standby, held, blocked, conflicts: summarize(verdicts.hidden(part)) };
+  const conflicts = summarize(verdicts.hidden(part));
+  const hasProblem = (refused ?? held ?? blocked) !== undefined || conflicts.length > 0;
+  if (!isConnected && !hasProblem) return undefined;
+  return { refused, standby, held, blocked, conflicts };
 }
 
 function summarize(hidden: Iterable<Hidden>): LostConflicts[] {

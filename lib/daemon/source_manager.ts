@@ -29,6 +29,7 @@ import * as kinds from "../sources/mod.ts";
 import { reportServing, type Verdicts } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
 import { ReceiverListener, type ReceiverListenerOptions } from "../receiver/stream/listener.ts";
+import type { DryRunJudge } from "../receiver/stream/dry_runs.ts";
 import type { Alert } from "../model/alerts.ts";
 import type { SourceConflicts, UnionChanges } from "../ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
@@ -48,7 +49,8 @@ import type { TunnelStatus } from "../model/tunnel.ts";
 import { hasStandIns } from "../ingest/tunnelled.ts";
 
 export interface SourceManagerOptions
-  extends Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "backend"> {
+  extends
+    Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "dryRun" | "backend"> {
   readonly verdicts: Verdicts;
   readonly conflictsOf: (name: string) => SourceConflicts;
   readonly sharedEntries: () => Iterable<SharedEntry>;
@@ -132,9 +134,7 @@ export class SourceManager implements AsyncDisposable {
       guardLimit: () => this.backend.publishesSources ? options.guardLimit() : 1,
       onHold: options.onHold,
       tunnels: () => this.#tunnels,
-      isIpv6Mesh: () =>
-        [processEnvironment("KUBERNETES_SERVICE_HOST"), this.#tunnels?.address]
-          .some((address) => address?.includes(":")),
+      isIpv6Mesh: () => this.#isIpv6Mesh,
       conflictsOf: (name) => this.backend.conflictsOf(name),
       takeChanges: options.takeChanges,
       pause: options.pause,
@@ -161,7 +161,8 @@ export class SourceManager implements AsyncDisposable {
       validate,
       backend: () => this.backend,
       onClosed: (stream) => this.#backends.closed(stream),
-      serving: (name) => reportServing(name, this.sources, options.verdicts),
+      serving: (name) => reportServing(name, this.sources, options.verdicts, this.backend),
+      dryRun: (...call) => this.#dryRun(options, ...call),
     });
     const { folder, sender, pullLog: log } = options;
     const streams = { ...options.streams, registry: this.sources, validate, sender };
@@ -357,6 +358,28 @@ export class SourceManager implements AsyncDisposable {
     this.#rules = rules;
     this.#tlsTargets = tlsTargetsIn(snapshot);
     if (this.#settings !== undefined) this.#configurePulls(this.#settings);
+  }
+
+  get #isIpv6Mesh(): boolean {
+    return [processEnvironment("KUBERNETES_SERVICE_HOST"), this.#tunnels?.address]
+      .some((address) => address?.includes(":"));
+  }
+
+  async #dryRun(
+    { allowed }: SourceManagerOptions,
+    ...call: Parameters<DryRunJudge>
+  ): ReturnType<DryRunJudge> {
+    const { dryRunOfSource } = await import("./source_dry_run.ts");
+    if (this.#settings === undefined) throw new Error("the receiver is starting or stopping");
+    const { backend, sources } = this;
+    const settings = this.withSites(this.#settings);
+    return await dryRunOfSource({
+      ...{ settings, backend, sources, allowed },
+      rules: rulesOf(settings, backend),
+      tunnels: this.#tunnels,
+      portLeases: this.#tunnels?.routes.leases ?? [],
+      isIpv6Mesh: this.#isIpv6Mesh,
+    }, ...call);
   }
 
   #configurePulls(

@@ -19,7 +19,7 @@ import type { DiskState } from "./config/config_follower.ts";
 import { checkAdvice, tunnelOutage } from "./sink_manager.ts";
 
 /** Warnings listed, and obstacles listed per kind. */
-const MAX_LISTED = 20;
+export const MAX_LISTED = 20;
 
 /** Longest text from a peer, in UTF-16 code units. */
 const MAX_PEER_TEXT = 2000;

@@ -74,3 +74,14 @@ Deno.test("grant: it claims no withdrawal that does not hold", async () => {
   };
   assertMatch(await withdraw(TUNNEL, forbidden), /NOT CONFIRMED/);
 });
+
+Deno.test("grant: warns of a grant that allows loopback endpoints", async () => {
+  for (const item of ["127.0.0.1", "127.0.0.0/8", "0.0.0.0/0", "::1", "localhost", "*"]) {
+    assertMatch(
+      await grantWarnings({ allowEndpoint: [item] }, {}),
+      /to itself;.* the tunnel/,
+      item,
+    );
+  }
+  assertEquals(await grantWarnings({ allowEndpoint: ["10.0.0.0/8", "*.example.org"] }, {}), "");
+});

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { load } from "js-yaml";
 import { grantsOf } from "../../lib/cli/sites/grants.ts";
 import { recordWithdrawals } from "../../lib/cli/sites/withdrawal.ts";
+import { LOOPBACK_REMEDY } from "../../lib/model/loopback_endpoint.ts";
 import { admit } from "../../lib/snapshot/grants/admission.ts";
 import { claimsOf, claimsOfResource } from "../../lib/snapshot/grants/claims.ts";
 import { Holders } from "../../lib/snapshot/grants/holders.ts";
@@ -73,7 +74,11 @@ function refusalOf(wanted, grants, served) {
 function assertNeedsGrant(wanted, grants, reason) {
   const refusal = refusalOf(wanted, grants);
   assert(refusal?.reason.includes(reason), JSON.stringify([wanted.backends, refusal]));
-  const quoted = load(/`([^`]*)` in the source's/.exec(refusal.remedy)[1]);
+  const isOwnMachine = ["loopback", "unspecified", "read as an IP address"].includes(reason);
+  if (isOwnMachine) assertEquals(refusal.remedy, LOOPBACK_REMEDY);
+  const quoted = isOwnMachine
+    ? { allowEndpoints: [/its endpoint (\S+)/.exec(refusal.reason)[1]] }
+    : load(/`([^`]*)` in the source's/.exec(refusal.remedy)[1]);
   const granted = grantsOf({}, { ...CONFINED, confined: undefined, ...quoted });
   assertEquals(refusalOf(wanted, { ...grants, ...granted }), undefined, refusal.remedy);
   assert(refusalOf(wanted, grants), "the result is not kept beyond the grant");
@@ -94,7 +99,7 @@ const REFUSED = {
   ],
 };
 
-Deno.test("endpoint grants: each spelling is refused, and the quoted grant allows it", () => {
+Deno.test("endpoint grants: each spelling is refused, and a grant allows it", () => {
   for (const [reason, addresses] of Object.entries(REFUSED)) {
     for (const address of addresses) {
       const workload = claimsOf({ kind: "WorkloadEntry", name: "shop/x" }, { address }, [], DOMAIN);
@@ -130,7 +135,7 @@ Deno.test("endpoint grants: a served entry keeps a refused endpoint, but gains n
   const served = entry(["127.0.0.1", A]);
   const moved = judge([{ served, wanted: entry(["127.0.0.1", B]) }]);
   assertEquals(moved.refused.size, 0);
-  assertMatch(moved.tolerated[0].remedy, /allowEndpoints: \["127.0.0.1"\]/);
+  assertEquals(moved.tolerated[0].remedy, LOOPBACK_REMEDY);
   const added = entry(["127.0.0.1", "127.0.0.2", B]);
   assert(refusalOf(added, CONFINED, served));
   assertEquals(keptAddresses(served, added), ["127.0.0.1", B]);

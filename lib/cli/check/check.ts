@@ -5,11 +5,13 @@ import { forEachConcurrently } from "../../base/semaphore.ts";
 import { listFirst } from "../../base/text.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";
+import { type LeavingObject, LoopbackRoutes } from "../../daemon/loopback_routes.ts";
 import type { Settings, SinkSettings, SourceSettings } from "../../model/settings.ts";
 import { resolveHost } from "../../net/dial/dial_target.ts";
 import {
   type DiagnosisContext,
   failed,
+  hasFailure,
   type Step,
   unverified,
 } from "../../plugin/diagnosis/step.ts";
@@ -23,7 +25,9 @@ import { EXIT } from "../exit.ts";
 import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
 import { findingJson } from "../validate/findings_report.ts";
+import { loopbackSteps } from "./loopback_steps.ts";
 import { type EntryReport, entryReport, passes } from "./report.ts";
+import { askRunningEdge } from "./running_edge.ts";
 import { describeEntry, describeTotals } from "./text.ts";
 
 export interface CheckOptions {
@@ -58,10 +62,11 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
   }
   const isText = options.format === "text";
   if (isText) await err.write(describeFindings(errors));
-  const context = snapshot && contextOf(snapshot, read.folder, options.timeout);
+  const context = snapshot && contextOf(snapshot, read.folder, options);
+  const leaving = snapshot && new LoopbackRoutes().leaving(snapshot);
   const pending = new Map(entries.map((entry) => [entry, Promise.withResolvers<EntryReport>()]));
   void forEachConcurrently(pending, MAX_PARALLEL, async ([entry, { resolve, reject }]) => {
-    await checkEntry(entry, context!).then(resolve, reject);
+    await checkEntry(entry, context!, leaving).then(resolve, reject);
   });
   const reports: EntryReport[] = [];
   for (const { promise } of pending.values()) {
@@ -79,10 +84,11 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
   return ok ? EXIT.ok : EXIT.failure;
 }
 
-/** Runs the check of an entry's kind. */
+/** Runs the check of an entry's kind. `leaving` has the loopback endpoints of the files. */
 export async function checkEntry(
   { role, name, kind, config, plugin }: Entry,
   context: Omit<DiagnosisContext, "hide">,
+  leaving: readonly LeavingObject[] = [],
 ): Promise<EntryReport> {
   const secrets = new Set<string>();
   let steps: readonly Step[];
@@ -93,6 +99,9 @@ export async function checkEntry(
     steps = [
       failed("check", errorMessage(error), "try again; if it persists, read the server's log"),
     ];
+  }
+  if (role === "sink" && !hasFailure(steps)) {
+    steps = [...steps, ...loopbackSteps(leaving, name, steps)];
   }
   const at = config.address === undefined
     ? undefined
@@ -128,7 +137,7 @@ function select(entries: readonly Entry[], { sinks, sources }: CheckOptions): En
 function contextOf(
   snapshot: Snapshot,
   folder: string,
-  timeout: number | undefined,
+  { config, timeout }: CheckOptions,
 ): Omit<DiagnosisContext, "hide"> {
   const views = new Assignments();
   views.update({ snapshot, changedAt: 0 });
@@ -136,6 +145,7 @@ function contextOf(
     ...{ folder, timeout, settings: snapshot.settings },
     clock: monotonicClock,
     resolve: resolveHost,
+    askRunning: (sink) => askRunningEdge(config, sink),
     view: (peer) => views.snapshotOf(views.assign(peer))!,
   };
 }

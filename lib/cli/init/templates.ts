@@ -18,9 +18,13 @@ export interface ReceiverAddresses {
 
 const RELOADS = "Pinnace reloads this file when you save it.";
 
+const ADDRESSES =
+  "# `addresses` gives each TCP service a virtual IP, so that it does not capture its port.";
+
 function defaultsKey(...others: string[]): string {
-  const keys = [...others, "exportTo: []"].join(", ");
-  return `# With an empty exportTo, the mesh decides which namespaces see a service.
+  const keys = [...others, "addresses: auto", "exportTo: []"].join(", ");
+  return `${ADDRESSES}
+# With an empty exportTo, the mesh decides which namespaces see a service.
 defaults: { ${keys} }
 
 `;
@@ -68,10 +72,11 @@ export interface Joined {
 }
 
 function joinedDefaults({ namespace, acceptsEitherExport }: Joined): string {
-  const keys = `namespace: ${scalar(namespace)}, addresses: auto`;
+  const keys = `namespace: ${scalar(namespace)}`;
   if (acceptsEitherExport) return defaultsKey(keys);
-  return `# Once the receiver runs 0.4.0, add an empty exportTo to let the mesh decide who sees a service.
-defaults: { ${keys} }
+  return `${ADDRESSES}
+# Once the receiver runs 0.4.0, add an empty exportTo to let the mesh decide who sees a service.
+defaults: { ${keys}, addresses: auto }
 
 `;
 }

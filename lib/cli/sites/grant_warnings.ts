@@ -1,12 +1,14 @@
 /**
- * Warns of grants that are probably mistyped. They are no errors: a namespace may be created later,
+ * Warns of grants that are probably mistakes. They are no errors: a namespace may be created later,
  * and a newer receiver may know more fields.
  */
 import { matchesAny } from "../../base/pattern.ts";
 import { GENERATED_KINDS } from "../../model/generated_names.ts";
+import { leadsToCaller, LOOPBACK_EFFECT, LOOPBACK_REMEDY } from "../../model/loopback_endpoint.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
 import { unknownPathOf } from "../../snapshot/grants/fields/restricted_values.ts";
 import { fieldPathsOf } from "../../snapshot/grants/fields/walk.ts";
+import { containsRange, parsePrefix } from "../../snapshot/grants/ranges.ts";
 import type { GrantFlags } from "./grants.ts";
 import type { Receiver } from "./receiver.ts";
 
@@ -14,12 +16,25 @@ import type { Receiver } from "./receiver.ts";
 export async function grantWarnings(flags: GrantFlags, receiver: Receiver): Promise<string> {
   const warnings = (flags.field ?? []).filter((one) => !matchesField(one))
     .map((one) => `--field ${one} matches no field; copy the path from the refusal`);
+  for (const item of (flags.allowEndpoint ?? []).filter(allowsLoopback)) {
+    warnings.push(
+      `--allow-endpoint ${item} allows a loopback endpoint, which ${LOOPBACK_EFFECT}; ` +
+        `unless that is intended, withdraw it, and at the site ${LOOPBACK_REMEDY}`,
+    );
+  }
   for (const name of flags.caller ?? []) {
     if (await lacksNamespace(receiver, name)) {
       warnings.push(`--caller ${name} names no namespace of the cluster; check its spelling`);
     }
   }
   return warnings.map((text) => `warning: ${text}\n`).join("");
+}
+
+/** `item` is an address, a range or a pattern of names. */
+function allowsLoopback(item: string): boolean {
+  const range = parsePrefix(item);
+  if (range === undefined) return leadsToCaller(item) || matchesAny([item], "localhost");
+  return leadsToCaller(item.split("/")[0]!) || containsRange(range, parsePrefix("127.0.0.1")!);
 }
 
 function matchesField(pattern: string): boolean {

@@ -39,7 +39,7 @@ interface FileProblem {
 }
 
 /** The timeout for reading the files of one setting, in milliseconds. */
-const READ_TIMEOUT = 10_000;
+export const READ_TIMEOUT = 10_000;
 
 /**
  * Validates the files that the settings refer to. Problems are only warnings, because the files may

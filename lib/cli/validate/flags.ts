@@ -8,12 +8,14 @@ import type { CheckedKind } from "./audiences.ts";
 
 interface ValidateFlags {
   readonly format?: "text" | "json" | "sarif";
+  readonly strict?: boolean;
   readonly as?: readonly CheckedKind[];
 }
 
 export function addValidateCommand(program: Command, exit: Exit): void {
   const command = withFiles(program.command("validate"))
     .argument("[file...]", "Configurations to check, each on its own; - for standard input")
+    .option("--strict", "Also fail on warnings")
     .addOption(formatOption("json", "sarif"))
     .addOption(
       choiceOption("--as <kind>", "Check for these client types only (repeatable)", [
@@ -29,13 +31,16 @@ export function addValidateCommand(program: Command, exit: Exit): void {
   withExamples(
     command,
     ["Check a configuration", "validate pinnace.yaml"],
+    ["Fail a CI job on warnings too", "validate pinnace.yaml --strict"],
     ["Check two configurations, with one report for CI", "validate edge.yaml hub/ -o sarif"],
     ["Warn about what proxyless gRPC clients would lose", "validate pinnace.yaml --as grpc"],
     ["Check generated manifests", { line: "helm template ./chart | pinnace validate -" }],
   );
-  command.action(async (files: string[], { format = "text", as }: ValidateFlags) => {
-    const configs = requiredFiles(command, files);
-    const { validate } = await import("./validate.ts");
-    exit(await validate({ configs, format, ...(as && { as }) }));
-  });
+  command.action(
+    async (files: string[], { format = "text", strict = false, as }: ValidateFlags) => {
+      const configs = requiredFiles(command, files);
+      const { validate } = await import("./validate.ts");
+      exit(await validate({ configs, format, strict, ...(as && { as }) }));
+    },
+  );
 }

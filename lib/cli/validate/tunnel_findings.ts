@@ -1,12 +1,10 @@
 /** Finds the objects that the tunnel of a sink cannot carry. */
 import type { ReadConfig } from "../read_config.ts";
 import { snapshotOf } from "../config_snapshot.ts";
-import { place } from "./mesh/entries.ts";
+import { ownersByKey, place } from "./mesh/entries.ts";
 import type { Finding } from "../../model/finding.ts";
 import { Assignments } from "../../server/session/assignments.ts";
 import { sinkFacts } from "../../model/peer_rules.ts";
-import { keyOf } from "../../model/blocks.ts";
-import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 
 export async function tunnelFindings(read: ReadConfig): Promise<Finding[]> {
   const sinks = read.result.settings?.sinks.filter(({ tunnel }) => tunnel !== undefined) ?? [];
@@ -18,9 +16,8 @@ export async function tunnelFindings(read: ReadConfig): Promise<Finding[]> {
     const view = views.snapshotOf(views.assign(sinkFacts(name)))!;
     return [...new ViewMarker(tunnel!, collections).apply(view).findings];
   }));
-  return [...read.services, ...read.manifests].flatMap((owner) => {
-    const kind = "kind" in owner ? owner.kind : SERVICE_ENTRY;
-    const finding = byObject.get(keyOf({ kind, name: owner.name }));
+  return [...ownersByKey(read)].flatMap(([key, owner]) => {
+    const finding = byObject.get(key);
     return finding === undefined ? [] : [place(read, owner, { ...finding, path: [] })];
   });
 }

@@ -15,6 +15,7 @@ import {
   readConfig,
   withShortPath,
 } from "../read_config.ts";
+import { runningFindings } from "./running_findings.ts";
 import { rulesHint } from "./rule_docs.ts";
 import { inputName } from "../input/paths.ts";
 import { plural } from "../../base/text.ts";
@@ -26,6 +27,8 @@ export interface ValidateOptions {
   /** Each is checked as a configuration of its own. */
   readonly configs: readonly string[];
   readonly format: "text" | "json" | "sarif";
+  /** Whether warnings fail the command too. */
+  readonly strict?: boolean;
   /** The kinds of client to check. By default, all that the configuration can serve. */
   readonly as?: readonly CheckedKind[];
 }
@@ -39,8 +42,10 @@ interface Checked {
   readonly remarks: string;
 }
 
-/** Prints the findings. Returns 1 if any is an error, otherwise 0. */
-export async function validate({ configs, format, as }: ValidateOptions): Promise<number> {
+/** Prints the findings. Returns 1 if any is an error or, with `strict`, a warning; otherwise 0. */
+export async function validate(
+  { configs, format, strict = false, as }: ValidateOptions,
+): Promise<number> {
   const all: Checked[] = [];
   for (const config of new Map(configs.map((one) => [resolve(inputName(one)), one])).values()) {
     all.push(await check(config, as));
@@ -54,21 +59,24 @@ export async function validate({ configs, format, as }: ValidateOptions): Promis
   if (format === "text") await print(rulesHint(findings.map(({ rule }) => rule)), Deno.stderr);
   for (const { name, report, remarks } of all) {
     const prefix = all.length === 1 ? "" : `${escapeControls(name)}: `;
-    await print(prefix + describeCounts(report) + remarks, Deno.stderr);
+    await print(prefix + describeCounts(report, strict) + remarks, Deno.stderr);
   }
-  return report.errors === 0 ? EXIT.ok : EXIT.failure;
+  const faults = report.errors + (strict ? report.warnings : 0);
+  return faults === 0 ? EXIT.ok : EXIT.failure;
 }
 
 async function check(config: string, as: ValidateOptions["as"]): Promise<Checked> {
   const read = readConfig(config);
   const { result, written, folder } = read;
   const clients = clientFindings(read, folder, as);
+  const ofMesh = meshFindings(read, as);
   const findings = read.withFindings<ReportedFinding>([
     ...await fileFindings(written, folder),
     ...await healthCheckFindings(read),
     ...await tunnelFindings(read),
     ...clients.findings,
-    ...meshFindings(read, as),
+    ...ofMesh,
+    ...await runningFindings(read, ofMesh),
   ]).map(withShortPath);
   return {
     name: inputName(config),
@@ -104,9 +112,10 @@ async function formatReport(
   }
 }
 
-function describeCounts(report: FindingsReport): string {
+function describeCounts(report: FindingsReport, strict: boolean): string {
   const { files, services, manifests, errors, warnings, findings } = report;
-  const counts = `${plural(errors, "error")}, ${plural(warnings, "warning")}`;
+  const refusal = strict && warnings > 0 ? ", which --strict does not allow" : "";
+  const counts = `${plural(errors, "error")}, ${plural(warnings, "warning")}${refusal}`;
   const objects = manifests === 0 ? "" : ` and ${plural(manifests, "manifest object")}`;
   const what = `${plural(services, "service")}${objects} in ${plural(files, "file")}`;
   const notes = findings.length - errors - warnings;

@@ -13,6 +13,7 @@ import { type Alert, type AlertKind, ALERTS } from "../../model/alerts.ts";
 import { Blocks } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ReportAudience, SiteProblem, SiteReport } from "../../model/fleet.ts";
+import { LOOPBACK_EFFECT, LOOPBACK_REMEDY, LOOPBACK_RULE } from "../../model/loopback_endpoint.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../fleet/blocked.ts";
 import { REMEDIES } from "../../fleet/remedies.ts";
@@ -27,6 +28,8 @@ export interface EdgeState {
   readonly configProblems: ConfigProblems;
   /** The findings of the last load. */
   readonly findings: readonly Finding[] | undefined;
+  /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
+  readonly loopbackAt?: (sink: string) => readonly string[];
   readonly checks: Pick<CheckResults, "ailing" | "endpoints"> | undefined;
   readonly outages: readonly Outage[];
   readonly alerts: readonly Alert[];
@@ -83,6 +86,10 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   }));
   add(audience.tunnelProblems ?? [], (problem) => problem);
   add(blocks, blockProblem);
+  // A refusal names the same cause and remedy.
+  const loopback = state.loopbackAt?.(audience.sink) ?? [];
+  const blockedNames = new Set(blocks.map(({ name }) => name));
+  add(loopback.filter((name) => !blockedNames.has(name)), loopbackProblem);
   add(outages, (outage) => outageProblem(outage, audience));
   add(ailing, (service) => healthProblem(service, checks!));
   problems.push(...new Set(alerts.map(({ kind }) => kind)).values().map(alertProblem));
@@ -125,6 +132,16 @@ function expiryToReport(
 ): string | undefined {
   const isKnown = now < warnAt && unsaved === undefined;
   return notAfter === undefined || isKnown ? undefined : new Date(notAfter).toISOString();
+}
+
+function loopbackProblem(subject: string): SiteProblem {
+  return {
+    kind: "config",
+    severity: "warning",
+    subject,
+    message: `a loopback endpoint ${LOOPBACK_EFFECT} [${LOOPBACK_RULE}]`,
+    remedy: LOOPBACK_REMEDY,
+  };
 }
 
 function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience): SiteProblem {

@@ -48,7 +48,8 @@ export class WebhookAlerts {
   }
 }
 
-function expiryConditions(
+/** Returns a condition if a certificate has expired, or is due to be replaced. */
+export function expiryConditions(
   { use, subject, notAfter, warnAt }: StatusCertificate,
   now: number,
 ): Condition[] {

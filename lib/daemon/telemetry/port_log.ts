@@ -3,7 +3,7 @@ import type { Log } from "../../log/log.ts";
 import type { Exposure, PortObserver } from "../../net/listen/listeners.ts";
 
 /** Logged at every start, so that these settings are not forgotten. */
-const EXPOSURE_WARNINGS: Readonly<Record<Exposure, string>> = {
+export const EXPOSURE_WARNINGS: Readonly<Record<Exposure, string>> = {
   plaintext:
     "plaintext on a non-loopback address (insecure: true); traffic can be read and modified",
   unproven: "source authentication is disabled (insecure: true); any source can claim any name",

@@ -12,28 +12,20 @@ import type { Cause } from "../../model/cause.ts";
 import type { PublisherEvent } from "../../publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../snapshot/snapshot.ts";
 import { formatCauses } from "../../model/cause.ts";
+import { GRPC_DEFAULT_MAX_BYTES, LARGE_RESPONSE, largeKindsOf } from "../large_responses.ts";
 import { formatChange } from "./change_summary.ts";
 import type { HoldEvent } from "../../publish/types.ts";
 
-/** gRPC's default maximum message size in bytes, which old Pilot versions use. */
-const GRPC_DEFAULT_MAX_BYTES = 4 * 1024 * 1024;
-
 /** Returns a function that warns once if a kind's full response nears the default message limit. */
 function sizeWarner(logger: Logger): (snapshot: Snapshot) => void {
-  const large = new Set<string>();
+  let reported = new Set<string>();
   return (snapshot) => {
-    for (const [kind, { byteLength }] of snapshot.collections) {
-      if (byteLength < 0.8 * GRPC_DEFAULT_MAX_BYTES) large.delete(kind);
-      else if (!large.has(kind)) {
-        large.add(kind);
-        logger.warn("resources of this kind are near or above the default gRPC message limit", {
-          kind,
-          bytes: byteLength,
-          default: GRPC_DEFAULT_MAX_BYTES,
-          hint: "Pilot 1.7 and earlier reject larger messages",
-        });
-      }
+    const large = largeKindsOf(snapshot);
+    for (const { kind, bytes } of large.filter(({ kind }) => !reported.has(kind))) {
+      const { message, hint } = LARGE_RESPONSE;
+      logger.warn(message, { kind, bytes, default: GRPC_DEFAULT_MAX_BYTES, hint });
     }
+    reported = new Set(large.map(({ kind }) => kind));
   };
 }
 

@@ -254,7 +254,10 @@ export class Listeners implements AsyncDisposable {
  * the settings do not allow. Settings are validated on load, but stored settings may expand to
  * another address in a different environment.
  */
-function exposuresOf({ address, tls, insecure, unproven }: Port, host: string): Exposure[] {
+export function exposuresOf(
+  { address, tls, insecure, unproven }: Pick<Port, "address" | "tls" | "insecure" | "unproven">,
+  host: string,
+): Exposure[] {
   if (isLoopback(host)) return [];
   if (tls === undefined && !insecure) {
     throw new ListenError(

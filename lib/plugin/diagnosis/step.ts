@@ -23,6 +23,12 @@ export interface Step {
   readonly isAdvice?: true;
 }
 
+/** What a running instance knows about one of its sinks. */
+export interface SinkAnswer {
+  /** Absent if the sink has acknowledged the files, and blocks nothing. */
+  readonly problem: string | undefined;
+}
+
 export interface DiagnosisContext {
   readonly settings: Settings;
   /** The absolute folder that relative paths start from. */
@@ -33,6 +39,8 @@ export interface DiagnosisContext {
   readonly timeout: number | undefined;
   /** Returns the part of the local files that `peers` selects for a sink. */
   view(peer: PeerFacts): Snapshot;
+  /** Asks the instance that runs with these files. Resolves with undefined if none can tell. */
+  askRunning?(sink: string): Promise<SinkAnswer | undefined>;
   /** Keeps a secret out of the report, in case a server quotes it. */
   hide(secret: string): void;
 }

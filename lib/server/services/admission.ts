@@ -6,7 +6,16 @@
  */
 export const ADMISSION_PATH = "/istio.mcp.v1alpha1.ResourceSink/PinnaceCheck";
 
-/** The response, as JSON. A source that would be rejected gets the status of that rejection. */
+/**
+ * A unary method that judges pushes without taking them. `wire/push_list.ts` has its request, and the
+ * response is a `DryRun` as JSON.
+ */
+export const DRY_RUN_PATH = "/istio.mcp.v1alpha1.ResourceSink/PinnaceDryRun";
+
+/** The size limit of that request, in bytes: about 40,000 services. */
+export const MAX_DRY_RUN_BYTES: number = 16 * 1024 * 1024;
+
+/** The response of {@link ADMISSION_PATH}, as JSON. A source that would be rejected gets the status of that rejection. */
 export interface AdmissionReport {
   /** The receiver's `instance`. */
   readonly receiver: string;
@@ -21,7 +30,9 @@ export interface AdmissionReport {
   readonly maxMessage?: number | undefined;
   /** The instance or address of another process that is connected under the source's name. */
   readonly usedBy?: string | undefined;
-  /** Absent if the source has never pushed, and on a replica, which NACKs what it cannot write. */
+  /** Whether the receiver serves {@link DRY_RUN_PATH}. */
+  readonly hasDryRun?: boolean | undefined;
+  /** Absent if the source is not connected to this process, and nothing is known against it. */
   readonly serving?: ServingReport | undefined;
 }
 

@@ -10,6 +10,7 @@ import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
 import { type DiagnosisContext, hasFailure, type Step } from "../../plugin/diagnosis/step.ts";
 import { admissionSteps, parseAdmission } from "./diagnose_admission.ts";
 import { otherServerSteps } from "./diagnose_server.ts";
+import { withServingSteps } from "./diagnose_serving.ts";
 import { isUnroutedFamily } from "./lag.ts";
 import { sinkHeaders } from "./link.ts";
 import { tunnelSteps } from "./diagnose_tunnel.ts";
@@ -38,5 +39,7 @@ async function testAddress(config: McpSinkSettings, endpoint: Endpoint): Promise
     ? admissionSteps(report, config, endpoint.context)
     : await otherServerSteps(endpoint, failure);
   const tunnel = hasFailure(admission) ? [] : await tunnelSteps(config, endpoint, report?.receiver);
-  return [...steps, ...admission, ...tunnel];
+  const canPush = report !== undefined && !hasFailure([...admission, ...tunnel]);
+  const judged = canPush ? await withServingSteps(admission, report, config, endpoint) : admission;
+  return [...steps, ...judged, ...tunnel];
 }

@@ -15,7 +15,8 @@ import {
   warning,
 } from "../../plugin/diagnosis/step.ts";
 import type { AdmissionReport } from "../../server/services/admission.ts";
-import { servingSchema, servingSteps } from "./diagnose_serving.ts";
+import { hasRemoteSources } from "./diagnose_dry_run.ts";
+import { servingSchema } from "./diagnose_serving.ts";
 
 const reportSchema: z.ZodType<AdmissionReport> = z.object({
   receiver: z.string(),
@@ -25,6 +26,7 @@ const reportSchema: z.ZodType<AdmissionReport> = z.object({
   collections: z.array(z.string()),
   maxMessage: z.number().optional(),
   usedBy: z.string().optional(),
+  hasDryRun: z.boolean().optional(),
   serving: servingSchema.optional(),
 });
 
@@ -45,9 +47,8 @@ export function admissionSteps(
   config: McpSinkSettings,
   context: DiagnosisContext,
 ): readonly Step[] {
-  const { receiver, source, namedBy, usedBy, serving } = report;
+  const { receiver, source, namedBy, usedBy } = report;
   const accepted = `accepted as ${source}, ${NAMED_BY.get(namedBy) ?? `by ${namedBy}`}`;
-  const permissions = permissionsStep(report, config, context);
   return [
     usedBy === undefined ? ok("authorization", accepted) : warning(
       "authorization",
@@ -56,8 +57,7 @@ export function admissionSteps(
         "replacing each other",
     ),
     ok("protocol", `the Pinnace receiver ${receiver} serves MCP ResourceSink`),
-    permissions,
-    ...serving && permissions.status !== "failed" ? servingSteps(serving) : [],
+    permissionsStep(report, config, context),
   ];
 }
 
@@ -114,12 +114,11 @@ function permissionsStep(
       "raise `limits.message` on the receiver",
     );
   }
-  const { receive, pull } = context.settings;
   const isLimited = namespaces.length > 0 || collections.length < KINDS.length;
   const detail = `may write to ${allowed || "every namespace"}; the files have ${
     plural(names.length, "resource")
   } for it`;
-  return isLimited && (receive !== undefined || pull.length > 0)
+  return isLimited && hasRemoteSources(context)
     ? unverified("permissions", `${detail}, and the resources of remote sources were not compared`)
     : ok("permissions", detail);
 }

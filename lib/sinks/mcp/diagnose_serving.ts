@@ -1,9 +1,29 @@
-/** Explains a receiver's report on the resources that it has from this source. */
+/** Tells whether a receiver serves, or would serve, the resources of the local files. */
 import * as z from "zod";
 import { plainCommand } from "../../base/shell.ts";
 import { plural } from "../../base/text.ts";
-import { ok, type Step, warning } from "../../plugin/diagnosis/step.ts";
-import type { LostConflicts, ServingReport } from "../../server/services/admission.ts";
+import type { DryRun } from "../../model/dry_run.ts";
+import type { McpSinkSettings } from "../../model/settings.ts";
+import {
+  dryRunSteps,
+  SERVING,
+  START_AND_WAIT,
+  withPassedDryRun,
+} from "../../plugin/diagnosis/dry_run_steps.ts";
+import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
+import {
+  type DiagnosisContext,
+  ok,
+  type Step,
+  unverified,
+  warning,
+} from "../../plugin/diagnosis/step.ts";
+import type {
+  AdmissionReport,
+  LostConflicts,
+  ServingReport,
+} from "../../server/services/admission.ts";
+import { hasRemoteSources, requestDryRun } from "./diagnose_dry_run.ts";
 
 export const servingSchema: z.ZodType<ServingReport> = z.object({
   refused: z.string().optional(),
@@ -18,23 +38,84 @@ export const servingSchema: z.ZodType<ServingReport> = z.object({
   })).max(16),
 });
 
-const STEP = "serving";
+/** Returns the `earlier` steps with the result. */
+export async function withServingSteps(
+  earlier: readonly Step[],
+  report: AdmissionReport,
+  config: McpSinkSettings,
+  endpoint: Endpoint,
+): Promise<Step[]> {
+  const { context } = endpoint;
+  const { serving } = report;
+  const dryRun = await requestDryRun(report, config, endpoint);
+  if (typeof dryRun === "string") {
+    const known = serving === undefined ? [] : presentProblems(serving);
+    return [...earlier, ...known.length > 0 ? known : [await runningStep(dryRun, config, context)]];
+  }
+  const problems = allProblems(dryRun, serving);
+  if (problems.length > 0) return [...earlier, ...problems];
+  const passed = withPassedDryRun(earlier);
+  if (serving !== undefined) return [...passed, acceptedStep(dryRun, serving)];
+  if (!hasRemoteSources(context)) return passed;
+  const gap = "a dry run lacks the resources of remote sources";
+  return [...passed, await runningStep(gap, config, context)];
+}
 
-/** Returns a warning for each reason that pushed resources are not served, or else one `ok`. */
-export function servingSteps(
-  { refused, blocked, held, standby, conflicts }: ServingReport,
-): Step[] {
+/** Names each problem once, although the last push and the dry run may both have it. */
+function allProblems(dryRun: DryRun, serving: ServingReport | undefined): Step[] {
+  if (serving === undefined) return dryRunSteps(dryRun, "the receiver");
+  const hasConflicts = serving.conflicts.length > 0;
+  const refused = dryRun.refused.filter(({ code }) => code !== "conflict" || !hasConflicts);
+  const refusedCount = hasConflicts ? refused.length : dryRun.refusedCount;
+  const held = serving.held === undefined ? dryRun.held : undefined;
+  const others = refused.length === 0
+    ? serving
+    : { ...serving, refused: undefined, blocked: undefined };
+  return [
+    ...dryRunSteps({ ...dryRun, refused, refusedCount, held }, "the receiver"),
+    ...presentProblems(others),
+  ];
+}
+
+function acceptedStep({ pending }: DryRun, { standby }: ServingReport): Step {
+  const role = standby === undefined ? "" : `this source is a standby of site ${standby.site}; `;
+  const state = pending === 0
+    ? "has every resource of the files, and blocks none"
+    : `blocks nothing, but does not have ${plural(pending, "resource")} as in the files`;
+  return ok(SERVING, `${role}the receiver ${state}`);
+}
+
+/** Where a dry run cannot tell, only the answer to a real push can. `gap` says why it cannot. */
+async function runningStep(
+  gap: string,
+  { name }: McpSinkSettings,
+  context: DiagnosisContext,
+): Promise<Step> {
+  const answer = await context.askRunning?.(name);
+  if (answer === undefined) {
+    const detail = `${gap}, and no edge that runs with these files has confirmed a push`;
+    return unverified(SERVING, detail, START_AND_WAIT);
+  }
+  if (answer.problem === undefined) {
+    return ok(SERVING, "the running edge has pushed these files, and the receiver blocks nothing");
+  }
+  const remedy = "`pinnace status` with the edge's --config has the details";
+  return warning(SERVING, `the running edge reports: ${answer.problem}`, remedy);
+}
+
+/** Returns a warning for each reason that pushed resources are not served. */
+function presentProblems({ refused, blocked, held, standby, conflicts }: ServingReport): Step[] {
   const steps = conflicts.map(conflictStep);
   if (refused !== undefined) {
     steps.push(warning(
-      STEP,
+      SERVING,
       `the receiver rejects: ${refused}`,
       "correct that, and let the running edge push again",
     ));
   }
   if (held !== undefined) {
     steps.push(warning(
-      STEP,
+      SERVING,
       `the receiver's guard holds the last update, which would remove ${held.removed} of ` +
         plural(held.of, "resource"),
       "restore them; or, if the removal is intended, run on the receiver, with its --config: " +
@@ -44,26 +125,21 @@ export function servingSteps(
   if (blocked !== undefined && steps.length === 0) {
     steps.push(
       warning(
-        STEP,
+        SERVING,
         `at the receiver, ${blocked}`,
         "`pinnace status` lists all blocked objects",
       ),
     );
   }
-  const role = standby && `this source is a standby of site ${standby.site}`;
   if (standby?.differing) {
     steps.push(warning(
-      STEP,
-      `${role}, which serves another member's set; they differ in ` +
-        plural(standby.differing, "resource"),
+      SERVING,
+      `this source is a standby of site ${standby.site}, which serves another member's set; ` +
+        `they differ in ${plural(standby.differing, "resource")}`,
       "deploy the same configuration to every member of the site",
     ));
   }
-  if (steps.length > 0) return steps;
-  const detail = role === undefined
-    ? "the receiver serves all of this edge's services"
-    : `${role}, which serves the same resources`;
-  return [ok(STEP, detail)];
+  return steps;
 }
 
 function conflictStep({ over, toLocal, count, examples }: LostConflicts): Step {
@@ -71,7 +147,7 @@ function conflictStep({ over, toLocal, count, examples }: LostConflicts): Step {
   const more = count > examples.length ? ` and ${count - examples.length} more` : "";
   const change = over === "name" ? "use another name or namespace" : "use another host";
   return warning(
-    STEP,
+    SERVING,
     `${plural(count, "resource")} not served, because ${owner} has the same ${over}: ` +
       examples.join(", ") + more,
     `${change}, or have the owner remove its resource; \`pinnace status\` on the receiver names ` +

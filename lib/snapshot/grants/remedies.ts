@@ -1,7 +1,8 @@
-/** Quotes the grant that would allow a refused object. */
+/** Gives a refused object its remedy, which is usually the grant that would allow it. */
 import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
 import type { BlockCause } from "../../model/blocks.ts";
 import { GENERATED_KINDS } from "../../model/generated_names.ts";
+import { leadsToCaller, LOOPBACK_REMEDY } from "../../model/loopback_endpoint.ts";
 
 /** The flags of `pinnace grant`, by the key in `receive.from`. */
 const FLAGS: Readonly<Record<GrantKey, string>> = {
@@ -26,6 +27,10 @@ export function refusalFor(
   grants: SourceGrants,
 ): BlockCause {
   const [key, item] = grant;
+  const refusal = { code: "rejected", reason: `${reason} [receive/grant]` } as const;
+  // With a grant, every pod would call itself.
+  const isEndpoint = key === "allowEndpoints" || key === "endpointRanges";
+  if (isEndpoint && leadsToCaller(item)) return { ...refusal, remedy: LOOPBACK_REMEDY };
   const setting = `\`${settingFor(key, item, grants)}\` in the source's entry of receive.from`;
   // Operators paste this command, and the item is a peer's text.
   const argument = /^[\w./:*-]+$/.test(item) ? `'${item}'` : "…";
@@ -35,9 +40,8 @@ export function refusalFor(
   } ${argument}\`, with the --config or --kubeconfig of its invitation`;
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {
-    code: "rejected",
+    ...refusal,
     ...(isHostLost && { isHostLost }),
-    reason: `${reason} [receive/grant]`,
     remedy: `change or remove it, or ${release}have it granted at the receiver: ${
       grants.isInvited && site ? command : setting
     }`,

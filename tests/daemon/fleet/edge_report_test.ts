@@ -116,3 +116,12 @@ Deno.test("edge report: a self-renewing certificate is mentioned only when overd
     /unusable/,
   );
 });
+
+Deno.test("edge report: warns of the loopback endpoints that this sink gets", () => {
+  const { problems } = reportOf({ loopbackAt: (sink) => sink === "hub" ? ["shop/a"] : [] });
+  assertEquals(problems.map(({ severity, subject }) => [severity, subject]), [[
+    "warning",
+    "shop/a",
+  ]]);
+  assertMatch(problems[0]!.remedy!, /this machine's address, or turn on the tunnel/);
+});

@@ -49,7 +49,7 @@ export async function confinesEndpoints(s, sinks, merge) {
   await site.synced();
 
   await receiver.edit(confinedTo({ hosts: [s.host("pay")] }));
-  await alerts(/loopback.*allowEndpoints/);
+  await alerts(/loopback.*this machine's address/);
   await site.edit(pay([B, LOOPBACK]));
   await site.synced();
   await serves(B, LOOPBACK);

@@ -1,19 +1,61 @@
 /** Scenarios of `pinnace check`. */
-import { assert, assertEquals } from "@std/assert";
-import { assertCases } from "../../cli/check/checking.ts";
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertCases, type Config } from "../../cli/check/checking.ts";
+import { pinnace } from "../../cli/command.ts";
 import { Authority } from "../../net/tls/certificates.ts";
 import { freePort } from "../lib/ports.ts";
 import { until } from "../lib/wait.ts";
 import { tinyproxy } from "../lib/tinyproxy.ts";
-import { A, entryRule, LEASE_RULE, type Scenario, type Scenarios } from "./scenario.ts";
+import { A, B, entryRule, LEASE_RULE, type Scenario, type Scenarios } from "./scenario.ts";
 
 const CONNECTS = "^kubeconfig dns tcp tls authentication protocol";
 
-async function assertOnlyReviews(s: Scenario): Promise<void> {
-  assertEquals((await s.writes()).filter(({ resource }) => !resource.endsWith("reviews")), []);
+async function assertNoWrites(s: Scenario): Promise<void> {
+  const writes = (await s.writes()).filter(({ uri }) => !uri.includes("dryRun=All"));
+  assertEquals(writes.filter(({ resource }) => !resource.endsWith("reviews")), []);
 }
 
 export const CHECK: Scenarios = {
+  async "check finds what a cluster would refuse, directly and through a replica"(s) {
+    await s.createByHand("taken", A);
+    await s.banAddress(B);
+    const hosts = ["a", "taken", "banned"].map((name) => s.host(name));
+    const from = [{ source: "edge", namespaces: [s.name], confined: true, hosts }, "open"];
+    const replica = await s.receiver("replica", { receive: { from } });
+    await until("readiness", async () => (await replica.running.get("/readyz")).status === 200);
+    const sink = await s.sink();
+    const expect = (services: Config[], direct: RegExp, replicated: RegExp = direct) =>
+      assertCases(s.folder, { direct: [sink, direct], replica: [replica.sink, replicated] }, {
+        services,
+      });
+    const passes = /^(?!.*(?:serving|endpoints):)/;
+    const before = (await s.writes()).length;
+    await expect(s.services({ a: A }), passes);
+    await expect(
+      s.services({ a: A, taken: A }),
+      /warning serving: .* refuses ServiceEntry \S+taken/,
+    );
+    await expect(s.services({ a: A, banned: B }), /warning serving: .*\/banned: .* is banned/);
+    await expect(s.services({ other: A }), passes, /warning serving: .*\/other: .*receive\/grant/);
+    await expect(
+      s.services({ a: "127.0.0.1" }),
+      /warning endpoints: .*127.0.0.1.* => list this machine's address/,
+      /warning serving: .*loopback.* => list this machine's address/,
+    );
+    const stored = (await s.writes()).slice(before)
+      .filter(({ uri, resource }) => !uri.includes("dryRun=All") && !resource.endsWith("reviews"));
+    assertEquals(stored, []);
+
+    const services = s.services({ local: "127.0.0.1" });
+    const edge = await s.start({ instance: "open", sinks: [replica.sink], services });
+    await edge.synced();
+    const isWarned = async () =>
+      (await replica.status()).findings.some(({ rule }) => rule === "pinnace/loopback-endpoint");
+    await until("the replica's warning", isWarned);
+    const { stdout } = await pinnace("check", "--config", edge.running.config);
+    assertMatch(stdout, /ok +serving +the receiver has every resource of the files/);
+  },
+
   async "check names the first failure on the way to the API server"(s) {
     const otherCa = await Authority.create("other");
     const proxy = await tinyproxy(s.folder, s.kube.port);
@@ -53,7 +95,7 @@ export const CHECK: Scenarios = {
       anonymous: [await s.sink({ user: {} }), /tls; failed authentication: /],
     }, { services: s.services({ a: A }) });
     assert(!output.includes("hunter"));
-    await assertOnlyReviews(s);
+    await assertNoWrites(s);
   },
 
   async "check finds missing permissions and namespaces without writing"(s) {
@@ -99,7 +141,7 @@ export const CHECK: Scenarios = {
     }, {
       receive: { ...replica.receive, collections },
     });
-    await assertOnlyReviews(s);
+    await assertNoWrites(s);
   },
 
   async "check leaves a source's Lease alone, and reports a replica without a cluster"(s) {

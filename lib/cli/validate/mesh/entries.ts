@@ -3,10 +3,12 @@ import { resolve } from "node:path";
 import { type Problem, toFinding } from "../../../config/problem.ts";
 import type { LoadedManifest } from "../../../config/services/manifests.ts";
 import { includedServers, sourceKinds } from "../../../config/settings/include.ts";
+import { keyOf } from "../../../model/blocks.ts";
 import type { EntryOutline } from "../../../model/conversion.ts";
 import type { Finding } from "../../../model/finding.ts";
 import type { Endpoint } from "../../../model/service.ts";
 import type { SourceSettings } from "../../../model/settings.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { decodeEntry } from "../../../wire/decode_entry.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import type { LoadedService } from "../../../config/services/loaded_service.ts";
@@ -24,6 +26,14 @@ export function entriesOf({ services, manifests }: ReadConfig): Entry[] {
     entries.push({ ...owner.outline, endpoints, owner });
   }
   return entries;
+}
+
+/** Returns the service or manifest that defines each ServiceEntry and manifest object. */
+export function ownersByKey({ services, manifests }: ReadConfig): Map<string, Entry["owner"]> {
+  return new Map([...services, ...manifests].map((owner) => {
+    const kind = isManifest(owner) ? owner.kind : SERVICE_ENTRY;
+    return [keyOf({ kind, name: owner.name }), owner];
+  }));
 }
 
 export function isManifest(owner: Entry["owner"]): owner is LoadedManifest {

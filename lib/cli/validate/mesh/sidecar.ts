@@ -7,6 +7,7 @@ import type { DefaultSettings } from "../../../model/settings.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
 
+export const SIDECAR_PORT_RULE = "sidecar/captured-port";
 const DNS_RULE = "sidecar/dns-capture";
 const CAPTURE = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata';
 
@@ -55,6 +56,6 @@ function* checkPorts(entry: Entry): Iterable<Problem> {
     const message =
       `TCP port ${port.number} has no address, so sidecars without DNS capture also ` +
       "send this service the connections to that port of other hosts";
-    yield warning("sidecar/captured-port", ["ports", index], message, hint);
+    yield warning(SIDECAR_PORT_RULE, ["ports", index], message, hint);
   }
 }

@@ -1,0 +1,105 @@
+/** Decides which loopback endpoints reach clients on other machines without a tunnel. */
+import { cachedByIdentity } from "../base/cached_by_identity.ts";
+import { isOffLoopback } from "../config/settings/checks.ts";
+import { processEnvironment } from "../config/settings/expand.ts";
+import { kindByName, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
+import { type PeerFacts, ruleFor, sinkFacts } from "../model/peer_rules.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
+import type { Settings, SinkSettings } from "../model/settings.ts";
+import { TUNNEL_ANNOTATION } from "../model/tunnel.ts";
+import { Collection } from "../snapshot/collection.ts";
+import { decodeObject } from "../snapshot/decode_object.ts";
+import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../snapshot/instances.ts";
+import { type LoopbackObject, LoopbackObjects } from "../snapshot/loopback_objects.ts";
+import { emptySnapshot, type Snapshot, sourceOf } from "../snapshot/snapshot.ts";
+import { SnapshotViews } from "../view/select.ts";
+import { decodeEntry } from "../wire/decode_entry.ts";
+import { readWorkloadLabels } from "../wire/entry_head.ts";
+
+export interface LeavingObject extends LoopbackObject {
+  /** The names of the sinks that take it away. Empty if only a listener does. */
+  readonly sinks: readonly string[];
+}
+
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
+
+/** Follows successive snapshots. */
+export class LoopbackRoutes {
+  readonly #objects = new LoopbackObjects();
+
+  leaving(snapshot: Snapshot): LeavingObject[] {
+    const { settings } = snapshot;
+    const sinks = settings.sinks.filter(({ address }) =>
+      address === undefined || isRemoteAddress(address)
+    );
+    const listeners = settings.listen.filter(({ address }) => isRemoteAddress(address));
+    if (sinks.length + listeners.length === 0) return [];
+    const objects = this.#objects.in(snapshot.collections);
+    if (objects.length === 0) return [];
+    const selectedFor = selectionAmong(objects, settings);
+    const listened = listeners.map(({ address }) => selectedFor(listenerFacts(address)));
+    const sent = sinks.map((sink) => ({ sink, has: selectedFor(sinkFacts(sink.name)) }));
+    return objects.flatMap((object) => {
+      const names = sent.filter(({ sink, has }) => has(object) && isOffered(object, sink))
+        .filter(({ sink }) => sink.tunnel === undefined || avoidsTunnel(object, snapshot))
+        .map(({ sink }) => sink.name);
+      const leaves = names.length > 0 || listened.some((has) => has(object));
+      return leaves ? [{ ...object, sinks: names }] : [];
+    });
+  }
+}
+
+/** Whether the address of a sink or a listener connects this machine with others. */
+export function isRemoteAddress(address: string): boolean {
+  return !address.startsWith("unix:") && isOffLoopback(address, processEnvironment);
+}
+
+function listenerFacts(listener: string): PeerFacts {
+  return { protocol: "xds", id: "", annotations: {}, metadata: {}, identities: [], listener };
+}
+
+function isOffered({ kind }: LoopbackObject, { collections = [] }: SinkSettings): boolean {
+  return collections.length === 0 || collections.includes(kindByName(kind)!.collection);
+}
+
+/** Applies `peers` to these objects alone, so that the cost does not follow the whole snapshot. */
+function selectionAmong(
+  objects: readonly LoopbackObject[],
+  settings: Settings,
+): (peer: PeerFacts) => (object: LoopbackObject) => boolean {
+  const empty = emptySnapshot(settings);
+  const collections = new Map(empty.collections);
+  for (const [kind, some] of Map.groupBy(objects, ({ kind }) => kind)) {
+    collections.set(kind, EMPTY.patch(some.map(({ resource }) => resource), []));
+  }
+  const all = { ...empty, collections };
+  const views = new SnapshotViews();
+  return (peer) => {
+    const rule = ruleFor(settings.peers, peer);
+    const view = rule === undefined ? all : views.of(rule, all);
+    return ({ kind, name }) => view.collections.get(kind)!.get(name) !== undefined;
+  };
+}
+
+/** A WorkloadEntry also avoids the tunnel if all entries that select it do. */
+function avoidsTunnel({ kind, name, resource }: LoopbackObject, snapshot: Snapshot): boolean {
+  if (optsOut(snapshot, kind, resource)) return true;
+  if (kind !== WORKLOAD_ENTRY) return false;
+  const labels = readWorkloadLabels(resource.bytes);
+  const selecting = [...snapshot.collections.get(SERVICE_ENTRY)!].filter((entry) => {
+    const selector = namespaceOf(entry.name) === namespaceOf(name) ? selectorOf(entry) : undefined;
+    return selector?.every(([key, value]) => labels.get(key) === value);
+  });
+  return selecting.length > 0 && selecting.every((one) => optsOut(snapshot, SERVICE_ENTRY, one));
+}
+
+/** A tunnel ignores the annotation on the objects of other sources than files and registries. */
+function optsOut({ origins }: Snapshot, kind: string, resource: Resource): boolean {
+  if (decodeObject(kind, resource).annotations[TUNNEL_ANNOTATION] !== "false") return false;
+  return sourceOf(origins, kind, resource.name) === undefined || isOfRegistry(resource);
+}
+
+const selectorOf = cachedByIdentity((entry: Resource): [string, string][] | null => {
+  const labels = decodeEntry(entry)?.entry.workloadSelector?.labels;
+  return labels === undefined ? null : Object.entries(labels);
+});

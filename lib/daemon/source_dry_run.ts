@@ -1,0 +1,126 @@
+/** Runs the dry run of a source against this receiver's back end. It is loaded on first use. */
+import { systemSlices } from "../base/slices.ts";
+import { BlockedChanges } from "../ingest/blocked_changes.ts";
+import { dryRunInUnion } from "../ingest/dry_run.ts";
+import { HostCompletion } from "../ingest/host_completion.ts";
+import type { AcceptedPush } from "../ingest/received.ts";
+import { prepareAdmission } from "../ingest/source_admission.ts";
+import type { SourceServices } from "../ingest/source_context.ts";
+import { policyOf, siteSourceName, type SourceRules } from "../ingest/source_rules.ts";
+import { emptySet } from "../ingest/source_set.ts";
+import type { Sources } from "../ingest/sources.ts";
+import { screenPush, type SourceTunnels, type TunnelScreen } from "../ingest/tunnelled.ts";
+import type { BlockedObject, ObjectName } from "../model/blocks.ts";
+import type { DryRun } from "../model/dry_run.ts";
+import { kubernetesSinks } from "../model/kubernetes_sinks.ts";
+import type { Settings } from "../model/settings.ts";
+import type { TunnelSettings, TunnelTarget } from "../model/tunnel.ts";
+import type { Backend } from "../receiver/backend.ts";
+import { withStandIns } from "../receiver/single/tunnel/stand_ins.ts";
+import type { DryRunSource } from "../receiver/stream/dry_runs.ts";
+import { isRestricted, rankingNamespaces } from "../snapshot/grants/rights.ts";
+import { isMarked } from "../tunnel/marks.ts";
+import { type PortLease, PortTable } from "../tunnel/port_table.ts";
+import { endpointsOf, targetsOf } from "../tunnel/targets.ts";
+
+export interface DryRunHost extends Pick<SourceServices, "allowed"> {
+  readonly settings: Settings;
+  /** With the rules of invited sites. */
+  readonly rules: SourceRules;
+  readonly backend: Backend;
+  readonly sources: Pick<Sources, "has" | "inboundSets">;
+  readonly tunnels: Pick<SourceTunnels, "refusal"> | undefined;
+  /** The tunnel ports of a single receiver. */
+  readonly portLeases: readonly PortLease[];
+  readonly isIpv6Mesh: boolean;
+}
+
+export async function dryRunOfSource(
+  host: DryRunHost,
+  source: DryRunSource,
+  sent: readonly AcceptedPush[],
+  signal: AbortSignal,
+): Promise<DryRun> {
+  const { settings, rules, backend, sources } = host;
+  const grants = policyOf(source, rules);
+  if (grants === undefined) throw new Error(`no rule allows source ${source.name}`);
+  const owner = grants.site === undefined ? source.name : siteSourceName(grants.site);
+  const hosts = new HostCompletion();
+  hosts.setDomain(rules.domain);
+
+  // 1. Each object is judged on its own.
+  const screen: TunnelScreen = {
+    stream: source.mayTunnel ? conversionFor(owner, backend) : undefined,
+    guard: isRestricted(grants) ? host.tunnels : undefined,
+    grants,
+  };
+  const slices = systemSlices();
+  const pushes: AcceptedPush[] = [];
+  for (const push of sent) {
+    const screened = await slices.finish(screenPush(push, screen));
+    pushes.push(await slices.finish(prepareAdmission(screened, grants, hosts, host.isIpv6Mesh)));
+  }
+  signal.throwIfAborted();
+
+  // 2. The cluster of a replica judges them together.
+  if (backend.dryRun !== undefined) {
+    const { set, blocked } = BlockedChanges.NONE.apply(emptySet(), pushes);
+    const state = {
+      collections: hosts.complete(set.collections),
+      refused: blocked.refused,
+      grants,
+    };
+    const isComplete = pushes.every(({ head }) => !head.incremental);
+    return await backend.dryRun({ source: source.name, owner, state, isComplete }, signal);
+  }
+
+  // 3. So does the union of a single receiver. It ranks a source by its limits, also a new one.
+  using undo = new DisposableStack();
+  if (!sources.has(owner)) {
+    host.allowed(owner, rankingNamespaces(grants), grants.confined);
+    undo.defer(() => host.allowed(owner, []));
+  }
+  const tunnel = source.mayTunnel ? settings.receive?.tunnel : undefined;
+  const result = dryRunInUnion({
+    stored: sources.inboundSets().get(owner) ?? new Map(),
+    others: backend.conflictsOf(owner)!,
+    guardLimit: settings.push.guard,
+    blocked: tunnel === undefined ? [] : withoutPorts(sent, owner, tunnel, host.portLeases),
+    grants,
+    hosts,
+  }, pushes);
+  const hasCluster = kubernetesSinks(settings).length > 0;
+  if (!hasCluster || result.pending === 0) return result;
+  return { ...result, untested: "its cluster judges a new or changed object only after a push" };
+}
+
+/** Converts tunnelled objects as the stream of a tunnel does, without asking for ports. */
+function conversionFor(owner: string, { publishesSources }: Backend): TunnelScreen["stream"] {
+  return {
+    convert: (kind, resource) => {
+      const found = endpointsOf(kind, resource);
+      if ("unsupported" in found) return found.unsupported;
+      return publishesSources ? withStandIns(kind, resource, found, owner) : resource;
+    },
+    taken: () => Promise.resolve(),
+    [Symbol.dispose]: () => {},
+  };
+}
+
+/** Assigns ports in a draft of the table, and returns the objects that would get none. */
+function withoutPorts(
+  pushes: readonly AcceptedPush[],
+  owner: string,
+  settings: TunnelSettings,
+  leases: readonly PortLease[],
+): BlockedObject[] {
+  const wanted = new Map<ObjectName, readonly TunnelTarget[]>();
+  for (const { kindName: kind = "", resources } of pushes) {
+    for (const { resource } of resources.filter(({ resource }) => isMarked(kind, resource))) {
+      const found = targetsOf(kind, resource);
+      if ("targets" in found) wanted.set({ kind, name: resource.name }, found.targets);
+    }
+  }
+  const refused = new PortTable(leases, { ...settings, now: Date.now() }).assign(owner, wanted);
+  return Array.from(refused, ([object, cause]) => ({ ...object, ...cause }));
+}

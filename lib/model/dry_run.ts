@@ -1,0 +1,37 @@
+/** The result of judging a source's objects as a push would, without changing anything. */
+import { BLOCK_CODES, type BlockedObject, keyOf } from "./blocks.ts";
+
+/** It is sent as JSON, and says no more about other sources than the verdicts on a push do. */
+export interface DryRun {
+  /** The first objects that would not be served as they are, without those that wait for them. */
+  readonly refused: readonly Refusal[];
+  /** The number of all such objects. */
+  readonly refusedCount: number;
+  /** Set if the guard would hold the removals. */
+  readonly held?: { readonly removed: number; readonly of: number } | undefined;
+  /** The number of objects that the destination does not have in this form yet. */
+  readonly pending: number;
+  /** Describes a part of the judgement that was left out. */
+  readonly untested?: string | undefined;
+}
+
+export interface Refusal extends Pick<BlockedObject, "kind" | "name" | "reason" | "remedy"> {
+  /** A `BlockCode`, possibly of a later release. */
+  readonly code: string;
+}
+
+export const MAX_REFUSALS = 20;
+
+/** Leaves out the blocks that end by themselves, and repeats of an object. */
+export function listRefusals(
+  blocked: readonly BlockedObject[],
+): Pick<DryRun, "refused" | "refusedCount"> {
+  const lasting = blocked.filter(({ code }) =>
+    BLOCK_CODES[code].isRefusal || code === "unsupported"
+  );
+  const distinct = [...new Map(lasting.map((one) => [keyOf(one), one])).values()];
+  const causes = distinct.filter(({ waitsFor }) => waitsFor === undefined);
+  const refused = (causes.length > 0 ? causes : distinct).slice(0, MAX_REFUSALS)
+    .map(({ kind, name, code, reason, remedy }) => ({ kind, name, code, reason, remedy }));
+  return { refused, refusedCount: distinct.length };
+}

@@ -1,0 +1,46 @@
+/** Turns the dry run of a sink's objects into steps. */
+import { plural } from "../../base/text.ts";
+import { keyOf } from "../../model/blocks.ts";
+import type { DryRun } from "../../model/dry_run.ts";
+import { type Step, unverified, warning } from "./step.ts";
+
+export const SERVING = "serving";
+
+/** The remedy for whatever only a real push shows. */
+export const START_AND_WAIT = "start the edge, and run `pinnace status --wait` with its --config";
+
+/** The refusals that get a step. The rest are counted. */
+const MAX_STEPS = 5;
+
+/** Returns no step if everything would be accepted. `destination` is the subject of a sentence. */
+export function dryRunSteps(
+  { refused, refusedCount, held, untested }: DryRun,
+  destination: string,
+): Step[] {
+  const listed = refused.slice(0, MAX_STEPS);
+  const rest = refusedCount - listed.length;
+  const steps = listed.map((one, index) => {
+    const more = rest > 0 && index === listed.length - 1 ? `; ${rest} more would be blocked` : "";
+    return warning(
+      SERVING,
+      `${destination} refuses ${keyOf(one)}: ${one.reason}${more}`,
+      one.remedy,
+    );
+  });
+  if (held !== undefined) {
+    steps.push(warning(
+      SERVING,
+      `the files would remove ${held.removed} of ${plural(held.of, "resource")} from ` +
+        `${destination}, which the guard holds`,
+      "restore them; or, if the removal is intended, confirm it as `pinnace status` then says",
+    ));
+  }
+  return untested === undefined ? steps : [...steps, unverified(SERVING, untested, START_AND_WAIT)];
+}
+
+/** Records in the step `permissions` that the dry run has passed. */
+export function withPassedDryRun(steps: readonly Step[]): Step[] {
+  return steps.map((one) =>
+    one.step === "permissions" ? { ...one, detail: `${one.detail}; a dry run refuses none` } : one
+  );
+}

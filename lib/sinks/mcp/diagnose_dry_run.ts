@@ -1,0 +1,84 @@
+/** Has a receiver judge the objects of the local files, without pushing them. */
+import * as z from "zod";
+import { type DryRun, MAX_REFUSALS } from "../../model/dry_run.ts";
+import { shortHostDomain } from "../../model/full_host.ts";
+import { KINDS } from "../../model/kind.ts";
+import { sinkFacts } from "../../model/peer_rules.ts";
+import type { McpSinkSettings } from "../../model/settings.ts";
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
+import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
+import type { DiagnosisContext } from "../../plugin/diagnosis/step.ts";
+import { type AdmissionReport, DRY_RUN_PATH } from "../../server/services/admission.ts";
+import { claimsOfResource } from "../../snapshot/grants/claims.ts";
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import { composeMcp, flatten } from "../../wire/compose.ts";
+import { encodePushList } from "../../wire/push_list.ts";
+
+const text = z.string();
+
+const dryRunSchema: z.ZodType<DryRun> = z.object({
+  refused: z.array(z.object({ kind: text, name: text, code: text, reason: text, remedy: text }))
+    .max(MAX_REFUSALS),
+  refusedCount: z.int(),
+  held: z.object({ removed: z.number(), of: z.number() }).optional(),
+  pending: z.int(),
+  untested: text.optional(),
+});
+
+/** Whether the sink also gets objects that only a running instance has. */
+export function hasRemoteSources({ settings }: Pick<DiagnosisContext, "settings">): boolean {
+  return settings.receive !== undefined || settings.pull.length > 0;
+}
+
+/** Returns the result, or the reason why there is none. */
+export async function requestDryRun(
+  report: AdmissionReport,
+  config: McpSinkSettings,
+  endpoint: Endpoint,
+): Promise<DryRun | string> {
+  if (!report.hasDryRun) return "the receiver's release has no dry run";
+  const pushes = await pushesFor(report, config, endpoint.context);
+  const { response, failure } = await endpoint.call(DRY_RUN_PATH, encodePushList(pushes));
+  if (response === undefined) return `the dry run has failed: ${failure ?? "there is no answer"}`;
+  try {
+    return dryRunSchema.parse(JSON.parse(new TextDecoder().decode(response)));
+  } catch {
+    return "the answer to the dry run is unreadable";
+  }
+}
+
+/** With remote sources, the pushes only add to what the receiver has, since they are not all. */
+async function pushesFor(
+  report: AdmissionReport,
+  { name, tunnel, collections: offered }: McpSinkSettings,
+  context: DiagnosisContext,
+): Promise<Uint8Array[]> {
+  const incremental = hasRemoteSources(context);
+  let view = context.view({ ...sinkFacts(name), id: report.receiver });
+  if (incremental) view = withoutRulesForOthers(view);
+  if (tunnel !== undefined) {
+    const { ViewMarker } = await import("../../tunnel/edge/view_marker.ts");
+    view = new ViewMarker(tunnel, offered).apply(view).view;
+  }
+  return KINDS.filter(({ collection }) => report.collections.includes(collection))
+    .filter(({ collection }) => offered.length === 0 || offered.includes(collection))
+    .map(({ kind, collection: type }) => {
+      const resources = view.collections.get(kind)!.pieces("mcp");
+      return flatten(composeMcp({ type, version: "", nonce: "", incremental }, resources));
+    });
+}
+
+/** A receiver may refuse a rule without the entry for its host, which a registry would supply. */
+function withoutRulesForOthers(view: Snapshot): Snapshot {
+  const domain = shortHostDomain(view.settings.defaults);
+  const claimsIn = (kind: string) =>
+    Array.from(view.collections.get(kind)!, (one) => claimsOfResource(kind, one, domain));
+  const declared = new Set(claimsIn(SERVICE_ENTRY).flatMap(({ hosts }) => hosts));
+  const collections = new Map(view.collections);
+  for (const kind of RULE_KINDS) {
+    const others = claimsIn(kind).filter(({ hosts }) => !hosts.every((one) => declared.has(one)));
+    collections.set(kind, collections.get(kind)!.patch([], others.map(({ name }) => name)));
+  }
+  return { ...view, collections };
+}

@@ -1,0 +1,155 @@
+/** Tests what `check` says about files that no running edge has pushed. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { systemClock } from "../../../lib/base/clock.ts";
+import type { EntryReport } from "../../../lib/cli/check/report.ts";
+import { KINDS } from "../../../lib/model/kind.ts";
+import { respond } from "../../../lib/net/grpc/one_request.ts";
+import type { EndStatus, PushStream } from "../../../lib/net/grpc/push_stream.ts";
+import { PushServer } from "../../../lib/net/grpc/server.ts";
+import { listen } from "../../../lib/net/listen/listener.ts";
+import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
+import { DryRuns } from "../../../lib/receiver/stream/dry_runs.ts";
+import { ADMISSION_PATH } from "../../../lib/server/services/admission.ts";
+import { composeMcp, flatten } from "../../../lib/wire/compose.ts";
+import { encodePushList } from "../../../lib/wire/push_list.ts";
+import { freePort } from "../../interop/lib/ports.ts";
+import { until } from "../../interop/lib/wait.ts";
+import { TempFolder } from "../../net/tls/certificates.ts";
+import { Instance } from "../admin/instance.ts";
+import { pinnace } from "../command.ts";
+import { type Config, summary, writeConfig } from "./checking.ts";
+
+function service(name: string, more: Config = {}): Config {
+  return { name, namespace: "shop", ports: ["80/HTTP"], endpoints: ["192.0.2.1"], ...more };
+}
+
+/** Returns the exit code of `check --strict`, the summary, and the details of all steps. */
+async function strictly(path: string): Promise<string> {
+  const { code, stdout } = await pinnace("check", path, "--strict", "-o", "json");
+  const [report]: [EntryReport] = JSON.parse(stdout).checks;
+  return `${code} ${summary(report)} | ${report.steps.map(({ detail }) => detail).join(" | ")}`;
+}
+
+Deno.test("check: a dry run finds each refusal, whether or not the edge has run", async (t) => {
+  await using folder = await TempFolder.create();
+  const address = `127.0.0.1:${freePort()}`;
+  const from = [
+    { source: "edge", namespaces: ["shop"], confined: true, quota: { endpoints: 30 } },
+    "open",
+  ];
+  await using receiver = await Instance.start({
+    receive: { address, from, warmup: "0s", serviceRanges: ["10.96.0.0/12"] },
+    services: [service("own")],
+  });
+  const base = { instance: "edge", sinks: [address], admin: `127.0.0.1:${freePort()}` };
+  const check = async (services: Config[], more: Config = {}) =>
+    await strictly(await writeConfig(folder, { ...base, services, ...more }));
+  const foreign = service("billing", { hosts: ["billing.corp.example.org"] });
+  const many = Array.from({ length: 20 }, (_, at) => service(`s${at}`));
+
+  await t.step("before the first start", async () => {
+    assertMatch(await check([service("orders")]), /^0 .* permissions \|.*a dry run refuses none$/);
+    const endpoints = Array.from({ length: 31 }, (_, at) => `192.0.2.${at + 1}`);
+    const cases: [Config, RegExp][] = [
+      [foreign, /billing.corp.example.org.* => .*hosts: /],
+      [service("a", { endpoints: ["127.0.0.1"] }), /loopback.* => list this machine's address/],
+      [service("a", { endpoints: ["10.96.0.1"] }), /Service range/],
+      [service("a", { addresses: ["192.0.2.200"] }), /chooses the address/],
+      [service("a", { endpoints }), /quota/],
+      [service("own", { endpoints: ["192.0.2.2"] }), /shop\/own/],
+    ];
+    for (const [one, expected] of cases) {
+      const result = await check([service("orders"), one]);
+      assertMatch(result, /^1 .*; warning serving: the receiver refuses ServiceEntry shop\//);
+      assertMatch(result, expected);
+    }
+    const rival = service("rival", { hosts: ["own.shop.svc.cluster.local"] });
+    assertMatch(
+      await check([rival], { instance: "open" }),
+      /^1 .*refuses ServiceEntry shop\/rival/,
+    );
+    assertEquals((await receiver.status()).sources, []);
+  });
+
+  await t.step("beside the edge, and after it has stopped", async () => {
+    const { admin: _, ...settings } = base;
+    {
+      await using edge = await Instance.start({ ...settings, services: many });
+      assertEquals((await edge.wait()).code, 0);
+      assertMatch(await strictly(edge.config), /^0 .*has every resource of the files/);
+      const edited = [...many, service("orders")];
+      assertMatch(await check(edited), /^0 .*does not have 1 resource as in the files/);
+      assertMatch(await check([...many, foreign]), /^1 .*refuses ServiceEntry shop\/billing/);
+      edge.write({ ...settings, services: [...many, foreign] });
+      await until("the refusal", async () => (await receiver.status()).sources[0]!.refused);
+      const result = await strictly(edge.config);
+      assertEquals(result.match(/warning serving/g)?.length, 1, result);
+    }
+    await until("the disconnection", async () => {
+      return (await receiver.status()).sources[0]!.state !== "connected";
+    });
+    assertMatch(await check([...many, foreign]), /^1 .*refuses ServiceEntry shop\/billing/);
+    assertMatch(await check(many), /^0 .*a dry run refuses none$/);
+    assertMatch(await check(many.slice(0, 1)), /^1 .*would remove 19 of 20 resources/);
+  });
+
+  await t.step("the services of remote sources are unverified", async () => {
+    const include = [{ xds: receiver.listen }];
+    assertMatch(
+      await check([service("orders")], { instance: "open", include }),
+      /^1 .*unverified serving: a dry run lacks the resources of remote sources/,
+    );
+  });
+});
+
+Deno.test("check: the empty report of a receiver without dry runs proves nothing", async () => {
+  await using folder = await TempFolder.create();
+  const now = () => performance.now();
+  await using server = new PushServer({ now });
+  const collections = KINDS.map(({ collection }) => collection);
+  const named = { receiver: "old", source: "edge", namedBy: "instance", namespaces: [] };
+  const report = JSON.stringify({ ...named, collections, serving: { conflicts: [] } });
+  server.addCall(ADMISSION_PATH, (stream) => respond(stream, new TextEncoder().encode(report)));
+  await using listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
+  const config = { sinks: [`127.0.0.1:${listener.address.port}`], services: [service("a")] };
+  const path = await writeConfig(folder, { ...config, admin: `127.0.0.1:${freePort()}` });
+  assertMatch(await strictly(path), /^1 .*; unverified serving: .*has no dry run.* => start the/);
+  assertEquals((await pinnace("check", path)).code, 0);
+
+  // This server takes no stream, so the edge knows that the files have not arrived.
+  await using edge = await Instance.start(config);
+  await until("the edge's answer", async () => {
+    return /^1 .*warning serving: the running edge reports: sink /.test(
+      await strictly(edge.config),
+    );
+  });
+});
+
+Deno.test("dry runs: bad requests end with a status, and a source's calls are limited", async () => {
+  const release = Promise.withResolvers<void>();
+  using dryRuns = new DryRuns({
+    clock: systemClock,
+    validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
+    judge: () => release.promise.then(() => ({ refused: [], refusedCount: 0, pending: 0 })),
+  });
+  const type = KINDS[0]!.collection;
+  const push = flatten(composeMcp({ type, version: "", nonce: "" }, []));
+  const call = async (request: Uint8Array, collections = [type]) => {
+    let code: string | undefined;
+    const stream = {
+      signal: new AbortController().signal,
+      write: () => Promise.resolve(),
+      end: (status?: EndStatus) => code = status?.code ?? "OK",
+    };
+    const source = { name: "a", namedBy: "uri", namespaces: [], collections, mayTunnel: false };
+    await dryRuns.serve(stream as unknown as PushStream, source, request);
+    return code;
+  };
+  const broken = [Uint8Array.of(10, 99), encodePushList([push, push]), new Uint8Array(999).fill(8)];
+  for (const request of broken) assertEquals(await call(request), "INVALID_ARGUMENT");
+  assertEquals(await call(encodePushList([push]), []), "INVALID_ARGUMENT");
+  const calls = Array.from({ length: 5 }, () => call(encodePushList([push])));
+  assertEquals(await calls.pop(), "RESOURCE_EXHAUSTED");
+  release.resolve();
+  assert((await Promise.all(calls)).every((code) => code === "OK"));
+});
