@@ -1,7 +1,6 @@
 /** Decides which loopback endpoints reach clients on other machines without a tunnel. */
 import { cachedByIdentity } from "../base/cached_by_identity.ts";
-import { isOffLoopback } from "../config/settings/checks.ts";
-import { processEnvironment } from "../config/settings/expand.ts";
+import { isRemote } from "../config/remote_address.ts";
 import { kindByName, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { type PeerFacts, ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
@@ -29,10 +28,8 @@ export class LoopbackRoutes {
 
   leaving(snapshot: Snapshot): LeavingObject[] {
     const { settings } = snapshot;
-    const sinks = settings.sinks.filter(({ address }) =>
-      address === undefined || isRemoteAddress(address)
-    );
-    const listeners = settings.listen.filter(({ address }) => isRemoteAddress(address));
+    const sinks = settings.sinks.filter(isRemote);
+    const listeners = settings.listen.filter(isRemote);
     if (sinks.length + listeners.length === 0) return [];
     const objects = this.#objects.in(snapshot.collections);
     if (objects.length === 0) return [];
@@ -47,11 +44,6 @@ export class LoopbackRoutes {
       return leaves ? [{ ...object, sinks: names }] : [];
     });
   }
-}
-
-/** Whether the address of a sink or a listener connects this machine with others. */
-export function isRemoteAddress(address: string): boolean {
-  return !address.startsWith("unix:") && isOffLoopback(address, processEnvironment);
 }
 
 function listenerFacts(listener: string): PeerFacts {

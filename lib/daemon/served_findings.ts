@@ -1,4 +1,5 @@
 /** Checks what the loader cannot, such as the services of registries, soon after each change. */
+import { isRemote } from "../config/remote_address.ts";
 import { FindingLog } from "../log/finding_log.ts";
 import { explain, type Log, type Logger } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
@@ -8,7 +9,6 @@ import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
 import type { Source } from "../plugin/source.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import * as kinds from "../sources/mod.ts";
-import { isRemoteAddress } from "./loopback_routes.ts";
 import { MisdirectedTraffic } from "./misdirected_traffic.ts";
 
 /** Milliseconds. A check can read every service, so it must neither precede a push nor follow each. */
@@ -43,7 +43,7 @@ export class ServedFindings implements Disposable {
     const { origins, settings: { pull, sinks, listen } } = snapshot;
     const hasRemoteObjects = origins?.values().some(({ size }) => size > 0);
     const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0 ||
-      listen.some(({ address }) => isRemoteAddress(address));
+      listen.some(isRemote);
     this.#latest = isNeeded ? snapshot : undefined;
     if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
     else this.#report([]);

@@ -6,6 +6,10 @@ export const LOOPBACK_RULE = "pinnace/loopback-endpoint";
 export const LOOPBACK_REMEDY = "list this machine's address, or turn on the tunnel: " +
   "`tunnel: true` on the edge's sink, and `receive.tunnel` on its receiver";
 
+export const REGISTRY_LOOPBACK_REMEDY =
+  "register this machine's address, turn on the tunnel with " +
+  "`tunnel: { allowLocal: true }` on the sink, or leave the service out with `services`";
+
 /** Completes "the endpoint ADDRESS". */
 export const LOOPBACK_EFFECT = "leads a client on another machine, or in a pod, to itself";
 

@@ -7,6 +7,7 @@ import {
   LOOPBACK_EFFECT,
   LOOPBACK_REMEDY,
   LOOPBACK_RULE,
+  REGISTRY_LOOPBACK_REMEDY,
 } from "../model/loopback_endpoint.ts";
 import type { Resource } from "../model/resource.ts";
 import { isResolvedByDns, readEndpointAddresses } from "../wire/entry_head.ts";
@@ -58,10 +59,7 @@ export function loopbackFinding({ kind, name, resource, address }: LoopbackObjec
     rule: isRegistered ? "pinnace/registry-loopback" : LOOPBACK_RULE,
     subject: name,
     message: `has the loopback endpoint ${address}, which ${LOOPBACK_EFFECT}`,
-    hint: isRegistered
-      ? "register this machine's address, turn on the tunnel with `tunnel: { allowLocal: true }` " +
-        "on the sink, or leave the service out with `services`"
-      : LOOPBACK_REMEDY,
+    hint: isRegistered ? REGISTRY_LOOPBACK_REMEDY : LOOPBACK_REMEDY,
   };
 }
 

@@ -15,6 +15,7 @@ import { keyOf } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { Settings } from "../../model/settings.ts";
 import { exposuresOf } from "../../net/listen/listeners.ts";
+import { EXPIRES_SOON } from "../../net/tls/tls_server.ts";
 import { portOf } from "../../receiver/stream/listener.ts";
 import { meshNetworkOf } from "../../snapshot/grants/mesh_network.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
@@ -78,12 +79,17 @@ function exposureFindings({ listen, receive }: Settings): Finding[] {
   });
 }
 
-/** Reports the client certificates that expire soon. `fileFindings` reports unusable ones. */
+/**
+ * Reports the client certificates that expire soon. `fileFindings` reports unusable ones. The time
+ * is that for a port's certificate: with the 30 days of the alert, many new ones would fail CI.
+ */
 async function certificateFindings(settings: Settings, folder: string): Promise<Finding[]> {
   const uses = clientUses(settings, folder);
   const signal = AbortSignal.timeout(READ_TIMEOUT);
   const certificates = await ClientCertificates.read(uses, systemClock, signal);
-  return certificates.filter(({ problem }) => problem === undefined).flatMap((one) =>
+  const soon = Date.now() + EXPIRES_SOON;
+  const expiring = certificates.filter(({ problem, notAfter }) => !problem && notAfter! <= soon);
+  return expiring.flatMap((one) =>
     expiryConditions(one, Date.now())
       .map(({ message }) => warning("config/files", pathOfUse(one.use, settings), message))
   );

@@ -92,7 +92,7 @@ const POLL_INTERVAL = 2000;
 const SETTLE_TIME = 1000;
 
 /** A certificate that expires within this time causes a warning. In milliseconds. */
-const EXPIRES_SOON = 7 * 24 * 3_600_000;
+export const EXPIRES_SOON: number = 7 * 24 * 3_600_000;
 
 /** Secures a listener's connections. Disposal stops the file watch but closes no connection. */
 export class TlsServer implements AsyncDisposable {

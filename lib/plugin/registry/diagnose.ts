@@ -9,7 +9,12 @@ import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
 import type { RegistrySelection, RegistryService } from "./feed.ts";
 import { type RegistryKeys, selectsService } from "./keys.ts";
 import { entryOptions, namespaceProblem } from "./options.ts";
-import { isLoopback } from "../../base/loopback.ts";
+import { isRemote } from "../../config/remote_address.ts";
+import {
+  leadsToCaller,
+  LOOPBACK_EFFECT,
+  REGISTRY_LOOPBACK_REMEDY,
+} from "../../model/loopback_endpoint.ts";
 
 /** The hosts, and the findings of each rule, that are shown. */
 const MAX_SHOWN = 3;
@@ -64,18 +69,27 @@ export function serviceSteps(
   const patterns = Object.keys(config.overrides ?? {}).map((one) => one.toLowerCase());
   return [
     summary,
-    ...config.tunnel === false ? [] : loopbackSteps(selected, context.settings.sinks),
+    ...loopbackSteps(selected, config.tunnel !== false, context.settings),
     ...unmatchedSteps({ services: patterns }, names, "overrides"),
     ...findings.map(({ message, hint }) => warning("services", message, hint!)),
   ];
 }
 
-function loopbackSteps(services: readonly RegistryService[], sinks: Settings["sinks"]): Step[] {
-  const sink = sinks.find(({ tunnel }) => tunnel?.allowLocal === false);
-  const local = services.flatMap(({ instances }) => instances).filter(({ address }) =>
-    isLoopback(address)
-  );
-  if (sink === undefined || local.length === 0) return [];
+function loopbackSteps(
+  services: readonly RegistryService[],
+  mayTunnel: boolean,
+  { sinks, listen }: Settings,
+): Step[] {
+  const local = services.flatMap(({ instances }) => instances)
+    .filter(({ address }) => leadsToCaller(address));
+  if (local.length === 0) return [];
+  const direct = sinks.filter(({ tunnel }) => tunnel === undefined || !mayTunnel);
+  if ([...direct, ...listen].some(isRemote)) {
+    const detail = `${plural(local.length, "instance")} on loopback, which ${LOOPBACK_EFFECT}`;
+    return [warning("services", detail, REGISTRY_LOOPBACK_REMEDY)];
+  }
+  const sink = sinks.find(({ tunnel }) => mayTunnel && tunnel?.allowLocal === false);
+  if (sink === undefined) return [];
   return [warning(
     "services",
     `the tunnel of sink ${sink.name} leaves out ${plural(local.length, "instance")} on loopback`,

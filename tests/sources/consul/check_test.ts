@@ -44,4 +44,9 @@ Deno.test("Consul check: names the step that fails, and shows no token", async (
   assertEquals([errors, checks.length], [[], cases.length]);
   checks.forEach((report: EntryReport, at: number) => assertMatch(summary(report), cases[at]![1]));
   assert(stdout.includes("web.service.consul:80") && !stdout.includes("hush"));
+
+  const exposed = { include: [good], listen: [{ address: ":15010", insecure: true }] };
+  const warned = await pinnace("check", await writeConfig(folder, exposed), "--strict");
+  assertEquals(warned.code, 1);
+  assertMatch(warned.stdout, /warning +services +\d instances? on loopback, which leads/);
 });
