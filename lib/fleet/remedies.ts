@@ -1,5 +1,6 @@
 /** The remedies of reported problems. Operators follow them, so a site can only choose among these. */
 import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../model/fleet.ts";
+import { LOOPBACK_REMEDY } from "../model/loopback_endpoint.ts";
 import { LOCAL_ADDRESS_REMEDY, NOT_OFFERED } from "../model/tunnel.ts";
 import { withoutOddKey } from "./redact.ts";
 
@@ -15,7 +16,12 @@ export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
 
 export const FILTERED_REMEDY = `${REMEDIES.config}; a filtered sink gets no details`;
 
-const SPECIFIC: readonly string[] = [FILTERED_REMEDY, NOT_OFFERED.remedy, LOCAL_ADDRESS_REMEDY];
+const SPECIFIC: readonly string[] = [
+  FILTERED_REMEDY,
+  NOT_OFFERED.remedy,
+  LOCAL_ADDRESS_REMEDY,
+  LOOPBACK_REMEDY,
+];
 
 /** These name one key or variable. */
 const SUGGESTION = /^did you mean `?\w{1,40}`?\?$|^set \w{1,80}, or use a literal value$/;

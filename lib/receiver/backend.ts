@@ -7,6 +7,7 @@ import type { Collections } from "../publish/source_states.ts";
 import type { StreamLabel } from "../server/session/duplicate_streams.ts";
 import type { RefusedObject } from "../ingest/received.ts";
 import type { BlockedObject } from "../model/blocks.ts";
+import type { DryRun } from "../model/dry_run.ts";
 import type { SourceGrants } from "../snapshot/grants/rights.ts";
 import type { SharedHost, SiteContact, SiteReport } from "../model/fleet.ts";
 import type { TunnelPlacement } from "../model/tunnel.ts";
@@ -62,6 +63,15 @@ export interface Delivery extends Disposable {
   describe?(report: SiteReport): void;
 }
 
+export interface DryRunRequest {
+  readonly source: string;
+  /** The source, or the site of which it is a member. */
+  readonly owner: string;
+  readonly state: DeliveryState;
+  /** Whether the state has all objects of the source. */
+  readonly isComplete: boolean;
+}
+
 export interface Contacts {
   readonly contacts: readonly SiteContact[];
   /** Why some sources may be missing, if they may. */
@@ -106,6 +116,8 @@ export interface Backend extends Admission {
 
   /** Returns the verdicts on a source's objects, unless its {@link Delivery} reports them. */
   conflictsOf(source: string): SourceConflicts | undefined;
+  /** Judges objects without writing them. Absent if {@link conflictsOf} has the verdicts. */
+  dryRun?(request: DryRunRequest, signal: AbortSignal): Promise<DryRun>;
   /** Returns every source of the receiver, connected or not. */
   contacts(receive: ReceiveSettings): Contacts;
   /** Returns the entries that several sources serve, with the verdict on each source. */

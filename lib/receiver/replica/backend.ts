@@ -1,6 +1,7 @@
 /** The back end of a replica. It outlives each connection to the cluster, and loads no client. */
 import type { Sources } from "../../ingest/sources.ts";
 import type { Log } from "../../log/log.ts";
+import type { DryRun } from "../../model/dry_run.ts";
 import type { SharedHost, SiteContact } from "../../model/fleet.ts";
 import type { KubernetesSinkSettings, SinkSettings } from "../../model/settings.ts";
 import type { TunnelPlacement, TunnelStatus } from "../../model/tunnel.ts";
@@ -9,7 +10,7 @@ import type { Sink } from "../../plugin/sink.ts";
 import kubernetes from "../../sinks/kubernetes/mod.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { TunnelHub } from "../../tunnel/transport/hub.ts";
-import type { Backend, Claimant, Contacts, Delivery } from "../backend.ts";
+import type { Backend, Claimant, Contacts, Delivery, DryRunRequest } from "../backend.ts";
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
 import type { RefusedDial } from "../../fleet/refusals.ts";
@@ -57,6 +58,11 @@ export class ReplicaBackend implements Backend, ReplicaHost {
   async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
     if (this.#connected === undefined) return this.#unavailable();
     return await this.#connected.refusal(claimant, signal);
+  }
+
+  async dryRun(request: DryRunRequest, signal: AbortSignal): Promise<DryRun> {
+    if (this.#connected === undefined) throw new Error(this.#problem);
+    return await this.#connected.dryRun(request, signal);
   }
 
   refused(dial: RefusedDial): void {

@@ -5,7 +5,9 @@ import type { Admission, Backend, Contacts } from "../backend.ts";
 
 /** A replica while it is connected to its cluster. */
 export interface ConnectedReplica
-  extends Required<Pick<Admission, "claim" | "refusal" | "refused">>, Pick<Backend, "sharedHosts"> {
+  extends
+    Required<Pick<Admission, "claim" | "refusal" | "refused">>,
+    Required<Pick<Backend, "sharedHosts" | "dryRun">> {
   contacts(): Contacts;
 }
 

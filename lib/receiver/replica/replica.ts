@@ -5,7 +5,7 @@ import { policyOf, siteSourceName } from "../../ingest/source_rules.ts";
 import { Throttle } from "../../log/log.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import type { EndStatus } from "../../net/grpc/push_stream.ts";
-import type { Claimant, Delivery } from "../backend.ts";
+import type { Claimant, Delivery, DryRunRequest } from "../backend.ts";
 import type { SinkContext } from "../../plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import type { Cluster } from "../../sinks/kubernetes/cluster.ts";
@@ -19,6 +19,7 @@ import { Liveness } from "./liveness.ts";
 import { ReplicaLease } from "./replica_lease.ts";
 import { MemberDelivery } from "./member_delivery.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
+import type { DryRun } from "../../model/dry_run.ts";
 import type { Finding } from "../../model/finding.ts";
 import { parseLabel, relationOfLabels } from "../../server/session/duplicate_streams.ts";
 import { SharedHosts } from "./shared_hosts.ts";
@@ -157,6 +158,11 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     } catch (error) {
       return leaseFailure(error);
     }
+  }
+
+  async dryRun(request: DryRunRequest, signal: AbortSignal): Promise<DryRun> {
+    const { dryRunOnReplica } = await import("./dry_run.ts");
+    return await dryRunOnReplica(this.#context, request, signal);
   }
 
   refused(dial: RefusedDial): void {

@@ -6,6 +6,7 @@ import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { emptySnapshot } from "../../snapshot/snapshot.ts";
+import { LoopbackObjects } from "../../snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../view/select.ts";
 import {
   type ClusterHold,
@@ -72,6 +73,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #ports: SourcePorts<State> | undefined;
+  readonly #loopback = new LoopbackObjects();
   readonly #views = new SnapshotViews();
   /** Whether the guard has passed a state of this stream. */
   #hasPassed = false;
@@ -130,7 +132,7 @@ export class SourceDelivery implements RunningDelivery {
       },
       onOutcome: (state, planned, tolerated) => {
         const outcome = withOwnerStages(planned, this.#inOwnerStages);
-        this.#setProblems(outcome);
+        this.#setProblems(outcome, state);
         this.#keeper.annotate("tolerated", formatTolerated(tolerated));
         this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
         state.report(outcome.blocked, tolerated);
@@ -241,7 +243,8 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #setProblems({ problems, hold }: Outcome): void {
+  #setProblems({ problems: planned, hold, blocked }: Outcome, { collections }: State): void {
+    const problems = [...planned, ...this.#loopback.findingsIn(collections, blocked)];
     const held = hold && this.#toHold(hold);
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
@@ -274,7 +277,7 @@ function isEmpty(collections: Collections): boolean {
 }
 
 /** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
-function mayWrite(settings: Settings, name: string, namespace: string): boolean {
+export function mayWrite(settings: Settings, name: string, namespace: string): boolean {
   const namespaces = rankingNamespaces(policyOf({ name }, settings) ?? { namespaces: [] });
   return namespaces.length === 0 || matchesAny(namespaces, namespace);
 }

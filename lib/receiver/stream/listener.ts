@@ -34,7 +34,7 @@ export interface ReceiverListenerOptions
   extends
     Omit<ListenersOptions, "server">,
     SourceAccessOptions,
-    Pick<ReceiverOptions, "backend" | "serving" | "onClosed"> {
+    Pick<ReceiverOptions, "backend" | "serving" | "dryRun" | "onClosed"> {
   readonly registry: SourceRegistry;
   readonly validate: PushValidator;
   readonly sender: Sender;
@@ -163,6 +163,7 @@ export class ReceiverListener implements AsyncDisposable {
         backend,
         offersTunnels: tunnels !== undefined,
         serving: this.#options.serving,
+        dryRun: this.#options.dryRun,
         onClosed: this.#options.onClosed,
         validate,
         sender,

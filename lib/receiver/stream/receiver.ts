@@ -3,6 +3,8 @@ import { RESOURCE_SINK_PATH } from "../../server/services/method_paths.ts";
 import {
   ADMISSION_PATH,
   type AdmissionReport,
+  DRY_RUN_PATH,
+  MAX_DRY_RUN_BYTES,
   type ServingReport,
 } from "../../server/services/admission.ts";
 import { respond } from "../../net/grpc/one_request.ts";
@@ -17,6 +19,7 @@ import { labelOf, relationOf } from "../../server/session/duplicate_streams.ts";
 import { type InboxLimits, InboxPool } from "../../base/inbox.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
+import { type DryRunJudge, DryRuns } from "./dry_runs.ts";
 import { PushBatches } from "./push_batches.ts";
 import { ReceiverStream } from "./receiver_stream.ts";
 import type { Sender } from "../../net/grpc/sender.ts";
@@ -59,6 +62,8 @@ export interface ReceiverOptions {
   readonly maxMessage?: number;
   /** Returns the state of a source's resources, as reported to `pinnace check`. */
   readonly serving?: ((source: string) => ServingReport | undefined) | undefined;
+  /** Judges the objects of `pinnace check`. */
+  readonly dryRun?: DryRunJudge | undefined;
   /** Called when a stream leaves {@link Receiver.list}. */
   readonly onClosed?: ((stream: ReceivedStreamInfo) => void) | undefined;
 }
@@ -81,6 +86,7 @@ export class Receiver implements AsyncDisposable {
   readonly #permissions = new WeakMap<PushStream, string>();
   readonly #running = new Set<Promise<void>>();
   readonly #histories = new Map<string, SourceHistory>();
+  readonly #dryRuns: DryRuns | undefined;
   #keys = 0;
   #disposed = false;
 
@@ -92,12 +98,16 @@ export class Receiver implements AsyncDisposable {
       ...options.inbox,
     };
     this.#limiter = new InboxPool(options.maxQueuedBytes ?? 4 * this.#inbox.bytes);
+    this.#dryRuns = options.dryRun && new DryRuns({ ...options, judge: options.dryRun });
   }
 
   /** Adds ResourceSink to a server. */
   serveOn(server: PushServer): void {
     server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { outbound: true });
     server.addCall(ADMISSION_PATH, (stream) => void this.#reportAdmission(stream));
+    if (this.#dryRuns === undefined) return;
+    const limit = { maxRequestBytes: MAX_DRY_RUN_BYTES };
+    server.addCall(DRY_RUN_PATH, (stream, request) => this.#dryRun(stream, request), limit);
   }
 
   /** Returns the open streams, oldest first. */
@@ -164,10 +174,21 @@ export class Receiver implements AsyncDisposable {
       ...{ receiver, source: name, namedBy, namespaces, maxMessage },
       collections: this.#collectionsOf(kinds),
       usedBy: other && (other.instance ?? other.address),
+      hasDryRun: this.#dryRuns !== undefined,
       serving: this.#options.serving?.(name),
     };
     if (this.#mayTunnel(namedBy)) stream.sendHeaders?.(FEATURES_WITH_TUNNEL);
     respond(stream, new TextEncoder().encode(JSON.stringify(report)));
+  }
+
+  #dryRun(stream: PushStream, request: Uint8Array): void {
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return stream.end(naming);
+    const refused = this.#options.registry.refusal?.(this.#infoOf(stream, naming));
+    if (refused !== undefined) return stream.end(denial(refused));
+    const { name, by: namedBy, namespaces, kinds } = naming;
+    const rights = { collections: this.#collectionsOf(kinds), mayTunnel: this.#mayTunnel(namedBy) };
+    void this.#dryRuns!.serve(stream, { name, namedBy, namespaces, ...rights }, request);
   }
 
   /** Accepts a stream once it has the right to write its source's resources. */
@@ -245,6 +266,7 @@ export class Receiver implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#disposed = true;
+    this.#dryRuns?.[Symbol.dispose]();
     this.endAll("shutting down");
     await Promise.all(this.#running);
   }

@@ -129,6 +129,10 @@ export class LocalRoutes implements AsyncDisposable {
     return this.#sites.get(source)?.blocks ?? [];
   }
 
+  get leases(): PortKeeper["leases"] {
+    return this.#options.keeper?.leases ?? [];
+  }
+
   findings(hasIstioStream: boolean): Finding[] {
     const { keeper } = this.#options;
     const state = keeper === undefined ? "off" : keeper.isRecovering ? "lost" : "on";

@@ -110,6 +110,10 @@ export class PortKeeper {
     return this.#unsettled;
   }
 
+  get leases(): readonly PortLease[] {
+    return this.#book.with([]);
+  }
+
   /** Returns the sites that have a port for any of these stand-ins. */
   sitesOf(standIns: Iterable<string>): ReadonlySet<string> {
     return this.#book.sitesOf(standIns);

@@ -1,4 +1,4 @@
-/** Tests a Kubernetes sink with the client of `run`. It only reads and asks for reviews. */
+/** Tests a Kubernetes sink with the client of `run`. It only reads, and asks for reviews and dry runs. */
 import { errorMessage } from "../../../base/error_message.ts";
 import { readToken } from "../../../base/token_file.ts";
 import type { KubernetesSinkSettings } from "../../../model/settings.ts";
@@ -19,6 +19,7 @@ import { type Call, connectionSteps } from "./connection.ts";
 import { meshAdvice } from "../mesh/advice.ts";
 import { meshUseOf } from "./mesh_use.ts";
 import { permissionSteps } from "./permissions.ts";
+import { withServingSteps } from "./serving.ts";
 
 /** Implements `Sink.diagnose`. */
 export async function diagnose(
@@ -40,7 +41,8 @@ export async function diagnose(
     steps.push(...await permissionSteps(config, client.access.namespace, call, context));
     if (hasFailure(steps)) return steps;
     const advice = await meshAdvice(client, meshUseOf(config, context), context.timeout);
-    return [...steps, ...advice.map((step): Step => ({ ...step, isAdvice: true }))];
+    const judged = await withServingSteps(steps, config, client, context);
+    return [...judged, ...advice.map((step): Step => ({ ...step, isAdvice: true }))];
   }
   const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
   const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
