@@ -1,4 +1,5 @@
 /** Checks what the loader cannot, such as the services of registries, soon after each change. */
+import { isRemote } from "../config/remote_address.ts";
 import { FindingLog } from "../log/finding_log.ts";
 import { explain, type Log, type Logger } from "../log/log.ts";
 import type { Finding } from "../model/finding.ts";
@@ -31,11 +32,18 @@ export class ServedFindings implements Disposable {
     return this.#findings;
   }
 
-  /** Without a remote source or a sink, this starts no timer. */
+  /** Returns the names of the objects whose loopback endpoints a sink gets without a tunnel. */
+  loopbackAt(sink: string): string[] {
+    const leaving = this.#latest === undefined ? [] : this.#misdirected.leaving;
+    return leaving.filter(({ sinks }) => sinks.includes(sink)).map(({ name }) => name);
+  }
+
+  /** Without a remote source, a sink or a listener for other machines, this starts no timer. */
   published(snapshot: Snapshot): void {
-    const { origins, settings: { pull, sinks } } = snapshot;
+    const { origins, settings: { pull, sinks, listen } } = snapshot;
     const hasRemoteObjects = origins?.values().some(({ size }) => size > 0);
-    const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0;
+    const isNeeded = hasRemoteObjects || pull.length > 0 || sinks.length > 0 ||
+      listen.some(isRemote);
     this.#latest = isNeeded ? snapshot : undefined;
     if (isNeeded) this.#timer ??= setTimeout(() => this.#check(), DELAY);
     else this.#report([]);
