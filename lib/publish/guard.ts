@@ -136,8 +136,7 @@ export function describeHold(
 
 /** Returns the cause of the blocks of a hold, for a source that runs on another machine. */
 export function heldCause({ id, message }: { id: string; message: string }): BlockCause {
-  const remedy =
-    "if the removal is intended, run on the instance that holds it, with its --config: " +
+  const remedy = "if the removal is intended, run on the instance that holds it: " +
     plainCommand("snapshots", "confirm", id);
   return { code: "held", reason: message, remedy };
 }

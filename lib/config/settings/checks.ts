@@ -1,7 +1,7 @@
 /** Checks that several sections share: addresses, paths and plaintext listeners. */
 import { isLoopback } from "../../base/loopback.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
-import { portAdvice } from "./address.ts";
+import { portAdvice, usualPort } from "./address.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";
 import { checkMeantAsPath } from "./path_mistakes.ts";
@@ -13,7 +13,7 @@ export function checkAddress(
   environment: Environment,
   { anyPort }: { readonly anyPort: boolean },
 ): Problem[] {
-  const expanded = expandAddress(address, environment);
+  const expanded = expandAddress(address, environment, usualPort(path[0]));
   if (!expanded.ok) {
     const rule = expanded.reason === "variable" ? "config/environment" : "config/value";
     return [problem(rule, path, expanded.message, expanded.hint)];

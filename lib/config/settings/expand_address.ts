@@ -1,5 +1,5 @@
 /** Expands the variables in a configured address and parses it. */
-import { ADDRESS_HINT, explainAddress, parseHostPort, parseWildcard } from "./address.ts";
+import { addressHint, explainAddress, parseHostPort, parseWildcard, usualPort } from "./address.ts";
 import { type Environment, expand, processEnvironment } from "./expand.ts";
 
 /** The parsed address, or the reason that it is invalid. */
@@ -26,6 +26,7 @@ export type ExpandedAddress =
 export function expandAddress(
   text: string,
   environment: Environment = processEnvironment,
+  examplePort: number = usualPort(),
 ): ExpandedAddress {
   const expansion = expand(text, environment);
   if (!expansion.ok) {
@@ -38,11 +39,11 @@ export function expandAddress(
     (mayOmitHost ? parseWildcard(expansion.text) : undefined);
   if (parsed?.host === "*") return expandAddress(`:${parsed.port}`);
   if (parsed !== undefined) return { ok: true, ...parsed, text: expansion.text };
-  const { cause, hint } = explainAddress(expansion.text);
+  const { cause, hint } = explainAddress(expansion.text, examplePort);
   return {
     ok: false,
     reason: "form",
     message: `invalid address ${JSON.stringify(text)}${cause === undefined ? "" : `: ${cause}`}`,
-    hint: expansion.text === text ? hint : ADDRESS_HINT,
+    hint: expansion.text === text ? hint : addressHint(examplePort),
   };
 }

@@ -35,9 +35,7 @@ export function refusalFor(
   // Operators paste this command, and the item is a peer's text.
   const argument = /^[\w./:*-]+$/.test(item) ? `'${item}'` : "…";
   const site = INVITED_SITE.exec(grants.source ?? "")?.[1];
-  const command = `\`pinnace grant ${site} ${
-    FLAGS[key]
-  } ${argument}\`, with the --config or --kubeconfig of its invitation`;
+  const command = `\`pinnace grant ${site} ${FLAGS[key]} ${argument}\``;
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {
     ...refusal,
