@@ -1,6 +1,6 @@
 /** The fleet's problems about objects that a receiver does not serve. */
 import { BLOCK_CODES, type BlockedObject, keyOf } from "../model/blocks.ts";
-import type { SiteProblem } from "../model/fleet.ts";
+import type { FleetSite, SiteProblem } from "../model/fleet.ts";
 import { readProblem } from "./report.ts";
 
 /** As many as a report has, which counts the others. */
@@ -27,6 +27,12 @@ export function refusedProblems(objects: readonly BlockedObject[]): SiteProblem[
 export function formatRefused(objects: readonly BlockedObject[]): string | undefined {
   const problems = refusedProblems(objects);
   return problems.length === 0 ? undefined : JSON.stringify({ problems });
+}
+
+/** Whether a site may have more blocked objects than its problems name. */
+export function mayHaveUnnamedBlocks({ problems, report }: FleetSite): boolean {
+  const named = problems.filter(({ kind }) => kind === "blocked").length;
+  return named >= MAX_NAMED || named < (report?.counts.blockedObjects ?? 0);
 }
 
 function causesFirst(a: BlockedObject, b: BlockedObject): number {

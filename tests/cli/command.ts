@@ -20,8 +20,16 @@ export async function pinnace(...args: string[]): Promise<CommandResult> {
 }
 
 /** Runs `pinnace ARGS…` as a process, with its production permissions. */
-export async function spawnPinnace(...args: string[]): Promise<CommandResult> {
-  const { code, stdout, stderr } = await command(args, "piped").output();
+export function spawnPinnace(...args: string[]): Promise<CommandResult> {
+  return spawnWith({}, ...args);
+}
+
+/** Like {@link spawnPinnace}, with further environment variables. */
+export async function spawnWith(
+  env: Record<string, string>,
+  ...args: string[]
+): Promise<CommandResult> {
+  const { code, stdout, stderr } = await command(args, "piped", env).output();
   const text = new TextDecoder();
   return { code, stdout: text.decode(stdout), stderr: text.decode(stderr) };
 }
@@ -31,11 +39,12 @@ export function startPinnace(...args: string[]): Deno.ChildProcess {
   return command(args, "null").spawn();
 }
 
-function command(args: readonly string[], stderr: "piped" | "null"): Deno.Command {
+function command(args: readonly string[], stderr: "piped" | "null", env = {}): Deno.Command {
   const launch = processLaunch();
   return new Deno.Command(launch.command, {
     args: [...launch.args, ...args],
     cwd: launch.cwd,
+    env,
     stdin: "null",
     stdout: "piped",
     stderr,

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { VERSION } from "../../lib/base/version.ts";
 import type { Fleet } from "../../lib/model/fleet.ts";
-import { pinnace } from "../cli/command.ts";
+import { pinnace, spawnWith } from "../cli/command.ts";
 import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
 import type { Config, Instance } from "./kubernetes/instance.ts";
@@ -120,6 +120,9 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertMatch(table, new RegExp(`^ams +${VERSION} +disconnected`, "m"));
   assertMatch(table, new RegExp(`^old +${OLD === "0.2.0" ? "no report" : OLD} +ok`, "m"));
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
+  const unnamed = await spawnWith({ KUBECONFIG: cluster[1]! }, "fleet", "fra");
+  assertMatch(unnamed.stderr, /no receiver answers .* so the fleet is read from the cluster/);
+  assertMatch(unnamed.stdout, new RegExp(`SERVICES\n.*\n${s.name}/fra .* served$`, "m"));
 
   await fra.edit(await dialling("fra", two.sink));
   await agree("ams disconnected", "new invited", "gone revoked", "fra ok", "old ok");

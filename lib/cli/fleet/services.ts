@@ -1,6 +1,7 @@
 /** The services of one site, for `pinnace fleet SITE`. */
 import { portsOf, type ServiceSpec, specOf } from "../../admin/service_spec.ts";
 import { listFirst } from "../../base/text.ts";
+import { mayHaveUnnamedBlocks } from "../../fleet/blocked.ts";
 import { siteSourceName } from "../../ingest/source_rules.ts";
 import { keyOf } from "../../model/blocks.ts";
 import type { Fleet, FleetSite } from "../../model/fleet.ts";
@@ -14,8 +15,11 @@ export interface SiteService {
   readonly name: string;
   readonly hosts: readonly string[];
   readonly ports: readonly string[];
-  /** `outdated` is served, but its newest version is blocked. */
-  readonly state: "served" | "outdated" | "blocked" | "withdrawn";
+  /**
+   * `outdated` is served, but its newest version is blocked. `unconfirmed` is served, and may be one
+   * of the blocked objects that the fleet does not name.
+   */
+  readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "withdrawn";
 }
 
 /** The ServiceEntries that a receiver serves for a site, by `namespace/name`. */
@@ -47,6 +51,7 @@ const MAX_NAMED = 3;
 const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
   served: cell("served", "good"),
   outdated: cell("an earlier version is served, see above", "warn"),
+  unconfirmed: cell("served, perhaps in an earlier version; see `pinnace status`", "warn"),
   blocked: cell("blocked, see above", "bad"),
   withdrawn: cell("withdrawn, see SHARED HOSTS", "warn"),
 };
@@ -71,9 +76,11 @@ export function listServices(site: FleetSite, served: ServedEntries): SiteServic
   const parts = new Map(site.sharedHosts?.entries.map((part) => [part.entry, part]));
   const blocked = new Set(blockedEntries(site));
   const names = new Set([...served.keys(), ...parts.keys(), ...blocked]);
+  const isPartial = mayHaveUnnamedBlocks(site);
   const stateOf = (name: string): SiteService["state"] => {
     if (blocked.has(name)) return served.has(name) ? "outdated" : "blocked";
-    return parts.get(name)?.state === "withdrawn" ? "withdrawn" : "served";
+    if (parts.get(name)?.state === "withdrawn") return "withdrawn";
+    return isPartial ? "unconfirmed" : "served";
   };
   return [...names].sort().map((name) => {
     const spec = served.get(name) ?? { hosts: parts.get(name)?.hosts ?? [] };

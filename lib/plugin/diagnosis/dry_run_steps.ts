@@ -7,7 +7,7 @@ import { type Step, unverified, warning } from "./step.ts";
 export const SERVING = "serving";
 
 /** The remedy for whatever only a real push shows. */
-export const START_AND_WAIT = "start the edge, and run `pinnace status --wait` with its --config";
+export const START_AND_WAIT = "start the edge, and run `pinnace status --wait` on its machine";
 
 /** The refusals that get a step. The rest are counted. */
 const MAX_STEPS = 5;

@@ -22,14 +22,12 @@ import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } f
 import {
   ANNOTATIONS,
   type Claim,
-  instanceOf,
   leaseName,
   type LeaseObject,
   offersIn,
   roleEpoch,
 } from "./lease_rules.ts";
 import type { Hold } from "../../publish/types.ts";
-import { plainCommand } from "../../base/shell.ts";
 import {
   isRestricted,
   rankingNamespaces,
@@ -104,13 +102,8 @@ export class SourceDelivery implements RunningDelivery {
       owner,
       settings,
       describeHold: (hold) => {
-        const { id, message: reason, alternative } = this.#toHold(hold);
-        const remedy =
-          `if the removal is intended, run \`${plainCommand("snapshots", "confirm", id)}\` ` +
-          `on the replica ${
-            instanceOf(claim.holder)
-          } with its --config and --store, or: ${alternative}`;
-        return { code: "held", reason, remedy };
+        const { message: reason, alternative } = this.#toHold(hold);
+        return { code: "held", reason, remedy: `if the removal is intended, run: ${alternative}` };
       },
       sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
       rivals: new SourceRivals({

@@ -118,7 +118,7 @@ function presentProblems({ refused, blocked, held, standby, conflicts }: Serving
       SERVING,
       `the receiver's guard holds the last update, which would remove ${held.removed} of ` +
         plural(held.of, "resource"),
-      "restore them; or, if the removal is intended, run on the receiver, with its --config: " +
+      "restore them; or, if the removal is intended, run on the receiver: " +
         plainCommand("snapshots", "confirm", held.id),
     ));
   }

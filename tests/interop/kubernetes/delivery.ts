@@ -11,8 +11,8 @@ import { A, B, C, ISTIO_RULE, LEASE_RULE, many, type Scenarios } from "./scenari
 
 /** Waits until the edge reports a held deletion, and returns its ID and the kubectl arguments. */
 async function heldAt(edge: Instance, loss: string) {
-  const pattern = new RegExp(`would remove ${loss} .* snapshots confirm (\\w+).*kubectl (.*)$`);
-  const [, id, command] = pattern.exec(await edge.behind(pattern))!;
+  const pattern = new RegExp(`would remove ${loss} .* run: kubectl (.*=(\\w+))$`);
+  const [, command, id] = pattern.exec(await edge.behind(pattern))!;
   return { id: id!, annotate: command!.split(" ") };
 }
 

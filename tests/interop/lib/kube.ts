@@ -18,6 +18,9 @@ import { ISTIO_CRDS } from "./module_files.ts";
 import { freePorts } from "./ports.ts";
 import { Process } from "./process.ts";
 
+/** Several API servers may start at once, each with many seconds of CPU time. In milliseconds. */
+const START_DEADLINE = 180_000;
+
 /** The peers that {@link Kube} needs, for `interopTest`. */
 export const KUBE_PEERS: readonly string[] = [
   "etcd",
@@ -307,7 +310,10 @@ export class Kube implements AsyncDisposable {
       args: [...flags(values), ...this.#options.flags ?? []],
       env: { GOGC: "300" }, // saves CPU time
     });
-    await this.#api.expect("/readyz is 200", () => this.request("GET", "/readyz"), { every: 100 });
+    await this.#api.expect("/readyz is 200", () => this.request("GET", "/readyz"), {
+      every: 100,
+      deadline: START_DEADLINE,
+    });
   }
 
   /** Stops the API server and leaves etcd running. */
