@@ -51,6 +51,8 @@ export interface Stage {
   readonly needsPause: boolean;
   /** Whether it leads to or from a temporary route. */
   readonly isPinned: boolean;
+  /** Set if it has none of the wanted entries yet. */
+  readonly awaitsRoutes?: boolean;
 }
 
 /** Shares that differ by less are equal but for rounding. */
@@ -63,7 +65,22 @@ const EPSILON = 1e-9;
 export function nextStage(served: Layout, wanted: Layout, history: History): Stage | undefined {
   const old = targetsOf(served);
   const planned = targetsOf(wanted);
-  if (without(old, planned).some((target) => isBroken(target, served, wanted))) return undefined;
+  const replaced = without(old, planned);
+  const fails = (target: Target): boolean => isBroken(target, served, wanted);
+  // A route has no effect until its host gets an entry, so one that would then fail is replaced first.
+  const atProxies = history.isSettled ? replaced : [...replaced, ...history.lingering];
+  if (served.hosts.size === 0 && atProxies.some(fails)) {
+    const needsPause = replaced.length > 0;
+    return {
+      name: "switch",
+      layout: wanted,
+      needed: [],
+      needsPause,
+      isPinned: false,
+      awaitsRoutes: true,
+    };
+  }
+  if (replaced.some(fails)) return undefined;
   const losesEntry = ({ host }: Target) => served.hosts.has(host) && !wanted.hosts.has(host);
   if (planned.some(losesEntry)) return undefined;
 

@@ -21,7 +21,7 @@ const MAX_ENDPOINTS = 4096;
 
 /** Returns undefined if the objects cannot hold the stage. Unchanged ones keep their identity. */
 export function objectsOf(stage: Stage, edit: Edit): StagedObject[] | undefined {
-  const entries = entriesOf(stage, edit);
+  const entries = stage.awaitsRoutes ? [] : entriesOf(stage, edit);
   const rules = rulesOf(stage, edit);
   if (entries === undefined || rules === undefined) return undefined;
   const newRoutes = edit.newRoutes

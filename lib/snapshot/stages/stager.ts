@@ -179,7 +179,10 @@ function canStage(group: Group, options: StageOptions): boolean {
 }
 
 /** The wanted objects themselves are not altered, or the last stage would never end. */
-function safeObjectsOf(stage: Stage, edit: Edit, { wanted }: Group): StagedObject[] | undefined {
+function safeObjectsOf(stage: Stage, edit: Edit, group: Group): StagedObject[] | undefined {
+  const { served, wanted } = group;
+  // The layouts lack an entry that may not be retained, but its wanted version must not wait.
+  if (stage.awaitsRoutes && served.some(({ kind }) => kind === SERVICE_ENTRY)) return undefined;
   const objects = objectsOf(stage, edit);
   if (objects === undefined || isSame(objects, wanted)) return objects;
   const safe = inOneDnsGroup(stage, edit);

@@ -127,6 +127,22 @@ Deno.test("stages: a new service, a removed one and a repair do not wait", () =>
   }
 });
 
+Deno.test("stages: a first entry waits until a route that would fail with it is replaced", () => {
+  const rulesOf = (release: Release) =>
+    objectsOf(release).filter(({ kind }) => kind !== "ServiceEntry");
+  const { history } = new Destination(rulesOf(BLUE)).edit(objectsOf(GREEN)).wait();
+  assertEquals(history.slice(1), [
+    { at: 0, objects: rulesOf(GREEN) },
+    { at: PAUSE, objects: objectsOf(GREEN) },
+  ]);
+});
+
+Deno.test("stages: an entry that cannot be retained is replaced without a gap", () => {
+  const mayRetain = ({ kind }: StagedObject) => kind !== "ServiceEntry";
+  const { history } = edit(BLUE, GREEN, { mayRetain }).wait();
+  assertEquals(history.slice(1), [{ at: 0, objects: objectsOf(GREEN) }]);
+});
+
 Deno.test("stages: an endpoint that fails its check during a pause is withdrawn at once", () => {
   const to = { endpoints: { 1: "blue", 2: "blue", 3: "green" }, split: { green: 100 } };
   const destination = edit(BLUE, to).wait(500)

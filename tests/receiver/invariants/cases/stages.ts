@@ -411,4 +411,11 @@ export const STAGE_CASES: Cases = {
     { do: "copy", site: "c", from: "a" },
     { do: "copy", site: "b", from: "a" },
   ]),
+  "the edit that repairs a refused entry also replaces its version": (["all", "none"] as const)
+    .flatMap((split) =>
+      on(confined(RECEIVERS), [
+        { do: "edit", site: "a", name: "shpo/pos", rulesName: "rules", split: "all" },
+        { do: "edit", site: "a", name: "pos", endpoints: { a2: "v2" }, split },
+      ])
+    ),
 };
