@@ -15,6 +15,8 @@ import { hostsOfRuleSpec } from "../model/full_host.ts";
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
+import { Collection } from "../snapshot/collection.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
 import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
 import { findJoiningRules } from "./joining_rules.ts";
@@ -152,7 +154,7 @@ export class BlockedChanges {
     }
     let held: SentChange[] = [];
     if (conflicts !== undefined) {
-      next = withoutStrandedRules(next, waiting, yielded, conflicts);
+      next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
       const added = [...entering].map((key) => sent.get(key)!)
         .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
       held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
@@ -201,6 +203,36 @@ export class BlockedChanges {
     });
     return new BlockedChanges([...sent, ...this.changes], [])
       .apply(withCollections(set, collections), [], conflicts);
+  }
+
+  /**
+   * Takes the changes that the guard holds out of the set again, if one of them has come to lose a
+   * conflict. The union does not know of them, so another source may take their names and hosts.
+   * `accepted` is the set that is served during the hold.
+   */
+  reopen(
+    set: SourceSet,
+    held: readonly ObjectName[],
+    accepted: SourceSet,
+    { predict, complete }: Conflicts,
+  ): AppliedPushes {
+    const servedOf = ({ kind, name }: ObjectName) => accepted.collections.get(kind)?.get(name);
+    const changes = held.map((one) => changeIn(set, one))
+      .filter((one) => resourceOf(one)?.version !== servedOf(one)?.version);
+    const sent = new Map(changes.map((one) => [keyOf(one), one]));
+    const isRemoved = (name: string): boolean => removes(sent, name);
+    const loses = ({ kind, received }: SentChange): boolean =>
+      received !== undefined &&
+      predict(kind, complete(kind, received.resource), isRemoved) !== undefined;
+    if (!changes.some(loses)) return { set, blocked: this };
+    const collections = new Map(set.collections);
+    for (const [kind, own] of Map.groupBy(changes, ({ kind }) => kind)) {
+      const names = own.map(({ name }) => name);
+      const current = collections.get(kind) ?? Collection.empty(MCP_RESOURCE_TYPE_URL);
+      collections.set(kind, current.revert(names, accepted.collections.get(kind)));
+    }
+    const blocked = new BlockedChanges([...changes, ...this.changes], []);
+    return { set: withCollections(set, collections), blocked };
   }
 
   #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {
@@ -337,16 +369,23 @@ function placeholdersAmong(
 
 /**
  * Drops the outdated version of a waiting rule that has lost or yielded its host. Once the set has no
- * entry for that host, or one that equals the winner's, it would be served for the winner.
+ * entry for that host, or one that equals the winner's, it would be served for the winner. `before`
+ * is the set without the changes that have just entered it.
  */
 function withoutStrandedRules(
   set: SourceSet,
+  before: SourceSet,
   waiting: readonly SentChange[],
   yielded: readonly string[],
   { lost, predict, complete }: Conflicts,
 ): SourceSet {
   const lostKeys = new Set(lost.map(keyOf));
-  const entries = set.collections.get(SERVICE_ENTRY);
+  const entriesFor = ({ collections }: SourceSet, hosts: readonly string[]): Resource[] => {
+    const entries = collections.get(SERVICE_ENTRY);
+    return entries ? hosts.flatMap((one) => findByHost(SERVICE_ENTRY, entries, one)) : [];
+  };
+  const wasLost = ({ name }: Resource): boolean =>
+    lostKeys.has(keyOf({ kind: SERVICE_ENTRY, name }));
   const isLoser = (entry: Resource): boolean => {
     const conflict = predict(SERVICE_ENTRY, complete(SERVICE_ENTRY, entry));
     return conflict !== undefined && !conflict.awaitsOtherSites;
@@ -357,17 +396,29 @@ function withoutStrandedRules(
     const stored = set.collections.get(kind)?.get(name);
     if (stored === undefined || stored.version === resourceOf(change)?.version) return false;
     const hosts = hostsOfRuleSpec(trafficObjectOf(kind, stored).spec);
+    // A delegate has no host to lose.
+    if (hosts.length === 0) return false;
     if (hosts.every((one) => yielded.includes(one))) return true;
     // The new half of a rename is in the set already if it is blocked for the host.
     const newest = change.received
       ? [change.received.resource]
       : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one));
     if (newest.some((one) => predict(kind, complete(kind, one))?.drops)) return true;
-    const own = hosts
-      .flatMap((one) => entries ? findByHost(SERVICE_ENTRY, entries, one) : []);
-    return own.length === 0 ? lostKeys.has(keyOf(change)) : own.every(isLoser);
+    const own = entriesFor(set, hosts);
+    if (own.length > 0) return own.every(isLoser);
+    // A rule that equals the winner's is not among the lost ones, although its entry is.
+    const left = entriesFor(before, hosts);
+    return lostKeys.has(keyOf(change)) || (left.length > 0 && left.every(wasLost));
   };
   return without(set, waiting.filter(isStranded));
+}
+
+/** Returns the change that has brought an object to its state in the set. */
+function changeIn(set: SourceSet, { kind, name }: ObjectName): SentChange {
+  const resource = set.collections.get(kind)?.get(name);
+  if (resource === undefined) return { kind, name };
+  const upstreamVersion = set.upstreamVersions.get(kind)?.get(name) ?? "";
+  return { kind, name, received: { resource, upstreamVersion } };
 }
 
 function without(set: SourceSet, objects: readonly ObjectName[]): SourceSet {

@@ -6,7 +6,7 @@ import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./registry
 import { Expiry } from "./expiry.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
-import { siteSourceName, type SourcePolicy } from "./source_rules.ts";
+import { isSite, siteSourceName, type SourcePolicy } from "./source_rules.ts";
 import { RejectedPushes } from "./rejected_pushes.ts";
 import { byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
 import type { SourceConflicts, SourceContext } from "./source_context.ts";
@@ -15,7 +15,7 @@ import { isRestricted, rankingNamespaces, type SourceGrants } from "../snapshot/
 import { JudgementInputs } from "./judgement_inputs.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import { matchesAny } from "../base/pattern.ts";
-import { keyOf, type ObjectName } from "../model/blocks.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
 import { namespaceOf } from "../model/resource.ts";
 import { canonicalJson } from "../base/canonical_json.ts";
 import { describeGrants } from "../model/grants.ts";
@@ -111,7 +111,9 @@ export class KnownSource extends SourceResources {
     const stream = this.#stream;
     const before = this.#record.blocks;
     const conflicts = this.#conflicts();
-    if (conflicts !== undefined && (isRestricted(this.#grants) || this.blocked.hasConflict)) {
+    const dependsOnOthers = isRestricted(this.#grants) || this.blocked.hasConflict ||
+      this.#heldChanges.length > 0;
+    if (conflicts !== undefined && dependsOnOthers) {
       const { set, blocked } = this.#admit([], conflicts);
       if (stream !== undefined) stream.blocked = blocked;
       // An evicted object can return at once. Adopting that would cause the next review.
@@ -340,11 +342,19 @@ export class KnownSource extends SourceResources {
       conflicts: inputs,
       hosts: this.hosts,
       served: (site ?? this).accepted,
+      held: this.#heldChanges,
       site: site?.set,
     }, pushes);
     if (tolerated) this.#record.setTolerated(tolerated);
     if (inputs) this.#context.judged(this, inputs);
     return applied;
+  }
+
+  /** The changes of its set that the guard holds. A site's are those of the member that it copies. */
+  get #heldChanges(): readonly BlockedObject[] {
+    if (isSite(this.name)) return [];
+    const guarded = this.#context.siteOf(this) ?? this;
+    return guarded.set === this.set ? guarded.heldObjects : [];
   }
 
   /** A member of a site is served and judged as its site. */

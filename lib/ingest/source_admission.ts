@@ -13,7 +13,7 @@ import { claimsOfResource } from "../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
 import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
-import { keyOf } from "../model/blocks.ts";
+import { type BlockedObject, keyOf } from "../model/blocks.ts";
 
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;
@@ -22,6 +22,8 @@ export interface AdmissionInput extends AppliedPushes {
   readonly hosts: HostCompletion;
   /** The set that is served for the source or its site. It has the removals that are held. */
   readonly served: SourceSet;
+  /** The changes from `served` to `set` that the guard holds. */
+  readonly held: readonly BlockedObject[];
   readonly site: SourceSet | undefined;
 }
 
@@ -51,7 +53,7 @@ export function* prepareAdmission(
 
 /** Without pushes, it judges the blocked changes and the set again. */
 export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush[]): Admitted {
-  const { grants, conflicts, hosts, site } = input;
+  const { grants, conflicts, hosts, held, served, site } = input;
   if (conflicts === undefined) return input.blocked.apply(input.set, pushes);
   const check = restrictionOf(input, conflicts);
   // An admission that lets every change pass already describes the resulting set.
@@ -70,7 +72,8 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
-  let applied = input.blocked.apply(input.set, pushes, checks);
+  const start = input.blocked.reopen(input.set, held, served, checks);
+  let applied = start.blocked.apply(start.set, pushes, checks);
   if (site !== undefined && pushes.length > 0 && applied.blocked.objects.length > 0) {
     applied = applied.blocked.inherit(applied.set, limitTo(site, grants.namespaces), checks);
   }
@@ -85,7 +88,7 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     ...applied.blocked.rulesForRefusedHosts(applied.set, checks),
   ];
   if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
-  conflicts.finish(applied.blocked.objects);
+  conflicts.finish([...applied.blocked.objects, ...held]);
   return { ...applied, tolerated };
 }
 

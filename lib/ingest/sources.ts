@@ -430,6 +430,8 @@ export class Sources implements PullRegistry, AsyncDisposable {
 
   #confirm(source: KnownSource, id: string): void {
     if (source.hold?.id !== id) return;
+    // Another source may have taken a name of the held change since the last review.
+    for (const one of this.#servedAs(source.name)) this.#reviews.catchUp(one);
     source.confirm(id);
     if (source.leaving) void this.#removals.remove(source, "unconfigured");
   }

@@ -212,6 +212,19 @@ export const BLOCK_CASES: Cases = {
     ...on([SINGLE], renameOfCopy({})),
     ...on([SINGLE], renameOfCopy({ split: "all" })),
   ],
+  "another site takes the new name of a rename that is held": [
+    { do: "grow", site: "a" } as const,
+    { do: "confirm" } as const,
+  ].flatMap((end) =>
+    on(RECEIVERS, [
+      { do: "edit", site: "a" },
+      { do: "grow", site: "a" },
+      { do: "shrink", site: "a" },
+      { do: "edit", site: "a", name: "till" },
+      { do: "edit", site: "b", service: 2, wait: 100 },
+      end,
+    ])
+  ),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

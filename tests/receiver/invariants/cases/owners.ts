@@ -286,4 +286,15 @@ export const OWNER_CASES: Cases = {
     { do: "copy", site: "b", from: "a" },
     { do: "edit", site: "a", split: "none", endpoints: { a1: "v1", "z4:9001": "v2" } },
   ]),
+  "an outvoted member waits to move to a host to which the heir moves later": on(MERGING, [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "c", split: "all" },
+    { do: "edit", site: "b" },
+    { do: "edit", site: "c", hosts: ["cam"] },
+    { do: "edit", site: "b", port: 8080 },
+    { do: "edit", site: "c", port: 8080 },
+    { do: "edit", site: "a", port: 8080 },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "b", hosts: ["cam"], split: "all" },
+  ]),
 };
