@@ -225,6 +225,18 @@ export const BLOCK_CASES: Cases = {
       end,
     ])
   ),
+  "another site takes the new name of a disconnected site's held rename": on([SINGLE], [
+    { do: "edit", site: "a" },
+    { do: "grow", site: "a" },
+    { do: "shrink", site: "a" },
+    { do: "edit", site: "a", name: "till" },
+    { do: "disconnect", site: "a" },
+    { do: "restart" },
+    { do: "edit", site: "b", service: 2 },
+    { do: "confirm" },
+    { do: "remove", site: "b", service: 2 },
+    { do: "connect", site: "a" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
