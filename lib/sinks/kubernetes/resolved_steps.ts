@@ -127,6 +127,12 @@ function passingSteps({ input, changes, dependences, kept }: Decision): Step[] {
 function retriesOf({ waiting, dependences }: Decision): Step[] {
   const visited = new Set<string>();
   const dependent = new Set(waiting.flatMap((one) => [...dependences.dependentsOf(one, visited)]));
+  // The new half of a rename also waits while a blocked change of another kind keeps the old half.
+  const failed = waiting.filter(({ step, cause }) => step && cause);
+  for (const [kind, own] of Map.groupBy(failed, ({ kind }) => kind)) {
+    const byOthers = dependences.block((one) => one.kind === kind ? undefined : one.cause);
+    for (const change of own) if (byOthers.has(change)) dependent.add(change);
+  }
   return waiting.flatMap((change) => {
     const { step, cause } = change;
     return step && cause ? { ...step, isDryRun: step.isDryRun || dependent.has(change) } : [];

@@ -237,6 +237,13 @@ export const BLOCK_CASES: Cases = {
     { do: "remove", site: "b", service: 2 },
     { do: "connect", site: "a" },
   ]),
+  "a renamed rule can be written again while its entry is rejected": on([EDGE, REPLICA], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", name: "new" },
+    { do: "edit", site: "a", endpoints: { z2: "v3" } },
+    { do: "accept" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
