@@ -108,9 +108,12 @@ export class ClusterDestination implements Destination<PlannedChange> {
       maxEndpoints: MAX_ENDPOINTS,
       mayWrite: (entry) => {
         const step = endpointsStep(change, newest, entry);
-        if (!this.#progress.retries.hasFailed(step)) return true;
-        if (!this.#refused.has(change)) this.#refused.set(change, step);
-        return false;
+        const { retries } = this.#progress;
+        if (!retries.hasFailed(step)) return true;
+        const best = this.#refused.get(change) ?? step;
+        this.#refused.set(change, best);
+        // Only the best list is retried. If its failure changes, as after an outage, a part may pass.
+        return retries.predates(step, best);
       },
     };
   }

@@ -19,6 +19,8 @@ export interface Change {
 interface Attempts {
   readonly target: string;
   readonly count: number;
+  /** The time of the first of the attempts that `count` covers. They all had the same result. */
+  readonly since: number;
   readonly at: number;
   readonly failure: Failure | undefined;
   /**
@@ -56,6 +58,11 @@ export class Retries {
     return this.#of(change)?.failure !== undefined;
   }
 
+  /** Whether the last attempt at a change was made before `other` began to fail as it does now. */
+  predates(change: Change, other: Change): boolean {
+    return (this.#of(change)?.at ?? -Infinity) < (this.#of(other)?.since ?? -Infinity);
+  }
+
   /** Whether the last attempt at any change of the object has failed. */
   hasObjectFailed(object: ObjectName): boolean {
     return this.#attempts.get(keyOf(object))?.failure !== undefined;
@@ -89,8 +96,9 @@ export class Retries {
     const isRepeat = last !== undefined && last.failure?.type === failure?.type &&
       now - last.at < FORGET_AFTER;
     const count = isRepeat ? last.count + 1 : 1;
+    const since = isRepeat ? last.since : now;
     this.#attempts.delete(key); // keeps the map in order of time
-    this.#attempts.set(key, { target, count, at: now, failure, other });
+    this.#attempts.set(key, { target, count, since, at: now, failure, other });
     for (const [oldest, { at }] of this.#attempts) {
       if (now - at < FORGET_AFTER) break;
       this.#attempts.delete(oldest);

@@ -244,6 +244,12 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "a", endpoints: { z2: "v3" } },
     { do: "accept" },
   ]),
+  "an edit with a rejected endpoint is made while no entry can be written": on([EDGE, REPLICA], [
+    { do: "edit", site: "a" },
+    { do: "refuse", kind: "ServiceEntry" },
+    { do: "edit", site: "a", endpoints: { z2: "v1", a3: "v1" } },
+    { do: "accept" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
