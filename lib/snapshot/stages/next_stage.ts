@@ -40,6 +40,8 @@ export interface History {
   readonly isSettled: boolean;
   /** Set if no rule can be written, so that there can be no temporary subset. */
   readonly areRulesFixed?: boolean | undefined;
+  /** Set if they have an entry. The layout lacks one that is unreadable or may not be retained. */
+  readonly hasEntry?: boolean | undefined;
 }
 
 export interface Stage {
@@ -69,7 +71,7 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
   const fails = (target: Target): boolean => isBroken(target, served, wanted);
   // A route has no effect until its host gets an entry, so one that would then fail is replaced first.
   const atProxies = history.isSettled ? replaced : [...replaced, ...history.lingering];
-  if (served.hosts.size === 0 && atProxies.some(fails)) {
+  if (served.hosts.size === 0 && !history.hasEntry && atProxies.some(fails)) {
     const needsPause = replaced.length > 0;
     return {
       name: "switch",

@@ -14,7 +14,7 @@ import { hasPin } from "./temporary_routes.ts";
 /** The pauses, as multiples of `push.stagePause`. A temporary route takes three before the switch. */
 export const PAUSES = { prepare: 1, pinned: 0.6, drain: 2.5 } as const;
 
-export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed"> {
+export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {
   readonly now: number;
   /** `push.stagePause`, in milliseconds. */
   readonly pause: number;
@@ -88,7 +88,7 @@ export class Stager {
     known: readonly Memory[],
     options: StageOptions,
   ): RunningStage | "impossible" | undefined {
-    const { now, pause, areRulesFixed } = options;
+    const { now, pause, areRulesFixed, hasEntry } = options;
     const edit = readEdit(group, options);
     if (edit === undefined) return "impossible";
 
@@ -118,7 +118,7 @@ export class Stager {
     // A switch could give a withdrawn endpoint more traffic, so it follows the removal.
     const isSettled = lastEnd <= now && served.endpoints.size === edit.served.endpoints.size;
     const isDraining = lingering.some(({ drainsAt }) => drainsAt > now);
-    const history = { lingering: targets, isDraining, isSettled, areRulesFixed };
+    const history = { lingering: targets, isDraining, isSettled, areRulesFixed, hasEntry };
     const stage = nextStage(served, edit.wanted, history);
     const encoded = stage && safeObjectsOf(stage, edit, group);
     if (stage === undefined || encoded === undefined) return "impossible";
@@ -173,16 +173,14 @@ function canStage(group: Group, options: StageOptions): boolean {
     isDraining: false,
     isSettled: false,
     areRulesFixed: options.areRulesFixed,
+    hasEntry: options.hasEntry,
   };
   const stage = edit && nextStage(edit.served, edit.wanted, history);
   return stage !== undefined && safeObjectsOf(stage, edit!, group) !== undefined;
 }
 
 /** The wanted objects themselves are not altered, or the last stage would never end. */
-function safeObjectsOf(stage: Stage, edit: Edit, group: Group): StagedObject[] | undefined {
-  const { served, wanted } = group;
-  // The layouts lack an entry that may not be retained, but its wanted version must not wait.
-  if (stage.awaitsRoutes && served.some(({ kind }) => kind === SERVICE_ENTRY)) return undefined;
+function safeObjectsOf(stage: Stage, edit: Edit, { wanted }: Group): StagedObject[] | undefined {
   const objects = objectsOf(stage, edit);
   if (objects === undefined || isSame(objects, wanted)) return objects;
   const safe = inOneDnsGroup(stage, edit);

@@ -139,7 +139,7 @@ Deno.test("stages: a first entry waits until a route that would fail with it is 
 
 Deno.test("stages: an entry that cannot be retained is replaced without a gap", () => {
   const mayRetain = ({ kind }: StagedObject) => kind !== "ServiceEntry";
-  const { history } = edit(BLUE, GREEN, { mayRetain }).wait();
+  const { history } = edit(BLUE, GREEN, { mayRetain, hasEntry: true }).wait();
   assertEquals(history.slice(1), [{ at: 0, objects: objectsOf(GREEN) }]);
 });
 

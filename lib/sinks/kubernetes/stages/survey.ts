@@ -2,6 +2,7 @@
 import { type BlockedObject, keyOf, type ObjectName } from "../../../model/blocks.ts";
 import type { Collections } from "../../../publish/source_states.ts";
 import type { Surroundings } from "../../../snapshot/stages/edit.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { type Group, groupsOf, RULE, type StagedObject } from "../../../snapshot/stages/objects.ts";
 import type { StageOptions } from "../../../snapshot/stages/stager.ts";
 import type { ObjectIndex } from "../object_index.ts";
@@ -27,7 +28,7 @@ export interface Goal {
 }
 
 export interface ClusterGroup
-  extends Group, Surroundings, Pick<StageOptions, "routedByOthers" | "areRulesFixed"> {
+  extends Group, Surroundings, Pick<StageOptions, "routedByOthers" | "areRulesFixed" | "hasEntry"> {
   /** The keys of its objects. */
   readonly keys: readonly string[];
   /** The objects that a stage may replace, by key. Each has the state of its live version. */
@@ -94,6 +95,7 @@ export class Survey {
       others: this.#objects.othersIn(all),
       routedByOthers: this.#objects.routedByOthers(all),
       areRulesFixed: rules.length > 0 && rules.every((one) => this.blocks.has(keyOf(one))),
+      hasEntry: all.some(({ kind, live }) => kind === SERVICE_ENTRY && live !== undefined),
       mayRetain: ({ kind, resource: { name } }) =>
         !this.#displaced.has(keyOf({ kind, name })) && !this.#goal.isWithdrawn({ kind, name }),
     };

@@ -418,4 +418,12 @@ export const STAGE_CASES: Cases = {
         { do: "edit", site: "a", name: "pos", endpoints: { a2: "v2" }, split },
       ])
     ),
+  "most of the greatest weight passes to the only remaining version": ["pos", "new"].flatMap((
+    name,
+  ) =>
+    on(MERGING, [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all", isHeavy: true },
+      { do: "edit", site: "a", endpoints: { a2: "v2" }, name },
+    ])
+  ),
 };
