@@ -75,13 +75,19 @@ class Fit {
     const retained = new Set<Endpoint>();
     while (true) {
       const { endpoints, resource } = this.#admit(retained);
-      const missing = missingFrom(endpoints, this.#needed);
-      const further = this.#served.entry.endpoints.filter((one) =>
-        !retained.has(one) && missing.some((labels) => hasLabels(one, labels))
-      );
+      const further = missingFrom(endpoints, this.#needed)
+        .flatMap((labels) => this.#toRetain(labels, retained));
       if (further.length === 0) return resource;
       for (const endpoint of further) retained.add(endpoint);
     }
+  }
+
+  /** An endpoint that only changes its labels can serve a subset, so the removed ones need not stay. */
+  #toRetain(labels: StringMap, retained: ReadonlySet<Endpoint>): Endpoint[] {
+    const members = this.#served.entry.endpoints
+      .filter((one) => !retained.has(one) && hasLabels(one, labels));
+    const listed = members.filter((one) => this.#listed.has(one));
+    return listed.length > 0 ? listed : members;
   }
 
   #offer(newest: ServiceEntry, isInstance: boolean): readonly Endpoint[] | undefined {

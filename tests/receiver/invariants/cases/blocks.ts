@@ -250,6 +250,10 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "a", endpoints: { z2: "v1", a3: "v1" } },
     { do: "accept" },
   ]),
+  "an endpoint leaves a subset whose new endpoint is refused": on(RECEIVERS, [
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", a3: "v2" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { a3: "v1", x4: "v2" } },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
