@@ -411,4 +411,19 @@ export const STAGE_CASES: Cases = {
     { do: "copy", site: "c", from: "a" },
     { do: "copy", site: "b", from: "a" },
   ]),
+  "the edit that repairs a refused entry also replaces its version": (["all", "none"] as const)
+    .flatMap((split) =>
+      on(confined(RECEIVERS), [
+        { do: "edit", site: "a", name: "shpo/pos", rulesName: "rules", split: "all" },
+        { do: "edit", site: "a", name: "pos", endpoints: { a2: "v2" }, split },
+      ])
+    ),
+  "most of the greatest weight passes to the only remaining version": ["pos", "new"].flatMap((
+    name,
+  ) =>
+    on(MERGING, [
+      { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all", isHeavy: true },
+      { do: "edit", site: "a", endpoints: { a2: "v2" }, name },
+    ])
+  ),
 };
