@@ -94,11 +94,16 @@ function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): bo
     (namespaces.length > 0 && !namespaces.includes("*"));
 }
 
+/** The rights of a source in one judgement. It remembers what it has read from `existing`. */
 export class Rights {
   readonly #grants: SourceGrants;
   readonly #existing: ExistingHosts;
   readonly #hosts: readonly string[];
   readonly #ranges: readonly Range[];
+  /** The hosts that a confined source's entries may have, each with the namespace of its entry. */
+  readonly #allowedHosts = new Map<string, string>();
+  /** The results of `#foreignAbove`, by the host without its first label. */
+  readonly #foreignByParent = new Map<string, readonly Holder[]>();
 
   constructor(grants: SourceGrants, existing: ExistingHosts) {
     this.#grants = grants;
@@ -129,7 +134,14 @@ export class Rights {
     const affectsOnlyOwnClients = !confined && kind !== SERVICE_ENTRY && gateways.length === 0 &&
       this.#grants.hosts === undefined && exportTo.every((to) => to !== "*" && this.#mayWrite(to));
     if (!affectsOnlyOwnClients) {
-      for (const host of claims.hosts) yield* this.#checkHost(host, claims, declared.has(host));
+      for (const host of claims.hosts) {
+        const isDeclared = declared.has(host);
+        // Each edit judges the whole set, in which most rules only repeat the host of an entry.
+        if (isDeclared && this.#allowedHosts.get(host) === namespace) continue;
+        const found = [...this.#checkHost(host, claims, isDeclared)];
+        if (found.length > 0) yield* found;
+        else if (confined && kind === SERVICE_ENTRY) this.#allowedHosts.set(host, namespace);
+      }
       for (const range of claims.addresses) yield* this.#checkRange(range, claims);
     }
     for (const gateway of gateways.filter((one) => !this.#mayAttachTo(one))) {
@@ -219,9 +231,19 @@ export class Rights {
         (owner === "none" || isEntry || isDeclared);
       if (confined || !(isContest || isShared)) yield holder;
     }
-    for (const one of holders.above(host)) {
-      if (ownerOf(one) === "source" && !one.hosts.includes(host) && this.#isForeign(one)) yield one;
-    }
+    for (const one of this.#foreignAbove(host)) if (!one.hosts.includes(host)) yield one;
+  }
+
+  /** Returns the entries of other sources with a wildcard that covers a host. */
+  #foreignAbove(host: string): readonly Holder[] {
+    const { holders, ownerOf } = this.#existing;
+    const parent = host.replace(/^[^.]*/, "");
+    const known = this.#foreignByParent.get(parent);
+    if (known !== undefined) return known;
+    const foreign = [...holders.above(host)]
+      .filter((one) => ownerOf(one) === "source" && this.#isForeign(one));
+    this.#foreignByParent.set(parent, foreign);
+    return foreign;
   }
 
   *#checkRange(range: Range, { isAllocated, hosts }: Claims): Generator<Violation, void> {
