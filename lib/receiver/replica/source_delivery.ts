@@ -6,6 +6,7 @@ import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { emptySnapshot } from "../../snapshot/snapshot.ts";
+import { LoopbackObjects } from "../../snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../view/select.ts";
 import {
   type ClusterHold,
@@ -21,14 +22,12 @@ import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } f
 import {
   ANNOTATIONS,
   type Claim,
-  instanceOf,
   leaseName,
   type LeaseObject,
   offersIn,
   roleEpoch,
 } from "./lease_rules.ts";
 import type { Hold } from "../../publish/types.ts";
-import { plainCommand } from "../../base/shell.ts";
 import {
   isRestricted,
   rankingNamespaces,
@@ -72,6 +71,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #guard: DeletionGuard;
   readonly #reconciler: Reconciler<State>;
   readonly #ports: SourcePorts<State> | undefined;
+  readonly #loopback = new LoopbackObjects();
   readonly #views = new SnapshotViews();
   /** Whether the guard has passed a state of this stream. */
   #hasPassed = false;
@@ -102,13 +102,8 @@ export class SourceDelivery implements RunningDelivery {
       owner,
       settings,
       describeHold: (hold) => {
-        const { id, message: reason, alternative } = this.#toHold(hold);
-        const remedy =
-          `if the removal is intended, run \`${plainCommand("snapshots", "confirm", id)}\` ` +
-          `on the replica ${
-            instanceOf(claim.holder)
-          } with its --config and --store, or: ${alternative}`;
-        return { code: "held", reason, remedy };
+        const { message: reason, alternative } = this.#toHold(hold);
+        return { code: "held", reason, remedy: `if the removal is intended, run: ${alternative}` };
       },
       sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
       rivals: new SourceRivals({
@@ -130,7 +125,7 @@ export class SourceDelivery implements RunningDelivery {
       },
       onOutcome: (state, planned, tolerated) => {
         const outcome = withOwnerStages(planned, this.#inOwnerStages);
-        this.#setProblems(outcome);
+        this.#setProblems(outcome, state);
         this.#keeper.annotate("tolerated", formatTolerated(tolerated));
         this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
         state.report(outcome.blocked, tolerated);
@@ -241,7 +236,8 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #setProblems({ problems, hold }: Outcome): void {
+  #setProblems({ problems: planned, hold, blocked }: Outcome, { collections }: State): void {
+    const problems = [...planned, ...this.#loopback.findingsIn(collections, blocked)];
     const held = hold && this.#toHold(hold);
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
@@ -274,7 +270,7 @@ function isEmpty(collections: Collections): boolean {
 }
 
 /** An owner that `receive.from` does not know, such as an edge with its own sink, has no limits. */
-function mayWrite(settings: Settings, name: string, namespace: string): boolean {
+export function mayWrite(settings: Settings, name: string, namespace: string): boolean {
   const namespaces = rankingNamespaces(policyOf({ name }, settings) ?? { namespaces: [] });
   return namespaces.length === 0 || matchesAny(namespaces, namespace);
 }

@@ -1,6 +1,13 @@
 /** Compares the claims of an object with the grants of its source, and with what others have. */
 import type { MeshNetwork } from "./mesh_network.ts";
 import { matchesAny } from "../../base/pattern.ts";
+import {
+  allowedAddresses,
+  allowedGateways,
+  allowedHosts,
+  allowedKinds,
+  allowedNamespaces,
+} from "./allowed.ts";
 import type { Claims } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
 import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
@@ -87,11 +94,16 @@ function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): bo
     (namespaces.length > 0 && !namespaces.includes("*"));
 }
 
+/** The rights of a source in one judgement. It remembers what it has read from `existing`. */
 export class Rights {
   readonly #grants: SourceGrants;
   readonly #existing: ExistingHosts;
   readonly #hosts: readonly string[];
   readonly #ranges: readonly Range[];
+  /** The hosts that a confined source's entries may have, each with the namespace of its entry. */
+  readonly #allowedHosts = new Map<string, string>();
+  /** The results of `#foreignAbove`, by the host without its first label. */
+  readonly #foreignByParent = new Map<string, readonly Holder[]>();
 
   constructor(grants: SourceGrants, existing: ExistingHosts) {
     this.#grants = grants;
@@ -112,17 +124,32 @@ export class Rights {
     const { kind, namespace, exportTo, gateways } = claims;
     const { confined, metadata } = this.#grants;
     if (!this.#mayWrite(namespace)) {
-      yield { reason: `it is in the namespace ${namespace}`, grant: ["namespaces", namespace] };
+      const allowed = allowedNamespaces(this.#grants);
+      yield {
+        reason: `it is in the namespace ${namespace}, but ${allowed}`,
+        grant: ["namespaces", namespace],
+      };
     }
     // Ambient mode ignores the `exportTo` of an entry.
     const affectsOnlyOwnClients = !confined && kind !== SERVICE_ENTRY && gateways.length === 0 &&
       this.#grants.hosts === undefined && exportTo.every((to) => to !== "*" && this.#mayWrite(to));
     if (!affectsOnlyOwnClients) {
-      for (const host of claims.hosts) yield* this.#checkHost(host, claims, declared.has(host));
+      for (const host of claims.hosts) {
+        const isDeclared = declared.has(host);
+        // Each edit judges the whole set, in which most rules only repeat the host of an entry.
+        if (isDeclared && this.#allowedHosts.get(host) === namespace) continue;
+        const found = [...this.#checkHost(host, claims, isDeclared)];
+        if (found.length > 0) yield* found;
+        else if (confined && kind === SERVICE_ENTRY) this.#allowedHosts.set(host, namespace);
+      }
       for (const range of claims.addresses) yield* this.#checkRange(range, claims);
     }
     for (const gateway of gateways.filter((one) => !this.#mayAttachTo(one))) {
-      yield { reason: `it attaches to the Gateway ${gateway}`, grant: ["gateways", gateway] };
+      const allowed = allowedGateways(this.#grants);
+      yield {
+        reason: `it attaches to the Gateway ${gateway}, but ${allowed}`,
+        grant: ["gateways", gateway],
+      };
     }
     for (const key of confined || metadata ? claims.metadataKeys : []) {
       if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
@@ -161,7 +188,8 @@ export class Rights {
       (confined || hosts) && !isGranted &&
       !isDefaultHost(host, namespace ?? claims.namespace, domain)
     ) {
-      yield { reason: `its host ${host} is not a default host`, grant, isHostWithdrawn: true };
+      const allowed = allowedHosts(this.#grants, claims.namespace, domain);
+      yield { reason: `its host ${host} needs a grant: ${allowed}`, grant, isHostWithdrawn: true };
     } else if (confined && !isGranted && isDottedServiceHost(host)) {
       // 0.3.0 served such a host without a grant.
       const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
@@ -203,9 +231,19 @@ export class Rights {
         (owner === "none" || isEntry || isDeclared);
       if (confined || !(isContest || isShared)) yield holder;
     }
-    for (const one of holders.above(host)) {
-      if (ownerOf(one) === "source" && !one.hosts.includes(host) && this.#isForeign(one)) yield one;
-    }
+    for (const one of this.#foreignAbove(host)) if (!one.hosts.includes(host)) yield one;
+  }
+
+  /** Returns the entries of other sources with a wildcard that covers a host. */
+  #foreignAbove(host: string): readonly Holder[] {
+    const { holders, ownerOf } = this.#existing;
+    const parent = host.replace(/^[^.]*/, "");
+    const known = this.#foreignByParent.get(parent);
+    if (known !== undefined) return known;
+    const foreign = [...holders.above(host)]
+      .filter((one) => ownerOf(one) === "source" && this.#isForeign(one));
+    this.#foreignByParent.set(parent, foreign);
+    return foreign;
   }
 
   *#checkRange(range: Range, { isAllocated, hosts }: Claims): Generator<Violation, void> {
@@ -221,7 +259,8 @@ export class Rights {
       one.hosts.every((host) => hosts.includes(host) && this.#hosts.includes(host));
     const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
     if (!isGranted && (confined || addresses)) {
-      yield { reason: `it chooses the address ${text}`, grant };
+      const allowed = allowedAddresses(this.#grants);
+      yield { reason: `it chooses the address ${text}, but ${allowed}`, grant };
     } else if (!isGranted && isWide && isLimited(this.#grants)) {
       yield { reason: `its address ${text} can cover those of other services`, grant };
     } else if (
@@ -236,7 +275,10 @@ export class Rights {
   *#checkConfined(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
     const { kind, hosts, hasSelector, hasTcpRoutes, sharedListener } = claims;
     const kinds: readonly string[] = this.#grants.kinds ?? GENERATED_KINDS;
-    if (!kinds.includes(kind)) yield { reason: `its kind is ${kind}`, grant: ["kinds", kind] };
+    if (!kinds.includes(kind)) {
+      const allowed = allowedKinds(this.#grants);
+      yield { reason: `its kind is ${kind}, but ${allowed}`, grant: ["kinds", kind] };
+    }
     if (hasSelector && !kinds.includes("WorkloadEntry")) {
       yield { reason: "it has a workloadSelector", grant: ["kinds", "WorkloadEntry"] };
     }

@@ -212,6 +212,48 @@ export const BLOCK_CASES: Cases = {
     ...on([SINGLE], renameOfCopy({})),
     ...on([SINGLE], renameOfCopy({ split: "all" })),
   ],
+  "another site takes the new name of a rename that is held": [
+    { do: "grow", site: "a" } as const,
+    { do: "confirm" } as const,
+  ].flatMap((end) =>
+    on(RECEIVERS, [
+      { do: "edit", site: "a" },
+      { do: "grow", site: "a" },
+      { do: "shrink", site: "a" },
+      { do: "edit", site: "a", name: "till" },
+      { do: "edit", site: "b", service: 2, wait: 100 },
+      end,
+    ])
+  ),
+  "another site takes the new name of a disconnected site's held rename": on([SINGLE], [
+    { do: "edit", site: "a" },
+    { do: "grow", site: "a" },
+    { do: "shrink", site: "a" },
+    { do: "edit", site: "a", name: "till" },
+    { do: "disconnect", site: "a" },
+    { do: "restart" },
+    { do: "edit", site: "b", service: 2 },
+    { do: "confirm" },
+    { do: "remove", site: "b", service: 2 },
+    { do: "connect", site: "a" },
+  ]),
+  "a renamed rule can be written again while its entry is rejected": on([EDGE, REPLICA], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", name: "new" },
+    { do: "edit", site: "a", endpoints: { z2: "v3" } },
+    { do: "accept" },
+  ]),
+  "an edit with a rejected endpoint is made while no entry can be written": on([EDGE, REPLICA], [
+    { do: "edit", site: "a" },
+    { do: "refuse", kind: "ServiceEntry" },
+    { do: "edit", site: "a", endpoints: { z2: "v1", a3: "v1" } },
+    { do: "accept" },
+  ]),
+  "an endpoint leaves a subset whose new endpoint is refused": on(RECEIVERS, [
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", a3: "v2" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { a3: "v1", x4: "v2" } },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
