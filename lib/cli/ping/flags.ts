@@ -38,6 +38,6 @@ export function addPingCommand(program: Command, exit: Exit, context: CommandCon
     const { ping } = await import("./ping.ts");
     // The start of the process counts too, but on a slow machine it must not take all the time.
     const spent = context.ownsProcess ? Math.min(performance.now(), timeout / 2) : 0;
-    exit(await ping({ ...request, timeout: timeout - spent }, flags));
+    exit(await ping({ ...request, timeout: timeout - spent }, command));
   });
 }

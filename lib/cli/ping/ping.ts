@@ -1,12 +1,9 @@
 /** Implements `pinnace ping`: chooses whom to ask, and prints the report. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import type { Command } from "commander";
 import type { PingRequest } from "../../admin/ping_route.ts";
-import {
-  readServiceRecord,
-  SERVICE_FOLDER,
-  SERVICE_STORE,
-} from "../../daemon/config/installed_service.ts";
+import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { defaultStore, isFolder } from "../../daemon/config/store_path.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { PingReport } from "../../daemon/ping/report.ts";
@@ -16,6 +13,7 @@ import { ArgumentError, linesToText, reportErrors } from "../certs/setup_error.t
 import { describeEntry } from "../check/text.ts";
 import { defaultKubeconfig } from "../cluster/default_kubeconfig.ts";
 import { EXIT } from "../exit.ts";
+import { takeDefaultConfig } from "../input/default_config.ts";
 import { safeJson } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
@@ -35,8 +33,9 @@ const TIME_SHARE = 0.95;
 /** Where the image and the chart have the configuration. */
 const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;
 
-export function ping(request: PingRequest, flags: PingFlags): Promise<number> {
+export function ping(request: PingRequest, command: Command): Promise<number> {
   return reportErrors(async ({ out }) => {
+    const flags = withDefaults(command.opts(), command);
     const report = await follow({ ...request, timeout: TIME_SHARE * request.timeout }, flags);
     const isJson = flags.format === "json";
     await out.write(isJson ? `${safeJson(report, 2)}\n` : describe(report, out.colours));
@@ -56,11 +55,7 @@ async function follow(request: PingRequest, flags: PingFlags): Promise<PingRepor
   }
   const namesInstance = (admin ?? config ?? store ?? tokenFile) !== undefined ||
     fallbackAddress().origin === "PINNACE_ADMIN";
-  if (!namesInstance) {
-    return defaultKubeconfig() === undefined
-      ? await pingInstance(request, { ...flags, ...localInstance() })
-      : await pingCluster(request, flags);
-  }
+  if (!namesInstance && defaultKubeconfig() !== undefined) return await pingCluster(request, flags);
   // As for `grant`, the configuration of a replica that runs elsewhere stands for its cluster.
   const isElsewhere = admin === undefined && store === undefined && tokenFile === undefined &&
     config !== undefined && !isFolder(defaultStore(resolve(config)));
@@ -78,15 +73,17 @@ function isInPod(): boolean {
   return Deno.env.has("KUBERNETES_SERVICE_HOST");
 }
 
-/** Returns the flags of the installed service, or of the container in which the command runs. */
-function localInstance(): AdminOptions {
-  const record = readServiceRecord();
-  if (record.kind === "installed") {
-    const { config, admin } = record.service;
-    // The configuration may need variables that only the service has.
-    return { ...(admin === undefined ? { config } : { admin }), store: SERVICE_STORE };
+/** Without a cluster, it is the instance of this pod, the installed service or ./pinnace.yaml. */
+function withDefaults(flags: PingFlags, command: Command): PingFlags {
+  const { admin, config, store, tokenFile, kubeconfig, context, receiverNamespace } = flags;
+  if ((admin ?? config ?? kubeconfig ?? context ?? receiverNamespace) !== undefined) return flags;
+  if (fallbackAddress().origin === "PINNACE_ADMIN") return flags;
+  if ((store ?? tokenFile) === undefined && defaultKubeconfig() !== undefined) return flags;
+  if (isInPod() && existsSync(POD_CONFIG)) {
+    return { config: POD_CONFIG, store: SERVICE_STORE, ...flags };
   }
-  return isInPod() && existsSync(POD_CONFIG) ? { config: POD_CONFIG, store: SERVICE_STORE } : {};
+  const path = takeDefaultConfig(command);
+  return path === undefined ? flags : { ...flags, config: path };
 }
 
 function describe(report: PingReport, colours: boolean): string {

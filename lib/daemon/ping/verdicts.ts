@@ -1,6 +1,6 @@
 /** The causes for which an endpoint fails, each with its remedy. Does no I/O. */
-import { isLoopback } from "../../base/loopback.ts";
 import { isCheckable } from "../../model/health_check.ts";
+import { leadsToCaller, LOOPBACK_REMEDY } from "../../model/loopback_endpoint.ts";
 import type { ServicePort } from "../../model/service.ts";
 import { whyDown } from "../../model/tunnel.ts";
 import type { ServedEndpoint, TunnelUse } from "./destination.ts";
@@ -12,7 +12,7 @@ const USE_TUNNEL = "turn on the tunnel: set `tunnel: true` on the site's sink, a
   "`tunnel.enabled` in the receiver's chart or `receive.tunnel` in its file";
 
 const REMEDIES: Readonly<Record<Cause, string>> = {
-  loopback: `list the machine's own address, or ${USE_TUNNEL}`,
+  loopback: LOOPBACK_REMEDY,
   unresolved: `correct the name, or add it to DNS; if only the site resolves it, ${USE_TUNNEL}`,
   noRoute: `check the address and the firewalls; if the site is behind NAT, ${USE_TUNNEL}`,
   refused: "start the backend, and check the port and that it listens on this address",
@@ -45,7 +45,7 @@ export function verdictWithoutDial(endpoint: ServedEndpoint): Verdict | undefine
   }
   if (servicePort.protocol === "UDP") return notTested("UDP has no connection to accept");
   if (!isCheckable(endpoint)) return notTested("it has no network address");
-  if (!isOwnAddress(address) || !leavesMachine) return undefined;
+  if (!leadsToCaller(address) || !leavesMachine) return undefined;
   return failure("loopback", "this is a loopback address, so each pod would call itself");
 }
 
@@ -65,13 +65,8 @@ export function tunnelDown({ status }: TunnelUse): Verdict {
 }
 
 export function withLoopbackWarning({ address, tunnel }: ServedEndpoint, found: Verdict): Verdict {
-  if (found.status !== "ok" || tunnel !== undefined || !isOwnAddress(address)) return found;
+  if (found.status !== "ok" || tunnel !== undefined || !leadsToCaller(address)) return found;
   const detail = `${found.detail}, but only this machine reaches a loopback address`;
   const remedy = `for other clients without a tunnel, ${REMEDIES.loopback}`;
   return { ...found, status: "warning", detail, remedy };
-}
-
-/** A connection to the unspecified address also stays on the caller's machine. */
-function isOwnAddress(address: string): boolean {
-  return isLoopback(address) || address === "0.0.0.0" || address === "::";
 }
