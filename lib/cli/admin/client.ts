@@ -38,15 +38,17 @@ export interface AdminRequestOptions {
   readonly method?: "GET" | "POST";
   /** Cancels the request, which then rejects with an {@link AdminError}. */
   readonly signal?: AbortSignal;
+  /** In milliseconds. */
+  readonly timeout?: number;
 }
 
 /** Sends a request to the admin API and returns the JSON response. Throws {@link AdminError}. */
 export async function requestAdmin(
   options: AdminOptions,
   path: string,
-  { method = "GET", signal: cancelSignal }: AdminRequestOptions = {},
+  { method = "GET", signal: cancelSignal, timeout = REQUEST_TIMEOUT_MS }: AdminRequestOptions = {},
 ): Promise<unknown> {
-  const timeoutSignal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+  const timeoutSignal = AbortSignal.timeout(timeout);
   const signal = cancelSignal === undefined
     ? timeoutSignal
     : AbortSignal.any([timeoutSignal, cancelSignal]);

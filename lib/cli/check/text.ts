@@ -34,7 +34,10 @@ const ACRONYMS: ReadonlyMap<string, string> = new Map([
 const [STATUS_WIDTH, STEP_WIDTH] = ["unverified".length, "authentication".length];
 
 /** Returns the block of one sink or source, followed by an empty line. */
-export function describeEntry(report: EntryReport, colours: boolean): string {
+export function describeEntry(
+  report: Omit<EntryReport, "role"> & { readonly role: string },
+  colours: boolean,
+): string {
   const { role, name, kind, address = kind, result, advice = [] } = report;
   const steps = [...report.steps, ...advice];
   const style = createStyler(colours);

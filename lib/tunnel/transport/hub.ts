@@ -157,6 +157,12 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     return this.#ports.set(site, routes);
   }
 
+  /** Returns the route of a port, with the tunnel that its next connection would take. */
+  routeAt(port: number): (TunnelRoute & { readonly link: Link | undefined }) | undefined {
+    const route = this.#ports.routeAt(port);
+    return route && { ...route, link: this.#sites.get(route.source)?.tunnels.current?.link };
+  }
+
   /** See {@link RoutePorts.displaced}. */
   displacedRoutes(): string[] {
     return this.#ports.displaced();

@@ -1,7 +1,7 @@
 /** The advice on a mesh's settings that `invite` and `check` print. */
 import { type Step, unverified, warning } from "../../../plugin/diagnosis/step.ts";
 import type { ApiClient } from "../api/client.ts";
-import { findObstacles, type MeshUse, type PlannedHost } from "./obstacles.ts";
+import { findObstacles, type MeshUse, type Obstacle, type PlannedHost } from "./obstacles.ts";
 import { MeshReader } from "./reader.ts";
 
 /** The time for all requests together, in milliseconds. */
@@ -12,13 +12,12 @@ export async function meshAdvice(
   client: Pick<ApiClient, "call">,
   use: MeshUse,
   timeout: number = TIMEOUT,
+  stepOf = ({ detail, remedy }: Obstacle): Step => warning("mesh", detail, remedy),
 ): Promise<Step[]> {
   const signal = AbortSignal.timeout(Math.ceil(timeout));
   const reader = new MeshReader((path) => client.call({ path, failFast: true }, signal));
   const mesh = await reader.read(use.hosts.flatMap(({ namespace }) => namespace || []));
-  const steps = findObstacles(mesh, use).map(({ detail, remedy }) =>
-    warning("mesh", detail, remedy)
-  );
+  const steps = findObstacles(mesh, use).map(stepOf);
   if (reader.unread.size > 0) {
     const detail = `some mesh settings were not checked: ${[...reader.unread].sort().join(", ")}`;
     const remedy = "ask the mesh's operator about DNS capture, IP allocation, discoverySelectors " +

@@ -21,6 +21,8 @@ export interface MeshUse {
 }
 
 export interface Obstacle {
+  /** Which requests fail: all, or those for a host that DNS lacks. Absent if most clients are spared. */
+  readonly stops?: "all" | "unresolved";
   readonly detail: string;
   readonly remedy: string;
 }
@@ -57,6 +59,7 @@ function* checkDiscovery(
   if (revisions.length === 0 || ignored.length === 0) return;
   const { name, config } = revisions[0]!;
   yield {
+    stops: "all",
     detail: `the discoverySelectors in ${name} omit the namespace ${listed(ignored)}, ` +
       "so istiod ignores its services",
     remedy: `label the namespace to match one of ${JSON.stringify(config.discoverySelectors)}`,
@@ -70,6 +73,7 @@ function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
     const policies = [rule.trafficPolicy, ...rule.trafficPolicy?.portLevelSettings ?? []];
     if (!policies.some((one) => one?.tls?.mode === "ISTIO_MUTUAL")) continue;
     yield {
+      stops: "all",
       detail: `the DestinationRule ${rule.namespace}/${rule.name} sets ISTIO_MUTUAL for ` +
         `${rule.host}, so sidecars fail to call backends outside the mesh at ${hostsOf(matched)}`,
       remedy: "remove that mode, which automatic mutual TLS replaces, or give these hosts a " +
@@ -106,6 +110,7 @@ function* checkDnsCapture(
   );
   if (lacking.length === 0 || affected.length === 0) return;
   yield {
+    stops: "unresolved",
     detail: `DNS capture is off in ${listed(lacking.map(({ name }) => name))}, so sidecars ` +
       `resolve ${hostsOf(affected)} only if the cluster's DNS does`,
     remedy: 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata and ' +
@@ -125,6 +130,7 @@ function* checkAllocation(
   for (const [name, { PILOT_ENABLE_IP_AUTOALLOCATE = "" }] of environments) {
     if (!FALSE.test(PILOT_ENABLE_IP_AUTOALLOCATE)) continue;
     yield {
+      stops: "unresolved",
       detail: `IP allocation is off in ${name}, so the mesh does not resolve ` +
         `${hostsOf(affected)} without \`addresses\``,
       remedy: "set PILOT_ENABLE_IP_AUTOALLOCATE=true for istiod, or give each service `addresses`",
