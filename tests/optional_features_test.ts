@@ -73,3 +73,15 @@ Deno.test("optional features: an edge loads no inbound stream, contact book or c
   }
   assert(loaded.has("lib/receiver/backends.ts"));
 });
+
+Deno.test("optional features: only the commands that handle certificates load the X.509 library", () => {
+  const handling = /^lib\/cli\/(certs\/|init\/|service\/|sites\/|(fleet|ping)\/cluster)/;
+  const others = sources("lib/cli").map(({ path }) => path).filter((path) => !handling.test(path));
+  const loaded = new Set(["main.ts", ...others]);
+  for (const path of loaded) {
+    for (const to of loadedWith(sources(path)[0]!)) {
+      assert(to !== "lib/net/tls/sign.ts", `${path} imports ${to}`);
+      if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
+    }
+  }
+});

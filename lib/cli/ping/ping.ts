@@ -17,7 +17,7 @@ import { takeDefaultConfig } from "../input/default_config.ts";
 import { safeJson } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
-import { pingCluster } from "./cluster.ts";
+import type * as cluster from "./cluster.ts";
 import { pingInstance } from "./instance.ts";
 
 export interface PingFlags extends AdminOptions, ReceiverFlags {
@@ -63,7 +63,12 @@ async function follow(request: PingRequest, flags: PingFlags): Promise<PingRepor
   return await (replica ? pingCluster(request, flags, replica) : pingInstance(request, flags));
 }
 
-function replicaConfig(path: string | undefined): Parameters<typeof pingCluster>[2] {
+/** The code for clusters is loaded on use, because a replica's pod counts this process's memory. */
+async function pingCluster(...args: Parameters<typeof cluster.pingCluster>): Promise<PingReport> {
+  return await (await import("./cluster.ts")).pingCluster(...args);
+}
+
+function replicaConfig(path: string | undefined): Parameters<typeof cluster.pingCluster>[2] {
   if (path === undefined) return undefined;
   const { result: { settings }, folder } = readConfig(path);
   return settings && replicaSink(settings) && { settings, folder };

@@ -2,6 +2,7 @@
 
 import { whenAborted } from "../../base/until_aborted.ts";
 import type { TunnelTarget } from "../../model/tunnel.ts";
+import { PROBE_CLIENT } from "./client_address.ts";
 import type { Answer } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 
@@ -17,7 +18,7 @@ export async function probeBackend(
   target: TunnelTarget,
   signal: AbortSignal,
 ): Promise<Answer | undefined> {
-  const stream = link.session.open(target);
+  const stream = link.session.open(target, PROBE_CLIENT);
   if (stream === undefined) return undefined;
   const answered = new Promise<Answer | undefined>((resolve) => stream.onAnswer = resolve);
   link.session.end(stream);

@@ -212,16 +212,11 @@ Deno.test("certs: a failed write restores replaced files and removes new ones", 
   }
 });
 
-Deno.test("certs: the X.509 library is loaded only on use", () => {
+Deno.test("certs: one module imports the X.509 library, and the flags import only defaults", () => {
   const all = [...sources("lib"), ...sources("main.ts")].flatMap(imports);
   const from = (isTarget: (to: string) => boolean) =>
     all.filter(({ to, typesOnly }) => isTarget(to) && !typesOnly).map((one) => one.from);
   assertEquals(from((to) => to === "@peculiar/x509"), ["lib/net/tls/sign.ts"]);
-  const isOurs = (path: string) =>
-    /^lib\/cli\/(certs\/|init\/|service\/|sites\/|fleet\/cluster)/.test(path);
-  const entries = from((to) => isOurs(to) && !/\/(flags|defaults)\.ts$/.test(to));
-  // `fleet` imports its kubeconfig route only when that is used.
-  assertEquals(entries.filter((path) => !isOurs(path)), ["lib/cli/fleet/fleet.ts"]);
   for (const { text } of sources("lib").filter(({ path }) => /(certs|init)\/flags/.test(path))) {
     const local = [...text.matchAll(/^import (?!type)[^;]* from "\.\/(.*)";$/gm)];
     assertEquals(local.map(([, name]) => name), ["defaults.ts"]);

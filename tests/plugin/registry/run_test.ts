@@ -131,7 +131,7 @@ Deno.test("registry run: a target namespace outside `namespaces` changes nothing
 
 Deno.test("registry check: the last steps describe the services", () => {
   const sinks = [];
-  const context = { settings: { defaults: DEFAULTS, sinks } as unknown as Settings };
+  const context = { settings: { defaults: DEFAULTS, sinks, listen: [] } as unknown as Settings };
   const check = (all: RegistryService[], keys = {}) =>
     serviceSteps({ ...CONFIG, ...keys }, context, all, { emptyHint: "check the token" })
       .map(({ status, detail, remedy }) => `${status}: ${detail}${remedy ? `; ${remedy}` : ""}`);
