@@ -18,6 +18,7 @@ const GRANT_ALERTS: readonly string[] = ["exceedsGrants", "hostContested"];
 const KEY = String.raw`\w+ [^\s,:;]+`;
 
 type AlertText = Pick<Status["alerts"][number], "kind" | "message">;
+type FindingText = Pick<Status["findings"][number], "subject" | "message" | "hint">;
 
 /** A section of the output, and the row in it. */
 interface Place {
@@ -84,6 +85,17 @@ export class Mentions {
     }
     const text = this.once(message, section, row);
     return GRANT_ALERTS.includes(kind) ? completeRemedy(text, receiverFlagsOf(this.#status)) : text;
+  }
+
+  /** Returns a finding, or only a reference if a blocked object has its cause and remedy. */
+  finding<T extends FindingText>(finding: T): T {
+    const { subject, message, hint } = finding;
+    const isExplained = this.#blocked.some(({ name, reason, remedy }) =>
+      remedy === hint && (name === subject || message.includes(reason))
+    );
+    return isExplained
+      ? { ...finding, message: `see ${this.#blockSection}`, hint: undefined }
+      : finding;
   }
 
   /** Returns the detail of each blocked object. `holdAlert` says where the alerts of holds are. */

@@ -88,7 +88,9 @@ const tunnel = z.object({
   bytesFromSite: z.int(),
   lastError: z.object({ at: time, message: z.string() }).optional()
     .describe("The last failure of the tunnel or of a connection. It stays after a recovery."),
-  deadBackends: z.array(z.object({ target: z.string(), reason: z.string() })).readonly().optional()
+  deadBackends: z.array(
+    z.object({ target: z.string(), reason: z.string(), port: z.number().optional() }),
+  ).readonly().optional()
     .describe("Up to 20 backends to which the edge cannot connect."),
 });
 

@@ -440,7 +440,9 @@ export class Daemon implements AsyncDisposable {
       ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#sources.statuses(this.#holds.list()),
-      fleet: () => this.#settings?.receive && this.#sources.fleet(this.#settings.receive),
+      fleet: () =>
+        this.#settings?.receive &&
+        this.#sources.fleet(this.#settings.receive, this.#rules.loopbackBySource()),
       tunnels: () => this.#sources.tunnels(),
       forget: (name) => this.#sources.sources.forget(name),
       events: () => this.#shared.telemetry.events,

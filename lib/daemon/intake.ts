@@ -70,7 +70,7 @@ export class Intake {
       },
     });
     hooks.overlay.setFilter((entry) => merge.withdrawals!.filter(entry));
-    this.rules = new ServedFindings(log);
+    this.rules = new ServedFindings(log, () => this.sources.addresses());
     const onEvent = (event: PublisherEvent): void => {
       if (event.kind === "restored") log.configure(event.stored.snapshot.settings.log);
       if (event.kind === "published") this.sources.published(event.publication.snapshot);

@@ -2,14 +2,21 @@
 import { isRemote } from "../config/remote_address.ts";
 import { FindingLog } from "../log/finding_log.ts";
 import { explain, type Log, type Logger } from "../log/log.ts";
+import { boundedFindings } from "../model/bounded_findings.ts";
 import type { Finding } from "../model/finding.ts";
 import type { SuppliedHosts } from "../model/supplied_hosts.ts";
 import { pluginOf } from "../plugin/plugin.ts";
 import type { DanglingRules } from "../plugin/registry/dangling_rules.ts";
 import type { Source } from "../plugin/source.ts";
+import { loopbackFinding } from "../snapshot/loopback_objects.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import * as kinds from "../sources/mod.ts";
 import { MisdirectedTraffic } from "./misdirected_traffic.ts";
+import {
+  ReceivedLoopback,
+  type ReceivedObject,
+  type SourceAddresses,
+} from "./received_loopback.ts";
 
 /** Milliseconds. A check can read every service, so it must neither precede a push nor follow each. */
 const DELAY = 500;
@@ -18,12 +25,15 @@ export class ServedFindings implements Disposable {
   readonly #log: FindingLog;
   readonly #logger: Logger;
   readonly #misdirected = new MisdirectedTraffic();
+  readonly #receivedLoopback: ReceivedLoopback;
+  #received: readonly ReceivedObject[] = [];
   #rules: DanglingRules | undefined;
   #latest: Snapshot | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #findings: readonly Finding[] = [];
 
-  constructor(log: Log) {
+  constructor(log: Log, addresses: SourceAddresses = () => new Map()) {
+    this.#receivedLoopback = new ReceivedLoopback(addresses);
     this.#log = new FindingLog(log, { category: "source" });
     this.#logger = log.logger("source");
   }
@@ -36,6 +46,13 @@ export class ServedFindings implements Disposable {
   loopbackAt(sink: string): string[] {
     const leaving = this.#latest === undefined ? [] : this.#misdirected.leaving;
     return leaving.filter(({ sinks }) => sinks.includes(sink)).map(({ name }) => name);
+  }
+
+  /** Returns the names of the objects whose loopback endpoints are warned of, by their source. */
+  loopbackBySource(): Map<string, string[]> {
+    const received = this.#latest === undefined ? [] : this.#received;
+    const groups = Map.groupBy(received, ({ source }) => source);
+    return new Map(groups.entries().map(([source, all]) => [source, all.map(({ name }) => name)]));
   }
 
   /** Without a remote source, a sink or a listener for other machines, this starts no timer. */
@@ -68,7 +85,10 @@ export class ServedFindings implements Disposable {
     this.#timer = undefined;
     if (this.#latest === undefined) return;
     const dangling = this.#rules?.findings(this.#latest, suppliedIn(this.#latest)) ?? [];
-    this.#report([...dangling, ...this.#misdirected.findings(this.#latest)]);
+    const misdirected = this.#misdirected.allFindings(this.#latest).map(({ finding }) => finding);
+    this.#received = this.#receivedLoopback.in(this.#latest, this.#misdirected.leaving);
+    const arrived = this.#received.filter(({ isLeaving }) => !isLeaving).map(loopbackFinding);
+    this.#report([...dangling, ...boundedFindings([...misdirected, ...arrived])]);
   }
 
   #report(findings: readonly Finding[]): void {

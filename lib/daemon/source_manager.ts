@@ -203,8 +203,17 @@ export class SourceManager implements AsyncDisposable {
     return this.#backends.startFleet();
   }
 
-  fleet(receive: ReceiveSettings): Fleet | undefined {
-    return this.#backends.fleet(receive, this.#enrolment?.sites ?? []);
+  /** `loopback` has the names of the objects with a misleading loopback endpoint, by source. */
+  fleet(
+    receive: ReceiveSettings,
+    loopback: ReadonlyMap<string, readonly string[]>,
+  ): Fleet | undefined {
+    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback);
+  }
+
+  /** Returns the IP address of the last stream of each source of a single receiver. */
+  addresses(): ReadonlyMap<string, string | undefined> {
+    return this.#backends.addresses();
   }
 
   /** Returns the `include` entries whose last attempt to connect failed. */

@@ -9,7 +9,7 @@ import { createRoot, type KeyPair, requestedKey, signLeaf } from "../net/tls/sig
 import { certificatesOf, privateKeyOf } from "../net/tls/tls_files.ts";
 import { confirm } from "./confirmed_cas.ts";
 import { EnrolError, RefusalError } from "./error.ts";
-import { RESTORE_OR_REJOIN } from "./roster.ts";
+import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
 import type { CertificateRequest } from "./messages.ts";
 import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
 import { BACKDATE } from "../model/certificate_expiry.ts";
@@ -19,8 +19,6 @@ const CA_LIFETIME = 30 * 365 * 86_400_000;
 
 /** Bounds the size of a record. */
 const MAX_EARLIER_ISSUERS = 3;
-
-const INVITE_AGAIN = "get a new token with `pinnace invite`, and run `pinnace join` with --force";
 
 type Credential = NonNullable<SiteRecord["credential"]>;
 
@@ -54,7 +52,7 @@ export async function issue(
 ): Promise<Outcome> {
   const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
   if (publicKey === undefined) {
-    throw new RefusalError("the request is not signed by a P-256 key", INVITE_AGAIN);
+    throw new RefusalError("the request is not signed by a P-256 key", inviteAgain(request.source));
   }
   const key = sha256(publicKey);
   const source = request.type === "join" ? request.source : ownerOf(key, request.source, known);
@@ -73,7 +71,7 @@ export async function issue(
   let event: Outcome["event"];
   const record = await editRecord(store, source, async (before) => {
     if (before.revoked?.keys.includes(key)) {
-      throw new RefusalError(`this key of ${source} is revoked`, INVITE_AGAIN);
+      throw new RefusalError(`this key of ${source} is revoked`, inviteAgain(source));
     }
     const invitation = invitationFor(request, before, now);
     if (invitation !== undefined) {
@@ -86,7 +84,7 @@ export async function issue(
     if (now > held.expires + settings.renewAfterExpiry) {
       throw new RefusalError(
         `the certificate expired on ${formatCertDate(held.expires)}, too long ago to renew`,
-        `raise receive.enrol.renewAfterExpiry on the receiver, or ${INVITE_AGAIN}`,
+        `raise receive.enrol.renewAfterExpiry on the receiver, or ${inviteAgain(source)}`,
       );
     }
     const ca = await authorityOf(store);
@@ -108,7 +106,7 @@ function ownerOf(key: string, claimed: string | undefined, known: readonly SiteR
     .map(({ source }) => source);
   const owner = owners.find((source) => source === claimed) ?? owners[0] ?? claimed;
   if (owner === undefined) {
-    throw new RefusalError("no site record names this key", RESTORE_OR_REJOIN);
+    throw new RefusalError("no site record names this key", restoreOrInvite(claimed));
   }
   return owner;
 }
@@ -149,7 +147,7 @@ function credentialFor(
 ): Credential {
   if (request.type === "renew") {
     if (credential?.key === key) return credential;
-    throw new RefusalError(`no record of ${source} names this key`, INVITE_AGAIN);
+    throw new RefusalError(`no record of ${source} names this key`, inviteAgain(source));
   }
   if (credential?.secretHash !== sha256(request.secret)) {
     if (invitation?.secretHash === ENDED_BY_RESTORE) {

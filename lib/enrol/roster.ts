@@ -14,6 +14,7 @@ import {
   sourceOf,
 } from "./record.ts";
 import { sourceRule } from "../model/identity_pattern.ts";
+import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
 
 /** The parts of a certificate that a verdict depends on. */
 export interface Presented {
@@ -33,13 +34,6 @@ interface Entry {
   readonly record: SiteRecord | undefined;
   readonly isDamaged: boolean;
 }
-
-const REJOIN = "get a new token with `pinnace invite`, and use it with `pinnace join --force`";
-
-/** A new invitation would work, but must be carried to every site, and its grants typed again. */
-export const RESTORE_OR_REJOIN: string =
-  "if the receiver lost its records, restore a backup (`sites/` in its store, or the replicas' " +
-  "ConfigMaps); get a new token with `pinnace invite` for `pinnace join --force` only if there is none";
 
 /** A DNS name counts as the short name of a site, so that it can be revoked too. */
 export function presentedBy(leaf: Uint8Array, trustDomain: string): Presented {
@@ -127,9 +121,11 @@ export class Roster {
     const credential = entries[0]?.record?.credential;
     // With a second name, a certificate could pass by one record and be named by another.
     if (isEnrolled && ids.length === 1 && credential?.key === key) return { ca: credential.issuer };
-    if (entries.some(({ record }) => record?.revoked)) return { refusal: `is revoked; ${REJOIN}` };
+    if (entries.some(({ record }) => record?.revoked)) {
+      return { refusal: `is revoked; ${inviteAgain(uris[0])}` };
+    }
     if (isEnrolled) {
-      const remedy = entries.length === 0 ? RESTORE_OR_REJOIN : REJOIN;
+      const remedy = entries.length === 0 ? restoreOrInvite(uris[0]) : inviteAgain(uris[0]);
       return { refusal: `has a key that no site record names; ${remedy}` };
     }
     // Beside a URI, a DNS name does not name the source, and may match another site by chance.
@@ -138,7 +134,7 @@ export class Roster {
       : [this.#entries.get(ids[0] ?? "")?.record];
     const joined = own.flatMap((record) => record?.credential ?? []);
     if (joined.some((newer) => newer.key !== key && newer.issued >= validFrom)) {
-      return { refusal: `has a key that a later join has replaced; ${REJOIN}` };
+      return { refusal: `has a key that a later join has replaced; ${inviteAgain(uris[0])}` };
     }
     // A site's rule must not readmit another certificate for its name that `from` keeps out.
     const isExcluded = uris.some((uri) => this.find(uri)?.grants && !sourceRule(from, uri, "uri"));

@@ -5,6 +5,7 @@ import {
   type FleetSite,
   type ListedGrants,
   type SharedHost,
+  SITE_SCHEME,
   SITE_STATES,
   type SiteContact,
   type SiteProblem,
@@ -13,6 +14,7 @@ import {
 } from "../model/fleet.ts";
 import type { DeadBackend } from "../model/tunnel.ts";
 import { DROPPED_RENEWAL, hasDroppedRenewal } from "./dropped_renewal.ts";
+import { loopbackProblems } from "./loopback.ts";
 import { errorsFirst } from "./report.ts";
 import { SharedHostIndex } from "./shared_hosts.ts";
 import { sourcesUnder } from "./dns_names.ts";
@@ -31,13 +33,17 @@ export interface EnrolledSite {
   readonly distrustsReceiver?: boolean;
 }
 
-/** `now` is the wall clock, in milliseconds since the epoch. */
+/**
+ * `now` is the wall clock, in milliseconds since the epoch. `loopback` has the names of the objects
+ * with a loopback endpoint that the contacts do not mention, by the source that owns them.
+ */
 export function buildFleet(
   contacts: readonly SiteContact[],
   stored: readonly EnrolledSite[],
   now: number,
   incomplete?: string,
   shared: readonly SharedHost[] = [],
+  loopback: ReadonlyMap<string, readonly string[]> = new Map(),
 ): Fleet {
   const contactOf = new Map(contacts.map((contact) => [contact.source, contact]));
   // An edge with a DNS name has one row, although its revocation is stored under a SPIFFE ID.
@@ -60,7 +66,10 @@ export function buildFleet(
   };
   const hosts = new SharedHostIndex(shared, nameOf);
   const sites = sources.map((source): FleetSite => {
-    const contact = withOwnRemedies(contactOf.get(source) ?? { source, isConnected: false });
+    const known = contactOf.get(source) ?? { source, isConnected: false };
+    const owner = known.memberOf === undefined ? source : SITE_SCHEME + known.memberOf;
+    const observed = [...known.observed ?? [], ...loopbackProblems(loopback.get(owner) ?? [])];
+    const contact = withOwnRemedies({ ...known, observed });
     const record = recordOf.get(source);
     const withdrawals = hosts.problemsOf(contact);
     const site = assess(withoutUnusedTunnel(contact), record, withdrawals, now);

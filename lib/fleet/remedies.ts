@@ -2,6 +2,7 @@
 import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../model/fleet.ts";
 import { LOOPBACK_REMEDY } from "../model/loopback_endpoint.ts";
 import { LOCAL_ADDRESS_REMEDY, NOT_OFFERED } from "../model/tunnel.ts";
+import { isLoopbackProblem } from "./loopback.ts";
 import { withoutOddKey } from "./redact.ts";
 
 export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
@@ -36,9 +37,11 @@ export function withOwnRemedies(contact: SiteContact): SiteContact {
   return { ...contact, report: { ...report, problems: report.problems.map(withOwnRemedy) } };
 }
 
-/** The receiver's account of the objects that it refuses replaces that of the report. */
+/** The receiver's account of the objects that it refuses or warns of replaces that of the report. */
 export function reportedAndObserved({ report, observed = [] }: SiteContact): SiteProblem[] {
-  const reported = report?.problems ?? [];
+  const seen = new Set(observed.filter(isLoopbackProblem).map(({ subject }) => subject));
+  const reported = (report?.problems ?? [])
+    .filter((problem) => !(isLoopbackProblem(problem) && seen.has(problem.subject)));
   if (!observed.some(isRefusedObject)) return [...reported, ...observed];
   const others = reported.filter((problem) => !isRefusedObject(problem));
   return [

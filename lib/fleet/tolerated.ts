@@ -2,6 +2,7 @@
 import { plural } from "../base/text.ts";
 import { type BlockedObject, keyOf } from "../model/blocks.ts";
 import type { SiteProblem } from "../model/fleet.ts";
+import { loopbackProblems, MAX_LOOPBACK_PROBLEMS } from "./loopback.ts";
 import { readProblem } from "./report.ts";
 
 /** Bounds the size of a Lease. */
@@ -31,13 +32,19 @@ function orderOf(object: Omit<BlockedObject, "code">): string {
 }
 
 /** Returns the JSON that replicas share, or undefined if there is nothing to say. */
-export function formatTolerated(objects: readonly BlockedObject[]): string | undefined {
-  if (objects.length === 0) return undefined;
-  return JSON.stringify({ problems: toleratedProblems(objects) });
+export function formatTolerated(
+  objects: readonly BlockedObject[],
+  withLoopback: readonly string[] = [],
+): string | undefined {
+  // A replica of 0.4.0 reads only as many problems as the tolerated objects can have.
+  const problems = [...toleratedProblems(objects), ...loopbackProblems(withLoopback)];
+  return problems.length === 0 ? undefined : JSON.stringify({ problems });
 }
 
 /** Shortens and escapes the text, which quotes the site's. */
 export function readTolerated({ problems }: Readonly<Record<string, unknown>>): SiteProblem[] {
   if (!Array.isArray(problems)) return [];
-  return problems.slice(0, MAX_NAMED + 1).flatMap((problem) => readProblem(problem) ?? []);
+  return problems.slice(0, MAX_NAMED + 1 + MAX_LOOPBACK_PROBLEMS).flatMap((problem) =>
+    readProblem(problem) ?? []
+  );
 }

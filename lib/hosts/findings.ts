@@ -13,13 +13,13 @@ const MAX_NAMED = 5;
 /** `removeCommand` is the command that removes a site from this kind of receiver. */
 export function describeMinority(
   { agreeing, sites }: Minority,
-  removeCommand: string,
+  howToRemove: string,
 ): Pick<BlockCause, "reason" | "remedy"> {
   return {
     reason: "it changes the hosts, ports, resolution, location or namespace of a shared entry, " +
       `and only ${agreeing} of its ${sites} sites have that change`,
     remedy: "make the same change at more than half of the sites, or undo it; " +
-      `remove sites that are gone with \`${removeCommand}\``,
+      `remove sites that are gone with ${howToRemove}`,
   };
 }
 

@@ -78,6 +78,8 @@ export interface TunnelPlacement {
 export interface DeadBackend {
   readonly target: TunnelTarget;
   readonly reason: string;
+  /** The receiver's port that leads to it. An edge and a replica of 0.4.0 do not tell. */
+  readonly port?: number | undefined;
 }
 
 /** The most that a status lists. */

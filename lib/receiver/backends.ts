@@ -43,7 +43,11 @@ export class Backends implements AsyncDisposable {
   }
 
   /** Returns undefined before {@link startFleet} has ended. */
-  fleet(receive: ReceiveSettings, records: readonly EnrolledSite[]): Fleet | undefined {
+  fleet(
+    receive: ReceiveSettings,
+    records: readonly EnrolledSite[],
+    loopback: ReadonlyMap<string, readonly string[]>,
+  ): Fleet | undefined {
     if (this.#buildFleet === undefined) return undefined;
     const { contacts, incomplete } = this.current.contacts(receive);
     // A site that has joined may be connected to a replica that this one cannot see.
@@ -51,7 +55,19 @@ export class Backends implements AsyncDisposable {
     const known = incomplete === undefined
       ? records
       : records.filter(({ source, credential }) => !credential || seen.has(source));
-    return this.#buildFleet(contacts, known, Date.now(), incomplete, this.current.sharedHosts());
+    return this.#buildFleet(
+      contacts,
+      known,
+      Date.now(),
+      incomplete,
+      this.current.sharedHosts(),
+      this.current === this.#single ? loopback : undefined,
+    );
+  }
+
+  /** Returns the IP address of each source's last stream. A replica warns of its streams itself. */
+  addresses(): ReadonlyMap<string, string | undefined> {
+    return this.current === this.#single ? this.#single.addresses() : new Map();
   }
 
   /** Call it when a stream has ended. */

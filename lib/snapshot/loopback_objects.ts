@@ -1,6 +1,5 @@
 /** Finds the ServiceEntries and WorkloadEntries that have a loopback endpoint. */
 import { keyOf, type ObjectName } from "../model/blocks.ts";
-import { boundedFindings } from "../model/bounded_findings.ts";
 import type { Finding } from "../model/finding.ts";
 import {
   leadsToCaller,
@@ -43,11 +42,10 @@ export class LoopbackObjects {
     return [...this.#found.keys()].sort().map((key) => this.#found.get(key)!);
   }
 
-  /** Returns the warnings for a state that goes to a cluster, without those for blocked objects. */
-  findingsIn(collections: Collections, blocked: readonly ObjectName[]): Finding[] {
+  /** Returns those of a state that goes to a cluster, without the blocked ones. */
+  writtenIn(collections: Collections, blocked: readonly ObjectName[]): LoopbackObject[] {
     const unwritten = new Set(blocked.map(keyOf));
-    const written = this.in(collections).filter((one) => !unwritten.has(keyOf(one)));
-    return boundedFindings(written.map(loopbackFinding));
+    return this.in(collections).filter((one) => !unwritten.has(keyOf(one)));
   }
 }
 

@@ -190,3 +190,20 @@ Deno.test("host grants: no route redirects a host whose grant was withdrawn", ()
     assertEquals(refused(same(route(PAY, PAY)), { served, wanted: entry([B]) }), []);
   }
 });
+
+Deno.test("grants: one remedy covers the hosts that an entry lacks, within a bound", () => {
+  const invited = { ...CONFINED, isInvited: true, source: "spiffe://x/edge/fra" };
+  const remedyFor = (hosts, grants) => refusalOf({ ...entry([A]), hosts }, grants).remedy;
+  const hosts = ["a.example.org", "b.example.org", "$(c).example.org"];
+  assertMatch(
+    remedyFor(hosts, invited),
+    /`pinnace grant fra --host 'a.example.org' --host 'b.example.org'`$/,
+  );
+  assertMatch(
+    remedyFor(hosts.slice(0, 2), CONFINED),
+    /`hosts: \["a.example.org", "b.example.org"\]`/,
+  );
+  assertMatch(remedyFor(["a.example.org", "pos.service.consul"], invited), /to share it/);
+  const many = remedyFor(Array.from({ length: 99 }, (_, at) => `h${at}.example.org`), invited);
+  assert(many.length <= 400 && many.endsWith("'`"), many);
+});

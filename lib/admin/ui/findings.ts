@@ -61,7 +61,7 @@ export function findingTable(
   const rows = findings.map((one) => [
     badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
     [one.file === undefined ? "at run time" : code(locationOf(one, status)), detail(one.subject)],
-    problemOf(one),
+    problemOf(mentions.finding(one)),
     code(one.rule),
   ]);
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);

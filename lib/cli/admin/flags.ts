@@ -4,6 +4,7 @@ import { refuseArgument, withConfig } from "../config_flags.ts";
 import type { Exit } from "../exit.ts";
 import { emptyFlagError } from "../flags.ts";
 import { looksLikePath } from "../input/paths.ts";
+import { fallbackAddress } from "./address.ts";
 import type { AdminOptions } from "./client.ts";
 import { addAdminTlsOptions } from "./tls_flags.ts";
 
@@ -29,11 +30,27 @@ export function addConnectionOptions(command: Command): Command {
   return addAdminTlsOptions(command.addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE));
 }
 
-/** Adds the connection flags and the action, which returns the exit code. */
+/** The options that name an instance or its credentials. */
+export const ADMIN_FLAGS: readonly string[] = [
+  "admin",
+  "config",
+  "store",
+  "tokenFile",
+  "ca",
+  "cert",
+  "key",
+  "serverName",
+];
+
+/**
+ * Adds the connection flags and the action, which returns the exit code. `findsInstance` is set if
+ * the action has its own search for an instance that nothing names.
+ */
 export function adminCommand<Flags extends AdminOptions>(
   command: Command,
   action: (flags: Flags, names: string[]) => Promise<number>,
   exit: Exit,
+  { findsInstance = false }: { readonly findsInstance?: boolean } = {},
 ): Command {
   return addConnectionOptions(withConfig(command)).allowExcessArguments()
     .action(async (...args: unknown[]) => {
@@ -41,9 +58,15 @@ export function adminCommand<Flags extends AdminOptions>(
       if (excess.length > 0) {
         refuseArgument(command, command.args.find(looksLikePath) ?? excess[0]!);
       }
-      const flags = command.opts() as Flags;
-      const empty = emptyFlagError(flags);
+      const empty = emptyFlagError(command.opts());
       if (empty !== undefined) return command.error(`error: ${empty}`);
-      exit(await action(flags, (args.slice(0, -2) as (string | string[])[]).flat()));
+      const isNamed = fallbackAddress().origin !== "default" ||
+        ADMIN_FLAGS.some((flag) => command.getOptionValue(flag) !== undefined);
+      if (!isNamed && !findsInstance) {
+        await (await import("./folder_instance.ts")).selectFolderInstance(command);
+      }
+      exit(
+        await action(command.opts() as Flags, (args.slice(0, -2) as (string | string[])[]).flat()),
+      );
     });
 }

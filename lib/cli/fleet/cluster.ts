@@ -11,8 +11,7 @@ import {
   listedProfile,
   receiverNamespaces,
 } from "../../receiver/replica/site_store.ts";
-import { ApiError, OutageError } from "../../sinks/kubernetes/api/errors.ts";
-import { KubeconfigError } from "../../sinks/kubernetes/api/kubeconfig.ts";
+import { ApiError, hasStatus, OutageError } from "../../sinks/kubernetes/api/errors.ts";
 import {
   ClusterError,
   type Connection,
@@ -55,7 +54,7 @@ export function withClusterFleet(
         throw new ArgumentError(error.message, "for a single receiver, pass its --admin address");
       }
       if (!(error instanceof ClusterError)) throw error;
-      if (error.cause instanceof KubeconfigError) throw new SetupError(error.message, []);
+      if (!hasStatus(error.cause, 403)) throw new SetupError(error.message, []);
       throw new SetupError(
         error.message,
         "the kubeconfig must allow listing the Leases in the replicas' namespace",

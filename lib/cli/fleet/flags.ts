@@ -2,13 +2,11 @@
 import { type Command, Option } from "commander";
 import { SITE_STATES } from "../../model/fleet.ts";
 import { fallbackAddress } from "../admin/address.ts";
-import { adminCommand } from "../admin/flags.ts";
+import { ADMIN_FLAGS, adminCommand } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { choiceOption, formatOption } from "../flags.ts";
 import type { FleetFlags } from "./fleet.ts";
-
-const ADMIN_FLAGS = ["admin", "config", "store", "tokenFile", "ca", "cert", "key", "serverName"];
 
 export function addFleetCommand(program: Command, exit: Exit): void {
   const command: Command = program.command("fleet")
@@ -23,21 +21,21 @@ export function addFleetCommand(program: Command, exit: Exit): void {
       ADMIN_FLAGS.some((flag) => command.getOptionValueSource(flag) === "cli");
     return await (await import("./fleet.ts")).showFleet(name, flags, isNamed);
   };
-  adminCommand(command, action, exit)
+  adminCommand(command, action, exit, { findsInstance: true })
     .addOption(
       new Option("--kubeconfig <file>", "Read the cluster of the replicas, not an admin API")
-        .conflicts(ADMIN_FLAGS),
+        .conflicts([...ADMIN_FLAGS]),
     )
     .addOption(
       new Option("--context <name>", "Read the cluster of this context in the kubeconfig")
-        .conflicts(ADMIN_FLAGS),
+        .conflicts([...ADMIN_FLAGS]),
     )
     .addOption(
       new Option(
         "--receiver-namespace <name>",
         "Namespace of the replicas (default: search for it)",
       )
-        .conflicts(ADMIN_FLAGS),
+        .conflicts([...ADMIN_FLAGS]),
     )
     .addOption(
       choiceOption("--state <state>", "Only sites in this state (repeatable)", SITE_STATES, {

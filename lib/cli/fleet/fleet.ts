@@ -13,7 +13,7 @@ import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
 import { safeJson, type Screen, standardScreens } from "../output/terminal.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
-import { fetchFleet, findLocalReceiver } from "./local_receiver.ts";
+import { fetchFleet, findFolderReceiver, findLocalReceiver } from "./local_receiver.ts";
 import { fetchEntries, listServices, type ShowFleet, type SiteDetails } from "./services.ts";
 import { type FleetLayout, fleetLines, siteLines } from "./text.ts";
 
@@ -53,7 +53,10 @@ async function chooseAdmin(flags: FleetFlags, isNamed: boolean): Promise<AdminOp
   if (isNamed) return flags;
   const local = await findLocalReceiver(flags);
   if (local !== undefined) return local;
-  if (!hasDefaultCluster()) return flags;
+  const hasCluster = hasDefaultCluster();
+  const inFolder = await findFolderReceiver(hasCluster);
+  if (inFolder !== undefined) return inFolder;
+  if (!hasCluster) return flags;
   await standardScreens().err.write(
     `note: no receiver answers at ${DEFAULT_ADMIN}, so the fleet is read from the cluster\n`,
   );
@@ -69,7 +72,8 @@ async function askDetails(located: Located, site: FleetSite): Promise<SiteDetail
         "use --context or --kubeconfig";
       return { entries, receiverFlags };
     }
-    return { entries: await fetchEntries(located, site), receiverFlags };
+    const isForwarded = status === undefined || Boolean(status.replica) || status.sinks.length > 0;
+    return { entries: await fetchEntries(located, site), isForwarded, receiverFlags };
   } catch (error) {
     if (!(error instanceof AdminError || error instanceof SideError)) throw error;
     return { entries: error.message, receiverFlags: "" };
@@ -105,7 +109,7 @@ async function printFleet(
 
 async function printSite(
   site: FleetSite,
-  { entries, receiverFlags }: SiteDetails,
+  { entries, isForwarded, receiverFlags }: SiteDetails,
   { format }: FleetFlags,
 ): Promise<void> {
   const { out, err } = standardScreens();
@@ -113,7 +117,7 @@ async function printSite(
   if (!isListed) {
     await err.write(`warning: cannot list the site's services: ${escapeControls(entries)}\n`);
   }
-  const services = isListed ? listServices(site, entries) : undefined;
+  const services = isListed ? listServices(site, entries, isForwarded) : undefined;
   const lines = format === "json"
     ? [safeJson({ ...site, services }, 2)]
     : siteLines(withReceiverFlags(site, receiverFlags), layoutOf(out), services);

@@ -2,8 +2,9 @@
 import { isMapping } from "../../base/is_mapping.ts";
 import type { Fleet } from "../../model/fleet.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
+import { answers } from "../admin/folder_instance.ts";
 import { locate, type Located } from "../admin/locate.ts";
-import { defaultConfigs } from "../input/default_config.ts";
+import { announceDefault, defaultConfigs } from "../input/default_config.ts";
 import { mayReceive } from "../sites/default_receiver.ts";
 
 /** The answers of an edge, and of another program on the port, such as istiod. */
@@ -43,6 +44,16 @@ export async function findLocalReceiver(service: AdminOptions): Promise<AdminOpt
   }
   const failure = await failureOf({});
   return failure === "none" || NO_FLEET.includes(failure) ? undefined : {};
+}
+
+/** Returns the options of the receiver of ./pinnace.yaml, if that file is a receiver's, and says so. */
+export async function findFolderReceiver(mustAnswer: boolean): Promise<AdminOptions | undefined> {
+  const local = defaultConfigs().find(({ isInstalled }) => !isInstalled);
+  if (local === undefined || !mayReceive(local)) return undefined;
+  const options = { config: local.path };
+  if (mustAnswer && !await answers(options)) return undefined;
+  announceDefault(local);
+  return options;
 }
 
 async function failureOf(options: AdminOptions): Promise<AdminError["status"]> {

@@ -38,8 +38,7 @@ export function takeDefaultConfig(
   command: Command,
   { suits = () => true, isDestructive = false }: DefaultRules = {},
 ): string | undefined {
-  const candidates = defaultConfigs();
-  const chosen = candidates.find(suits);
+  const chosen = defaultConfigs().find(suits);
   if (chosen === undefined) return undefined;
   if (isDestructive && !chosen.isInstalled) {
     command.error(
@@ -47,11 +46,16 @@ export function takeDefaultConfig(
         `To use it, run: ${retryWith(command, CONFIG_FILE)}`,
     );
   }
-  const notes = chosen.isInstalled
-    ? installedNotes(chosen.path, candidates.includes(LOCAL))
+  announceDefault(chosen);
+  return chosen.path;
+}
+
+/** Names the default that a command uses on standard error. */
+export function announceDefault({ path, isInstalled }: DefaultConfig): void {
+  const notes = isInstalled
+    ? installedNotes(path, exists(CONFIG_FILE))
     : [`using ./${CONFIG_FILE}`];
   void print(notes.map((note) => `note: ${escapeControls(note)}\n`).join(""), Deno.stderr);
-  return chosen.path;
 }
 
 /** Also gives this process the service's variables, without which its files may not load. */

@@ -47,7 +47,7 @@ const ROTATION_MS = 4000;
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const mentions = new Mentions(status, status.blocked?.objects ?? [], "BLOCKED");
   const head = headLines(status, mentions, layout);
-  const findings = findingRows(status.findings, layout.verbose);
+  const findings = findingRows(status.findings.map((one) => mentions.finding(one)), layout.verbose);
   const details = mentions.blockDetails("the alert held");
   const blocked = status.blocked ? blockedRows(status.blocked, layout.now, details) : [];
   const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];

@@ -26,6 +26,13 @@ const REPORT_INTERVAL = 1000;
 /** Milliseconds that a request may outlast the timeout. */
 const REQUEST_GRACE = 3000;
 
+/** A message up to this length is repeated, because a reference would save little. */
+const MAX_REPEATED = 100;
+
+/** Matches the separators in a result of `Blocks.describe` that has several causes. */
+const BEFORE_BLOCK =
+  /(?:(?<=objects (?:blocked|staged)(?::|, among them)) (?=.* \| )| \| )(?=\w+ \S+[:,] )/g;
+
 /** A signal ends the process, so nothing interrupts a pause. */
 const NEVER = new AbortController().signal;
 
@@ -37,11 +44,17 @@ export async function waitForSync(
 ): Promise<number> {
   let sync: Sync;
   try {
-    sync = await poll(options, clock, (now) => err.write(linesOf(now, "waiting: ")));
+    const printed = new Set<string>();
+    sync = await poll(options, clock, (now) => {
+      const text = linesOf(now, "waiting: ", printed);
+      printed.clear();
+      for (const { message } of now.waitingFor) printed.add(message);
+      return err.write(text);
+    });
     await err.write(warningLines(sync));
     if (!sync.synced) {
       const lead = `error: the configuration is not in effect after ${duration(options.timeout)}:`;
-      await err.write(`${lead}\n${linesOf(sync, "  ")}`);
+      await err.write(`${lead}\n${linesOf(sync, "  ", printed)}`);
     }
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
@@ -113,8 +126,14 @@ function withoutAnswer(message: string): Sync {
   return { synced: false, waitingFor: [{ kind: "instance", message }], sinks: 0, peers: 0 };
 }
 
-function linesOf({ waitingFor }: Sync, lead: string): string {
-  return waitingFor.map(({ message }: Obstacle) => `${lead}${escapeControls(message)}\n`).join("");
+/** Refers to the long messages that the last report has `printed`, and gives each block a line. */
+function linesOf({ waitingFor }: Sync, lead: string, printed?: ReadonlySet<string>): string {
+  const textOf = ({ kind, subject, message }: Obstacle): string =>
+    message.length > MAX_REPEATED && printed?.has(message)
+      ? `${subject === undefined ? kind : `${kind} ${subject}`}: see above`
+      : message;
+  const lines = waitingFor.map((one) => escapeControls(textOf(one)));
+  return lines.map((line) => `${lead}${line.replace(BEFORE_BLOCK, "\n    ")}\n`).join("");
 }
 
 function warningLines({ warnings = [], moreWarnings }: Sync): string {

@@ -13,9 +13,9 @@ import { type Alert, type AlertKind, ALERTS } from "../../model/alerts.ts";
 import { Blocks } from "../../model/blocks.ts";
 import type { Finding } from "../../model/finding.ts";
 import type { ReportAudience, SiteProblem, SiteReport } from "../../model/fleet.ts";
-import { LOOPBACK_EFFECT, LOOPBACK_REMEDY, LOOPBACK_RULE } from "../../model/loopback_endpoint.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../fleet/blocked.ts";
+import { loopbackProblem } from "../../fleet/loopback.ts";
 import { REMEDIES } from "../../fleet/remedies.ts";
 
 /** An entry of `include` whose server is unreachable. */
@@ -132,16 +132,6 @@ function expiryToReport(
 ): string | undefined {
   const isKnown = now < warnAt && unsaved === undefined;
   return notAfter === undefined || isKnown ? undefined : new Date(notAfter).toISOString();
-}
-
-function loopbackProblem(subject: string): SiteProblem {
-  return {
-    kind: "config",
-    severity: "warning",
-    subject,
-    message: `a loopback endpoint ${LOOPBACK_EFFECT} [${LOOPBACK_RULE}]`,
-    remedy: LOOPBACK_REMEDY,
-  };
 }
 
 function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience): SiteProblem {

@@ -7,6 +7,9 @@ import { LOCAL_PART } from "../source_states.ts";
 import type { Claim, LostClaim } from "./claim.ts";
 import type { BlockedRule } from "./member_rules.ts";
 
+const FORGET =
+  "`pinnace sources forget NAME` at the receiver, where `pinnace sources list` has the names";
+
 /** A resource that is not served because another source owns its name, or else its `host`. */
 export interface Hidden {
   readonly kind: string;
@@ -40,12 +43,12 @@ export function hiddenClaim(kind: string, lost: LostClaim, mayJoin: boolean): Hi
     : `the source may not write to namespace ${obstacle.namespace}`;
   const reason = `its ${what} belongs to another owner's entry, and ${difference}`;
   const remedy = "remove the difference, or make the change at the owner and most other sites; " +
-    "if the owner is gone, remove it with `pinnace sources forget`";
+    `if the owner is gone, remove it with ${FORGET}`;
   return { ...hidden, cause: { reason, remedy } };
 }
 
 export function hiddenChange({ source, resource }: Claim, minority: Minority): Hidden {
-  const cause = describeMinority(minority, "pinnace sources forget");
+  const cause = describeMinority(minority, FORGET);
   return {
     kind: SERVICE_ENTRY,
     name: resource.name,

@@ -6,7 +6,12 @@ import type { DeliveryState, Reporter } from "../backend.ts";
 import type { Problems } from "../../plugin/problem_report.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import { emptySnapshot } from "../../snapshot/snapshot.ts";
-import { LoopbackObjects } from "../../snapshot/loopback_objects.ts";
+import { boundedFindings } from "../../model/bounded_findings.ts";
+import {
+  loopbackFinding,
+  type LoopbackObject,
+  LoopbackObjects,
+} from "../../snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../view/select.ts";
 import {
   type ClusterHold,
@@ -125,8 +130,10 @@ export class SourceDelivery implements RunningDelivery {
       },
       onOutcome: (state, planned, tolerated) => {
         const outcome = withOwnerStages(planned, this.#inOwnerStages);
-        this.#setProblems(outcome, state);
-        this.#keeper.annotate("tolerated", formatTolerated(tolerated));
+        const loopback = this.#loopback.writtenIn(state.collections, outcome.blocked);
+        this.#setProblems(outcome, loopback);
+        const withLoopback = loopback.map(({ name }) => name);
+        this.#keeper.annotate("tolerated", formatTolerated(tolerated, withLoopback));
         this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
         state.report(outcome.blocked, tolerated);
       },
@@ -236,8 +243,8 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #setProblems({ problems: planned, hold, blocked }: Outcome, { collections }: State): void {
-    const problems = [...planned, ...this.#loopback.findingsIn(collections, blocked)];
+  #setProblems({ problems: planned, hold }: Outcome, loopback: readonly LoopbackObject[]): void {
+    const problems = [...planned, ...boundedFindings(loopback.map(loopbackFinding))];
     const held = hold && this.#toHold(hold);
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {

@@ -81,6 +81,11 @@ export class SingleBackend implements Backend, AsyncDisposable {
     return undefined;
   }
 
+  addresses(): Map<string, string | undefined> {
+    const entries = this.#contacts?.book.read().values() ?? [];
+    return new Map(Array.from(entries, ({ source, address }) => [source, address]));
+  }
+
   contacts(receive: ReceiveSettings): Contacts {
     return { contacts: this.#contacts?.list(receive) ?? [] };
   }

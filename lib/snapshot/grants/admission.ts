@@ -54,10 +54,10 @@ function judgeAll(
   const refused = new Map<string, BlockCause>();
   const evicted: BlockedObject[] = [];
   const tolerated: BlockedObject[] = [];
-  const blockOf = ({ kind, name }: Claims, why: Violation) => ({
+  const blockOf = ({ kind, name }: Claims, why: Violation, all?: readonly Violation[]) => ({
     kind,
     name,
-    ...refusalFor(why, grants),
+    ...refusalFor(why, grants, all),
   });
   const check = (claims?: Claims) =>
     claims
@@ -94,8 +94,8 @@ function judgeAll(
       quota.take(served, wanted);
     const isKept = refusal !== undefined || isBlocked;
     const eviction = isKept ? evictionOf(candidate, checkServed()) : undefined;
-    if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants));
-    else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!));
+    if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants, now));
+    else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!, now));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
     const counted = isKept ? served : wanted;
     if (counted === undefined || eviction !== undefined) continue;

@@ -89,7 +89,7 @@ export class TunnelState implements RelayOwner {
   /** Starts a connection in the slot that {@link admit} took for it. */
   relay(link: Link, stream: Stream, target: TunnelTarget): Relay {
     const slots = this.#backendSlots.get(target) ?? new SlotShare(this.#siteSlots);
-    const relay = new Relay(link, stream, this, target, this.#count(target));
+    const relay = new Relay(link, stream, this, target, this.#count(target, stream.client));
     this.#backendSlots.set(target, slots);
     this.#relays.set(relay, slots);
     slots.add(relay);
@@ -98,7 +98,7 @@ export class TunnelState implements RelayOwner {
 
   /** Counts a connection that got no relay. Without a message, the last error stays. */
   refused(target: TunnelTarget, client: string, message?: string): void {
-    this.#countFailure(this.#count(target));
+    this.#countFailure(this.#count(target, client));
     if (message !== undefined) this.error(message);
     this.#report(false, {
       backend: printable(target),
@@ -153,9 +153,9 @@ export class TunnelState implements RelayOwner {
     };
   }
 
-  /** Counts a new connection, and returns the counters of its backend. */
-  #count(target: TunnelTarget): BackendCounts | undefined {
-    const counts = this.#observer.countsOf?.(target);
+  /** Counts a new connection, and returns the counters of its backend, which leave out probes. */
+  #count(target: TunnelTarget, client: string): BackendCounts | undefined {
+    const counts = client === PROBE_CLIENT ? undefined : this.#observer.countsOf?.(target);
     this.#total++;
     if (counts !== undefined) counts.connections++;
     return counts;

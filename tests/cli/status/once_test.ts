@@ -151,3 +151,13 @@ Deno.test("fleet: problems with one cause are merged", () => {
     ) => ({ kind: "blocked", severity: "error", subject, message: message! } as const));
   assertEquals(mergeProblems(problems).map(({ subject }) => subject), ["a, c", "b"]);
 });
+
+Deno.test("status: a finding with the remedy of a blocked object only refers to it", () => {
+  const { name: subject, reason, remedy: hint } = refusal("a");
+  for (const message of [`${reason} (source fra)`, "has the same fault in other words"]) {
+    const findings = [{ severity: "warning", rule: "a/b", subject, message, hint, runtime: true }];
+    const text = print({ ...blockedStatus([refusal("a")]), findings });
+    assertEquals(occurrences(text, grant("a")), 1, text);
+    assertMatch(text, /a\/b +shop\/a +see BLOCKED\n/);
+  }
+});

@@ -137,7 +137,8 @@ Deno.test("closed connections: the edge reports a probe only if it reaches the b
   const { pair, atHub, atSite } = ends;
   pair.connect(await pair.route(`db:${await pair.listen(echo)}`, { mayBeLocal: true }));
   await ends.take();
-  await pair.advanceUntil(() => ends.counts()[0]!.failures >= 3, "two probes have failed");
+  await pair.advanceUntil(() => pair.status.deadBackends !== undefined, "two probes have failed");
+  assertEquals([ends.counts()[0]!.connections, ends.counts()[0]!.failures], [1, 1]);
   assertEquals(atSite.length, 0);
   address = "127.0.0.1";
   await pair.advanceUntil(() => atSite.length > 0, "a probe has connected");

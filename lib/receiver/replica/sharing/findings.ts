@@ -25,7 +25,10 @@ export function differentDefinition(name: string, entry: LiveObject): Problem {
 }
 
 export function awaitsOtherSites(name: string, minority: Minority): Problem {
-  const { reason, remedy } = describeMinority(minority, "pinnace cluster remove");
+  const { reason, remedy } = describeMinority(
+    minority,
+    "`pinnace cluster remove NAME --context CONTEXT`; `pinnace cluster list` has the names",
+  );
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
 

@@ -148,9 +148,10 @@ function contentOf({ metadata }: LeaseObject): Readonly<Record<string, unknown>>
 }
 
 function readDeadBackends(value: unknown): DeadBackend[] {
-  return mappings(value).slice(0, MAX_DEAD_BACKENDS).map(({ target, reason }) => ({
+  return mappings(value).slice(0, MAX_DEAD_BACKENDS).map(({ target, reason, port }) => ({
     target: readText(target, MAX_MESSAGE),
     reason: readText(reason, MAX_MESSAGE),
+    ...(typeof port === "number" && { port }),
   }));
 }
 
