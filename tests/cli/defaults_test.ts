@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { buildProgram } from "../../lib/cli/command_line.ts";
 import { completionsOf } from "../../lib/cli/completion/tree.ts";
 import { SERVICE_RECORD, SERVICE_STORE } from "../../lib/daemon/config/installed_service.ts";
+import { freePorts } from "../interop/lib/ports.ts";
 import { fullTest } from "../scale.ts";
 import { stub } from "../stub.ts";
 import { folder, pinnace } from "./command.ts";
@@ -59,16 +60,22 @@ Deno.test("defaults: run leaves the service's store and identity to the service"
 fullTest("defaults: ./pinnace.yaml is taken, but not to revoke", async () => {
   await using files = await folder({});
   const path = (name: string) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
+  // Another instance on this machine may have the default address.
+  const deno = ["-qA", "--no-check", "--deny-net=127.0.0.1:15014"];
   const inFolder = async (...words: string[]) => {
-    const args = ["run", "-qA", "--no-check", "-c", path("deno.json"), path("main.ts"), ...words];
+    const args = ["run", ...deno, "-c", path("deno.json"), path("main.ts"), ...words];
     const env = { KUBECONFIG: `${files.path}/none`, KUBERNETES_SERVICE_HOST: "" };
     const { code, stderr } = await new Deno.Command(Deno.execPath(), { args, env, cwd: files.path })
       .output();
     return `${code} ${new TextDecoder().decode(stderr)}`;
   };
   assertMatch(await inFolder("check"), /^2 .*run: pinnace init\n/s);
+  const admin = `127.0.0.1:${freePorts(1)[0]}`;
   const receive = { address: "127.0.0.1:9901", tls: "tls", enrol: {} };
-  await Deno.writeTextFile(`${files.path}/pinnace.yaml`, JSON.stringify({ receive, services: [] }));
+  await Deno.writeTextFile(
+    `${files.path}/pinnace.yaml`,
+    JSON.stringify({ receive, admin, services: [] }),
+  );
   await Deno.mkdir(`${files.path}/data`);
   assertMatch(await inFolder("validate"), /^0 note: using \.\/pinnace\.yaml\n/);
   assertMatch(
@@ -79,6 +86,13 @@ fullTest("defaults: ./pinnace.yaml is taken, but not to revoke", async () => {
     await inFolder("revoke", "fra"),
     /^2 .*: pinnace revoke fra --config pinnace.yaml\n/s,
   );
+  for (const words of [["sources", "list"], ["fleet"]]) {
+    assertMatch(
+      await inFolder(...words),
+      new RegExp(`^1 note: using .*reach Pinnace at ${admin}`, "s"),
+    );
+  }
+  assertMatch(await inFolder("sources", "forget", "a"), /^2 .*forget a --config pinnace.yaml\n/s);
 });
 
 Deno.test("-n is short for --namespace in every command, also for completion", async () => {

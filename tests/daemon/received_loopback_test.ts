@@ -3,7 +3,6 @@ import { ReceivedLoopback } from "../../lib/daemon/received_loopback.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { entryResource } from "../snapshot/resolve/entries.ts";
-import { snapshotOf } from "../snapshot/snapshots.ts";
 
 Deno.test("received loopback: finds an endpoint that came from another machine or leaves this one", () => {
   const spec = { hosts: ["a"], resolution: "STATIC", endpoints: [{ address: "127.0.0.1" }] };
@@ -11,7 +10,7 @@ Deno.test("received loopback: finds an endpoint that came from another machine o
   const entries = empty.patch([entryResource(spec, "shop/a")], []);
   const snapshot = {
     collections: new Map([["ServiceEntry", entries], ["WorkloadEntry", empty]]),
-    origins: snapshotOf({ "shop/a": "fra" }).collections,
+    origins: new Map([["ServiceEntry", new Map([["shop/a", { version: "fra" }]])]]),
     settings: { receive: {} },
   };
   const found = (address, leaving = []) =>

@@ -65,7 +65,7 @@ const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
   unconfirmed: cell("served, perhaps in an earlier version; see `pinnace status`", "warn"),
   blocked: cell("blocked, see above", "bad"),
   withdrawn: cell("withdrawn, see SHARED HOSTS", "warn"),
-  tunnelDown: cell("served, but unreachable through the tunnel, which is down", "bad"),
+  tunnelDown: cell("served, but the site's tunnel is down", "bad"),
   unreachable: cell("served, but no backend answers; see above", "bad"),
   degraded: cell("served, but a backend does not answer; see above", "warn"),
   suspect: cell("served, perhaps with a backend that does not answer; see above", "warn"),

@@ -2,6 +2,7 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { NoClusterError, targetOf } from "../../../lib/cli/cluster/connection.ts";
 import { defaultKubeconfig } from "../../../lib/cli/cluster/default_kubeconfig.ts";
+import { freePorts } from "../../interop/lib/ports.ts";
 import { Process } from "../../interop/lib/process.ts";
 import { stub } from "../../stub.ts";
 import type { CommandResult } from "../command.ts";
@@ -110,4 +111,17 @@ Deno.test("default kubeconfig: in a pod, it yields only where the account is the
   assertEquals(targetOf({}).kubeconfig, KUBECONFIG);
   assertEquals(targetOf({}, undefined, defaults).kubeconfig, undefined);
   assertEquals(targetOf({ context: "test" }, undefined, defaults).kubeconfig, KUBECONFIG);
+});
+
+Deno.test("fleet: an API server that cannot be reached gets no advice on RBAC", async () => {
+  await using cluster = await StubCluster.start();
+  const path = cluster.at("kubeconfig");
+  const closed = `127.0.0.1:${freePorts(1)[0]}`;
+  Deno.writeTextFileSync(
+    path,
+    Deno.readTextFileSync(path).replace(new URL(cluster.url).host, closed),
+  );
+  const { code, stderr } = await run({}, "fleet", "--kubeconfig", path);
+  assertStringIncludes(stderr, "connection refused");
+  assertEquals([code, stderr.includes("Leases")], [1, false]);
 });
