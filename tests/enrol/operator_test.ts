@@ -156,7 +156,7 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
       /^Revoked.*No receiver holds/s,
     );
     await logged(edge, /WARN.*receiver refused this edge: .* is revoked.*invite.*join --force/);
-    assertMatch(await bench.check("fra"), /is revoked.*`pinnace invite` at the receiver/);
+    assertMatch(await bench.check("fra"), /is revoked.*`pinnace invite SITE .*` at the receiver/);
     await shows(
       /State: +revoked.*dials from 127.0.0.1 and is refused: its certificate is revoked/s,
     );

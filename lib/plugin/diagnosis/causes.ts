@@ -26,12 +26,12 @@ const GOAWAY_CAUSES: readonly Cause[] = [
     /GOAWAY, code 12: (your certificate .*); if the receiver lost its records/s,
     "tls",
     "if the receiver has lost its site records, restore them there from a backup; without one, " +
-    "run `pinnace invite` at the receiver, then `pinnace join --force` with its token here",
+    "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
   ],
   [
     /GOAWAY, code 12: (your certificate .*); get a new token/s,
     "tls",
-    "run `pinnace invite` at the receiver, then `pinnace join --force` with its token here",
+    "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
   ],
   [/GOAWAY, code 12: (your certificate .*)\)$/s, "tls", REISSUE_CLIENT],
 ];

@@ -171,11 +171,11 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
   /** Undefined for a source that has had no tunnel. */
   status(source: string): TunnelStatus | undefined {
     const site = this.#sites.get(source);
-    return site && statusOf(site);
+    return site && statusOf(site, this.#ports);
   }
 
   statuses(): ReadonlyMap<string, TunnelStatus> {
-    return new Map(this.#sites.values().map((site) => [site.source, statusOf(site)]));
+    return new Map(this.#sites.values().map((site) => [site.source, statusOf(site, this.#ports)]));
   }
 
   current(source: string): CurrentTunnel | undefined {
@@ -310,7 +310,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     if (!state.setUp(tunnels.current !== undefined)) return;
     if (tunnels.current === undefined) this.#ports.closeNow(source);
     this.#ports.refresh();
-    this.#options.onChange?.(source, statusOf(site));
+    this.#options.onChange?.(source, statusOf(site, this.#ports));
   }
 
   /** A socket that has no address any more could be from a refused one. */
@@ -352,6 +352,9 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
   }
 }
 
-function statusOf({ state, health }: Site): TunnelStatus {
-  return withDeadBackends(state.status(), health.listDead());
+function statusOf({ source, state, health }: Site, ports: RoutePorts): TunnelStatus {
+  const dead = health.listDead();
+  const portOf = dead.length > 0 ? ports.portsOf(source) : undefined;
+  const withPorts = dead.map((one) => ({ ...one, port: portOf?.get(one.target) }));
+  return withDeadBackends(state.status(), withPorts);
 }

@@ -78,6 +78,13 @@ export class RoutePorts implements AsyncDisposable {
     );
   }
 
+  /** Returns the ports of a source by their targets. A member's ports are under its site's name. */
+  portsOf(source: string): Map<string, number> {
+    const ports = [...this.#bySite.get(source)?.values() ?? this.#allPorts()];
+    const own = ports.filter(({ route }) => route.source === source);
+    return new Map(own.map(({ route, number }) => [route.target, number]));
+  }
+
   /** Call it when a route may have become reachable or unreachable. */
   refresh(): void {
     if (this.#isRefreshQueued || this.#isClosed) return;

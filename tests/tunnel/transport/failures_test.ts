@@ -106,7 +106,8 @@ Deno.test("tunnel: a dead backend's port refuses until a probe succeeds", async 
   await pass(pair, 30_000);
   assertEquals(await pair.connect(port).outcome(), "ECONNREFUSED");
   const dead = [{ target: backend, reason: `cannot connect to ${backend}: connection refused` }];
-  assertEquals([pair.status.deadBackends, site.status().deadBackends], [dead, dead]);
+  assertEquals(pair.status.deadBackends, [{ ...dead[0], port }]);
+  assertEquals(site.status().deadBackends, dead);
   await open.echoes();
   await pair.connect(other).echoes();
 
