@@ -34,6 +34,7 @@ export function dryRunInUnion(input: DryRunInput, pushes: readonly AcceptedPush[
     {
       set: before,
       served: before,
+      held: [],
       site: undefined,
       blocked: BlockedChanges.NONE,
       grants,
