@@ -2,6 +2,13 @@
 import { cachedByIdentity } from "../base/cached_by_identity.ts";
 import { isRemote } from "../config/remote_address.ts";
 import { kindByName, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
+import {
+  causeAt,
+  decisiveCause,
+  LOOPBACK_REMEDIES,
+  type NoTunnel,
+  REGISTRY_LOOPBACK_REMEDIES,
+} from "../model/loopback_endpoint.ts";
 import { type PeerFacts, ruleFor, sinkFacts } from "../model/peer_rules.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
 import type { Settings, SinkSettings } from "../model/settings.ts";
@@ -18,6 +25,7 @@ import { readWorkloadLabels } from "../wire/entry_head.ts";
 export interface LeavingObject extends LoopbackObject {
   /** The names of the sinks that take it away. Empty if only a listener does. */
   readonly sinks: readonly string[];
+  readonly remedy: string;
 }
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
@@ -37,13 +45,26 @@ export class LoopbackRoutes {
     const listened = listeners.map(({ address }) => selectedFor(listenerFacts(address)));
     const sent = sinks.map((sink) => ({ sink, has: selectedFor(sinkFacts(sink.name)) }));
     return objects.flatMap((object) => {
-      const names = sent.filter(({ sink, has }) => has(object) && isOffered(object, sink))
+      const takers = sent.filter(({ sink, has }) => has(object) && isOffered(object, sink))
         .filter(({ sink }) => sink.tunnel === undefined || avoidsTunnel(object, snapshot))
-        .map(({ sink }) => sink.name);
-      const leaves = names.length > 0 || listened.some((has) => has(object));
-      return leaves ? [{ ...object, sinks: names }] : [];
+        .map(({ sink }) => sink);
+      const causes = takers.map(causeAt);
+      if (listened.some((has) => has(object))) causes.push("impossible");
+      if (causes.length === 0) return [];
+      const remedy = remedyFor(object, decisiveCause(causes), snapshot);
+      return [{ ...object, sinks: takers.map(({ name }) => name), remedy }];
     });
   }
+}
+
+/** The edge that has sent an object can tunnel it, whatever the routes from here are. */
+function remedyFor(
+  { kind, name, resource }: LoopbackObject,
+  cause: NoTunnel,
+  { origins }: Snapshot,
+): string {
+  if (kind === SERVICE_ENTRY && isOfRegistry(resource)) return REGISTRY_LOOPBACK_REMEDIES[cause];
+  return LOOPBACK_REMEDIES[sourceOf(origins, kind, name) === undefined ? cause : "off"];
 }
 
 function listenerFacts(listener: string): PeerFacts {

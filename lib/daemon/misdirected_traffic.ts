@@ -76,7 +76,10 @@ export class MisdirectedTraffic {
     this.#leaving = this.#loopback.leaving(snapshot);
     return [
       ...ofPorts.map((finding) => ({ kind: SERVICE_ENTRY, finding })),
-      ...this.#leaving.map((one) => ({ kind: one.kind, finding: loopbackFinding(one) })),
+      ...this.#leaving.map((one) => ({
+        kind: one.kind,
+        finding: { ...loopbackFinding(one), hint: one.remedy },
+      })),
     ];
   }
 

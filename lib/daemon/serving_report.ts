@@ -37,7 +37,7 @@ export function reportServing(
   // Another replica may have the source by now.
   if (!isConnected && !hasAllSources) return undefined;
   const { site, differing } = standing;
-  const refused = standing.refused && truncate(standing.refused.message, MAX_TEXT);
+  const refused = standing.refused && truncate(standing.refused.message, 4 * MAX_TEXT);
   const { blocks } = standing;
   const blocked = blocks?.hasFault ? truncate(blocks.describe(), 4 * MAX_TEXT) : undefined;
   const standby = site === undefined || differing === undefined ? undefined : { site, differing };

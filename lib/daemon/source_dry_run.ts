@@ -10,8 +10,8 @@ import { policyOf, siteSourceName, type SourceRules } from "../ingest/source_rul
 import { emptySet } from "../ingest/source_set.ts";
 import type { Sources } from "../ingest/sources.ts";
 import { screenPush, type SourceTunnels, type TunnelScreen } from "../ingest/tunnelled.ts";
-import type { BlockedObject, ObjectName } from "../model/blocks.ts";
-import type { DryRun } from "../model/dry_run.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
+import { type DryRun, MAX_REFUSALS } from "../model/dry_run.ts";
 import { kubernetesSinks } from "../model/kubernetes_sinks.ts";
 import type { Settings } from "../model/settings.ts";
 import type { TunnelSettings, TunnelTarget } from "../model/tunnel.ts";
@@ -19,9 +19,11 @@ import type { Backend } from "../receiver/backend.ts";
 import { withStandIns } from "../receiver/single/tunnel/stand_ins.ts";
 import type { DryRunSource } from "../receiver/stream/dry_runs.ts";
 import { isRestricted, rankingNamespaces } from "../snapshot/grants/rights.ts";
+import { emptySnapshot } from "../snapshot/snapshot.ts";
 import { isMarked } from "../tunnel/marks.ts";
 import { type PortLease, PortTable } from "../tunnel/port_table.ts";
 import { endpointsOf, targetsOf } from "../tunnel/targets.ts";
+import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
 
 export interface DryRunHost extends Pick<SourceServices, "allowed"> {
   readonly settings: Settings;
@@ -36,6 +38,33 @@ export interface DryRunHost extends Pick<SourceServices, "allowed"> {
 }
 
 export async function dryRunOfSource(
+  host: DryRunHost,
+  source: DryRunSource,
+  sent: readonly AcceptedPush[],
+  signal: AbortSignal,
+): Promise<DryRun> {
+  const result = await judge(host, source, sent, signal);
+  const refused = new Set(result.refused.map(keyOf));
+  const loopback = leavingAmong(sent, host.settings)
+    .filter((one) => !refused.has(keyOf(one)))
+    .slice(0, MAX_REFUSALS)
+    .map(({ name, address }) => ({ name, address }));
+  return loopback.length === 0 ? result : { ...result, loopback };
+}
+
+/** A tunnelled object leaves with the receiver's address, or not at all. */
+function leavingAmong(pushes: readonly AcceptedPush[], settings: Settings): LeavingObject[] {
+  const empty = emptySnapshot(settings);
+  const collections = new Map(empty.collections);
+  for (const { kindName: kind, resources } of pushes) {
+    if (kind === undefined) continue;
+    const direct = resources.map(({ resource }) => resource).filter((one) => !isMarked(kind, one));
+    collections.set(kind, collections.get(kind)!.patch(direct, []));
+  }
+  return new LoopbackRoutes().leaving({ ...empty, collections });
+}
+
+async function judge(
   host: DryRunHost,
   source: DryRunSource,
   sent: readonly AcceptedPush[],

@@ -6,10 +6,11 @@ import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";
 import { HostCompletion } from "./host_completion.ts";
-import type { AcceptedPush, ReceivedResource, SourceSet } from "./received.ts";
+import type { AcceptedPush, ReceivedResource, RefusedResource, SourceSet } from "./received.ts";
 import { SERVICE_DOMAIN } from "../snapshot/grants/hosts.ts";
-import type { Resource } from "../model/resource.ts";
+import { namespaceOf, type Resource } from "../model/resource.ts";
 import { claimsOfResource } from "../snapshot/grants/claims.ts";
+import { refusalFor } from "../snapshot/grants/remedies.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
 import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
@@ -48,7 +49,16 @@ export function* prepareAdmission(
     resources.push(resource === sent.resource ? sent : { ...sent, resource });
     yield;
   }
-  return { ...push, resources };
+  const refused = push.refused?.map((one) => withNamespaceGrant(one, grants));
+  return { ...push, resources, ...(refused && { refused }) };
+}
+
+/** Validation knows the allowed namespaces, but not the command or setting that extends them. */
+function withNamespaceGrant(one: RefusedResource, grants: SourceGrants): RefusedResource {
+  const { cause, resource: { name } } = one;
+  if (!cause.reason.endsWith("[receive/namespace]")) return one;
+  const { remedy } = refusalFor({ reason: "", grant: ["namespaces", namespaceOf(name)] }, grants);
+  return { ...one, cause: { ...cause, remedy } };
 }
 
 /** Without pushes, it judges the blocked changes and the set again. */

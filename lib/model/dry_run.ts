@@ -13,6 +13,14 @@ export interface DryRun {
   readonly pending: number;
   /** Describes a part of the judgement that was left out. */
   readonly untested?: string | undefined;
+  /** The first accepted objects whose loopback endpoints the receiver would pass to other machines. */
+  readonly loopback?: readonly LoopbackEndpoint[] | undefined;
+}
+
+export interface LoopbackEndpoint {
+  /** The object's `namespace/name`. */
+  readonly name: string;
+  readonly address: string;
 }
 
 export interface Refusal extends Pick<BlockedObject, "kind" | "name" | "reason" | "remedy"> {

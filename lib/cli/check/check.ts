@@ -5,13 +5,13 @@ import { forEachConcurrently } from "../../base/semaphore.ts";
 import { listFirst } from "../../base/text.ts";
 import { processEnvironment } from "../../config/settings/expand.ts";
 import { expandAddress } from "../../config/settings/expand_address.ts";
-import { type LeavingObject, LoopbackRoutes } from "../../daemon/loopback_routes.ts";
+import { sinkFacts } from "../../model/peer_rules.ts";
 import type { Settings, SinkSettings, SourceSettings } from "../../model/settings.ts";
 import { resolveHost } from "../../net/dial/dial_target.ts";
+import { SERVING } from "../../plugin/diagnosis/dry_run_steps.ts";
 import {
   type DiagnosisContext,
   failed,
-  hasFailure,
   type Step,
   unverified,
 } from "../../plugin/diagnosis/step.ts";
@@ -25,10 +25,10 @@ import { EXIT } from "../exit.ts";
 import { errorText, safeJson, type Screens } from "../output/terminal.ts";
 import { describeFindings, readConfig } from "../read_config.ts";
 import { findingJson } from "../validate/findings_report.ts";
-import { loopbackSteps } from "./loopback_steps.ts";
+import { MisdirectedSteps } from "./misdirected_steps.ts";
 import { type EntryReport, entryReport, passes } from "./report.ts";
-import { askRunningEdge } from "./running_edge.ts";
-import { describeEntry, describeTotals } from "./text.ts";
+import { RunningEdge } from "./running_edge.ts";
+import { describeEntry, describeTotals, verdictOf } from "./text.ts";
 
 export interface CheckOptions {
   readonly config: string;
@@ -47,6 +47,9 @@ export interface Entry extends Pick<EntryReport, "role" | "name" | "kind"> {
   readonly plugin: Pick<Plugin<object, unknown, never>, "diagnose">;
 }
 
+/** Returns the steps of a sink with those that need no answer from it. */
+type CompleteSteps = (sink: SinkSettings, steps: readonly Step[]) => Promise<readonly Step[]>;
+
 /** The entries that are checked at once. */
 const MAX_PARALLEL = 16;
 
@@ -62,16 +65,19 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
   }
   const isText = options.format === "text";
   if (isText) await err.write(describeFindings(errors));
-  const context = snapshot && contextOf(snapshot, read.folder, options);
-  const leaving = snapshot && new LoopbackRoutes().leaving(snapshot);
+  const edge = new RunningEdge(options.config);
+  const context = snapshot && contextOf(snapshot, read.folder, options.timeout, edge);
+  const complete = snapshot && localKnowledge(snapshot, context!, edge);
   const pending = new Map(entries.map((entry) => [entry, Promise.withResolvers<EntryReport>()]));
   void forEachConcurrently(pending, MAX_PARALLEL, async ([entry, { resolve, reject }]) => {
-    await checkEntry(entry, context!, leaving).then(resolve, reject);
+    await checkEntry(entry, context!, complete).then(resolve, reject);
   });
   const reports: EntryReport[] = [];
   for (const { promise } of pending.values()) {
-    reports.push(await promise);
-    if (isText) await out.write(describeEntry(reports.at(-1)!, out.colours));
+    const report = await promise;
+    reports.push(report);
+    if (!isText) continue;
+    await out.write(describeEntry(report, out.colours, verdictOf(report, options.strict)));
   }
   const ok = snapshot !== undefined && errors.length === 0 &&
     (reports.length > 0 || !options.strict) &&
@@ -84,11 +90,11 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
   return ok ? EXIT.ok : EXIT.failure;
 }
 
-/** Runs the check of an entry's kind. `leaving` has the loopback endpoints of the files. */
+/** Runs the check of an entry's kind. */
 export async function checkEntry(
   { role, name, kind, config, plugin }: Entry,
   context: Omit<DiagnosisContext, "hide">,
-  leaving: readonly LeavingObject[] = [],
+  complete?: CompleteSteps,
 ): Promise<EntryReport> {
   const secrets = new Set<string>();
   let steps: readonly Step[];
@@ -100,13 +106,36 @@ export async function checkEntry(
       failed("check", errorMessage(error), "try again; if it persists, read the server's log"),
     ];
   }
-  if (role === "sink" && !hasFailure(steps)) {
-    steps = [...steps, ...loopbackSteps(leaving, name, steps)];
+  const isReached = steps.every(({ step, status }) =>
+    status !== "failed" || step === "permissions"
+  );
+  if (role === "sink" && isReached && complete) {
+    steps = await complete(config as SinkSettings, steps);
   }
   const at = config.address === undefined
     ? undefined
     : expandAddress(config.address, processEnvironment);
   return entryReport({ role, name, kind, ...(at?.ok && { address: at.text }) }, steps, secrets);
+}
+
+/** Adds what the files and the running edge show, which is the same for every kind of sink. */
+function localKnowledge(
+  snapshot: Snapshot,
+  { view }: Pick<DiagnosisContext, "view">,
+  edge: RunningEdge,
+): CompleteSteps {
+  const misdirected = new MisdirectedSteps(snapshot);
+  return async (sink, steps) => {
+    const heldBack = await edge.heldBackSteps(sink, snapshot.settings);
+    const isContradicted = ({ step, status }: Step) =>
+      heldBack.length > 0 && step === SERVING && status === "ok";
+    return [
+      ...steps.filter((one) => !isContradicted(one)),
+      ...heldBack,
+      ...await edge.deadBackendSteps(sink),
+      ...misdirected.of(sink, view(sinkFacts(sink.name)), steps),
+    ];
+  };
 }
 
 function entriesOf({ sinks, pull }: Settings): Entry[] {
@@ -137,7 +166,8 @@ function select(entries: readonly Entry[], { sinks, sources }: CheckOptions): En
 function contextOf(
   snapshot: Snapshot,
   folder: string,
-  { config, timeout }: CheckOptions,
+  timeout: number | undefined,
+  edge: RunningEdge,
 ): Omit<DiagnosisContext, "hide"> {
   const views = new Assignments();
   views.update({ snapshot, changedAt: 0 });
@@ -145,7 +175,7 @@ function contextOf(
     ...{ folder, timeout, settings: snapshot.settings },
     clock: monotonicClock,
     resolve: resolveHost,
-    askRunning: (sink) => askRunningEdge(config, sink),
+    askRunning: (sink) => edge.answerOf(sink),
     view: (peer) => views.snapshotOf(views.assign(peer))!,
   };
 }

@@ -14,8 +14,8 @@ export interface EntryReport {
   readonly advice?: readonly Step[];
 }
 
-/** Maximum length of a step's texts, in UTF-16 code units. */
-const MAX_TEXT = 600;
+/** In UTF-16 code units. A step must have room for a refusal with its remedy. */
+const MAX_TEXT = 1500;
 
 /** A shorter secret would match parts of ordinary words. */
 const MIN_SECRET = 4;

@@ -2,7 +2,7 @@
 import { plural } from "../../base/text.ts";
 import type { Step } from "../../plugin/diagnosis/step.ts";
 import { createStyler, type Style } from "../output/terminal.ts";
-import type { EntryReport } from "./report.ts";
+import { type EntryReport, passes } from "./report.ts";
 
 type Label = readonly [text: string, style: Style];
 
@@ -18,8 +18,11 @@ const REMEDY_LABELS: Readonly<Partial<Record<Step["status"], string>>> = {
   unverified: "To verify",
 };
 
-const RESULTS: Readonly<Record<EntryReport["result"], Label>> = {
+type Verdict = EntryReport["result"] | "warned";
+
+const RESULTS: Readonly<Record<Verdict, Label>> = {
   passed: ["passed", "good"],
+  warned: ["in doubt", "warn"],
   failed: ["failed", "bad"],
   unchecked: ["not checked", "warn"],
 };
@@ -33,9 +36,20 @@ const ACRONYMS: ReadonlyMap<string, string> = new Map([
 
 const [STATUS_WIDTH, STEP_WIDTH] = ["unverified".length, "authentication".length];
 
+/** Says "passed" only of an entry without a warning that also allows the exit code 0. */
+export function verdictOf(report: EntryReport, strict: boolean): Verdict {
+  if (report.result !== "passed") return report.result;
+  if (!passes(report, strict)) return "failed";
+  return report.steps.some(({ status }) => status === "warning") ? "warned" : "passed";
+}
+
 /** Returns the block of one sink or source, followed by an empty line. */
-export function describeEntry(report: EntryReport, colours: boolean): string {
-  const { role, name, kind, address = kind, result, advice = [] } = report;
+export function describeEntry(
+  report: Omit<EntryReport, "role"> & { readonly role: string },
+  colours: boolean,
+  result: Verdict = report.result,
+): string {
+  const { role, name, kind, address = kind, advice = [] } = report;
   const steps = [...report.steps, ...advice];
   const style = createStyler(colours);
   const failure = steps.find(({ status }) => status === "failed");
@@ -73,7 +87,7 @@ export function describeTotals(
     return `nothing was checked: ${broken[0] ?? none}\n`;
   }
   const results = Object.entries(RESULTS).flatMap(([result, [label]]) => {
-    const { length } = reports.filter((report) => report.result === result);
+    const { length } = reports.filter((report) => verdictOf(report, strict) === result);
     return length === 0 ? [] : [`${length} ${label}`];
   });
   const count = (status: Step["status"]) =>

@@ -16,6 +16,7 @@ import {
   isMarkedUnhealthy,
 } from "../../model/workload_health.ts";
 import { matchesAny } from "../../base/pattern.ts";
+import { listFirst } from "../../base/text.ts";
 import { isKindName, type KindName, specCodec } from "../../wire/istio.ts";
 import type { Any, McpMetadata, Timestamp } from "../../wire/messages.ts";
 import { WireError } from "../../wire/wire_error.ts";
@@ -177,10 +178,10 @@ function checkNameAndNamespace(
   if (allowed.length > 0 && !matchesAny(allowed, namespace)) {
     problems.push({
       rule: "receive/namespace",
-      message: `this source may not write to namespace ${subjectOf(namespace)}`,
-      hint: `correct the namespace, or have it granted: the receiver's settings allow ${
-        allowed.slice(0, 10).join(", ")
-      }; for an invited site, use \`pinnace grant\` with --namespace`,
+      message: `this source may not write to namespace ${subjectOf(namespace)}, only to ${
+        listFirst(allowed, 10)
+      }`,
+      hint: "correct the namespace, or have it added to the source's `namespaces` at the receiver",
     });
   }
   return problems;

@@ -38,6 +38,9 @@ const GOAWAY_CAUSES: readonly Cause[] = [
 
 const PROXY_ROUTE = "if it is a proxy, route all methods of the gRPC service to the backend";
 
+const NO_ANSWER = "the server speaks HTTP/2, but does not answer the call: check that it is not " +
+  "overloaded, and what it waits for, such as the API server of a replica or the backend of a proxy";
+
 /** The messages of a Pinnace are matched in the wording of earlier releases too. */
 const STATUS_CAUSES: readonly Cause[] = [
   [
@@ -125,6 +128,7 @@ export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Prom
     explainConnectError(error) ?? (tls && find(GOAWAY_CAUSES, failure));
   if (known !== undefined) return known;
   const step = tls !== undefined && !stages.has("tls") ? "tls" : "protocol";
+  if (error instanceof TimeoutError && stages.has("http2")) return failed(step, failure, NO_ANSWER);
   const remedy = error instanceof TimeoutError
     ? "the port accepts connections but stays silent: check the port, that the server is not " +
       "overloaded, and the backend of any load balancer"

@@ -1,7 +1,8 @@
 /** Turns the dry run of a sink's objects into steps. */
-import { plural } from "../../base/text.ts";
+import { listFirst, plural } from "../../base/text.ts";
 import { keyOf } from "../../model/blocks.ts";
-import type { DryRun } from "../../model/dry_run.ts";
+import type { DryRun, LoopbackEndpoint } from "../../model/dry_run.ts";
+import { LOOPBACK_EFFECT } from "../../model/loopback_endpoint.ts";
 import { type Step, unverified, warning } from "./step.ts";
 
 export const SERVING = "serving";
@@ -9,7 +10,7 @@ export const SERVING = "serving";
 /** The remedy for whatever only a real push shows. */
 export const START_AND_WAIT = "start the edge, and run `pinnace status --wait` on its machine";
 
-/** The refusals that get a step. The rest are counted. */
+/** The objects that are named. The rest are counted. */
 const MAX_STEPS = 5;
 
 /** Returns no step if everything would be accepted. `destination` is the subject of a sentence. */
@@ -36,6 +37,12 @@ export function dryRunSteps(
     ));
   }
   return untested === undefined ? steps : [...steps, unverified(SERVING, untested, START_AND_WAIT)];
+}
+
+/** Warns of the loopback endpoints that reach other machines without a tunnel. */
+export function loopbackStep(objects: readonly LoopbackEndpoint[], remedy: string): Step {
+  const listed = listFirst(objects.map(({ name, address }) => `${name} (${address})`), MAX_STEPS);
+  return warning("endpoints", `a loopback endpoint ${LOOPBACK_EFFECT}: ${listed}`, remedy);
 }
 
 /** Records in the step `permissions` that the dry run has passed. */

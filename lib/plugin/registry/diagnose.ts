@@ -11,9 +11,11 @@ import { type RegistryKeys, selectsService } from "./keys.ts";
 import { entryOptions, namespaceProblem } from "./options.ts";
 import { isRemote } from "../../config/remote_address.ts";
 import {
+  causeAt,
+  decisiveCause,
   leadsToCaller,
   LOOPBACK_EFFECT,
-  REGISTRY_LOOPBACK_REMEDY,
+  REGISTRY_LOOPBACK_REMEDIES,
 } from "../../model/loopback_endpoint.ts";
 
 /** The hosts, and the findings of each rule, that are shown. */
@@ -84,9 +86,11 @@ function loopbackSteps(
     .filter(({ address }) => leadsToCaller(address));
   if (local.length === 0) return [];
   const direct = sinks.filter(({ tunnel }) => tunnel === undefined || !mayTunnel);
-  if ([...direct, ...listen].some(isRemote)) {
+  const causes = direct.filter(isRemote).map(causeAt);
+  if (listen.some(isRemote)) causes.push("impossible");
+  if (causes.length > 0) {
     const detail = `${plural(local.length, "instance")} on loopback, which ${LOOPBACK_EFFECT}`;
-    return [warning("services", detail, REGISTRY_LOOPBACK_REMEDY)];
+    return [warning("services", detail, REGISTRY_LOOPBACK_REMEDIES[decisiveCause(causes)])];
   }
   const sink = sinks.find(({ tunnel }) => mayTunnel && tunnel?.allowLocal === false);
   if (sink === undefined) return [];

@@ -38,8 +38,10 @@ async function testAddress(config: McpSinkSettings, endpoint: Endpoint): Promise
   const admission = report
     ? admissionSteps(report, config, endpoint.context)
     : await otherServerSteps(endpoint, failure);
-  const tunnel = hasFailure(admission) ? [] : await tunnelSteps(config, endpoint, report?.receiver);
-  const canPush = report !== undefined && !hasFailure([...admission, ...tunnel]);
+  // A receiver that has sent a report takes the stream, even if it does not permit every resource.
+  const isAdmitted = report !== undefined || !hasFailure(admission);
+  const tunnel = isAdmitted ? await tunnelSteps(config, endpoint, report?.receiver) : [];
+  const canPush = report !== undefined && !hasFailure(tunnel);
   const judged = canPush ? await withServingSteps(admission, report, config, endpoint) : admission;
   return [...steps, ...judged, ...tunnel];
 }

@@ -1,6 +1,6 @@
 /** Compares the permissions that a receiver reports with the resources that the sink would push. */
 import * as z from "zod";
-import { matchesAny } from "../../base/pattern.ts";
+import { plainCommand } from "../../base/shell.ts";
 import { listFirst, plural } from "../../base/text.ts";
 import { KINDS } from "../../model/kind.ts";
 import { sinkFacts } from "../../model/peer_rules.ts";
@@ -15,7 +15,7 @@ import {
   warning,
 } from "../../plugin/diagnosis/step.ts";
 import type { AdmissionReport } from "../../server/services/admission.ts";
-import { hasRemoteSources } from "./diagnose_dry_run.ts";
+import { hasRemoteSources, mayWrite } from "./diagnose_dry_run.ts";
 import { servingSchema } from "./diagnose_serving.ts";
 
 const reportSchema: z.ZodType<AdmissionReport> = z.object({
@@ -38,6 +38,9 @@ const NAMED_BY: ReadonlyMap<string, string> = new Map([
   ["instance", "by its `instance`, without authentication"],
   ["address", "by its address, without authentication"],
 ]);
+
+/** An invited site has such a name, but so may a source with a certificate from elsewhere. */
+const SITE_NAME = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/;
 
 /** The namespaces that a message lists. The rest are counted. */
 const MAX_LISTED = 10;
@@ -71,10 +74,11 @@ export function parseAdmission(response: Uint8Array): AdmissionReport | undefine
 }
 
 function permissionsStep(
-  { receiver, source, namespaces, collections, maxMessage = Infinity }: AdmissionReport,
+  report: AdmissionReport,
   config: McpSinkSettings,
   context: DiagnosisContext,
 ): Step {
+  const { receiver, source, namespaces, collections, maxMessage = Infinity } = report;
   const view = context.view({ ...sinkFacts(config.name), id: receiver }).collections;
   const pushed = KINDS.flatMap(({ kind, collection }) => {
     const resources = view.get(kind);
@@ -86,22 +90,23 @@ function permissionsStep(
     .flatMap(({ resources }) => Array.from(resources, ({ name }) => name));
   const allowed = listFirst(namespaces, MAX_LISTED);
   const forbidden = [...new Set(names.map(namespaceOf))].sort()
-    .filter((one) => namespaces.length > 0 && !matchesAny(namespaces, one));
+    .filter((one) => !mayWrite(report, one));
   if (forbidden.length > 0) {
     return failed(
       "permissions",
       `${source} may not write to ${listFirst(forbidden, MAX_LISTED)}, only to ${allowed}`,
-      "on the receiver, use `pinnace grant` with --namespace if this site was invited, and " +
-        "otherwise add them to `namespaces` of this source's entry in `receive.from`; or " +
+      `on the receiver, ${grantOrElse(source, "--namespace", forbidden)}` +
+        "add them to `namespaces` of this source's entry in `receive.from`; or " +
         "move those resources, or exclude them with `peers`",
     );
   }
   if (unrequested.length > 0) {
+    const kinds = unrequested.map(({ kind }) => kind);
     return failed(
       "permissions",
-      `the receiver does not accept ${unrequested.map(({ kind }) => kind).join(", ")}`,
-      "on the receiver, extend `receive.collections` or `kinds` of this source's entry in " +
-        "`receive.from` (for an invited site, `pinnace grant` with --kind); " +
+      `the receiver does not accept ${kinds.join(", ")}`,
+      `on the receiver, ${grantOrElse(source, "--kind", kinds)}` +
+        "extend `receive.collections` or `kinds` of this source's entry in `receive.from`; " +
         "if it is intended, list the accepted ones in the sink's `collections`",
     );
   }
@@ -121,4 +126,14 @@ function permissionsStep(
   return isLimited && hasRemoteSources(context)
     ? unverified("permissions", `${detail}, and the resources of remote sources were not compared`)
     : ok("permissions", detail);
+}
+
+/** Returns the start of a remedy. It is empty for a source that cannot have been invited. */
+function grantOrElse(source: string, flag: string, items: readonly string[]): string {
+  const site = SITE_NAME.exec(source)?.[1];
+  if (site === undefined) return "";
+  const flags = items.slice(0, MAX_LISTED).flatMap((item) => [flag, item]);
+  return `run \`${
+    plainCommand("grant", site, ...flags)
+  }\` if this site was invited, and otherwise `;
 }

@@ -1,9 +1,11 @@
 /** Has a receiver judge the objects of the local files, without pushing them. */
 import * as z from "zod";
+import { matchesAny } from "../../base/pattern.ts";
 import { type DryRun, MAX_REFUSALS } from "../../model/dry_run.ts";
 import { shortHostDomain } from "../../model/full_host.ts";
 import { KINDS } from "../../model/kind.ts";
 import { sinkFacts } from "../../model/peer_rules.ts";
+import { namespaceOf } from "../../model/resource.ts";
 import type { McpSinkSettings } from "../../model/settings.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
@@ -24,11 +26,16 @@ const dryRunSchema: z.ZodType<DryRun> = z.object({
   held: z.object({ removed: z.number(), of: z.number() }).optional(),
   pending: z.int(),
   untested: text.optional(),
+  loopback: z.array(z.object({ name: text, address: text })).max(MAX_REFUSALS).optional(),
 });
 
 /** Whether the sink also gets objects that only a running instance has. */
 export function hasRemoteSources({ settings }: Pick<DiagnosisContext, "settings">): boolean {
   return settings.receive !== undefined || settings.pull.length > 0;
+}
+
+export function mayWrite({ namespaces }: AdmissionReport, namespace: string): boolean {
+  return namespaces.length === 0 || matchesAny(namespaces, namespace);
 }
 
 /** Returns the result, or the reason why there is none. */
@@ -64,7 +71,11 @@ async function pushesFor(
   return KINDS.filter(({ collection }) => report.collections.includes(collection))
     .filter(({ collection }) => offered.length === 0 || offered.includes(collection))
     .map(({ kind, collection: type }) => {
-      const resources = view.collections.get(kind)!.pieces("mcp");
+      const all = view.collections.get(kind)!;
+      // The step `permissions` names these, and they must not crowd out other refusals.
+      const forbidden = Array.from(all, ({ name }) => name)
+        .filter((one) => !mayWrite(report, namespaceOf(one)));
+      const resources = all.patch([], forbidden).pieces("mcp");
       return flatten(composeMcp({ type, version: "", nonce: "", incremental }, resources));
     });
 }

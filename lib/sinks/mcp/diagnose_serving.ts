@@ -3,9 +3,11 @@ import * as z from "zod";
 import { plainCommand } from "../../base/shell.ts";
 import { plural } from "../../base/text.ts";
 import type { DryRun } from "../../model/dry_run.ts";
+import { causeAt, LOOPBACK_REMEDIES, LOOPBACK_REMEDY } from "../../model/loopback_endpoint.ts";
 import type { McpSinkSettings } from "../../model/settings.ts";
 import {
   dryRunSteps,
+  loopbackStep,
   SERVING,
   START_AND_WAIT,
   withPassedDryRun,
@@ -13,6 +15,7 @@ import {
 import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
 import {
   type DiagnosisContext,
+  hasFailure,
   ok,
   type Step,
   unverified,
@@ -24,6 +27,8 @@ import type {
   ServingReport,
 } from "../../server/services/admission.ts";
 import { hasRemoteSources, requestDryRun } from "./diagnose_dry_run.ts";
+
+const MAX_CAUSES = 5;
 
 export const servingSchema: z.ZodType<ServingReport> = z.object({
   refused: z.string().optional(),
@@ -45,12 +50,29 @@ export async function withServingSteps(
   config: McpSinkSettings,
   endpoint: Endpoint,
 ): Promise<Step[]> {
-  const { context } = endpoint;
-  const { serving } = report;
   const dryRun = await requestDryRun(report, config, endpoint);
+  const steps = await withVerdicts(earlier, dryRun, report, config, endpoint.context);
+  const loopback = typeof dryRun === "string" ? undefined : dryRun.loopback;
+  if (loopback !== undefined) steps.push(loopbackStep(loopback, LOOPBACK_REMEDY));
+  // The receiver cannot know why an endpoint is not tunnelled.
+  const remedy = LOOPBACK_REMEDIES[causeAt(config)];
+  return steps.map((one) => one.remedy === LOOPBACK_REMEDY ? { ...one, remedy } : one);
+}
+
+async function withVerdicts(
+  earlier: readonly Step[],
+  dryRun: DryRun | string,
+  { serving }: AdmissionReport,
+  config: McpSinkSettings,
+  context: DiagnosisContext,
+): Promise<Step[]> {
+  // The dry run then lacks what is not permitted, so only its refusals mean something.
+  if (hasFailure(earlier)) {
+    return [...earlier, ...typeof dryRun === "string" ? [] : dryRunSteps(dryRun, "the receiver")];
+  }
   if (typeof dryRun === "string") {
     const known = serving === undefined ? [] : presentProblems(serving);
-    return [...earlier, ...known.length > 0 ? known : [await runningStep(dryRun, config, context)]];
+    return [...earlier, ...known.length > 0 ? known : await runningSteps(dryRun, config, context)];
   }
   const problems = allProblems(dryRun, serving);
   if (problems.length > 0) return [...earlier, ...problems];
@@ -58,7 +80,7 @@ export async function withServingSteps(
   if (serving !== undefined) return [...passed, acceptedStep(dryRun, serving)];
   if (!hasRemoteSources(context)) return passed;
   const gap = "a dry run lacks the resources of remote sources";
-  return [...passed, await runningStep(gap, config, context)];
+  return [...passed, ...await runningSteps(gap, config, context)];
 }
 
 /** Names each problem once, although the last push and the dry run may both have it. */
@@ -86,32 +108,31 @@ function acceptedStep({ pending }: DryRun, { standby }: ServingReport): Step {
 }
 
 /** Where a dry run cannot tell, only the answer to a real push can. `gap` says why it cannot. */
-async function runningStep(
+async function runningSteps(
   gap: string,
   { name }: McpSinkSettings,
   context: DiagnosisContext,
-): Promise<Step> {
+): Promise<Step[]> {
   const answer = await context.askRunning?.(name);
   if (answer === undefined) {
     const detail = `${gap}, and no edge that runs with these files has confirmed a push`;
-    return unverified(SERVING, detail, START_AND_WAIT);
+    return [unverified(SERVING, detail, START_AND_WAIT)];
   }
   if (answer.problem === undefined) {
-    return ok(SERVING, "the running edge has pushed these files, and the receiver blocks nothing");
+    return [
+      ok(SERVING, "the running edge has pushed these files, and the receiver blocks nothing"),
+    ];
   }
   const remedy = "`pinnace status` with the edge's --config has the details";
-  return warning(SERVING, `the running edge reports: ${answer.problem}`, remedy);
+  return stepPerCause("the running edge reports: ", answer.problem, remedy);
 }
 
 /** Returns a warning for each reason that pushed resources are not served. */
 function presentProblems({ refused, blocked, held, standby, conflicts }: ServingReport): Step[] {
   const steps = conflicts.map(conflictStep);
   if (refused !== undefined) {
-    steps.push(warning(
-      SERVING,
-      `the receiver rejects: ${refused}`,
-      "correct that, and let the running edge push again",
-    ));
+    const remedy = "correct that, and let the running edge push again";
+    steps.push(...stepPerCause("the receiver rejects: ", refused, remedy));
   }
   if (held !== undefined) {
     steps.push(warning(
@@ -123,13 +144,8 @@ function presentProblems({ refused, blocked, held, standby, conflicts }: Serving
     ));
   }
   if (blocked !== undefined && steps.length === 0) {
-    steps.push(
-      warning(
-        SERVING,
-        `at the receiver, ${blocked}`,
-        "`pinnace status` lists all blocked objects",
-      ),
-    );
+    const remedy = "`pinnace status` lists all blocked objects";
+    steps.push(...stepPerCause("at the receiver, ", blocked, remedy));
   }
   if (standby?.differing) {
     steps.push(warning(
@@ -140,6 +156,13 @@ function presentProblems({ refused, blocked, held, standby, conflicts }: Serving
     ));
   }
   return steps;
+}
+
+/** Splits the description of blocked objects, and leaves out a last cause that was cut off. */
+export function stepPerCause(lead: string, description: string, remedy: string): Step[] {
+  const causes = description.split(" | ");
+  if (causes.length > 1 && description.endsWith("…")) causes.pop();
+  return causes.slice(0, MAX_CAUSES).map((cause) => warning(SERVING, lead + cause, remedy));
 }
 
 function conflictStep({ over, toLocal, count, examples }: LostConflicts): Step {

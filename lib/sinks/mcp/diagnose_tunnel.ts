@@ -9,6 +9,7 @@ import { isLoopback } from "../../base/loopback.ts";
 import { listFirst, plural } from "../../base/text.ts";
 import { readEndpointAddresses } from "../../wire/entry_head.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
+import { leadsToCaller } from "../../model/loopback_endpoint.ts";
 import { isPrivateAddress } from "../../model/private_address.ts";
 import { ConnectError } from "../../net/connect_error.ts";
 import { errorMessage } from "../../base/error_message.ts";
@@ -55,7 +56,9 @@ export function privateAddressSteps({ collections }: Snapshot): Step[] {
     ...[...collections.get("WorkloadEntry")!]
       .map((one) => (decodeObject("WorkloadEntry", one).spec as WorkloadEntry).address),
   ];
-  const found = [...new Set(addresses)].filter(isPrivateAddress);
+  const found = [...new Set(addresses)].filter((one) =>
+    isPrivateAddress(one) && !leadsToCaller(one)
+  );
   if (found.length === 0) return [];
   return [{
     ...ok(STEP, `not used, so the mesh needs its own route to ${listFirst(found, MAX_LISTED)}`),

@@ -294,7 +294,7 @@ Deno.test("check: a receiver without the check method is asked through reflectio
   assertEquals((await pinnace("check", path)).code, 0);
   const { code, stdout } = await pinnace("check", path, "--strict");
   assertEquals([code, streams], [1, 0]);
-  assertStringIncludes(stdout, "1 passed; 1 step unverified, which --strict does not allow");
+  assertStringIncludes(stdout, "1 failed; 1 step unverified, which --strict does not allow");
 });
 
 Deno.test("check: reports a shared name, a push that is too large, and remote sources", async () => {

@@ -10,6 +10,7 @@ import { listen } from "../../../lib/net/listen/listener.ts";
 import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
 import { DryRuns } from "../../../lib/receiver/stream/dry_runs.ts";
 import { ADMISSION_PATH } from "../../../lib/server/services/admission.ts";
+import { stepPerCause } from "../../../lib/sinks/mcp/diagnose_serving.ts";
 import { composeMcp, flatten } from "../../../lib/wire/compose.ts";
 import { encodePushList } from "../../../lib/wire/push_list.ts";
 import { freePort } from "../../interop/lib/ports.ts";
@@ -63,6 +64,10 @@ Deno.test("check: a dry run finds each refusal, whether or not the edge has run"
       assertMatch(result, /^1 .*; warning serving: the receiver refuses ServiceEntry shop\//);
       assertMatch(result, expected);
     }
+    assertMatch(
+      await check([service("a", { namespace: "web" }), foreign]),
+      /^1 [^|]*failed permissions: [^|]* web, only to shop [^|]*refuses ServiceEntry shop\/billing/,
+    );
     const rival = service("rival", { hosts: ["own.shop.svc.cluster.local"] });
     assertMatch(
       await check([rival], { instance: "open" }),
@@ -100,6 +105,54 @@ Deno.test("check: a dry run finds each refusal, whether or not the edge has run"
       /^1 .*unverified serving: a dry run lacks the resources of remote sources/,
     );
   });
+});
+
+Deno.test("check: warns of misdirected traffic, and of what the running edge holds back", async () => {
+  await using folder = await TempFolder.create();
+  const address = `127.0.0.1:${freePort()}`;
+  await using receiver = await Instance.start({
+    receive: { address, from: [{ source: "edge", namespaces: ["shop"] }], warmup: "0s" },
+    // Like a cluster, this listener leads to other machines.
+    listen: [{ address: `:${freePort()}`, insecure: true }],
+  });
+  const base = { instance: "edge", sinks: [address] };
+  const write = (one: Config) =>
+    writeConfig(folder, { ...base, admin: `127.0.0.1:${freePort()}`, services: [one] });
+  assertMatch(
+    await strictly(await write(service("a", { endpoints: ["127.0.0.1"] }))),
+    /^1 .*warning endpoints: .*shop\/a \(127.0.0.1\) => .*turn on the tunnel/,
+  );
+  const database = await write(service("db", { ports: [5432] }));
+  assertMatch(await strictly(database), /^1 .*warning ports: shop\/db: .* on port 5432 => set /);
+  const lenient = await pinnace("check", database);
+  assertMatch(
+    `${lenient.code} ${lenient.stdout}`,
+    /^0 sink .*: in doubt\n[^]*\n1 in doubt; 1 warning/,
+  );
+  assertMatch((await pinnace("check", database, "--strict")).stdout, /: failed\n[^]*\n1 failed; /);
+
+  await using edge = await Instance.start({ ...base, services: [service("a")] });
+  const { snapshot } = JSON.parse(
+    (await pinnace("status", "-c", edge.config, "-o", "json")).stdout,
+  );
+  const flags = ["--config", edge.config, "--store", edge.store];
+  assertEquals((await pinnace("snapshots", "pin", snapshot.id, ...flags)).code, 0);
+  edge.write({ ...base, services: [service("a"), service("b", { namespace: "web" })] });
+  await until("the pin's warning", async () => {
+    return /warning serving: the running edge holds .* is pinned; .*unpin/.test(
+      await strictly(edge.config),
+    );
+  });
+  await pinnace("snapshots", "unpin", ...flags);
+  const { message } = await until("the refusal", async () => {
+    return (await receiver.status()).sources[0]?.refused;
+  });
+  assertMatch(message, /namespace web, only to shop .*`namespaces: \["shop", "web"\]`/);
+});
+
+Deno.test("check: each cause of a rejection gets a step, unless it is cut off", () => {
+  const steps = stepPerCause("rejected: ", "a: x; do y | b: x; do z | c: x; d…", "");
+  assertEquals(steps.map(({ detail }) => detail), ["rejected: a: x; do y", "rejected: b: x; do z"]);
 });
 
 Deno.test("check: the empty report of a receiver without dry runs proves nothing", async () => {

@@ -223,7 +223,7 @@ Deno.test("push validation: restricts a source to its namespaces", () => {
   const { findings, message } = refused(validatePush(push, options));
   assertEquals(findings.map((f) => [f.rule, f.subject]), [["receive/namespace", "kube-system/a"]]);
   assertStringIncludes(message, "1 of 2 resources rejected: kube-system/a: ");
-  assertStringIncludes(message, "the receiver's settings allow shop, team-*");
+  assertStringIncludes(message, "namespace kube-system, only to shop, team-*");
 });
 
 Deno.test("push validation: a Pinnace-only rule gives a warning", () => {

@@ -166,8 +166,19 @@ Deno.test("a registry's loopback endpoint is a warning only if a remote sink get
   ]);
 });
 
+Deno.test("a loopback endpoint's remedy names what keeps it out of a tunnel", async () => {
+  const hint = async (sink: object) => {
+    const services = [service("a", ["127.0.0.1"], { tunnel: false })];
+    return new MisdirectedTraffic().findings(await load({ sinks: [sink], services }))[0]!.hint!;
+  };
+  const remote = { address: "hq.example.org:9901", tls: "tls" };
+  assertMatch(await hint(remote), /`tunnel: true` on the edge's sink, no `tunnel: false`/);
+  assertMatch(await hint({ ...remote, tunnel: true }), /address, or remove `tunnel: false`/);
+  assertEquals(await hint({ kubernetes: {} }), "list this machine's address");
+});
+
 Deno.test("check: private addresses without a tunnel get a hint that passes", async () => {
-  const services = [service("a", ["192.168.1.10", "192.0.2.1"])];
+  const services = [service("a", ["192.168.1.10", "192.0.2.1", "::1"])];
   const [step] = privateAddressSteps(await load({ services }, workload("vm", "10.0.0.1")));
   assertEquals(step!.status, "ok");
   assertMatch(`${step!.detail}; ${step!.remedy}`, /to 192.168.1.10, 10.0.0.1; .*`tunnel: true`/);

@@ -77,7 +77,7 @@ fullTest(
   },
 );
 
-fullTest("the status of both ends and the fleet name a dead backend", async () => {
+fullTest("the status of both ends, the fleet and check name a dead backend", async () => {
   await using mesh = new Mesh();
   await mesh.start();
   const edge = await mesh.edge("fra", [mesh.service("db", [], { endpoints: ["127.0.0.1:1"] })]);
@@ -87,4 +87,7 @@ fullTest("the status of both ends and the fleet name a dead backend", async () =
   });
   await shows(edge, "status", "deadBackends");
   assertStringIncludes(await mesh.command("fleet", "fra"), "its tunnel port refuses connections");
+  const { code, stdout } = await pinnace("check", edge.config, "--strict");
+  assertEquals(code, 1);
+  assertStringIncludes(stdout, "the running edge cannot connect to 127.0.0.1:1 (");
 });
