@@ -2,7 +2,7 @@
 import type * as z from "zod";
 import { statusSchema } from "../../admin/status_schema.ts";
 import { type Obstacle, type Sync, syncSchema } from "../../admin/sync_schema.ts";
-import { listFirst } from "../../base/text.ts";
+import { listFirst, withoutPrefix } from "../../base/text.ts";
 import { MAX_LISTED } from "../../daemon/sync_report.ts";
 import { ruleFor, sinkFacts } from "../../model/peer_rules.ts";
 import type { Settings, SinkSettings } from "../../model/settings.ts";
@@ -69,7 +69,9 @@ export class RunningEdge {
     );
     const tunnels = (await this.#sinks)?.sinks.find((one) => one.name === name)?.tunnels ?? [];
     const dead = tunnels.flatMap(({ deadBackends = [] }) => deadBackends)
-      .map(({ target, reason }) => `${target} (${reason})`);
+      .map(({ target, reason }) =>
+        `${target} (${withoutPrefix(reason, `cannot connect to ${target}: `)})`
+      );
     if (dead.length === 0) return [];
     return [warning(
       "tunnel",

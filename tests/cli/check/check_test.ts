@@ -322,6 +322,42 @@ Deno.test("check: reports a shared name, a push that is too large, and remote so
   assertEquals(stepsOf({ namespaces: 7 as never }), undefined);
 });
 
+Deno.test("check: a server that speaks HTTP/2 but does not answer is not blamed on the port", async () => {
+  await using folder = await TempFolder.create();
+  const now = () => performance.now();
+  const called = Promise.withResolvers<void>();
+  await using server = new PushServer({ now });
+  server.addCall(ADMISSION_PATH, () => called.resolve());
+  await using listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
+  const [sink, context] = await entryOf(folder, `127.0.0.1:${listener.address.port}`);
+  // Every time limit expires when the call has arrived.
+  const clock = { now: () => 0, sleep: () => called.promise };
+  const report = await checkEntry(sink, { ...context, clock });
+  assertMatch(summary(report), /failed protocol: no answer .* => .*the API server of a replica/);
+});
+
+Deno.test("check: a site gets the command that grants its namespaces", async () => {
+  await using folder = await TempFolder.create();
+  const services = [service("web"), service("bank")];
+  const path = await writeConfig(folder, { sinks: ["127.0.0.1:1"], services });
+  const snapshot = snapshotOf(readConfig(path))!;
+  const context = {
+    settings: snapshot.settings,
+    view: () => snapshot,
+  } as unknown as DiagnosisContext;
+  const remedyFor = (source: string) => {
+    const collections = KINDS.map(({ collection }) => collection);
+    const report = { receiver: "hq", source, namedBy: "uri", namespaces: ["pay"], collections };
+    const sink = snapshot.settings.sinks[0] as McpSinkSettings;
+    return admissionSteps(report, sink, context).at(-1)!.remedy!;
+  };
+  assertStringIncludes(
+    remedyFor("spiffe://pinnace.local/edge/s"),
+    "`pinnace grant s --namespace bank --namespace web`",
+  );
+  assertMatch(remedyFor("edge"), /^on the receiver, add them to `namespaces`/);
+});
+
 Deno.test("check: a secret is hidden even if its end is cut off", () => {
   const step = failed("authorization", `${TOKEN}, ${TOKEN.slice(0, 20)}`, "");
   const { steps } = entryReport({ role: "sink", name: "one", kind: "mcp" }, [step], [TOKEN, ""]);

@@ -54,6 +54,7 @@ export const CHECK: Scenarios = {
     await until("the replica's warning", isWarned);
     const { stdout } = await pinnace("check", "--config", edge.running.config);
     assertMatch(stdout, /ok +serving +the receiver has every resource of the files/);
+    assertMatch(stdout, /warning +endpoints .*\/local \(127.0.0.1\)/);
   },
 
   async "check names the first failure on the way to the API server"(s) {
