@@ -181,9 +181,9 @@ fullTest("check: wrong ports, proxies, tokens and permissions", async (t) => {
     assertMatch(all.stdout, /sink bad .*: failed at TCP\n.*\n {2}FAILED +TCP .*\n +Remedy: check/);
     assertStringIncludes(all.stdout, `source xds://${running.address}: passed\n`);
     assertMatch(all.stdout, /failed at protocol\n[^]*no aggregated discovery service/);
-    assertMatch(all.stdout, /\n2 passed, 2 failed\n$/);
+    assertMatch(all.stdout, /\n2 passed, 2 failed; 1 step unverified\n$/);
     const some = await pinnace("check", path, "--sink=good", `--source=xds://${running.address}`);
-    assertEquals([some.code, some.stdout.split("\n").at(-2)], [0, "2 passed"]);
+    assertEquals([some.code, some.stdout.split("\n").at(-2)], [0, "2 passed; 1 step unverified"]);
     const unknown = await pinnace("check", path, "--sink", "god");
     assertEquals(unknown.code, 2);
     assertStringIncludes(unknown.stderr, 'no sink "god"; its sinks: good, bad');
