@@ -12,7 +12,11 @@ const MARKER = "lib/health/check_marker.ts";
 /** Commands other than `run` are themselves imported on use. */
 const COMMANDS = /^lib\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
 
+/** The admin action of `ping`, and the search for a service that it shares with `explain`. */
+const PING = /^lib\/daemon\/(ping\/|find_service\.ts)/;
+
 function isOptional(path: string): boolean {
+  if (PING.test(path)) return true;
   return /^lib\/(health|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
     !KEYS.test(path) && path !== MARKER;
 }
@@ -68,4 +72,16 @@ Deno.test("optional features: an edge loads no inbound stream, contact book or c
     }
   }
   assert(loaded.has("lib/receiver/backends.ts"));
+});
+
+Deno.test("optional features: only the commands that handle certificates load the X.509 library", () => {
+  const handling = /^lib\/cli\/(certs\/|init\/|service\/|sites\/|(fleet|ping)\/cluster)/;
+  const others = sources("lib/cli").map(({ path }) => path).filter((path) => !handling.test(path));
+  const loaded = new Set(["main.ts", ...others]);
+  for (const path of loaded) {
+    for (const to of loadedWith(sources(path)[0]!)) {
+      assert(to !== "lib/net/tls/sign.ts", `${path} imports ${to}`);
+      if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
+    }
+  }
 });
