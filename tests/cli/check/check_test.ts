@@ -181,9 +181,9 @@ fullTest("check: wrong ports, proxies, tokens and permissions", async (t) => {
     assertMatch(all.stdout, /sink bad .*: failed at TCP\n.*\n {2}FAILED +TCP .*\n +Remedy: check/);
     assertStringIncludes(all.stdout, `source xds://${running.address}: passed\n`);
     assertMatch(all.stdout, /failed at protocol\n[^]*no aggregated discovery service/);
-    assertMatch(all.stdout, /\n2 passed, 2 failed\n$/);
+    assertMatch(all.stdout, /\n2 passed, 2 failed; 1 step unverified\n$/);
     const some = await pinnace("check", path, "--sink=good", `--source=xds://${running.address}`);
-    assertEquals([some.code, some.stdout.split("\n").at(-2)], [0, "2 passed"]);
+    assertEquals([some.code, some.stdout.split("\n").at(-2)], [0, "2 passed; 1 step unverified"]);
     const unknown = await pinnace("check", path, "--sink", "god");
     assertEquals(unknown.code, 2);
     assertStringIncludes(unknown.stderr, 'no sink "god"; its sinks: good, bad');
@@ -294,7 +294,7 @@ Deno.test("check: a receiver without the check method is asked through reflectio
   assertEquals((await pinnace("check", path)).code, 0);
   const { code, stdout } = await pinnace("check", path, "--strict");
   assertEquals([code, streams], [1, 0]);
-  assertStringIncludes(stdout, "1 passed; 1 step unverified, which --strict does not allow");
+  assertStringIncludes(stdout, "1 failed; 1 step unverified, which --strict does not allow");
 });
 
 Deno.test("check: reports a shared name, a push that is too large, and remote sources", async () => {
@@ -320,6 +320,42 @@ Deno.test("check: reports a shared name, a push that is too large, and remote so
     /unverified permissions/,
   );
   assertEquals(stepsOf({ namespaces: 7 as never }), undefined);
+});
+
+Deno.test("check: a server that speaks HTTP/2 but does not answer is not blamed on the port", async () => {
+  await using folder = await TempFolder.create();
+  const now = () => performance.now();
+  const called = Promise.withResolvers<void>();
+  await using server = new PushServer({ now });
+  server.addCall(ADMISSION_PATH, () => called.resolve());
+  await using listener = await listen({ host: "127.0.0.1", port: 0 }, server, { now });
+  const [sink, context] = await entryOf(folder, `127.0.0.1:${listener.address.port}`);
+  // Every time limit expires when the call has arrived.
+  const clock = { now: () => 0, sleep: () => called.promise };
+  const report = await checkEntry(sink, { ...context, clock });
+  assertMatch(summary(report), /failed protocol: no answer .* => .*the API server of a replica/);
+});
+
+Deno.test("check: a site gets the command that grants its namespaces", async () => {
+  await using folder = await TempFolder.create();
+  const services = [service("web"), service("bank")];
+  const path = await writeConfig(folder, { sinks: ["127.0.0.1:1"], services });
+  const snapshot = snapshotOf(readConfig(path))!;
+  const context = {
+    settings: snapshot.settings,
+    view: () => snapshot,
+  } as unknown as DiagnosisContext;
+  const remedyFor = (source: string) => {
+    const collections = KINDS.map(({ collection }) => collection);
+    const report = { receiver: "hq", source, namedBy: "uri", namespaces: ["pay"], collections };
+    const sink = snapshot.settings.sinks[0] as McpSinkSettings;
+    return admissionSteps(report, sink, context).at(-1)!.remedy!;
+  };
+  assertStringIncludes(
+    remedyFor("spiffe://pinnace.local/edge/s"),
+    "`pinnace grant s --namespace bank --namespace web`",
+  );
+  assertMatch(remedyFor("edge"), /^on the receiver, add them to `namespaces`/);
 });
 
 Deno.test("check: a secret is hidden even if its end is cut off", () => {
