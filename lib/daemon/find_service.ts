@@ -66,7 +66,8 @@ export function matchingServices<T extends NamedService>(
   query: string,
   services: readonly T[],
 ): T[] {
-  const lowerCased = query.toLowerCase();
+  // A fully qualified name may end with a dot.
+  const lowerCased = query.toLowerCase().replace(/\.$/, "");
   const matchers: ((one: T) => boolean)[] = [
     ({ key }) => key === query,
     ({ service }) => service.name === query,

@@ -1,20 +1,22 @@
 /** Follows a request from a workstation: it reads the cluster, and dials from the replicas' pods. */
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { errorMessage } from "../../base/error_message.ts";
+import { shellWords } from "../../base/shell.ts";
 import { ClusterDestination } from "../../daemon/ping/cluster.ts";
 import { followRequest } from "../../daemon/ping/follow.ts";
 import { meshSteps } from "../../daemon/ping/mesh.ts";
-import { type PingReport, pingReport } from "../../daemon/ping/report.ts";
+import { type PingReport, pingReport, withCompleteRemedies } from "../../daemon/ping/report.ts";
 import type { FleetSite } from "../../model/fleet.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { Settings } from "../../model/settings.ts";
-import { failed } from "../../plugin/diagnosis/step.ts";
+import { failed, type Step, warning } from "../../plugin/diagnosis/step.ts";
 import { leaseScope } from "../../receiver/replica/directory.ts";
 import { receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
 import {
   ClusterError,
   type Connection,
+  kubectlCommand,
   NoClusterError,
   targetOf,
   withCluster,
@@ -35,7 +37,8 @@ export async function pingCluster(
   const namespace = flags.receiverNamespace ?? sink?.kubernetes.leaseNamespace;
   try {
     const target = targetOf({ ...flags, ...(sink && { sink: sink.name }) }, config);
-    return await withCluster(target, (connection) => follow(request, connection, namespace));
+    const report = await withCluster(target, (opened) => follow(request, opened, namespace));
+    return withCompleteRemedies(report, clusterFlags(flags));
   } catch (error) {
     if (error instanceof NoClusterError) {
       throw new ArgumentError(error.message, "for a single receiver or an edge, pass its --config");
@@ -47,6 +50,12 @@ export async function pingCluster(
       : failed("receiver", errorMessage(error), ACCESS);
     return pingReport({ service: request.service, steps: [step] });
   }
+}
+
+/** Returns the flags that were given to find the replicas, quoted. */
+function clusterFlags({ config, kubeconfig, context, receiverNamespace }: ReceiverFlags): string {
+  const given = { kubeconfig, context, "receiver-namespace": receiverNamespace, config };
+  return shellWords(Object.entries(given).flatMap(([name, one]) => one ? [`--${name}`, one] : []));
 }
 
 /** The time starts here, after any login that the kubeconfig needs. */
@@ -68,11 +77,22 @@ async function follow(
     mesh: (delivered) => meshSteps(resources.client, delivered, left() / 2),
     dial: (service, endpoints) => pods.dial(service, endpoints, namespace),
   });
-  const isUnknown = report.hosts.length === 0 && report.steps[0]!.status === "failed";
-  if (!isUnknown) return report;
+  if (report.steps[0]!.status !== "failed") return report;
+  if (!cluster.showsReplica) {
+    return { ...report, steps: [...report.steps, noReplica(connection, namespace)] };
+  }
+  if (report.hosts.length > 0) return report;
   const replicas = cluster.sites.filter(hasUnnamedBlocks).flatMap(({ replica }) => replica ?? []);
   return await pods.findBlock([...new Set(replicas)].map((name) => ({ name, namespace }))) ??
     report;
+}
+
+/** Without a replica, every site is disconnected through no fault of its own. */
+function noReplica(connection: Connection, namespace: string): Step {
+  const detail = "a possible cause: the receiver is down, since no replica holds a Lease in the " +
+    `namespace ${namespace}`;
+  const command = kubectlCommand(connection, "--namespace", namespace, "get", "pods");
+  return warning("receiver", detail, `check that its replicas run: ${command}`);
 }
 
 /** A Lease names only the first blocked objects of its site. The site's replica knows all. */

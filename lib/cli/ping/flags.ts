@@ -1,6 +1,7 @@
 /** Flags of `pinnace ping`. */
 import type { Command } from "commander";
 import { PING_TIMEOUT, pingRequestError } from "../../admin/ping_route.ts";
+import { shellWords } from "../../base/shell.ts";
 import { addConnectionOptions } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
@@ -27,6 +28,8 @@ export function addPingCommand(program: Command, exit: Exit, context: CommandCon
     ["From a single receiver, or from an edge", "ping shop/orders --config pinnace.yaml"],
   );
   command.action(async (target: string, given: string | undefined, flags: PingFlags) => {
+    const url = /^https?:\/\//i.test(target) ? URL.parse(target) : null;
+    if (url !== null) command.error(`error: give a host instead of a URL: ${argumentsFor(url)}`);
     const [, service = target, suffix] = /^([^:]+):([^:/]*)$/.exec(target) ?? [];
     if (suffix !== undefined && given !== undefined) {
       command.error("error: give the port only once");
@@ -40,4 +43,10 @@ export function addPingCommand(program: Command, exit: Exit, context: CommandCon
     const spent = context.ownsProcess ? Math.min(performance.now(), timeout / 2) : 0;
     exit(await ping({ ...request, timeout: timeout - spent }, command));
   });
+}
+
+function argumentsFor({ protocol, hostname, port, pathname, search }: URL): string {
+  const path = pathname + search;
+  const host = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
+  return shellWords([host, ...path === "/" ? [] : ["--path", path]]);
 }

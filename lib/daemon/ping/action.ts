@@ -1,6 +1,7 @@
 /** Answers `/api/v1/ping` from this process's network. */
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { errorMessage } from "../../base/error_message.ts";
+import { shellWords } from "../../base/shell.ts";
 import { kubernetesSinks, replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { KubernetesSinkSettings } from "../../model/settings.ts";
 import { failed, type Step, unverified } from "../../plugin/diagnosis/step.ts";
@@ -15,7 +16,7 @@ import { dialEndpoints } from "./dial.ts";
 import { followRequest, type Tester } from "./follow.ts";
 import { InstanceDestination, withOwnProblems } from "./instance.ts";
 import { meshSteps, unreadMesh } from "./mesh.ts";
-import { type PingReport, pingReport } from "./report.ts";
+import { type PingReport, pingReport, withCompleteRemedies } from "./report.ts";
 
 /** The time for one endpoint, in milliseconds. A stalled tunnel is recognized after 4 s. */
 const DIAL_TIMEOUT = 5000;
@@ -51,11 +52,13 @@ export async function ping(
 
   const sink = replicaSink(settings);
   if (sink === undefined) {
-    return await followRequest(
-      request,
-      await InstanceDestination.read(newest, sources, commands),
-      tester,
-    );
+    const instance = await InstanceDestination.read(newest, sources, commands);
+    const report = await followRequest(request, instance, tester);
+    // With a sink to another receiver, a remedy may be a command for that one.
+    const isOwn = settings.receive !== undefined &&
+      settings.sinks.every(({ kind }) => kind === "kubernetes");
+    const flags = shellWords(["--config", sources.config, "--store", sources.store.place]);
+    return isOwn ? withCompleteRemedies(report, flags) : report;
   }
   // A replica knows only its own sources, and the cluster has the services of all.
   try {

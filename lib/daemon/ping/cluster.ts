@@ -10,7 +10,7 @@ import { REPLICA_STAND_IN } from "../../model/stand_in.ts";
 import { failed, ok } from "../../plugin/diagnosis/step.ts";
 import { listLeases } from "../../receiver/replica/directory.ts";
 import { contactsOf, type LeaseRecords, liveTunnel } from "../../receiver/replica/lease_records.ts";
-import { instanceOf } from "../../receiver/replica/lease_rules.ts";
+import { holderOf, instanceOf } from "../../receiver/replica/lease_rules.ts";
 import { ClusterSiteStore } from "../../receiver/replica/site_store.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
 import { hasStatus } from "../../sinks/kubernetes/api/errors.ts";
@@ -51,6 +51,8 @@ export interface ClusterQuery {
 /** An endpoint, and the object that lists it. */
 type Listed = readonly [endpoint: Endpoint, live: LiveObject];
 
+const UNKNOWN = "an unknown backend";
+
 export class ClusterDestination implements Destination {
   readonly name = "the cluster";
   readonly services: readonly NamedService[];
@@ -87,6 +89,12 @@ export class ClusterDestination implements Destination {
     const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
     const { sites } = buildFleet(contactsOf(leases, now), records, now);
     return new ClusterDestination(query, { leases, sites, now }, await listEntries(query, leases));
+  }
+
+  /** Whether a Lease shows that a replica runs. With `liveness: source`, an idle one has none. */
+  get showsReplica(): boolean {
+    return this.sites.some(({ isConnected }) => isConnected) ||
+      this.#leases.values().some((one) => one.role === "replica" && holderOf(one, this.#now));
   }
 
   portsOf(key: string): Service["ports"] {
@@ -139,10 +147,14 @@ export class ClusterDestination implements Destination {
   /** Replaces the stand-in of a tunnelled endpoint with the address that the cluster has. */
   #placed(endpoint: ServedEndpoint, { tunnel: placement }: LiveObject): ServedEndpoint {
     if (placement === undefined || !endpoint.address.startsWith(REPLICA_STAND_IN)) return endpoint;
+    if (placement.receiver !== this.#query.namespace) {
+      const tunnel = { target: UNKNOWN, status: undefined, otherReceiver: placement.receiver };
+      return { ...endpoint, address: placement.address ?? "", tunnel };
+    }
     const { holder, status, identity } = liveTunnel(this.#leases, placement.source, this.#now) ??
       {};
     const tunnel = {
-      target: this.#targets.get(endpoint.port) ?? "an unknown backend",
+      target: this.#targets.get(endpoint.port) ?? UNKNOWN,
       status,
       replica: holder ? { name: instanceOf(holder), namespace: placement.receiver } : undefined,
       isInMesh: identity !== undefined,

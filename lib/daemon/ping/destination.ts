@@ -60,6 +60,8 @@ export interface TunnelUse {
   readonly status: TunnelStatus | undefined;
   /** The replica that holds the tunnel. */
   readonly replica?: Replica | undefined;
+  /** The namespace of its replicas, if those are not the ones whose Leases were read. */
+  readonly otherReceiver?: string | undefined;
   /** Set if the mesh's policies guard its ports. */
   readonly isInMesh?: boolean;
 }

@@ -33,6 +33,9 @@ interface Attempt extends DialOptions {
 /** The most connections that one ping has open. */
 const MAX_PARALLEL = 128;
 
+/** The statuses with which a gRPC server turns away another method or content type. */
+const NOT_A_CALL: readonly number[] = [405, 415];
+
 const OUT_OF_TIME = notTested("the time ran out", "raise --timeout, or name one port");
 
 /** Returns a verdict for each endpoint, at the latest when the signal aborts. */
@@ -110,7 +113,7 @@ async function dial(endpoint: ServedEndpoint, attempt: Attempt): Promise<Verdict
   if (result.outcome === "passed") return accepted(start);
   if (result.outcome === "blocked") return notTested(result.error);
   const httpStatus = statusIn(result.error);
-  if (httpStatus !== undefined) return responded(httpStatus, start);
+  if (httpStatus !== undefined) return responded(httpStatus, servicePort, start);
   const reason = withoutPrefix(result.error, CANNOT_CONNECT);
   if (reason === result.error) return failure("request", `it accepts connections, but ${reason}`);
   if (reason === REFUSED) return failure("refused", "the address answers, but refuses this port");
@@ -171,9 +174,13 @@ function accepted(start: number): Verdict {
 }
 
 /** Like a kubelet's probe, it counts a redirect as a success. */
-function responded(httpStatus: number, start: number): Verdict {
+function responded(httpStatus: number, { protocol }: ServicePort, start: number): Verdict {
   const roundTripMs = elapsedSince(start);
   const detail = `responded with HTTP ${httpStatus} in ${roundTripMs} ms`;
+  if (protocol === "GRPC" && NOT_A_CALL.includes(httpStatus)) {
+    const refusal = `${detail}, as a gRPC server does to any GET; no method was called`;
+    return { status: "warning", detail: refusal, roundTripMs, httpStatus };
+  }
   const verdict: Verdict = httpStatus < 400 ? { status: "ok", detail } : failure("request", detail);
   return { ...verdict, roundTripMs, httpStatus };
 }

@@ -1,5 +1,6 @@
 /** The report of `pinnace ping` and `/api/v1/ping`. It generates docs/api/ping.schema.json. */
 import * as z from "zod";
+import { completeRemedy } from "../../admin/receiver_commands.ts";
 import { formatHostPort } from "../../base/host_port.ts";
 import { plural, truncate } from "../../base/text.ts";
 import { hasFailure, type Step } from "../../plugin/diagnosis/step.ts";
@@ -64,6 +65,13 @@ const WORST_FIRST: readonly Step["status"][] = ["failed", "unverified", "warning
 
 const CALLER = "the caller's own proxy, and the routes and policies that apply to it, such as " +
   "its Sidecar, AuthorizationPolicies and NetworkPolicies";
+
+/** Adds the flags that find the receiver to the commands in a report's remedies. */
+export function withCompleteRemedies(report: PingReport, flags: string): PingReport {
+  const steps = report.steps
+    .map((step) => step.remedy ? { ...step, remedy: completeRemedy(step.remedy, flags) } : step);
+  return { ...report, steps };
+}
 
 /** Adds the steps of the endpoints and the result. */
 export function pingReport(

@@ -1,4 +1,5 @@
 /** The causes for which an endpoint fails, each with its remedy. Does no I/O. */
+import { shellWords } from "../../base/shell.ts";
 import { isCheckable } from "../../model/health_check.ts";
 import { leadsToCaller, LOOPBACK_REMEDY } from "../../model/loopback_endpoint.ts";
 import type { ServicePort } from "../../model/service.ts";
@@ -40,6 +41,11 @@ export function notTested(reason: string, remedy?: string): Verdict {
 /** Returns undefined for an endpoint that has to be dialled. */
 export function verdictWithoutDial(endpoint: ServedEndpoint): Verdict | undefined {
   const { address, servicePort, tunnel, leavesMachine } = endpoint;
+  if (tunnel?.otherReceiver !== undefined) {
+    const reason = `its tunnel leads to the replicas in the namespace ${tunnel.otherReceiver}`;
+    const flags = shellWords(["--receiver-namespace", tunnel.otherReceiver]);
+    return notTested(reason, `run ping with ${flags}`);
+  }
   if (tunnel !== undefined) {
     return address === "" ? recordedDeath(tunnel) ?? tunnelDown(tunnel) : undefined;
   }

@@ -56,6 +56,15 @@ Deno.test("ping: finds in the cluster what needs no pod", async () => {
   assertMatch(await failure("away"), /^receiver: .*must allow listing/);
 });
 
+Deno.test("ping: suspects the receiver only if no Lease shows a replica", async () => {
+  await using cluster = await startCluster();
+  const last = async () => (await ping("away", ...cluster.flags)).steps.at(-1)!;
+  assertEquals((await last()).step, "site");
+  cluster.objects.shift();
+  const { detail, remedy } = await last();
+  assertMatch(`${detail} ${remedy}`, /the receiver is down.* --namespace hub get pods$/);
+});
+
 Deno.test("ping: says why a replica has taken a tunnelled endpoint out of service", async () => {
   await using cluster = await startCluster();
   const addLease = ({ metadata, spec = {} }: LeaseObject): void => {
@@ -96,6 +105,10 @@ Deno.test("ping: says why a replica has taken a tunnelled endpoint out of servic
   assertMatch(failureOf(dead), /fra, 192.168.1.10:8080 by tunnel.*backend is dead: refused/);
   assertMatch(dead.untested.at(-1)!, /whether the mesh admits the caller/);
   assertEquals((await withTunnel({ state: "down" })).endpoints[0]!.cause, "tunnelDown");
+
+  const elsewhere = await ping("till", ...cluster.flags, "--receiver-namespace", "other");
+  assertEquals(elsewhere.result, "unchecked");
+  assertEquals(elsewhere.endpoints[0]!.remedy, "run ping with --receiver-namespace hub");
 });
 
 fullTest("ping: takes a pod's verdict, or prints the command that it could not run", async () => {

@@ -27,6 +27,7 @@ Deno.test("ping: refuses bad arguments before it asks anyone", async () => {
     [["web", "--path", "/ HTTP/1.1\r\nHost: other"], "must start with /"],
     [["web:80", "81"], "only once"],
     [["web:"], "the port must be"],
+    [["http://web.shop/up?a=1"], "instead of a URL: web.shop:80 --path '/up?a=1'"],
     [[""], "the service must be"],
     [["web", "--timeout", "2m"], "to 60 s"],
     [["web", "--admin", "127.0.0.1:1", "--context", "prod"], "omit --kubeconfig"],
@@ -53,7 +54,14 @@ fullTest("ping: an edge tests its own endpoints, for an administrator only", asy
   await using edge = await Running.start(quickLaunch(), config(services));
   const flags = flagsOf(edge);
 
-  for (const name of ["web", "shop/web", "web.shop.svc.cluster.local:80"]) {
+  for (
+    const name of [
+      "web",
+      "shop/web",
+      "web.shop.svc.cluster.local:80",
+      "web.shop.svc.cluster.local.",
+    ]
+  ) {
     const report = await ping(name, ...flags);
     assertEquals([report.result, report.service], ["passed", "shop/web"]);
     assertEquals(report.steps.map(({ step }) => step), ["site", "delivery", "mesh", "endpoint"]);

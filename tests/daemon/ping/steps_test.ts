@@ -4,9 +4,10 @@ import type { Delivered, ServedEndpoint } from "../../../lib/daemon/ping/destina
 import { dialEndpoints, type DialOptions } from "../../../lib/daemon/ping/dial.ts";
 import { meshSteps } from "../../../lib/daemon/ping/mesh.ts";
 import { originSteps, siteOrigin } from "../../../lib/daemon/ping/origins.ts";
-import { pingReport } from "../../../lib/daemon/ping/report.ts";
+import { pingReport, withCompleteRemedies } from "../../../lib/daemon/ping/report.ts";
 import type { FleetSite } from "../../../lib/model/fleet.ts";
 import type { Service } from "../../../lib/model/service.ts";
+import { failed } from "../../../lib/plugin/diagnosis/step.ts";
 import { ApiError } from "../../../lib/sinks/kubernetes/api/errors.ts";
 
 const PORT = { name: "http", number: 80, protocol: "HTTP" };
@@ -69,6 +70,21 @@ Deno.test("ping: in an ambient pod, an accepted connection proves nothing withou
     (await dialEndpoints(SERVICE, served, options(more))).map(({ status }) => status);
   assertEquals(await statuses({}), ["ok", "ok"]);
   assertEquals(await statuses({ entrance }), ["failed", "ok"]);
+});
+
+Deno.test("ping: a gRPC server's refusal of a GET is no failure", async () => {
+  const refuse = () => new Response(null, { status: 415 });
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, refuse);
+  const served = ["GRPC", "HTTP2"]
+    .map((protocol) => ({ ...endpointAt(server.addr.port), servicePort: { ...PORT, protocol } }));
+  const verdicts = await dialEndpoints(SERVICE, served, options({ path: "/" }));
+  assertEquals(verdicts.map(({ status }) => status), ["warning", "failed"]);
+});
+
+Deno.test("ping: a remedy's command gets the flags that find the receiver", () => {
+  const steps = [failed("delivery", "blocked", "run `pinnace grant fra --host 'a.test'`")];
+  const report = withCompleteRemedies(pingReport({ service: "web", steps }), "--context prod");
+  assertEquals(report.steps[0]!.remedy, "run `pinnace grant fra --host 'a.test' --context prod`");
 });
 
 Deno.test("ping: a shared host fails only if none of its sites is connected", () => {
