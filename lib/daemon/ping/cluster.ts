@@ -6,8 +6,9 @@ import type { FleetSite } from "../../model/fleet.ts";
 import { hasLabels } from "../../model/in_service.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { REPLICA_STAND_IN } from "../../model/stand_in.ts";
-import { failed, ok } from "../../plugin/diagnosis/step.ts";
+import { failed, ok, type Step, unverified } from "../../plugin/diagnosis/step.ts";
 import { listLeases } from "../../receiver/replica/directory.ts";
 import { contactsOf, type LeaseRecords, liveTunnel } from "../../receiver/replica/lease_records.ts";
 import { holderOf, instanceOf } from "../../receiver/replica/lease_rules.ts";
@@ -24,6 +25,7 @@ import {
 } from "../../sinks/kubernetes/objects.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import type { TrafficObject, TrafficSpec } from "../../snapshot/resolve/needs.ts";
 import { serviceOfEntry, toEndpoint } from "../../view/service_of_entry.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../wire/messages.ts";
@@ -38,6 +40,7 @@ import {
   type ServedEndpoint,
 } from "./destination.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
+import { routeSteps } from "./routes.ts";
 
 export interface ClusterQuery {
   readonly resources: Resources;
@@ -124,7 +127,34 @@ export class ClusterDestination implements Destination {
     const step = entry.isTerminating
       ? failed("delivery", `the ServiceEntry ${key} is being deleted`, "remove its finalizers")
       : ok("delivery", `the cluster has the ServiceEntry ${key}`);
-    return { service, origins: [...origins.values()], steps: [step], endpoints };
+    const routes = await this.#routeSteps(service, listed.map(([endpoint]) => endpoint));
+    return {
+      service,
+      origins: [...origins.values()],
+      steps: [step],
+      endpoints,
+      routeSteps: routes,
+    };
+  }
+
+  /** Reads the rules in the service's namespace, whoever has written them. */
+  async #routeSteps(service: Service, endpoints: readonly Endpoint[]): Promise<Step[]> {
+    const { resources, signal } = this.#query;
+    const { namespace } = service;
+    const list = async (kind: string): Promise<readonly TrafficObject[]> => {
+      const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => (
+        { kind, name: `${namespace}/${metadata.name}`, spec: spec as TrafficSpec }
+      );
+      return (await resources.list({ kind, namespace }, {}, read, signal)).objects;
+    };
+    try {
+      return routeSteps(service, endpoints, (await Promise.all(RULE_KINDS.map(list))).flat());
+    } catch (error) {
+      // A cluster without the CRD has no routes.
+      if (hasStatus(error, 404)) return [];
+      if (!hasStatus(error, 403)) throw error;
+      return [unverified("mesh", `you may not list the traffic rules in ${namespace}`)];
+    }
   }
 
   async #selected({ namespace, workloadSelector }: Service): Promise<Listed[]> {
@@ -137,7 +167,8 @@ export class ClusterDestination implements Destination {
       const labels = { ...spec.labels, ...isOwn ? live.labels : object.metadata.labels };
       const resource = hasLabels({ labels }, workloadSelector) && encodeLive(live, spec);
       if (!resource) return [];
-      return [[toEndpoint(decodeObject(WORKLOAD_ENTRY, resource).spec as WorkloadEntry), live]];
+      const endpoint = toEndpoint(decodeObject(WORKLOAD_ENTRY, resource).spec as WorkloadEntry);
+      return [[{ ...endpoint, labels }, live]];
     };
     const { resources, signal } = this.#query;
     const { objects } = await resources.list({ kind: WORKLOAD_ENTRY, namespace }, {}, read, signal);

@@ -28,6 +28,8 @@ export interface Delivered {
   readonly origins: readonly Origin[];
   readonly steps: readonly Step[];
   readonly endpoints: readonly ServedEndpoint[];
+  /** Has a step for each of its routes that may lead to no endpoint. */
+  readonly routeSteps: readonly Step[];
   /** Whether a DestinationRule outside the cluster's API may decide on its TLS. */
   readonly hasRule?: boolean;
 }

@@ -48,10 +48,11 @@ export async function followRequest(
     tester.mesh(delivered),
     testEndpoints(service, served, tester),
   ]);
+  const unserved = served.length === 0 ? [withoutEndpoints(service)] : delivered.routeSteps;
   return pingReport({
     service: key,
     hosts: service.hosts,
-    steps: [...steps, ...mesh, ...served.length === 0 ? [withoutEndpoints(service)] : []],
+    steps: [...steps, ...mesh, ...unserved],
     endpoints,
     untested: [
       ...tester.untested ?? [],

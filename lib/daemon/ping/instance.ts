@@ -10,11 +10,15 @@ import { type FleetSite, SITE_SCHEME } from "../../model/fleet.ts";
 import { hasLabels } from "../../model/in_service.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { TUNNEL_ANNOTATION } from "../../model/tunnel.ts";
 import { isMarkedUnhealthy } from "../../model/workload_health.ts";
 import { failed, ok, type Step, warning } from "../../plugin/diagnosis/step.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import { trafficObjectOf } from "../../snapshot/resolve/host_changes.ts";
+import { findByHost } from "../../snapshot/resolve/host_index.ts";
+import type { TrafficObject } from "../../snapshot/resolve/needs.ts";
 import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import { serviceOfEntry, toEndpoint } from "../../view/service_of_entry.ts";
 import { decodeEntry } from "../../wire/decode_entry.ts";
@@ -33,6 +37,7 @@ import {
   type ServedEndpoint,
 } from "./destination.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
+import { routeSteps } from "./routes.ts";
 
 /** An endpoint, and its source. That of the local files is undefined. */
 type Listed = readonly [endpoint: Endpoint, source: string | undefined];
@@ -88,8 +93,12 @@ export class InstanceDestination implements Destination {
     originOf(sourceOf(first.origins, SERVICE_ENTRY, key));
     const hasRemoteClients = this.#hasRemoteClients(key, service);
     const endpoints = new Map<string, ServedEndpoint>();
+    const routes: Step[] = [];
     for (const snapshot of snapshots) {
-      for (const [endpoint, source] of await systemSlices().finish(this.#listed(snapshot, key))) {
+      const listed = await systemSlices().finish(this.#listed(snapshot, key));
+      const own = listed.map(([endpoint]) => endpoint);
+      if (snapshot === first) routes.push(...routeSteps(service, own, rulesIn(snapshot, service)));
+      for (const [endpoint, source] of listed) {
         const origin = originOf(source);
         const leavesMachine = hasRemoteClients ||
           origin.members.some(({ address }) => address !== undefined && !isLoopback(address));
@@ -104,6 +113,7 @@ export class InstanceDestination implements Destination {
       origins: [...origins.values()],
       steps: [...deliverySteps(key, this.#sources, this.#commands), ...this.#healthSteps(key)],
       endpoints: [...endpoints.values()],
+      routeSteps: routes,
       hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
     };
   }
@@ -122,9 +132,11 @@ export class InstanceDestination implements Destination {
       if (namespaceOf(workload.name) !== service.namespace) continue;
       yield;
       const { spec, labels, annotations } = decodeObject(WORKLOAD_ENTRY, workload);
-      const endpoint = toEndpoint(spec as WorkloadEntry);
-      const all = { labels: { ...endpoint.labels, ...labels } };
-      if (!hasLabels(all, service.workloadSelector) || isMarkedUnhealthy(annotations)) continue;
+      const own = toEndpoint(spec as WorkloadEntry);
+      const endpoint = { ...own, labels: { ...own.labels, ...labels } };
+      if (!hasLabels(endpoint, service.workloadSelector) || isMarkedUnhealthy(annotations)) {
+        continue;
+      }
       listed.push([endpoint, sourceOf(snapshot.origins, WORKLOAD_ENTRY, workload.name)]);
     }
     return listed;
@@ -243,4 +255,11 @@ function serviceIn({ collections }: Snapshot, key: string): Service {
   const service = decoded && serviceOfEntry(key, decoded);
   if (service === undefined) throw new Error(`${key} has just changed; try again`);
   return service;
+}
+
+function rulesIn({ collections }: Snapshot, { hosts }: Service): TrafficObject[] {
+  return RULE_KINDS.flatMap((kind) =>
+    hosts.flatMap((host) => findByHost(kind, collections.get(kind)!, host.toLowerCase()))
+      .map((rule) => trafficObjectOf(kind, rule))
+  );
 }

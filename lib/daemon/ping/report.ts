@@ -79,7 +79,9 @@ export function pingReport(
 ): PingReport {
   const { service, hosts = [], endpoints = [], untested = [] } = found;
   const steps = [...found.steps, ...endpointSteps(endpoints)].map(bounded);
-  const isTested = endpoints.length > 0 && endpoints.every(({ status }) => status !== "unverified");
+  const isOpen = ({ step, status }: Step): boolean =>
+    step === "endpoint" && status === "unverified";
+  const isTested = endpoints.length > 0 && !steps.some(isOpen);
   const result = hasFailure(steps) ? "failed" : isTested ? "passed" : "unchecked";
   const ok = result === "passed";
   return { ok, result, service, hosts, steps, endpoints, untested: [CALLER, ...untested] };

@@ -56,6 +56,27 @@ Deno.test("ping: finds in the cluster what needs no pod", async () => {
   assertMatch(await failure("away"), /^receiver: .*must allow listing/);
 });
 
+Deno.test("ping: fails if a route in the cluster leads to a subset without endpoints", async () => {
+  await using cluster = await startCluster();
+  const host = "direct.shop.svc.cluster.local";
+  const metadata = { name: "direct", namespace: "shop", uid: "1", resourceVersion: "1" };
+  cluster.objects.push({
+    plural: "virtualservices",
+    metadata,
+    spec: { hosts: [host], http: [{ route: [{ destination: { host, subset: "v2" } }] }] },
+  });
+  const undefinedSubset = await ping("direct", ...cluster.flags);
+  assertEquals(failureOf(undefinedSubset), "none");
+  assertMatch(JSON.stringify(undefinedSubset.steps), /v2, which no DestinationRule/);
+
+  const subsets = [{ name: "v2", labels: { version: "v2" } }];
+  cluster.objects.push({ plural: "destinationrules", metadata, spec: { host, subsets } });
+  assertMatch(
+    failureOf(await ping("direct", ...cluster.flags)),
+    /^endpoint: .*shop\/direct .* subset v2, which has no endpoint; .*version=v2/,
+  );
+});
+
 Deno.test("ping: suspects the receiver only if no Lease shows a replica", async () => {
   await using cluster = await startCluster();
   const last = async () => (await ping("away", ...cluster.flags)).steps.at(-1)!;

@@ -47,6 +47,26 @@ Deno.test("ping: a release without the route leaves everything unchecked", async
   assertMatch(`${steps[0]!.detail} ${steps[0]!.remedy}`, /release without ping.*upgrade/);
 });
 
+fullTest("ping: does not pass a split to a subset without endpoints", async () => {
+  await using web = new WebBackend();
+  const selecting = (name: string, split: object) => (
+    { ...service(name), workloadSelector: { labels: { app: "web" } }, split }
+  );
+  const services = [selecting("whole", { v1: 1, v2: 0 }), selecting("gap", { v1: 1, v2: 9 })];
+  const workload = {
+    apiVersion: "networking.istio.io/v1",
+    kind: "WorkloadEntry",
+    metadata: { name: "vm", namespace: "shop", labels: { version: "v1" } },
+    spec: { address: "127.0.0.1", ports: { "http-80": web.port }, labels: { app: "web" } },
+  };
+  const text = config(services, `---\n${JSON.stringify(workload)}`);
+  await using edge = await Running.start(quickLaunch(), text);
+  assertEquals((await ping("whole", ...flagsOf(edge))).result, "passed");
+  const { result, steps } = await ping("gap", ...flagsOf(edge));
+  assertEquals(result, "unchecked");
+  assertMatch(JSON.stringify(steps), /subset v2, which has no endpoint unless a pod matches/);
+});
+
 fullTest("ping: an edge tests its own endpoints, for an administrator only", async () => {
   await using web = new WebBackend();
   const database = { ...service("db", web.port), ports: ["5432/TCP"] };

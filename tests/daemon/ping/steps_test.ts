@@ -110,7 +110,7 @@ Deno.test("ping: fails on the mesh's settings only if they stop this service's r
         ? Promise.resolve({ items: [{ metadata, data: { mesh: JSON.stringify(mesh) } }] } as T)
         : Promise.reject(new ApiError(mesh === undefined ? 403 : 404, "no"));
     const service = { ...SERVICE, ...more };
-    const delivered: Delivered = { service, origins: [], steps: [], endpoints: [] };
+    const delivered: Delivered = { service, origins: [], steps: [], endpoints: [], routeSteps: [] };
     const steps = await meshSteps({ call }, delivered, 60_000);
     return steps.map(({ status, detail }) => `${status}: ${detail}`).join("\n");
   };
