@@ -50,7 +50,7 @@ Deno.test("ping: a release without the route leaves everything unchecked", async
 fullTest("ping: does not pass a split to a subset without endpoints", async () => {
   await using web = new WebBackend();
   const selecting = (name: string, split: object) => (
-    { ...service(name), workloadSelector: { labels: { app: "web" } }, split }
+    { ...service(name), endpoints: undefined, workloadSelector: { labels: { app: "web" } }, split }
   );
   const services = [selecting("whole", { v1: 1, v2: 0 }), selecting("gap", { v1: 1, v2: 9 })];
   const workload = {
