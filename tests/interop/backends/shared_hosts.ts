@@ -369,7 +369,7 @@ export const SHARED_HOSTS = {
     await sites.join("a", services);
     const b = await sites.join("b", services, { push: { guard: 1 } });
     await b.edit({ services: services.slice(0, 1) });
-    const [, id] = (await b.behind(/confirm \w+/)).match(/confirm (\w+)/);
+    const [, id] = (await b.behind(/confirm=\w+/)).match(/confirm=(\w+)/);
     assertEquals(await count(), 44);
     await sites.replicas[0].confirm(id);
     await b.eventually("the endpoints are gone", count, 23);

@@ -169,11 +169,16 @@ const QUICK: Scenarios = {
 
     await s.kube.grant(s.limitedUser, [entryRule(), LEASE_RULE]);
     await world.serves(one, "db", "x@1", "y@1");
-    const check = async () => (await pinnace("check", "--config", site.running.config)).stdout;
-    assertMatch(await check(), /ok +serving +the receiver has every resource/);
+    // A replica turns away further tunnels, and so the probe, while its API server is slow.
+    const checkSays = (pattern: RegExp) =>
+      site.expect(`check says ${pattern}`, async () => {
+        assertMatch((await pinnace("check", "--config", site.running.config)).stdout, pattern);
+        return true;
+      });
+    await checkSays(/ok +serving +the receiver has every resource/);
     await site.edit({ services: withFirst(3) });
     await shows(site, /quota of 2/);
-    assertMatch(await check(), /warning +serving +the receiver refuses .*quota of 2/);
+    await checkSays(/warning +serving +the receiver refuses .*quota of 2/);
     site.balancer.moveTo({ config: one });
     await s.holds({ db: "" });
     const two = await world.pod(2, config);
