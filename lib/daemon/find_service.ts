@@ -95,11 +95,14 @@ function registryNamesOf({ name, hosts, annotations }: Names): string[] {
 }
 
 function wildcardFor<T extends NamedService>(host: string, services: readonly T[]): T | undefined {
-  let [best, longest] = [undefined as T | undefined, 0];
+  let best: T | undefined;
+  let longest = 0;
   for (const one of services) {
     for (const wildcard of one.service.hosts) {
       if (!wildcard.startsWith("*.") || wildcard.length <= longest) continue;
-      if (host.endsWith(wildcard.slice(1).toLowerCase())) [best, longest] = [one, wildcard.length];
+      if (!host.endsWith(wildcard.slice(1).toLowerCase())) continue;
+      best = one;
+      longest = wildcard.length;
     }
   }
   return best;

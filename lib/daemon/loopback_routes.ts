@@ -71,7 +71,10 @@ function listenerFacts(listener: string): PeerFacts {
   return { protocol: "xds", id: "", annotations: {}, metadata: {}, identities: [], listener };
 }
 
-function isOffered({ kind }: LoopbackObject, { collections = [] }: SinkSettings): boolean {
+export function isOffered(
+  { kind }: { readonly kind: string },
+  { collections = [] }: SinkSettings,
+): boolean {
   return collections.length === 0 || collections.includes(kindByName(kind)!.collection);
 }
 

@@ -12,7 +12,6 @@ import { decodeEntry } from "../wire/decode_entry.ts";
 import { listFirst } from "../base/text.ts";
 import { loopbackFinding } from "../snapshot/loopback_objects.ts";
 import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
-import { boundedFindings } from "../model/bounded_findings.ts";
 
 const MAX_NAMED = 5;
 
@@ -49,11 +48,6 @@ export class MisdirectedTraffic {
   /** The objects of the last snapshot whose loopback endpoints leave the machine. */
   get leaving(): readonly LeavingObject[] {
     return this.#leaving;
-  }
-
-  /** Lists the first findings of each rule, and counts the rest. */
-  findings(snapshot: Snapshot): Finding[] {
-    return boundedFindings(this.allFindings(snapshot).map(({ finding }) => finding));
   }
 
   allFindings(snapshot: Snapshot): ObjectFinding[] {

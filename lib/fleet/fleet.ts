@@ -4,8 +4,8 @@ import {
   type Fleet,
   type FleetSite,
   type ListedGrants,
+  ownerOfSite,
   type SharedHost,
-  SITE_SCHEME,
   SITE_STATES,
   type SiteContact,
   type SiteProblem,
@@ -67,7 +67,7 @@ export function buildFleet(
   const hosts = new SharedHostIndex(shared, nameOf);
   const sites = sources.map((source): FleetSite => {
     const known = contactOf.get(source) ?? { source, isConnected: false };
-    const owner = known.memberOf === undefined ? source : SITE_SCHEME + known.memberOf;
+    const owner = ownerOfSite(known);
     const observed = [...known.observed ?? [], ...loopbackProblems(loopback.get(owner) ?? [])];
     const contact = withOwnRemedies({ ...known, observed });
     const record = recordOf.get(source);

@@ -5,8 +5,8 @@ import {
   type HostList,
   type HostPart,
   type HostSummary,
+  ownerOfSite,
   type SharedHost,
-  SITE_SCHEME,
   type SiteContact,
   type SiteProblem,
   WITHDRAWAL_REASONS,
@@ -74,7 +74,7 @@ export class SharedHostIndex {
   }
 
   #allPartsOf({ source, memberOf }: SiteContact): readonly HostPart[] {
-    return this.#parts.get(memberOf === undefined ? source : SITE_SCHEME + memberOf) ?? [];
+    return this.#parts.get(ownerOfSite({ source, memberOf })) ?? [];
   }
 }
 

@@ -97,6 +97,13 @@ export interface SiteContact {
 /** Precedes the name of an HA site in the name of the source that its members stand for. */
 export const SITE_SCHEME = "site://";
 
+/** Returns the name under which a receiver keeps a site's objects. An HA pair has one for both. */
+export function ownerOfSite(
+  { source, memberOf }: Pick<SiteContact, "source" | "memberOf">,
+): string {
+  return memberOf === undefined ? source : SITE_SCHEME + memberOf;
+}
+
 export const WITHDRAWAL_REASONS = ["absent", "failing"] as const;
 
 /** The verdict on one site of a shared entry. An `empty` site has no endpoints in it. */

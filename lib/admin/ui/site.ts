@@ -3,7 +3,7 @@ import { duration } from "../../base/display.ts";
 import { explainMissingSite, findSite, grantLines, mergeProblems } from "../../fleet/query.ts";
 import {
   type FleetSite,
-  SITE_SCHEME,
+  ownerOfSite,
   type SiteProblem,
   type SiteState,
 } from "../../model/fleet.ts";
@@ -146,7 +146,7 @@ function connectionSection(site: FleetSite, { status, now }: PageInput): Markup 
       Certificate: certificateExpires && describeExpiry(Date.parse(certificateExpires), now),
       Services: isLocal &&
         link(
-          href("services", { q: memberOf ? SITE_SCHEME + memberOf : source }),
+          href("services", { q: ownerOfSite(site) }),
           "Those that are served",
         ),
       Delivery: isLocal && link(href("peers", { q: source }), "Resources and last push"),

@@ -30,17 +30,19 @@ export function addConnectionOptions(command: Command): Command {
   return addAdminTlsOptions(command.addOption(ADMIN).addOption(STORE).addOption(TOKEN_FILE));
 }
 
-/** The options that name an instance or its credentials. */
-export const ADMIN_FLAGS: readonly string[] = [
+/** The names of the options of {@link addConnectionOptions}. */
+export const CONNECTION_FLAGS = [
   "admin",
-  "config",
   "store",
   "tokenFile",
   "ca",
   "cert",
   "key",
   "serverName",
-];
+] as const;
+
+/** The options that name an instance or its credentials. */
+export const ADMIN_FLAGS: readonly string[] = ["config", ...CONNECTION_FLAGS];
 
 /**
  * Adds the connection flags and the action, which returns the exit code. `findsInstance` is set if

@@ -1,7 +1,6 @@
 /** Gives the warnings about misdirected traffic that a running edge would give for a sink's objects. */
-import type { LeavingObject } from "../../daemon/loopback_routes.ts";
+import { isOffered, type LeavingObject } from "../../daemon/loopback_routes.ts";
 import { MisdirectedTraffic, type ObjectFinding } from "../../daemon/misdirected_traffic.ts";
-import { kindByName } from "../../model/kind.ts";
 import { LOOPBACK_REMEDIES, LOOPBACK_RULE } from "../../model/loopback_endpoint.ts";
 import type { SinkSettings } from "../../model/settings.ts";
 import { loopbackStep } from "../../plugin/diagnosis/dry_run_steps.ts";
@@ -36,11 +35,9 @@ export class MisdirectedSteps {
     return Array.from(byRemedy, ([remedy, some]) => loopbackStep(some, remedy));
   }
 
-  #portSteps({ collections = [] }: SinkSettings, view: Snapshot): Step[] {
+  #portSteps(sink: SinkSettings, view: Snapshot): Step[] {
     const sent = this.#ofPorts
-      .filter(({ kind }) =>
-        collections.length === 0 || collections.includes(kindByName(kind)!.collection)
-      )
+      .filter((one) => isOffered(one, sink))
       .filter(({ kind, finding }) => view.collections.get(kind)!.get(finding.subject!));
     const rest = sent.length - MAX_STEPS;
     return sent.slice(0, MAX_STEPS).map(({ finding: { subject, message, hint } }, index) => {

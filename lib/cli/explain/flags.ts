@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import type { ClientKind } from "../../model/settings.ts";
 import type { AdminOptions } from "../admin/client.ts";
-import { addConnectionOptions } from "../admin/flags.ts";
+import { addConnectionOptions, CONNECTION_FLAGS } from "../admin/flags.ts";
 import { withExamples } from "../examples.ts";
 import type { Exit } from "../exit.ts";
 import { choiceOption, emptyFlagError, formatOption } from "../flags.ts";
@@ -58,16 +58,6 @@ export function addExplainCommand(program: Command, exit: Exit): void {
     exit(await explain(options, standardScreens()));
   });
 }
-
-const CONNECTION_FLAGS = [
-  "admin",
-  "store",
-  "tokenFile",
-  "ca",
-  "cert",
-  "key",
-  "serverName",
-] as const;
 
 /** Any connection flag implies `--running`. A pipe cannot be read again for its admin address. */
 function runningOptions(flags: ExplainFlags, config: string): AdminOptions | undefined {

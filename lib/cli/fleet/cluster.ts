@@ -76,7 +76,7 @@ function flagsFor(flags: ReceiverFlags, { resources }: Connection): string {
 }
 
 /** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */
-async function searchNamespaces({ resources, signal }: Connection): Promise<string[]> {
+export async function searchNamespaces({ resources, signal }: Connection): Promise<string[]> {
   const { objects } = await resources.list(
     leaseScope(""),
     {},

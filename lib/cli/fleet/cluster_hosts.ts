@@ -1,7 +1,7 @@
 /** Reads the shared hosts of a cluster with the reader that replicas use, and the entries of a site. */
 import type { ServiceSpec } from "../../admin/service_spec.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
-import type { FleetSite, SharedHost } from "../../model/fleet.ts";
+import { type FleetSite, ownerOfSite, type SharedHost } from "../../model/fleet.ts";
 import type { LeaseRecords } from "../../receiver/replica/lease_records.ts";
 import { isShareable } from "../../receiver/replica/sharing/definition.ts";
 import { listSharedHosts } from "../../receiver/replica/sharing/list_hosts.ts";
@@ -14,7 +14,7 @@ import { OWNER_KEY, summarizeLive } from "../../sinks/kubernetes/objects.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { writtenFor } from "../cluster/search.ts";
-import { ownerOf, type ServedEntries } from "./services.ts";
+import type { ServedEntries } from "./services.ts";
 
 /** Rejects with an ApiError or an OutageError unless it can read all of them. */
 export async function readSharedHosts(
@@ -40,7 +40,7 @@ export async function readSiteEntries(
   site: FleetSite,
   leases: LeaseRecords,
 ): Promise<ServedEntries | string> {
-  const owner = ownerOf(site);
+  const owner = ownerOfSite(site);
   const own = [...leases.values()].filter((lease) => lease.owner === owner);
   const namespaces = new Set(own.flatMap(({ writtenTo }) => writtenTo));
   const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));

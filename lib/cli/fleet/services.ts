@@ -4,9 +4,8 @@ import { listFirst } from "../../base/text.ts";
 import { mayHaveUnnamedBlocks } from "../../fleet/blocked.ts";
 import { isLoopbackProblem } from "../../fleet/loopback.ts";
 import { tunnelStateOf } from "../../fleet/query.ts";
-import { siteSourceName } from "../../ingest/source_rules.ts";
 import { keyOf } from "../../model/blocks.ts";
-import type { Fleet, FleetSite } from "../../model/fleet.ts";
+import { type Fleet, type FleetSite, ownerOfSite } from "../../model/fleet.ts";
 import { MAX_DEAD_BACKENDS } from "../../model/tunnel.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import type { Located } from "../admin/locate.ts";
@@ -72,17 +71,12 @@ const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
   loopback: cell("served with a loopback endpoint, see above", "warn"),
 };
 
-/** Returns the name under which a receiver keeps a site's objects. An HA pair has one for both. */
-export function ownerOf({ source, memberOf }: FleetSite): string {
-  return memberOf === undefined ? source : siteSourceName(memberOf);
-}
-
 /** Rejects with an AdminError or a SideError. */
 export async function fetchEntries(options: Located, site: FleetSite): Promise<ServedEntries> {
   const { objects } = await runningSide(options, undefined, SERVICE_ENTRY);
   const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));
   const own = objects.filter(({ source, resource }) =>
-    source === ownerOf(site) || shared.has(resource.name)
+    source === ownerOfSite(site) || shared.has(resource.name)
   );
   return new Map(own.map(({ resource }) => [resource.name, specOf(resource) ?? {}]));
 }

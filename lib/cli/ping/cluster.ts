@@ -10,8 +10,6 @@ import type { FleetSite } from "../../model/fleet.ts";
 import { replicaSink } from "../../model/kubernetes_sinks.ts";
 import type { Settings } from "../../model/settings.ts";
 import { failed, type Step, warning } from "../../plugin/diagnosis/step.ts";
-import { leaseScope } from "../../receiver/replica/directory.ts";
-import { receiverNamespaces } from "../../receiver/replica/site_store.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
 import {
   ClusterError,
@@ -21,6 +19,7 @@ import {
   targetOf,
   withCluster,
 } from "../cluster/connection.ts";
+import { searchNamespaces } from "../fleet/cluster.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { Pods } from "./pods.ts";
 
@@ -99,10 +98,4 @@ function noReplica(connection: Connection, namespace: string): Step {
 function hasUnnamedBlocks({ problems, report }: FleetSite): boolean {
   const named = problems.filter(({ kind }) => kind === "blocked").length;
   return named < (report?.counts.blockedObjects ?? 0);
-}
-
-/** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */
-async function searchNamespaces({ resources, signal }: Connection): Promise<string[]> {
-  const leases = await resources.list(leaseScope(""), {}, (one) => one.metadata.namespace, signal);
-  return [...new Set([...leases.objects, ...await receiverNamespaces(resources, signal)])];
 }

@@ -30,7 +30,7 @@ export interface PingFlags extends AdminOptions, ReceiverFlags {
 /** The part of `--timeout` for the steps. The rest is for printing. */
 const TIME_SHARE = 0.95;
 
-/** Where the image and the chart have the configuration. */
+/** The path of the configuration in the image, and in the chart's pods. */
 const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;
 
 export function ping(request: PingRequest, command: Command): Promise<number> {

@@ -6,7 +6,7 @@ import { systemSlices } from "../../base/slices.ts";
 import { parseHostPort } from "../../config/settings/address.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../convert/source_label.ts";
 import { blockProblem } from "../../fleet/blocked.ts";
-import { type FleetSite, SITE_SCHEME } from "../../model/fleet.ts";
+import { type FleetSite, ownerOfSite } from "../../model/fleet.ts";
 import { hasLabels } from "../../model/in_service.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import type { Endpoint, Service } from "../../model/service.ts";
@@ -121,7 +121,7 @@ export class InstanceDestination implements Destination {
   *#listed(snapshot: Snapshot, key: string): Generator<void, Listed[]> {
     const service = serviceIn(snapshot, key);
     const owner = sourceOf(snapshot.origins, SERVICE_ENTRY, key);
-    const names = this.sites.map((one) => one.memberOf ? SITE_SCHEME + one.memberOf : one.source);
+    const names = this.sites.map(ownerOfSite);
     const byLabel = new Map(["", ...names].map((name) => [sourceLabel(name), name]));
     const listed = listedEndpoints(service).map((one): Listed => {
       const merged = byLabel.get(one.labels[SOURCE_LABEL] ?? "");

@@ -105,7 +105,8 @@ export function explainAbsence(query: string, destination: Destination): Step[] 
 function possibleCauses(query: string, { sites, problems }: Destination): Step[] {
   const named = (state: FleetSite["state"]): string =>
     listFirst(sites.filter((site) => site.state === state).map(({ name }) => name), MAX_LISTED);
-  const [away, invited] = [named("disconnected"), named("invited")];
+  const away = named("disconnected");
+  const invited = named("invited");
   const join = "run the command that `pinnace invite` printed, and start the edge";
   const delays = problems.filter((problem) => mayHide(problem, query));
   const steps = [

@@ -23,7 +23,7 @@ export interface Step {
   readonly isAdvice?: true;
 }
 
-/** What a running instance knows about one of its sinks. */
+/** The state of one sink, as a running instance reports it. */
 export interface SinkAnswer {
   /** Absent if the sink has acknowledged the files, and blocks nothing. */
   readonly problem: string | undefined;

@@ -107,7 +107,7 @@ function acceptedStep({ pending }: DryRun, { standby }: ServingReport): Step {
   return ok(SERVING, `${role}the receiver ${state}`);
 }
 
-/** Where a dry run cannot tell, only the answer to a real push can. `gap` says why it cannot. */
+/** Returns the steps for the running edge's last push. `gap` says why a dry run is not enough. */
 async function runningSteps(
   gap: string,
   { name }: McpSinkSettings,

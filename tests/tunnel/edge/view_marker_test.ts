@@ -68,6 +68,10 @@ function outline({ view, permissions }: MarkedView): Record<string, string> {
   return described;
 }
 
+function misdirected(snapshot) {
+  return new MisdirectedTraffic().allFindings(snapshot).map(({ finding }) => finding);
+}
+
 Deno.test("marking: only the edge's files can opt out", async () => {
   const optOut = { tunnel: false, annotations: { "pinnace-registry": "{}" } };
   const view = await load({
@@ -154,7 +158,7 @@ Deno.test("a registry's loopback endpoint is a warning only if a remote sink get
   const warns = async (ofSink: boolean, ofService: boolean) => {
     const more = { tunnel: ofService, annotations: { "pinnace-registry": "{}" } };
     const sinks = [{ address: "hq.example.org:9901", tls: "tls", tunnel: ofSink }];
-    return new MisdirectedTraffic().findings(
+    return misdirected(
       await load({ sinks, services: [service("a", ["127.0.0.1"], more)] }),
     )
       .length;
@@ -169,7 +173,7 @@ Deno.test("a registry's loopback endpoint is a warning only if a remote sink get
 Deno.test("a loopback endpoint's remedy names what keeps it out of a tunnel", async () => {
   const hint = async (sink: object) => {
     const services = [service("a", ["127.0.0.1"], { tunnel: false })];
-    return new MisdirectedTraffic().findings(await load({ sinks: [sink], services }))[0]!.hint!;
+    return misdirected(await load({ sinks: [sink], services }))[0]!.hint!;
   };
   const remote = { address: "hq.example.org:9901", tls: "tls" };
   assertMatch(await hint(remote), /`tunnel: true` on the edge's sink, no `tunnel: false`/);
