@@ -56,7 +56,8 @@ export function replacementsOf<O extends Offer>(
   own: readonly O[],
   current: readonly HostState[],
 ): O[] {
-  const edited = own.filter((offer) => offer.entry === state.entry && !isRemoved(offer));
+  const edited = own.filter((offer) => (offer.edits ?? offer.entry) === state.entry)
+    .filter((offer) => !isRemoved(offer));
   const isRenamed = (offer: O): boolean =>
     hostsOf(offer).some((host) => state.definition.hosts.includes(host)) &&
     !current.some(({ owner, entry }) => owner === offer.site && entry === offer.entry);

@@ -19,6 +19,8 @@ export interface Offer {
   readonly entry: string;
   /** The namespace in the site's own file, where `entry` is that of the entry which it serves. */
   readonly namespace?: string | undefined;
+  /** The served entry that it is an edit of. Default: `entry`. An inherited one has another name. */
+  readonly edits?: string | undefined;
   /** Lower for a site that came earlier. */
   readonly seniority: number;
   /** Whether it comes from the receiver's own configuration. */

@@ -308,6 +308,15 @@ function judge(
     const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
     asStored.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
   }
+  // The old half of a rename may have to give way long after its new half has entered the set.
+  const yieldedLater: string[] = [];
+  for (const loser of asStored.some(removesEntry) ? unserved.values() : []) {
+    const entry = loser.kind === SERVICE_ENTRY && stored.get(loser.kind)?.get(loser.name);
+    const conflict = entry && predict(loser.kind, complete(loser.kind, entry), isRemoved);
+    if (!conflict || conflict.drops === undefined || !isRemoved(conflict.drops)) continue;
+    dropped.add(keyOf({ kind: loser.kind, name: conflict.drops }));
+    yieldedLater.push(...conflict.yieldedHosts ?? []);
+  }
   // `resolve` keeps only what it is given as delivered. A kept copy of an entry would hide from the
   // union that the source has lost the host. A member's kept rule would be outdated when it takes over.
   const remaining = asStored.map((one) =>
@@ -343,13 +352,18 @@ function judge(
     barred.has(key) || admission?.refused.has(key) === true;
   const surroundings = { othersFor, limitsOf: admission?.limitsOf };
   const kept = resolveChanges(stored, judged, surroundings);
-  if (entering.length === 0) return { kept };
+  if (entering.length === 0) return { kept, yielded: yieldedLater };
   const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
   const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
   const waits = (key: string): boolean =>
     outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind);
   const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
-  return { kept, entering: entered, yielded: [...entered].flatMap((key) => yields.get(key) ?? []) };
+  const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
+  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater] };
+}
+
+function removesEntry({ kind, desired }: ResourceChange): boolean {
+  return kind === SERVICE_ENTRY && desired === undefined;
 }
 
 /** `set` has the objects of `added`, and the kept versions of `waiting`. */

@@ -15,8 +15,8 @@ export interface OtherSources
 interface Prediction {
   readonly kind: string;
   readonly resource: Resource;
-  /** The entries that went in the same change, as far as the prediction has asked. */
-  readonly removed: ReadonlySet<string>;
+  /** For each entry that the prediction has asked about, whether it went in the same change. */
+  readonly removed: ReadonlyMap<string, boolean>;
   readonly refusedHosts: readonly string[] | undefined;
   readonly conflict: BlockedObject | undefined;
 }
@@ -73,10 +73,10 @@ export class JudgementInputs {
     refusedHosts?: readonly string[],
   ): BlockedObject | undefined {
     // The callback is not kept, because it holds the whole push.
-    const removed = new Set<string>();
+    const removed = new Map<string, boolean>();
     const conflict = this.#conflicts.predict(kind, resource, (name) => {
-      if (isRemoved?.(name)) removed.add(name);
-      return removed.has(name);
+      removed.set(name, isRemoved?.(name) === true);
+      return removed.get(name)!;
     }, refusedHosts);
     this.#predictions.push({ kind, resource, removed, refusedHosts, conflict });
     return conflict;
@@ -110,13 +110,12 @@ export class JudgementInputs {
     if (this.#surroundings.values().some(hasChanged)) return true;
     if (this.#unserved.some(({ kind, resource }) => isServed?.(kind, resource))) return true;
     return this.#predictions.some(({ kind, resource, removed, refusedHosts, conflict }) => {
-      const now = this.#conflicts.predict(
-        kind,
-        resource,
-        (name) => removed.has(name),
-        refusedHosts,
-      );
-      return JSON.stringify(now) !== JSON.stringify(conflict);
+      let hasNewQuestion = false;
+      const now = this.#conflicts.predict(kind, resource, (name) => {
+        hasNewQuestion ||= !removed.has(name);
+        return removed.get(name) === true;
+      }, refusedHosts);
+      return hasNewQuestion || JSON.stringify(now) !== JSON.stringify(conflict);
     });
   }
 }

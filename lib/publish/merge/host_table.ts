@@ -166,8 +166,12 @@ export class HostTable implements ClaimTable {
     return hasEndpoints(claim.resource) ? undefined : claim;
   }
 
+  servedFor(host: string): ReadonlySet<EntryClaim> {
+    return this.#ownersByHost.get(host);
+  }
+
   ownersOf(host: string): SiteName[] {
-    return Array.from(this.#ownersByHost.get(host), ({ source }) => source.name);
+    return Array.from(this.servedFor(host), ({ source }) => source.name);
   }
 
   /** Returns the source that has a host, unless it is this one. */

@@ -9,7 +9,7 @@ import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { trafficObjectOf } from "../../snapshot/resolve/host_changes.ts";
 import type { Resource } from "../../model/resource.ts";
 import type { Claim, PendingEntries } from "./claim.ts";
-import { canMerge } from "./entry_claim.ts";
+import { canMerge, type EntryClaim } from "./entry_claim.ts";
 import type { HostTable } from "./host_table.ts";
 import type { KindUnion } from "./kind_union.ts";
 
@@ -20,25 +20,28 @@ export interface UnionState {
   readonly presenceOf: (site: SiteName) => Presence;
 }
 
-/** Returns the hosts of the claim's previous version, if that must go. */
-export function findYieldedHosts(
+/** Returns the claim's previous version, if that must go. */
+export function findYieldingEntry(
   claim: Claim,
-  { hosts, kinds, mergesSameName, presenceOf }: UnionState,
-  { blocked }: PendingEntries,
-): readonly string[] | undefined {
+  state: UnionState,
+  pending: PendingEntries,
+): EntryClaim | undefined {
   const { source, resource } = claim;
+  const { hosts, kinds, mergesSameName, presenceOf } = state;
+  const { blocked } = pending;
   const to = hostsOfEntry(resource);
   // It serves nothing and can get no endpoints for the hosts that it has left. Replicas keep none.
   const empty = mergesSameName ? hosts.emptyMember(source, resource.name) : undefined;
-  if (empty?.hosts.every((host) => !to.includes(host))) return empty.hosts;
-  const kept = hosts.servedAs(resource.name);
-  if (kept?.source !== source) return undefined;
+  if (empty?.hosts.every((host) => !to.includes(host))) return empty;
+  const named = hosts.servedAs(resource.name);
+  const kept = named?.source === source ? named : findOldHalf(claim, state, pending);
+  if (kept === undefined) return undefined;
 
   const agrees = (entry: Resource): boolean =>
     withEitherExport(resource, ({ version }) => version === entry.version) ||
     (mergesSameName && canMerge(resource, entry));
   const isKept = (kind: string, object: Claim): boolean => {
-    if (kind === SERVICE_ENTRY) return object.resource.name === resource.name;
+    if (kind === SERVICE_ENTRY) return object.resource.name === kept.resource.name;
     const hosts = hostsOfRuleSpec(trafficObjectOf(kind, object.resource).spec);
     return object.source === source && hosts.some((one) => kept.hosts.includes(one));
   };
@@ -57,10 +60,29 @@ export function findYieldedHosts(
     site: source.name,
     from: kept.hosts,
     to,
-    servingSites: () => hosts.shared.get(resource.name)?.sitesWithEndpoints ?? [],
+    servingSites: () => hosts.shared.get(kept.resource.name)?.sitesWithEndpoints ?? [],
     isFollowedBy: hasSentIt,
     ownersOf: (host) => hosts.ownersOf(host),
     isAwaitedBy,
   });
-  return yields ? kept.hosts : undefined;
+  return yields ? kept : undefined;
+}
+
+/**
+ * An entry that gets a new name and new hosts at once is tied to its old half only by its rules. This
+ * finds that half by the rules for whose names the owners of the new hosts wait.
+ */
+function findOldHalf(
+  { source, resource }: Claim,
+  { hosts, kinds }: UnionState,
+  { isRemoved }: PendingEntries,
+): EntryClaim | undefined {
+  const owners = new Set(hostsOfEntry(resource).flatMap((host) => hosts.ownersOf(host)));
+  const awaitedHosts = (kind: string): string[] =>
+    [...owners].flatMap((site) => [...kinds.get(kind)!.lost.of(site)])
+      .filter(({ rival }) => rival.source === source)
+      .flatMap(({ rival }) => hostsOfRuleSpec(trafficObjectOf(kind, rival.resource).spec));
+  return RULE_KINDS.flatMap(awaitedHosts)
+    .flatMap((host) => [...hosts.servedFor(host)])
+    .find((entry) => entry.source === source && isRemoved?.(entry.resource.name));
 }

@@ -265,11 +265,15 @@ class Comparison implements AsyncDisposable {
         )
         .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
     );
+    const outvoted = [...this.#streams].filter(([, streams]) =>
+      streams[name].blocks.listed.some(({ reason }) => /only \d+ of its \d+ sites/.test(reason))
+    );
     return {
       hosts: hostsOf(objects),
       withdrawn: withdrawnOf(objects, findings),
       holders,
       blocked: blocked.sort(),
+      outvoted: outvoted.map(([site]) => site),
       versions: objects.map((object) => `${keyOf(object)} ${object.version}`),
     };
   }

@@ -38,11 +38,18 @@ const KNOWN_SEEDS = [
   73011,
   73039,
   73070,
+  73075,
   73329,
   90001,
   90055,
   90172,
   90179,
+  181080,
+  181366,
+  200371,
+  200382,
+  200440,
+  200761,
 ];
 
 const isRelevant = ({ check }: Violation) => CHECKS.test(check);

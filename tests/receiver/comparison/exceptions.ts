@@ -89,7 +89,11 @@ export const EXCEPTIONS = {
         const site = findSplitVote(step, shared);
         if (site === undefined) continue;
         if (host !== shared && host !== step.sites.get(site)!.sent!.host) continue;
-        const resultIn = (view: View) => [isIn(site, host, view), view.hosts[host].ports];
+        const resultIn = (view: View) => [
+          isIn(site, host, view),
+          view.hosts[host].ports,
+          view.outvoted.includes(site),
+        ];
         return ({ now }) => !isDeepStrictEqual(...both(now, resultIn));
       }
     },
@@ -158,12 +162,15 @@ export const EXCEPTIONS = {
   awayHeir: {
     page: INTERNALS,
     sentence:
-      "A disconnected member that takes over keeps the previous owner's rules until it connects.",
+      "A disconnected member that takes over keeps the previous owner's rules until it connects. " +
+      "So does one whose own rules wait for a blocked change of its hosts.",
     aspects: ["rules", "blocked rules"],
     causeIn(step, host) {
       const [owner] = step.now.replica.hosts[host].owners;
-      if (!owner || !isAway(owner, step) || isOwner(owner, host, step.before.replica)) return;
-      return (later) => isAway(owner, later) && isOwner(owner, host, later.now.replica);
+      if (!owner || isOwner(owner, host, step.before.replica)) return undefined;
+      return (later) =>
+        isOwner(owner, host, later.now.replica) &&
+        (isAway(owner, later) || wantsOtherHost(owner, host, later));
     },
   },
   takenName: {
@@ -319,14 +326,21 @@ function hasSplitVote({ mode, before, now, sites }: Step, host: Host, owner: Sit
     .filter(([site]) =>
       site !== owner && site !== oldOwner && hasEndpointsIn(site, host, before.replica)
     )
+    // A member whose own change has passed at both receivers is no longer one of the sites.
+    .filter(([site]) => both(now, (view) => hasEndpointsIn(site, host, view)).includes(true))
     .map(([, site]) => site)
     .filter(({ sent }) => sent?.endpoints.length);
   const agrees = ({ isConnected, sent }: Site) =>
     isConnected && sent!.host === wanted.host && sent!.port === wanted.port;
   const passesWith = (counted: Site[]) =>
     2 * (1 + counted.filter(agrees).length) > 1 + counted.length;
+  // A change that has its majority can still wait for something else.
+  const isOutvotedOnce =
+    now.single.outvoted.includes(owner) !== now.replica.outvoted.includes(owner);
   const hasPassed = (view: View) =>
-    isIn(owner, wanted.host, view) && view.hosts[wanted.host].ports.includes(wanted.port);
+    isOutvotedOnce
+      ? !view.outvoted.includes(owner)
+      : isIn(owner, wanted.host, view) && view.hosts[wanted.host].ports.includes(wanted.port);
   if (hasPassed(now.single) !== passesWith(members)) return false;
   if (hasPassed(now.single) === hasPassed(now.replica)) return false;
 
@@ -402,6 +416,11 @@ function hasBlockedRule(site: SiteName, { blocked }: View): boolean {
 
 function hasRuleFor(site: SiteName, host: Host, { holders }: View): boolean {
   return holders.entries().some(([key, holder]) => holder === site && isRuleFor(key, host));
+}
+
+/** The removal of a rule waits for such a change too. */
+function wantsOtherHost(site: SiteName, host: Host, { sites }: Step): boolean {
+  return (sites.get(site)?.sent?.host ?? host) !== host;
 }
 
 function isAway(site: SiteName, { sites }: Step): boolean {

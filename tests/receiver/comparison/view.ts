@@ -30,6 +30,8 @@ export interface View {
   readonly withdrawn: Readonly<Record<Host, readonly SiteName[]>>;
   /** The site, kind, name and code of each block that a connected site has been told of. */
   readonly blocked: readonly string[];
+  /** The connected sites that have been told that too few others have their change. */
+  readonly outvoted: readonly SiteName[];
   /** The kind, name and version of each object. */
   readonly versions: readonly string[];
 }

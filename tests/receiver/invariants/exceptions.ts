@@ -6,10 +6,10 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Json } from "../comparison/memory_api.ts";
-import type { ServedObject } from "../comparison/streams.ts";
+import type { IstioObject, ServedObject } from "../comparison/streams.ts";
 import type { Service, SiteName, State } from "./events.ts";
 import { isRest, type Moment, type Rest, servicesOf, type Violation } from "./moment.ts";
-import { entryOf, HEAVY_WEIGHT, idOf, policyOf, qualified } from "./objects.ts";
+import { entryOf, HEAVY_WEIGHT, idOf, policyOf, qualified, rulesOf } from "./objects.ts";
 import { type Host, hostsOf } from "./served.ts";
 
 export interface Exception {
@@ -51,6 +51,13 @@ export const EXCEPTIONS: readonly Exception[] = [
       "Relabelling a subset's last endpoint in place may also fail requests for a moment, for example when two endpoints swap their versions.",
     checks: /^working: no endpoint/,
     applies: ({ host, subject }, moment) => relabelsLastWorkload(moment, host, subject),
+  },
+  {
+    page: "security.md",
+    sentence:
+      "In a cluster, a new `failoverPriority` waits until they are gone, also from disconnected sites.",
+    checks: /^fresh: object neither served nor blocked/,
+    applies: (violation, moment) => awaitsOneLocality(violation, moment),
   },
   {
     page: "receiver.md",
@@ -141,6 +148,27 @@ function relabelsLastWorkload(moment: Moment, name: string, subset: string): boo
   return before.endpoints
     .filter(({ labels }) => labels.version === subset)
     .some(({ id }) => after.endpoints.some((one) => one.id === id && one.labels.version));
+}
+
+/** Whether a rule is served as sent but for its priorities, while DNS endpoints have localities. */
+function awaitsOneLocality(
+  { host, subject }: Violation,
+  { setup, served, state }: Moment,
+): boolean {
+  const { entries, endpoints, rules } = served.host(host);
+  if (setup.route !== "replica" || !endpoints.some(({ locality }) => locality)) return false;
+  if (!entries.some(({ spec }) => spec.resolution === "DNS")) return false;
+  return [...state.sites.keys()].some((site) =>
+    servicesOf(state, site).filter(({ balancing }) => balancing === "priority")
+      .flatMap(rulesOf)
+      .filter(({ kind, name }) => subject === `${kind} ${name} of ${site}`)
+      .some((sent) => rules.some((one) => isSameButForPolicy(one, sent)))
+  );
+}
+
+function isSameButForPolicy(one: IstioObject, other: IstioObject): boolean {
+  const rest = ({ spec }: IstioObject) => ({ ...spec, trafficPolicy: undefined });
+  return isDeepStrictEqual(rest(one), rest(other));
 }
 
 /** Whether a policy that applies to a workload, before or after, gets another action or selector. */

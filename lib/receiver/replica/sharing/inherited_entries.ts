@@ -76,13 +76,11 @@ export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[
 }
 
 /**
- * Whether an inherited entry stands in for the heir's previous version, which had the name and hosts
- * of the `wanted` one. The heir has then renamed nothing, so its rules need not wait for its entry.
+ * Whether an inherited entry stands in for the heir's previous version, which had the name of its
+ * present one. The heir has then renamed nothing, so the change counts as an edit of that entry.
  */
-export function standsIn({ name, inherited, workloads }: Served, wanted: Resource): boolean {
-  if (inherited === undefined) return false;
-  return workloads.every((one) => parentOf(one) === name) &&
-    summarizeDesired(wanted).hosts.every((host) => inherited.hosts.includes(host));
+export function standsIn({ name, inherited, workloads }: Served): boolean {
+  return inherited !== undefined && workloads.every((one) => parentOf(one) === name);
 }
 
 /**

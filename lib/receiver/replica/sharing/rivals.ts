@@ -271,7 +271,8 @@ function* offersOf(plan: Plan, input: PlanInput): Generator<string, void> {
     yield* claimMarksOf(live);
   }
   for (const { kind, name, resource } of refused.filter((one) => isLost(one) || keepsCopy(one))) {
-    yield* marksOfSent(resource);
+    // The planned form of a shared entry has no endpoints, so it would equal every other site's.
+    yield* marksOfSent(input.desired.get(kind)?.get(name) ?? resource);
     yield* claimMarksOf({ kind, name, hosts: summarizeDesired(resource).hosts });
     if (isPolicy({ kind, name })) yield waitMark(keyOf({ kind, name }));
   }

@@ -78,7 +78,7 @@ export interface EntryPlan {
   readonly ruleOwner?: LiveObject | undefined;
   /** The entry from another namespace that has passed to the site, and serves in its place. */
   readonly inherited?: LiveObject | undefined;
-  /** An inherited entry that serves while the heir's waits for a majority. It is no removal. */
+  /** An inherited entry that counts as the previous version if the heir's is blocked. */
   readonly standIn?: LiveObject | undefined;
   /** An inherited entry whose host the site has lost. */
   readonly evicted?: LiveObject | undefined;
@@ -124,7 +124,18 @@ export class SiteEntries {
 
   plan(name: string): EntryPlan {
     const served = this.#served(name);
-    return { ...this.#plan(served), inherited: foreignEntryOf(served) };
+    const standIn = this.#movesInherited(served) ? served.inherited : undefined;
+    return { standIn, ...this.#plan(served), inherited: foreignEntryOf(served) };
+  }
+
+  /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */
+  #movesInherited(served: Served): boolean {
+    if (!standsIn(served) || foreignEntryOf(served)) return false;
+    const { desired, refused } = this.#input;
+    const { name, inherited } = served;
+    const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
+    const wanted = refusal?.resource ?? desired.get(SERVICE_ENTRY)!.get(name)!;
+    return !summarizeDesired(wanted).hosts.some((host) => inherited!.hosts.includes(host));
   }
 
   #plan(served: Served): EntryPlan {
@@ -214,7 +225,7 @@ export class SiteEntries {
         const refusal = describe(sent.name, cause);
         const steps = this.#keep(served, sent);
         const unwanted = isMove ? [] : unwantedRules(served, sent, this.#input);
-        const standIn = !isMove && standsIn(served, sent) ? served.inherited : undefined;
+        const standIn = !isMove && standsIn(served) ? served.inherited : undefined;
         return { action: { is: "blocked", refusal }, steps, unwanted, standIn, awaitsVote: true };
       }
       const rival = cause.rival.live;

@@ -148,16 +148,23 @@ function* planSite(
     evicted: [...new Set([...input.evicted ?? [], ...evicted])],
     problems: [...input.problems ?? [], ...refusals],
   });
-  const { departures, staying } = planDepartures(planned, input, plans);
-  const standIns = plans.flatMap(({ standIn }) => standIn ?? []);
-  const elsewhere = new Set([...staying, ...standIns, ...evicted]);
-  const orphans = [...planned.orphans, ...rules.outdated].filter((one) => !elsewhere.has(one));
+  const { refused, standIns } = withStandIns(planned, plans);
+  const removed = planned.orphans.filter((one) => !standIns.includes(one));
+  const { departures, staying } = planDepartures({ ...planned, orphans: removed }, input, plans);
+  const elsewhere = new Set([...staying, ...evicted]);
+  const orphans = [...removed, ...rules.outdated].filter((one) => !elsewhere.has(one));
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
   const owners = new Set(plans.map(({ ruleOwner }) => ruleOwner?.owner));
   return {
-    plan: { ...planned, orphans, departures: new Map([...departures, ...handovers]), evictedBy },
+    plan: {
+      ...planned,
+      refused,
+      orphans,
+      departures: new Map([...departures, ...handovers]),
+      evictedBy,
+    },
     shaped: {
       desired,
       steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
@@ -168,6 +175,23 @@ function* planSite(
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),
   };
+}
+
+interface StandIns extends Pick<Plan, "refused"> {
+  readonly standIns: readonly LiveObject[];
+}
+
+/** Makes inherited entries the kept versions of the heir's refused ones. */
+function withStandIns(planned: Plan, plans: readonly (EntryPlan & ObjectName)[]): StandIns {
+  const byKey = new Map(plans.map((one) => [keyOf(one), one.standIn]));
+  const standIns: LiveObject[] = [];
+  const refused = planned.refused.map((write) => {
+    const standIn = byKey.get(keyOf(write));
+    if (standIn === undefined) return write;
+    standIns.push(standIn);
+    return { ...write, live: { ...standIn, name: write.name } };
+  });
+  return { refused, standIns };
 }
 
 /** A site keeps its rights to the rules for a host that it neither serves nor wants. */

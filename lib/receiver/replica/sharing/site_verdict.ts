@@ -48,6 +48,7 @@ export function decideEntry(
   const offer: ClusterOffer = {
     site,
     entry: forms[0]!.name,
+    edits: current?.owner === label ? current.name : undefined,
     // If two sites have created an entry at once, the plan finds the one that must go.
     seniority: 0,
     wanted: forms.map(definitionOf),

@@ -17,6 +17,21 @@ import {
 const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
 
 export const OWNER_CASES: Cases = {
+  "a new failoverPriority waits for localities that the cluster fails to remove": on(MERGING, [
+    { do: "edit", site: "c", resolution: "DNS" },
+    { do: "edit", site: "a", resolution: "DNS", balancing: "localities" },
+    { do: "refuse", kind: "WorkloadEntry" },
+    { do: "edit", site: "c", balancing: "priority" },
+  ]),
+  "an entry gets a new name and a taken host, whose owner then wants its rules' name": on(
+    RECEIVERS,
+    [
+      { do: "edit", site: "a", split: "all", name: "pos-a" },
+      { do: "edit", site: "b", split: "all", rulesName: "rules-1", hosts: ["cam"] },
+      { do: "edit", site: "b", hosts: ["pos"], name: "new-b" },
+      { do: "copy", site: "a", from: "b" },
+    ],
+  ),
   "two sites want one entry, while one has its name and the other its hosts": [
     ...(["none", "all"] as const).flatMap((split) =>
       on(RECEIVERS, [
