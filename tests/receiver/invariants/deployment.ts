@@ -39,6 +39,8 @@ export interface Deployment extends AsyncDisposable {
 
 /** Milliseconds. */
 const REDIAL_DELAY = 1000;
+const ARRIVAL_STEP = 50;
+const MAX_ARRIVAL = 2000;
 const RARE_POLLS = { minPeriod: 60_000 };
 
 export function deploy(setup: Setup, state: State): Deployment {
@@ -77,6 +79,7 @@ class ReceiverDeployment extends AsyncDisposableStack implements Deployment {
 
   async perform(event: Event, state: State): Promise<void> {
     const { destination } = this;
+    if (event.do === "disconnect") await this.#awaitArrival(event.site);
     if (destination instanceof Replica) destination.refusing = state.refusing;
     if (event.do === "grant") {
       destination.process.configure({ from: sourceRulesOf(this.#setup, state.grants) });
@@ -128,6 +131,15 @@ class ReceiverDeployment extends AsyncDisposableStack implements Deployment {
         this.#streams.set(site, stream);
         this.destination.process.accept(stream);
       }
+    }
+  }
+
+  /** The state counts a site's file as sent, so it must have arrived before the site leaves. */
+  async #awaitArrival(site: SiteName): Promise<void> {
+    const stream = this.#streams.get(site);
+    for (let waited = 0; waited < MAX_ARRIVAL; waited += ARRIVAL_STEP) {
+      if (stream === undefined || stream.signal.aborted || stream.isAcknowledged()) return;
+      await this.time.sleep(ARRIVAL_STEP);
     }
   }
 

@@ -63,8 +63,8 @@ function newNameOf(
   if (refused?.has(keyOf({ kind: SERVICE_ENTRY, name }))) return undefined;
   const entry = ownEntryOf(workloads, input);
   if (!entry || objects.get(SERVICE_ENTRY, name)?.owner === entry.owner) return undefined;
-  if (desired.get(SERVICE_ENTRY)!.get(entry.name)) return undefined;
-  const successor = newestVersionsOf(entry, undefined, input)[0]?.resource;
+  const successor = desired.get(SERVICE_ENTRY)!.get(entry.name) ??
+    newestVersionsOf(entry, undefined, input)[0]?.resource;
   const hosts = successor ? summarizeDesired(successor).hosts : [];
   return hosts.some((host) => entry.hosts.includes(host)) ? successor!.name : undefined;
 }

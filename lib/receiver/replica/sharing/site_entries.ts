@@ -125,7 +125,13 @@ export class SiteEntries {
   plan(name: string): EntryPlan {
     const served = this.#served(name);
     const standIn = this.#movesInherited(served) ? served.inherited : undefined;
-    return { standIn, ...this.#plan(served), inherited: foreignEntryOf(served) };
+    const plan = this.#plan(served);
+    // An heir's endpoints are served even while its own entry is blocked.
+    const namespace = served.inherited && namespaceOf(served.inherited.name);
+    const steps = plan.steps.map((step) =>
+      namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
+    );
+    return { standIn, ...plan, steps, inherited: foreignEntryOf(served) };
   }
 
   /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */
@@ -158,16 +164,11 @@ export class SiteEntries {
         ? joined
         : ruleOwnerOf(decided.offer, decided.verdict)?.live ?? joined;
       const plan = this.#carryOut(served, forms, decided);
-      // An heir's endpoints are served even while its own entry is blocked.
-      const namespace = inherited && namespaceOf(inherited.name);
-      const steps = plan.steps.map((step) =>
-        namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
-      );
       const evicted = inherited && isDisplaced(inherited, decided) ? inherited : undefined;
       const votes = this.#leavesForOther(decided, joined) ? [] : this.#votesOf(forms, joined);
       // No WorkloadEntry shows that a member without endpoints has the entry too.
       if (plan.action.is === "member" && isEmpty(sent)) votes.push(...marksOfSent(sent));
-      return { ...plan, steps, ruleOwner, evicted, votes };
+      return { ...plan, ruleOwner, evicted, votes };
     }
     return { action: AS_SENT, steps: this.#keep(served, refusal?.resource), ruleOwner: joined };
   }

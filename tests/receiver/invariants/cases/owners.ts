@@ -17,6 +17,22 @@ import {
 const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
 
 export const OWNER_CASES: Cases = {
+  "an heir whose entry is blocked adds an allowed and a refused endpoint": on(MERGING, [
+    { do: "edit", site: "b", name: "pos-b" },
+    { do: "edit", site: "c" },
+    { do: "edit", site: "b", service: 2 },
+    { do: "edit", site: "c", hosts: ["pos", "till"] },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "c", endpoints: { x1: "v1", c2: "v1" } },
+  ]),
+  "an heir whose entry is blocked takes the inherited name": on(MERGING, [
+    { do: "edit", site: "b", name: "pos-b", resolution: "DNS" },
+    { do: "edit", site: "c", resolution: "DNS" },
+    { do: "edit", site: "b", service: 2 },
+    { do: "edit", site: "c", hosts: ["pos", "till"] },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "c", name: "pos-b" },
+  ]),
   "a new failoverPriority waits for localities that the cluster fails to remove": on(MERGING, [
     { do: "edit", site: "c", resolution: "DNS" },
     { do: "edit", site: "a", resolution: "DNS", balancing: "localities" },
