@@ -89,6 +89,7 @@ export class Daemon implements AsyncDisposable {
   readonly #configState: ConfigState;
   readonly #shared: SharedParts;
   readonly #discovery: DiscoveryServer;
+  readonly #storedViews: Delivery["storedViews"];
   readonly #sinks: SinkManager;
   readonly #consumers: Delivery["consumers"];
   readonly #sources: SourceManager;
@@ -163,6 +164,7 @@ export class Daemon implements AsyncDisposable {
     this.#stages = delivery.stages;
     this.#retainedTargets = delivery.retainedTargets;
     this.#discovery = delivery.discovery;
+    this.#storedViews = delivery.storedViews;
     this.#sinks = delivery.sinks;
     this.#consumers = delivery.consumers;
     const intake = new Intake(shared, options, {
@@ -268,6 +270,7 @@ export class Daemon implements AsyncDisposable {
       this.#files[Symbol.asyncDispose](),
       this.#configState[Symbol.asyncDispose](),
       this.#sinks[Symbol.asyncDispose](),
+      this.#storedViews[Symbol.asyncDispose](),
       this.#discovery.drain(DRAIN_TIMEOUT),
       this.#sources[Symbol.asyncDispose](),
       this.#adminService[Symbol.asyncDispose](),
@@ -287,6 +290,8 @@ export class Daemon implements AsyncDisposable {
    */
   async start(): Promise<void> {
     await this.#serveFromStore();
+    // The load takes longer in its worker, so a change of the files does not wait for this.
+    void this.#storedViews.warm();
     await this.#files.first();
     await this.#configState.flush();
     await this.#publisher.idle();
@@ -330,6 +335,7 @@ export class Daemon implements AsyncDisposable {
       this.#live.restore(),
       this.#stages.restore(),
       this.#retainedTargets.restore(),
+      this.#storedViews.open(),
     ]);
     const stored = await this.#publisher.restore({ held: this.#options.record?.held ?? false });
     await this.#configState.begin(stored);

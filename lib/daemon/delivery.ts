@@ -1,5 +1,7 @@
 /** Wires the parts that take published snapshots to peers and sinks. */
 import { monotonicClock } from "../base/clock.ts";
+import { programId } from "../base/program_id.ts";
+import { systemSlices } from "../base/slices.ts";
 import { resolveHost } from "../net/dial/dial_target.ts";
 import type { NamespaceRecord, StatefulSinkServices } from "../plugin/sink_host.ts";
 import type { RolloutStore } from "../rollout/rollout_store.ts";
@@ -12,12 +14,14 @@ import {
   isIstiod,
   type SessionObserver,
 } from "../server/session/session_info.ts";
+import type { CacheFolder } from "../store/cache_folder.ts";
 import type { SnapshotStore } from "../store/store.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { SinkManager } from "./sink_manager.ts";
 import { logUnresolved } from "./telemetry/peer_log.ts";
+import { StoredViews } from "./views/stored_views.ts";
 import { type HealthFile, StateFile } from "../store/state_file.ts";
 import type { Consumer } from "../admin/consumer.ts";
 import { lackingWithdrawals } from "../admin/blocked.ts";
@@ -33,6 +37,7 @@ export interface DeliveryOptions {
   readonly rollouts: RolloutStore;
   readonly health: HealthFile;
   readonly views: StateFile<UsedView>;
+  readonly viewFiles: CacheFolder;
   readonly stages: StateFile<StoredStages>;
   readonly retained: StateFile<StoredTargets>;
 }
@@ -55,6 +60,7 @@ export class Delivery {
   readonly retainedTargets: RetainedTargets;
   readonly live: LiveEndpoints;
   readonly discovery: DiscoveryServer;
+  readonly storedViews: StoredViews;
   readonly sinks: SinkManager;
   readonly consumers =
     (): Consumer[] => [...this.discovery.sessions.list(), ...this.sinks.consumers()];
@@ -96,6 +102,15 @@ export class Delivery {
       () => lackingWithdrawals(this.consumers(), this.sinks.status()),
       (snapshots) => stages.follow(snapshots),
     );
+    this.storedViews = new StoredViews({
+      folder: options.viewFiles,
+      programId,
+      views: () => this.discovery.views,
+      isBusy: () => this.discovery.isBusy,
+      logger: log.logger("view"),
+      clock: monotonicClock,
+      slices: systemSlices(),
+    });
     const { sessions } = this.discovery = new DiscoveryServer({
       ...portOptions(shared, "listen"),
       log,
@@ -103,6 +118,7 @@ export class Delivery {
       targets: this.live.overlay,
       sender: shared.sender,
       usedViews: options.views,
+      viewCache: this.storedViews,
       observer: combineObservers(telemetry.sessions, observer, istiods),
       collections,
       state: shared.serving,

@@ -9,7 +9,7 @@
 import { type Slices, systemSlices } from "../base/slices.ts";
 import { join } from "node:path";
 import type { Finding } from "../model/finding.ts";
-import { type FileSystem, makeFolders } from "./file_system.ts";
+import { type FileSystem, isDiskFull, makeFolders } from "./file_system.ts";
 import { type Lineage, missingBasesMessage, planSave } from "./lineage.ts";
 import { probeFolder } from "./probe_folder.ts";
 import { nextRestorePoints, withinHistory } from "./restore_points.ts";
@@ -345,10 +345,4 @@ export class FileStore implements SnapshotStore, WatchedStore {
     for (const { name } of old.reverse()) await this.#folder.removeQuietly(name);
     return old.length > 0;
   }
-}
-
-/** Returns whether the error reports a full disk or an exceeded quota. */
-function isDiskFull(error: unknown): boolean {
-  const { code } = error as { code?: unknown };
-  return code === "ENOSPC" || code === "EDQUOT";
 }

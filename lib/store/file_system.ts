@@ -143,6 +143,12 @@ class DiskFile implements WritableFile {
   }
 }
 
+/** Returns whether the error reports a full disk or an exceeded quota. */
+export function isDiskFull(error: unknown): boolean {
+  const { code } = error as { code?: unknown };
+  return code === "ENOSPC" || code === "EDQUOT";
+}
+
 function isUnsupported(error: unknown): boolean {
   const code = (error as { code?: unknown }).code;
   return error instanceof Deno.errors.NotSupported || code === "EINVAL" || code === "ENOTSUP" ||

@@ -3,12 +3,14 @@
  * configuration map to the same identity, so that they share a view.
  */
 import { isDeepStrictEqual } from "node:util";
+import { runToCompletion } from "../base/run_to_completion.ts";
 import { Relation } from "../base/indexes/relation.ts";
 import { audienceOf } from "../model/audience.ts";
 import { fullHost } from "../model/full_host.ts";
 import { namespaceOf, type Resource } from "../model/resource.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { readEntryHead } from "../wire/entry_head.ts";
+import { contentHash } from "../wire/hash.ts";
 import {
   destinationRuleCodec,
   mcpResourceCodec,
@@ -35,6 +37,32 @@ const KINDS: Readonly<Record<string, RestrictionParser>> = {
   DestinationRule: destinationRuleRestriction,
 };
 
+/** Number of objects parsed between yields. */
+const YIELD_INTERVAL = 100;
+
+/** What is needed of the index to normalize clients, as plain data. */
+export interface ClientClasses {
+  /** The entries of {@link NamespaceClasses.representatives}. */
+  readonly representatives: readonly (readonly [string, string])[];
+  /** The {@link labelsKey} of each selector. */
+  readonly selectors: readonly string[];
+}
+
+export interface ClassesCache {
+  /** Returns what {@link ClientRestrictions.cacheable} gave for this key in an earlier run. */
+  findClasses(key: string): ClientClasses | undefined;
+}
+
+interface ClassLookup {
+  readonly representatives: ReadonlyMap<string, string>;
+  readonly selectors: SelectorIndex<Labels>;
+}
+
+interface CachedLookup extends ClassLookup {
+  readonly key: string;
+  readonly classes: ClientClasses;
+}
+
 /**
  * Indexes which clients each object applies to. Objects are parsed lazily, because most clients
  * report no namespace or labels.
@@ -50,10 +78,28 @@ export class ClientRestrictions {
   /** From each object to the {@link labelsKey} of its selectors. */
   readonly #selectorKeys = new Relation();
   readonly #selectors = new SelectorIndex<Labels>();
+  /** For each kind, the names in `#parsed` that the index does not reflect yet. */
+  readonly #unread = new Map(Object.keys(KINDS).map((kind) => [kind, new Set<string>()]));
+  /** Unset once the index has been built, which then costs less to update. */
+  #cache: ClassesCache | undefined;
+  /** Replaces the index while the objects are those of the earlier run. */
+  #cached: CachedLookup | undefined;
+  /** The result of `#key`, until the objects change. */
+  #knownKey: string | undefined;
+
+  constructor(cache?: ClassesCache) {
+    this.#cache = cache;
+  }
+
+  /** Whether the cache has spared the index so far, so that a change would have to build it. */
+  get isCold(): boolean {
+    return this.#cached !== undefined;
+  }
 
   /** Sets the current objects. `domain` is the cluster's service domain. */
   update(collections: ReadonlyMap<string, Collection>, domain: string): void {
     this.#collections = collections;
+    this.#knownKey = undefined;
     if (domain === this.#domain) return;
     for (const [kind, objects] of this.#objects) {
       for (const name of objects.keys()) this.#set(kind, name, undefined);
@@ -67,9 +113,8 @@ export class ClientRestrictions {
    * view get equal results. Returns undefined if neither has any effect.
    */
   normalize({ namespace, labels }: ClientWorkload): ClientWorkload | undefined {
-    this.#update();
-    const matched = this.#selectors.matching(labels);
-    const representatives = this.#classes.representatives();
+    const { selectors, representatives } = this.#fromCache() ?? this.#fromIndex();
+    const matched = selectors.matching(labels);
     const relevantLabels = Object.assign({}, ...matched) as Labels;
     // Once any object is restricted, the namespaces that no object names form a class of their own.
     const place = namespace === undefined || representatives.size === 0
@@ -99,16 +144,64 @@ export class ClientRestrictions {
     }
   }
 
-  #update(): void {
-    if (this.#parsed === this.#collections) return;
-    for (const [kind, read] of Object.entries(KINDS)) {
-      const now = this.#collections.get(kind);
-      for (const name of changedNames(now, this.#parsed.get(kind))) {
-        const resource = now?.get(name);
-        this.#set(kind, name, resource && read(resource, this.#domain));
-      }
+  /** Returns the classes of the current objects with their key, unless no client needed them. */
+  cacheable(): readonly [key: string, classes: ClientClasses] | undefined {
+    if (this.#cached?.key === this.#key()) return [this.#key(), this.#cached.classes];
+    if (!this.#isIndexed) return undefined;
+    const representatives = [...this.#classes.representatives()];
+    return [this.#key(), { representatives, selectors: [...this.#selectorKeys.targets()] }];
+  }
+
+  /** Brings the index up to date. Other calls may come between its steps. */
+  *indexSteps(): Generator<void, void> {
+    for (const [kind, unread] of this.#unread) {
+      const names = changedNames(this.#collections.get(kind), this.#parsed.get(kind));
+      for (const name of names) unread.add(name);
     }
     this.#parsed = this.#collections;
+    let count = 0;
+    for (const [kind, unread] of this.#unread) {
+      for (const name of unread) {
+        const resource = this.#parsed.get(kind)?.get(name);
+        this.#set(kind, name, resource && KINDS[kind]!(resource, this.#domain));
+        unread.delete(name);
+        if (++count % YIELD_INTERVAL === 0) yield;
+      }
+    }
+    this.#classes.representatives(); // the first call checks every host
+    this.#cache = this.#cached = undefined;
+  }
+
+  get #isIndexed(): boolean {
+    return this.#parsed === this.#collections && this.#cached === undefined;
+  }
+
+  #key(): string {
+    return this.#knownKey ??= contentHash([
+      this.#domain,
+      ...Object.keys(KINDS).map((kind) => this.#collections.get(kind)?.version ?? ""),
+    ]);
+  }
+
+  #fromCache(): CachedLookup | undefined {
+    if (this.#cache === undefined) return undefined;
+    const key = this.#key();
+    if (this.#cached?.key === key) return this.#cached;
+    const classes = this.#cache.findClasses(key);
+    if (classes === undefined) return undefined;
+    const selectors = new SelectorIndex<Labels>();
+    for (const labels of classes.selectors.map(labelsOfKey)) selectors.set(labels, labels);
+    const representatives = new Map(classes.representatives);
+    return this.#cached = { key, classes, selectors, representatives };
+  }
+
+  #fromIndex(): ClassLookup {
+    this.#update();
+    return { selectors: this.#selectors, representatives: this.#classes.representatives() };
+  }
+
+  #update(): void {
+    if (!this.#isIndexed) runToCompletion(this.indexSteps());
   }
 
   #set(kind: string, name: string, restriction: ClientRestriction | undefined): void {
@@ -119,7 +212,7 @@ export class ClientRestrictions {
     this.#classes.set(kind, name, restriction);
     const keys = restriction?.labels.map(labelsKey) ?? [];
     for (const key of this.#selectorKeys.set(`${kind} ${name}`, keys)) {
-      const labels: Labels = Object.fromEntries(JSON.parse(key));
+      const labels = labelsOfKey(key);
       if (this.#selectorKeys.has(key)) this.#selectors.set(labels, labels);
       else this.#selectors.delete(labels);
     }
@@ -132,6 +225,10 @@ const OTHER_NAMESPACES = "";
 /** Returns a canonical key for a label set. */
 function labelsKey(labels: Labels): string {
   return JSON.stringify(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+function labelsOfKey(key: string): Labels {
+  return Object.fromEntries(JSON.parse(key));
 }
 
 const UNRESTRICTED: ClientRestriction = { audience: "*", sources: [], labels: [] };

@@ -5,20 +5,29 @@
  *
  * A view holds only endpoints until a stream requests another type. The other types are built
  * together, because updates to them are ordered by comparing all four.
+ *
+ * A first view may come from a {@link ViewCache}. Its builder then has yet to translate anything.
  */
 import type { Addresses } from "../model/service.ts";
-import type { ClientKind } from "../model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { contentHash } from "../wire/hash.ts";
 import { CatalogueBuilder } from "./catalogue.ts";
+import { type ClientClasses, ClientRestrictions } from "./client_restrictions.ts";
 import { type ViewFinding } from "./translator.ts";
 import { keyOf, type Select } from "./select.ts";
 import type { SidecarScope } from "./rules/sidecars.ts";
 import type { SlicedTask, Slices } from "../base/slices.ts";
 import type { ViewBuilder, XdsView } from "./view_builder.ts";
+import {
+  addressesKey,
+  type CachedView,
+  type ViewCache,
+  type ViewInputs,
+  viewKey,
+  type ViewKind,
+} from "./view_cache.ts";
 
-/** Client kinds that need a translated view. Istio clients get the snapshot unchanged. */
-export type ViewKind = Exclude<ClientKind, "istio">;
+export type { ViewKind };
 
 export interface ClientViewsOptions {
   /** Creates a view builder for each client kind. It may omit other types if `endpointsOnly`. */
@@ -32,6 +41,13 @@ export interface ClientViewsOptions {
   readonly onReady: () => void;
   /** Runs long builds in time slices. */
   readonly slices: Slices;
+  readonly cache?: ViewCache | undefined;
+}
+
+/** What a later run can reuse. */
+export interface Cacheable {
+  readonly views: readonly (readonly [ViewInputs, CachedView])[];
+  readonly classes: readonly (readonly [key: string, ClientClasses])[];
 }
 
 /** The result of requesting a view. */
@@ -44,13 +60,17 @@ export interface ClientView {
 
 /** Builds and caches client views. */
 export class ClientViews {
+  /** The index for the scopes of this sequence of snapshots. The caller updates it. */
+  readonly restrictions: ClientRestrictions;
   readonly #options: ClientViewsOptions;
   readonly #bySelect = new Map<string, SelectClientViews>();
   readonly #others: ClientViews[] = [];
   #lookUps: { parts: ReadonlySet<string>[]; names: ReadonlySet<string> } | undefined;
+  #indexing: SlicedTask | undefined;
 
   constructor(options: ClientViewsOptions) {
     this.#options = options;
+    this.restrictions = new ClientRestrictions(options.cache);
   }
 
   /**
@@ -121,6 +141,27 @@ export class ClientViews {
     return findings;
   }
 
+  /** Lists the newest results of all sequences of snapshots. */
+  cacheable(): Cacheable {
+    const classes = [this, ...this.#others].map(({ restrictions }) => restrictions.cacheable());
+    return {
+      views: this.#all().flatMap((views) => [...views.cacheable()]),
+      classes: classes.filter((one) => one !== undefined),
+    };
+  }
+
+  /**
+   * Starts the next piece of the work that the cache has spared so far, unless one is running. A
+   * change then takes time only for what it changes. Returns false once nothing is left.
+   */
+  warm(): boolean {
+    if (this.#indexing?.over === false) return true;
+    const cold = [this, ...this.#others].find(({ restrictions }) => restrictions.isCold);
+    if (cold === undefined) return this.#all().some((views) => views.warm());
+    this.#indexing = this.#options.slices.run(cold.restrictions.indexSteps(), () => {});
+    return true;
+  }
+
   /** Number of cached views. */
   get size(): number {
     let count = 0;
@@ -146,11 +187,24 @@ interface ViewState {
   of?: Snapshot;
   xds?: XdsView;
   view?: Snapshot;
+  /** The {@link addressesKey} of the newest view. Undefined if addresses changed during its build. */
+  addresses?: string | undefined;
+  /** The last snapshot that the cache was asked about. */
+  sought?: Snapshot;
+  /** Set while the cache's view stands in for the builder's. */
+  cached?: CacheHit;
   /** The build in progress. */
   work?: SlicedTask;
   working?: Snapshot;
   /** Set while the view waits for DNS lookups. */
   deferred?: DeferredView;
+}
+
+interface CacheHit {
+  /** The {@link viewKey} of its inputs. */
+  readonly key: string;
+  /** Absent while it is being read. */
+  found?: CachedView;
 }
 
 /**
@@ -167,10 +221,14 @@ interface DeferredView {
 class SelectClientViews {
   readonly #options: ClientViewsOptions;
   readonly #catalogues: CatalogueBuilder;
+  readonly #scope: SidecarScope | undefined;
   readonly #states = new Map<ViewKind, ViewState>();
+  /** The last snapshot that a view was requested for. */
+  #newest: Snapshot | undefined;
 
   constructor(options: ClientViewsOptions, scope: SidecarScope | undefined) {
     this.#options = options;
+    this.#scope = scope;
     this.#catalogues = new CatalogueBuilder(scope);
   }
 
@@ -180,12 +238,13 @@ class SelectClientViews {
 
   of(kind: ViewKind, snapshot: Snapshot, endpointsOnly: boolean): ClientView {
     const state = this.#stateOf(kind, endpointsOnly);
-    if (state.working !== snapshot || this.#isLookupDone(state)) {
-      // All kinds share one catalogue builder, so cancel builds of outdated snapshots.
-      for (const other of this.#states.values()) if (other.working !== snapshot) cancelBuild(other);
+    this.#newest = snapshot;
+    this.#seek(kind, state, snapshot);
+    const isCached = this.#serveCached(kind, state, snapshot);
+    if (!isCached && (state.working !== snapshot || this.#isLookupDone(state))) {
       this.#begin(kind, state, snapshot);
     }
-    const current = state.working === undefined;
+    const current = isCached || state.working === undefined;
     return state.view === undefined ? { current: false } : { view: state.view, current };
   }
 
@@ -209,6 +268,64 @@ class SelectClientViews {
     for (const [kind, { xds }] of this.#states) if (xds !== undefined) yield [kind, xds];
   }
 
+  *cacheable(): Iterable<readonly [ViewInputs, CachedView]> {
+    for (const [kind, state] of this.#states) {
+      const { of, xds, view, addresses } = state;
+      if (view === undefined || addresses === undefined) continue;
+      yield [this.#inputsOf(kind, state, of!), { xds: xds!, addresses }];
+    }
+  }
+
+  /** See {@link ClientViews.warm}. */
+  warm(): boolean {
+    const states = [...this.#states];
+    const cold = states.find(([, { cached, view }]) => cached !== undefined && view !== undefined);
+    if (cold === undefined) return false;
+    if (states.every(([, { work }]) => work === undefined)) this.#begin(...cold, this.#newest!);
+    return true;
+  }
+
+  #inputsOf(kind: ViewKind, { endpointsOnly }: ViewState, snapshot: Snapshot): ViewInputs {
+    return { kind, endpointsOnly, snapshot, scope: this.#scope };
+  }
+
+  /** Starts to read the first view from the cache, if that has it. */
+  #seek(kind: ViewKind, state: ViewState, snapshot: Snapshot): void {
+    if (state.view !== undefined || state.sought === snapshot) return;
+    state.sought = snapshot;
+    const inputs = this.#inputsOf(kind, state, snapshot);
+    if (state.cached !== undefined && state.cached.key === viewKey(inputs)) return;
+    const reading = this.#options.cache?.findView(inputs);
+    if (reading === undefined) return;
+    cancelBuild(state);
+    const hit: CacheHit = state.cached = { key: viewKey(inputs) };
+    void reading.then((found) => {
+      if (state.cached !== hit) return;
+      if (found === undefined) delete state.cached;
+      else hit.found = found;
+      this.#options.onReady();
+    });
+  }
+
+  /** Returns whether the cache's view is the right one, or may still turn out to be. */
+  #serveCached(kind: ViewKind, state: ViewState, snapshot: Snapshot): boolean {
+    if (state.cached === undefined) return false;
+    const { key, found } = state.cached;
+    if (state.view !== undefined && state.of === snapshot && found!.xds.lookUps.size === 0) {
+      return true;
+    }
+    if (key === viewKey(this.#inputsOf(kind, state, snapshot))) {
+      if (found === undefined || this.#deferIfPending(state, found.xds)) return true;
+      if (found.addresses === addressesKey(found.xds.lookUps, this.#options.addresses)) {
+        state.builder.share(found.xds);
+        this.#store(kind, state, snapshot, found.xds, found.addresses);
+        return true;
+      }
+    }
+    delete state.cached;
+    return false;
+  }
+
   #stateOf(kind: ViewKind, endpointsOnly: boolean): ViewState {
     let state = this.#states.get(kind);
     if (state === undefined) {
@@ -218,6 +335,8 @@ class SelectClientViews {
       // `xds` stays until the full view replaces it, so that its DNS names remain resolved.
       cancelBuild(state);
       delete state.view;
+      delete state.sought;
+      delete state.cached;
       state.builder = this.#options.builders[kind](false);
       state.endpointsOnly = false;
     }
@@ -227,13 +346,19 @@ class SelectClientViews {
   /** Starts building the view. A small view completes synchronously. */
   #begin(kind: ViewKind, state: ViewState, snapshot: Snapshot): void {
     const { slices, addresses, onReady } = this.#options;
+    // All kinds share one catalogue builder, so cancel builds of outdated snapshots.
+    for (const other of this.#states.values()) if (other.working !== snapshot) cancelBuild(other);
     state.working = snapshot;
+    const { version } = addresses;
     let synchronous = true;
     const done = (xds: XdsView) => {
       delete state.work;
+      delete state.cached;
+      const isUniform = xds.lookUps.size === 0 || version === addresses.version;
       if (this.#deferIfPending(state, xds)) return;
       delete state.working;
-      this.#store(kind, state, snapshot, xds);
+      const resolved = isUniform ? addressesKey(xds.lookUps, addresses) : undefined;
+      this.#store(kind, state, snapshot, xds, resolved);
       if (!synchronous) onReady();
     };
     const work = slices.run(this.#buildSteps(state.builder, snapshot, addresses), done);
@@ -273,9 +398,18 @@ class SelectClientViews {
     return yield* builder.buildSteps(yield* this.#catalogues.buildSteps(snapshot), addresses);
   }
 
-  #store(kind: ViewKind, state: ViewState, snapshot: Snapshot, xds: XdsView): void {
+  #store(
+    kind: ViewKind,
+    state: ViewState,
+    snapshot: Snapshot,
+    xds: XdsView,
+    addresses: string | undefined,
+  ): void {
     const fresh = state.xds !== xds;
-    if (!fresh && state.of === snapshot) return;
+    const isSame = !fresh && state.of === snapshot;
+    if (!isSame || state.addresses !== addresses) this.#options.cache?.changed();
+    state.addresses = addresses;
+    if (isSame) return;
     state.of = snapshot;
     state.xds = xds;
     state.view = viewOf(snapshot, xds);

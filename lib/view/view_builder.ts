@@ -39,6 +39,11 @@ export interface ViewBuilder {
   buildSteps(catalogue: Catalogue, addresses: Addresses): Generator<void, XdsView>;
   /** Builds the view without yielding. */
   build(catalogue: Catalogue, addresses: Addresses): XdsView;
+  /**
+   * Has the first build reuse the objects of a view that clients already have, where they equal its
+   * own. This saves memory and encoding, and never changes the result.
+   */
+  share(view: XdsView): void;
 }
 
 /** Number of services processed between yields. */
@@ -94,6 +99,8 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   #serviceFindings: readonly ViewFinding[] | undefined;
   #lookUps: ReadonlySet<string> | undefined;
   #view: XdsView | undefined;
+  /** See {@link ViewBuilder.share}. */
+  #shared: XdsView["collections"] | undefined;
 
   constructor(translator: Translator<Data>) {
     this.#translator = translator;
@@ -107,6 +114,10 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
 
   build(catalogue: Catalogue, addresses: Addresses): XdsView {
     return runToCompletion(this.buildSteps(catalogue, addresses));
+  }
+
+  share({ collections }: XdsView): void {
+    this.#shared = collections;
   }
 
   *buildSteps({ services, context }: Catalogue, addresses: Addresses): Generator<void, XdsView> {
@@ -157,7 +168,21 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
       }),
     );
     const known = compact(contribution.lookUps.map((name) => addresses.get(name)));
-    return { served, contribution: compacted(contribution), addresses: known };
+    return { served, contribution: compacted(this.#withShared(contribution)), addresses: known };
+  }
+
+  #withShared(contribution: Contribution<Data>): Contribution<Data> {
+    if (this.#shared === undefined) return contribution;
+    const resources = { ...contribution.resources };
+    for (const [type, shared] of this.#shared) {
+      const made = resources[type];
+      if (made === undefined) continue;
+      resources[type] = made.map((own) => {
+        const other = shared.get(own.name);
+        return other?.version === own.version ? other : own;
+      });
+    }
+    return { ...contribution, resources };
   }
 
   #replace(key: string, next: CachedContribution<Data> | undefined): void {
@@ -210,9 +235,12 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
       yield* state.groups.assembleSteps(context);
       const updates = state.claims.flush();
       state.groups.flush(updates);
-      state.collection = state.collection.patch(updates.changed, updates.removed);
+      const own = state.collection.patch(updates.changed, updates.removed);
+      const shared = this.#shared?.get(state.type);
+      state.collection = shared !== undefined && shared.version === own.version ? shared : own;
       if (updates.changed.length >= LARGE_PATCH) yield;
     }
+    this.#shared = undefined;
     this.#serviceFindings ??= [...this.#withFindings].sort()
       .flatMap((key) => this.#contributionOf(key).findings);
     return {

@@ -1,6 +1,7 @@
 /** `pinnace run`: serves a configuration until it receives a stop signal. */
 import { resolve } from "node:path";
 import { trimOnRequest } from "../../daemon/garbage.ts";
+import { viewFolder } from "../../daemon/views/stored_views.ts";
 import { AdminListenError } from "../../admin/http.ts";
 import { TokenKeeper } from "../../admin/token.ts";
 import { logsToJournal } from "../../log/journal.ts";
@@ -12,6 +13,8 @@ import { monotonicClock } from "../../base/clock.ts";
 import type { StoredStages } from "../../rollout/stages/stored.ts";
 import { RolloutStore } from "../../rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../store/config_record.ts";
+import type { CacheFolder } from "../../store/cache_folder.ts";
+import { freeingWhenFull } from "../../store/freeing_file_system.ts";
 import { disk } from "../../store/file_system.ts";
 import { resourceCount } from "../../snapshot/snapshot.ts";
 import { type OpenedStore, openStore } from "../../store/open_store.ts";
@@ -99,6 +102,7 @@ interface Stores extends AsyncDisposable {
   readonly stages: StateFile<StoredStages>;
   readonly retained: StateFile<StoredTargets>;
   readonly views: StateFile<UsedView>;
+  readonly viewFiles: CacheFolder;
   readonly tunnelPorts: StateFile<PortLease>;
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
@@ -110,24 +114,26 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const onFinding = ({ message, hint }: Finding) =>
     logger.warn(message, hint === undefined ? {} : { hint });
   await using opening = new AsyncDisposableStack();
-  const files = new TimeoutFileSystem(disk, monotonicClock);
-  const { place, record } = await chooseStore(flags, files, (message) => logger.warn(message));
+  const timed = new TimeoutFileSystem(disk, monotonicClock);
+  const { place, record } = await chooseStore(flags, timed, (message) => logger.warn(message));
+  const mayWrite = (): Promise<void> => snapshots.ownership.verify();
+  const viewFiles = viewFolder(place, { files: timed, mayWrite });
+  const files = freeingWhenFull(timed, () => viewFiles.clear());
   const snapshots = opening.use(
     await openStore(place, {
       files,
-      lock: lockWithTimeout(files),
+      lock: lockWithTimeout(timed),
       owner: { pid: Deno.pid, host: Deno.hostname(), started: new Date().toISOString() },
       now: Date.now,
       onFinding,
     }),
   );
-  opening.use(files); // closes before the lock is released
+  opening.use(timed); // closes before the lock is released
   if (snapshots.abandonedBy !== undefined) {
     const { pid, started } = snapshots.abandonedBy;
     logger.warn("the previous run did not shut down cleanly (killed or crashed)", { pid, started });
   }
   const { durable } = snapshots.store;
-  const mayWrite = () => snapshots.ownership.verify();
   const sources = opening.use(
     await openSourceStore(place, { files, durable, onFinding, mayWrite }),
   );
@@ -163,6 +169,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     storeFolder: place,
     snapshots: snapshots.store,
     record,
+    viewFiles,
     ...others,
     [Symbol.asyncDispose]: () => opened.disposeAsync(),
   };

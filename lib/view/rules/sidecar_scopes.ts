@@ -10,11 +10,15 @@ import { Sidecars, type SidecarScope } from "./sidecars.ts";
 /** Computes client scopes for the latest snapshot. */
 export class SidecarScopes {
   readonly #sidecars = new Sidecars();
-  readonly #restrictions = new ClientRestrictions();
+  readonly #restrictions: ClientRestrictions;
   #collections: Snapshot["collections"] = new Map();
   /** For each namespace, how many objects a Sidecar can import from it. Updated on use. */
   readonly #importable = new Map<string, number>();
   #counted: Snapshot["collections"] = new Map();
+
+  constructor(restrictions: ClientRestrictions = new ClientRestrictions()) {
+    this.#restrictions = restrictions;
+  }
 
   update({ collections, settings }: Pick<Snapshot, "collections" | "settings">): void {
     this.#collections = collections;

@@ -11,7 +11,7 @@ import { openStream, Peer, PEER_PROTOCOLS } from "../peer.ts";
 import { quickLaunch, Running } from "../running.ts";
 
 Deno.test("deferred load: starts when clients are quiet, and after 10 s at the latest", async () => {
-  for (const [busyFor, expected] of [[0, 500], [3000, 3500], [Infinity, 10_000]]) {
+  for (const [busyFor, expected] of [[0, 1000], [100, 1000], [3000, 3500], [Infinity, 10_000]]) {
     const clock = new FakeClock();
     const start = clock.now();
     const elapsed = () => clock.now() - start;
