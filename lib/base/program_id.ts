@@ -23,7 +23,7 @@ export function filesId(paths: readonly string[], loadedAt: number): string {
   const lines = [VERSION, Deno.version.deno];
   const visit = (path: string): void => {
     const { isDirectory, size, mtime, ctime } = Deno.statSync(path);
-    if (isDirectory) return namesIn(path).forEach((name) => visit(join(path, name)));
+    if (isDirectory) return namesIn(path).forEach((name) => visit(`${path}/${name}`));
     // Archives and copies can keep `mtime`, but no program can set `ctime`.
     const times = [Number(mtime), Number(ctime)];
     if (Math.max(...times) > loadedAt) throw new Error(`${path} has changed since the start`);

@@ -318,11 +318,7 @@ export class Daemon implements AsyncDisposable {
     this.#isRestored = true;
     const hash = this.#configState.deferrableHash;
     if (!served || !this.#discovery.expectsClients || hash === undefined) return;
-    await this.#files.defer({
-      settings: served.settings,
-      hash,
-      isServingClients: () => this.#discovery.isBusy,
-    });
+    await this.#files.defer({ settings: served.settings, hash, clients: this.#discovery });
   }
 
   /**

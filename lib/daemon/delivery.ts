@@ -105,8 +105,7 @@ export class Delivery {
     this.storedViews = new StoredViews({
       folder: options.viewFiles,
       programId,
-      views: () => this.discovery.views,
-      isBusy: () => this.discovery.isBusy,
+      server: () => this.discovery,
       logger: log.logger("view"),
       clock: monotonicClock,
       slices: systemSlices(),

@@ -310,20 +310,17 @@ class SelectClientViews {
   /** Returns whether the cache's view is the right one, or may still turn out to be. */
   #serveCached(kind: ViewKind, state: ViewState, snapshot: Snapshot): boolean {
     if (state.cached === undefined) return false;
+    const { addresses, cache } = this.#options;
     const { key, found } = state.cached;
-    if (state.view !== undefined && state.of === snapshot && found!.xds.lookUps.size === 0) {
-      return true;
+    if (key !== viewKey(this.#inputsOf(kind, state, snapshot))) return dropCached(state);
+    if (found === undefined || this.#deferIfPending(state, found.xds)) return true;
+    if (found.addresses !== addressesKey(found.xds.lookUps, addresses)) return dropCached(state);
+    if (state.view === undefined) {
+      state.builder.share(found.xds);
+      cache!.served(kind);
     }
-    if (key === viewKey(this.#inputsOf(kind, state, snapshot))) {
-      if (found === undefined || this.#deferIfPending(state, found.xds)) return true;
-      if (found.addresses === addressesKey(found.xds.lookUps, this.#options.addresses)) {
-        state.builder.share(found.xds);
-        this.#store(kind, state, snapshot, found.xds, found.addresses);
-        return true;
-      }
-    }
-    delete state.cached;
-    return false;
+    this.#store(kind, state, snapshot, found.xds, found.addresses);
+    return true;
   }
 
   #stateOf(kind: ViewKind, endpointsOnly: boolean): ViewState {
@@ -410,11 +407,17 @@ class SelectClientViews {
     if (!isSame || state.addresses !== addresses) this.#options.cache?.changed();
     state.addresses = addresses;
     if (isSame) return;
+    delete state.sought;
     state.of = snapshot;
     state.xds = xds;
     state.view = viewOf(snapshot, xds);
     if (fresh) this.#options.onMade?.(kind, xds);
   }
+}
+
+function dropCached(state: ViewState): false {
+  delete state.cached;
+  return false;
 }
 
 function cancelBuild(state: ViewState): void {

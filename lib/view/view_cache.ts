@@ -31,6 +31,8 @@ export interface CachedView {
 export interface ViewCache extends ClassesCache {
   /** Starts to read a view, if there is one. The promise gives undefined if it is unusable. */
   findView(inputs: ViewInputs): Promise<CachedView | undefined> | undefined;
+  /** Called when a view that was found is first served. */
+  served(kind: ViewKind): void;
   /** Called when a view has changed. */
   changed(): void;
 }

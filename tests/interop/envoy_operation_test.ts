@@ -1,14 +1,54 @@
 /** Tests Envoy with draining, failover, Pinnace restarts and NACKs. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
-import { ENVOY } from "./lib/envoy.ts";
+import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";
 import { Load, respondingUpstreams, sendOne, sum, type Target } from "./lib/load.ts";
+import { Pinnace } from "./lib/pinnace.ts";
 import { freePort, freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
 import { pause } from "./lib/wait.ts";
 
 const ECHO = "echo.default.svc.cluster.local";
+
+interopTest(
+  "envoy: a stored view gives the same configuration, and then edits",
+  [ENVOY],
+  async () => {
+    const [http, tcp] = freePorts(2) as [number, number];
+    const services = (address: string) => [
+      { name: "echo", ports: [`${http}:80/HTTP`], endpoints: [address] },
+      { name: "other", ports: [`${tcp}:80/TCP`], endpoints: ["127.0.0.1"] },
+    ];
+    await using pinnace = await Pinnace.start({ services: services("127.0.0.2") });
+    const start = () => Envoy.start({ ads: pinnace.address, delta: true });
+    const configOf = async (envoy: Envoy) => {
+      const dump = await envoy.configDump();
+      return ["Clusters", "Endpoints", "Listeners", "Routes"].map((type) => {
+        const items = Object.values(dump.get(`${type}ConfigDump`)!).flat();
+        return items.map((item) => JSON.stringify(item).replace(/"last_updated":"[^"]*"/g, ""))
+          .sort();
+      });
+    };
+    let translated: string[][];
+    {
+      await using envoy = await start();
+      translated = await configOf(envoy);
+      assertMatch(translated[1]!.join(), /127\.0\.0\.2/);
+    }
+    await pinnace.viewStored();
+    await pinnace.stop();
+    await pinnace.run();
+    await using envoy = await start();
+    assertMatch(pinnace.process.text.join("\n"), /serving a stored view/);
+    assertEquals(await configOf(envoy), translated);
+
+    await pinnace.write({ services: services("127.0.0.3") });
+    await envoy.process.expect("the edit", async () => {
+      return (await envoy.hosts()).get(cluster(http, ECHO))?.[0]?.address === "127.0.0.3:80";
+    });
+  },
+);
 
 for (const mode of MODES) {
   interopTest(

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/asser
 import { Buffer } from "node:buffer";
 import { buffer } from "node:stream/consumers";
 import { VERSION } from "../../lib/base/version.ts";
+import { pinnace as command } from "../cli/command.ts";
 import { quickLaunch } from "../daemon/running.ts";
 import { processLaunch } from "../program.ts";
 import { servedEndpoints, Sites } from "./fixtures/sites.ts";
@@ -13,6 +14,7 @@ import { Pinnace } from "./lib/pinnace.ts";
 import {
   ALL_RELEASES,
   isStarted,
+  LAST_RELEASE,
   releaseLaunch,
   releasePeer,
   TUNNEL_RELEASES,
@@ -72,6 +74,34 @@ for (const release of ALL_RELEASES.filter(isStarted)) {
     );
   }
 }
+
+interopTest(
+  `mixed versions: ${LAST_RELEASE} opens a store with views, and its edit outdates them`,
+  [releasePeer(LAST_RELEASE)],
+  async () => {
+    await using pinnace = await Pinnace.start({ services: [simple("web", "192.0.2.1")] });
+    const served = async () =>
+      (await command("probe", pinnace.address, "--as", "envoy", "--format", "json")).stdout;
+    const restartAs = async (launch) => {
+      await pinnace.stop();
+      pinnace.launch = launch;
+      await pinnace.run();
+    };
+    assertMatch(await served(), /192\.0\.2\.1/);
+    await pinnace.viewStored();
+
+    await restartAs(releaseLaunch(LAST_RELEASE));
+    assertMatch(await served(), /192\.0\.2\.1/);
+    const { alerts, findings } = await pinnace.status();
+    assertEquals([await isCurrent(pinnace), alerts], [false, []]);
+    assertEquals(findings.filter(({ rule }) => rule.startsWith("store/")), []);
+    await pinnace.write({ services: [simple("web", "192.0.2.2")] });
+    await pinnace.process.expect("the edit", async () => (await served()).includes("192.0.2.2"));
+
+    await restartAs(processLaunch());
+    assertMatch(await served(), /192\.0\.2\.2/);
+  },
+);
 
 /** Speaks first, echoes, and speaks again after the client's half-close. */
 async function answer(connection) {

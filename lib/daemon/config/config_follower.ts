@@ -12,7 +12,7 @@ import { monotonicClock } from "../../base/clock.ts";
 import type { Publisher } from "../../publish/publisher.ts";
 import { FindingLog } from "../../log/finding_log.ts";
 import { logLoad, logUnfinished } from "../telemetry/load_log.ts";
-import { waitForClients } from "./deferred_load.ts";
+import { type ClientActivity, waitForClients } from "./deferred_load.ts";
 import { Reloader, type ReloadState } from "./reloader.ts";
 import type { WorkerRole } from "../worker.ts";
 
@@ -51,7 +51,7 @@ export interface Deferral {
   readonly settings: Settings;
   /** The hash of the files that it was built from. */
   readonly hash: string;
-  readonly isServingClients: () => boolean;
+  readonly clients: ClientActivity;
 }
 
 /** Used until the configuration provides its own values. */
@@ -140,7 +140,7 @@ export class ConfigFollower implements AsyncDisposable {
     const { include, push: { quiet, max }, watch: { poll } } = deferral.settings;
     this.#pause = Promise.withResolvers();
     const { signal } = this.#deferring;
-    const served = waitForClients(deferral.isServingClients, monotonicClock, signal);
+    const served = waitForClients(deferral.clients, monotonicClock, signal);
     const watch = await this.#loader.capture({ include, hash: deferral.hash });
     if (watch === undefined) this.#deferring.abort();
     else {

@@ -1,25 +1,34 @@
 /** Times the first load of an unchanged restart, so that returning clients get the CPU first. */
 import type { Clock } from "../../base/clock.ts";
 
-/**
- * All in milliseconds. `MIN_DEFERRAL` spans the time until the first client connects, and `QUIET`
- * the pauses between the requests of a starting client.
- */
-const MIN_DEFERRAL = 1000;
+/** All in milliseconds. `QUIET` spans the pauses between the requests of a starting client. */
 const MAX_DEFERRAL = 10_000;
+const FIRST_CONNECTION = 3000;
 const QUIET = 500;
 const INTERVAL = 50;
 
+/** The present state of the discovery server's clients. */
+export interface ClientActivity {
+  /** Whether a client waits for a view, or is taking a response. */
+  readonly isBusy: boolean;
+  readonly connections: number;
+}
+
 /** Resolves once the clients have been served, the time is up, or the signal is aborted. */
 export async function waitForClients(
-  isBusy: () => boolean,
+  clients: ClientActivity,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
-  const deadline = clock.now() + MAX_DEFERRAL;
-  let end = clock.now() + MIN_DEFERRAL;
+  const start = clock.now();
+  let end = start + QUIET;
+  let hasConnected = false;
   while (!signal.aborted && clock.now() < end) {
     await clock.sleep(Math.min(INTERVAL, end - clock.now()), signal);
-    if (isBusy()) end = Math.min(deadline, Math.max(end, clock.now() + QUIET));
+    hasConnected ||= clients.connections > 0;
+    const { isBusy } = clients;
+    if (hasConnected && !isBusy) continue;
+    const limit = start + (isBusy ? MAX_DEFERRAL : FIRST_CONNECTION);
+    end = Math.max(end, Math.min(limit, clock.now() + QUIET));
   }
 }

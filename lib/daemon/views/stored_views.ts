@@ -17,9 +17,10 @@ import {
   type ViewCache,
   type ViewInputs,
   viewKey,
+  type ViewKind,
 } from "../../view/view_cache.ts";
 import { contentHash } from "../../wire/hash.ts";
-import { waitForClients } from "../config/deferred_load.ts";
+import { type ClientActivity, waitForClients } from "../config/deferred_load.ts";
 import { decodeView, encodeView } from "./view_file.ts";
 
 /** Matches `<key>.classes` and `<key>-<addresses>.view`. */
@@ -53,9 +54,8 @@ export interface StoredViewsOptions {
   readonly folder: CacheFolder;
   /** Returns the identity of the running code, or throws if it is unknown. */
   readonly programId: () => string;
-  readonly views: () => Pick<ClientViews, "cacheable" | "warm">;
-  /** Whether a client waits for a view, or is taking a response. */
-  readonly isBusy: () => boolean;
+  /** A function, because the server is created with this cache. */
+  readonly server: () => ClientActivity & { readonly views: ClientViews };
   readonly logger: Pick<Logger, "info">;
   readonly clock: Clock;
   readonly slices: Slices;
@@ -98,7 +98,7 @@ export class StoredViews implements ViewCache, AsyncDisposable {
     if (this.#earlier.size === 0) return undefined;
     const start = this.#nameOf(viewKey(inputs));
     const name = this.#earlier.values().find((one) => one.startsWith(start));
-    return name === undefined ? undefined : this.#readView(name, inputs);
+    return name === undefined ? undefined : this.#readView(name);
   }
 
   findClasses(key: string): ClientClasses | undefined {
@@ -106,6 +106,11 @@ export class StoredViews implements ViewCache, AsyncDisposable {
     const classes = this.#classes.get(`${this.#nameOf(key)}.classes`);
     if (classes !== undefined) void this.#warmWhenIdle();
     return classes;
+  }
+
+  served(kind: ViewKind): void {
+    this.#options.logger.info("serving a stored view", { kind });
+    void this.#warmWhenIdle();
   }
 
   changed(): void {
@@ -118,10 +123,10 @@ export class StoredViews implements ViewCache, AsyncDisposable {
   /** Translates the views that came from the store, so that the first change finds that done. */
   async warm(): Promise<void> {
     if (this.#isWarming) return;
-    const { views, clock } = this.#options;
+    const { server, clock } = this.#options;
     const { signal } = this.#stop;
     this.#isWarming = true;
-    while (!signal.aborted && views().warm()) await clock.sleep(WARM_INTERVAL, signal);
+    while (!signal.aborted && server().views.warm()) await clock.sleep(WARM_INTERVAL, signal);
     this.#isWarming = false;
   }
 
@@ -136,17 +141,14 @@ export class StoredViews implements ViewCache, AsyncDisposable {
     return contentHash([this.#program ??= this.#options.programId(), key]);
   }
 
-  async #readView(name: string, { kind }: ViewInputs): Promise<CachedView | undefined> {
-    const { clock, slices, logger } = this.#options;
+  async #readView(name: string): Promise<CachedView | undefined> {
+    const { clock, slices } = this.#options;
     const reading = this.#read(name, (file) => decodeView(name, file, slices));
     const done = new AbortController();
     const timeout = clock.sleep(READ_TIMEOUT, AbortSignal.any([done.signal, this.#stop.signal]));
     const xds = await Promise.race([reading, timeout]);
     done.abort();
-    if (xds === undefined) return undefined;
-    logger.info("read a stored view", { kind });
-    void this.#warmWhenIdle();
-    return { xds, addresses: FILE_NAME.exec(name)![1]! };
+    return xds === undefined ? undefined : { xds, addresses: FILE_NAME.exec(name)![1]! };
   }
 
   /** Removes a file that is unusable, so that the next save replaces it. */
@@ -167,7 +169,7 @@ export class StoredViews implements ViewCache, AsyncDisposable {
   }
 
   async #warmWhenIdle(): Promise<void> {
-    await waitForClients(this.#options.isBusy, this.#options.clock, this.#stop.signal);
+    await waitForClients(this.#options.server(), this.#options.clock, this.#stop.signal);
     await this.warm();
   }
 
@@ -187,13 +189,13 @@ export class StoredViews implements ViewCache, AsyncDisposable {
   }
 
   async #waitForQuiet(): Promise<void> {
-    const { clock, isBusy } = this.#options;
+    const { clock, server } = this.#options;
     const { signal } = this.#stop;
     const deadline = clock.now() + MAX_BUSY;
     while (!signal.aborted) {
       const before = this.#changes;
       await clock.sleep(SAVE_AFTER, signal);
-      if (before === this.#changes && (clock.now() >= deadline || !isBusy())) return;
+      if (before === this.#changes && (clock.now() >= deadline || !server().isBusy)) return;
     }
   }
 
@@ -211,7 +213,7 @@ export class StoredViews implements ViewCache, AsyncDisposable {
   }
 
   #entries(): CacheEntry[] {
-    const { views, classes } = this.#options.views().cacheable();
+    const { views, classes } = this.#options.server().views.cacheable();
     const classEntries = classes.map(([key, value]): CacheEntry => {
       const name = `${this.#nameOf(key)}.classes`;
       return { name, leastBytes: 0, encode: () => encodeClasses(name, value) };

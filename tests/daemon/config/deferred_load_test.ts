@@ -11,12 +11,27 @@ import { openStream, Peer, PEER_PROTOCOLS } from "../peer.ts";
 import { quickLaunch, Running } from "../running.ts";
 
 Deno.test("deferred load: starts when clients are quiet, and after 10 s at the latest", async () => {
-  for (const [busyFor, expected] of [[0, 1000], [100, 1000], [3000, 3500], [Infinity, 10_000]]) {
+  const cases = [
+    { connectsAt: 0, busyUntil: 0, expected: 500 },
+    { connectsAt: 0, busyUntil: 3000, expected: 3500 },
+    { connectsAt: 0, busyUntil: Infinity, expected: 10_000 },
+    { connectsAt: 2000, busyUntil: 4000, expected: 4500 },
+    { connectsAt: Infinity, busyUntil: 0, expected: 3000 },
+  ];
+  for (const { connectsAt, busyUntil, expected } of cases) {
     const clock = new FakeClock();
     const start = clock.now();
     const elapsed = () => clock.now() - start;
     const { signal } = new AbortController();
-    const waited = waitForClients(() => elapsed() <= busyFor, clock, signal).then(elapsed);
+    const clients = {
+      get connections() {
+        return elapsed() >= connectsAt ? 1 : 0;
+      },
+      get isBusy() {
+        return elapsed() >= connectsAt && elapsed() <= busyUntil;
+      },
+    };
+    const waited = waitForClients(clients, clock, signal).then(elapsed);
     await clock.advance(20_000);
     assertEquals(await waited, expected);
   }

@@ -250,7 +250,7 @@ Deno.test("stored views: another build, or an unknown one, uses none", async () 
     {
       await using run = await ViewRun.start(disk, WORLD, { programId });
       await run.viewOf(IN_B);
-      assertEquals([run.logged.includes("read a stored view"), run.views.restrictions.isCold], [
+      assertEquals([run.logged.includes("serving a stored view"), run.views.restrictions.isCold], [
         false,
         false,
       ]);
@@ -319,7 +319,7 @@ fullTest("stored views: a daemon reads its view again, and reports the findings"
   assertEquals([folder, file].map((path) => Deno.statSync(path).mode & 0o777), [0o700, 0o600]);
   await edge.end("SIGTERM");
   await edge.run();
-  await edge.logged(/read a stored view/);
+  await edge.logged(/serving a stored view/);
   await edge.logged(/for Envoys: UDP port 53/);
   const { alerts, findings } = await edge.status();
   assertEquals([alerts, /for Envoys: UDP/.test(JSON.stringify(findings))], [[], true]);

@@ -30,6 +30,7 @@ export class ViewRun implements AsyncDisposable {
   /** The number of builds that have reached a translator. */
   builds = 0;
   isBusy = false;
+  readonly connections = 1;
   readonly #slices: (() => void)[] = [];
 
   private constructor(disk: SimulatedDisk, options: RunOptions) {
@@ -40,8 +41,7 @@ export class ViewRun implements AsyncDisposable {
     this.stored = new StoredViews({
       folder: this.folder,
       programId,
-      views: () => this.views,
-      isBusy: () => this.isBusy,
+      server: () => this,
       logger: { info: (message) => void this.logged.push(message) },
       clock: this.clock,
       slices: slicesOf(Infinity),

@@ -148,6 +148,14 @@ export class Pinnace implements AsyncDisposable {
     this.#process = undefined;
   }
 
+  /** Waits until a client view is being stored. A stop then completes it. */
+  async viewStored(): Promise<void> {
+    await this.process.expect("a view is stored", () => {
+      const files = [...Deno.readDirSync(`${this.folder}/store/views`)];
+      return files.some(({ name }) => name.endsWith(".view"));
+    });
+  }
+
   /** Scrapes `/metrics`. */
   metrics(): Promise<Metrics> {
     return Metrics.scrape(this.#url("/metrics"));
