@@ -29,7 +29,7 @@ const CLASSES = { name: "pinnace-classes", format: 1 } as const;
 
 const MOST = { files: 32, bytes: 128 * 1024 ** 2 } as const;
 
-/** Views are saved once they have not changed for this long. All times are in milliseconds. */
+/** Views are saved once they and their clients have been quiet this long. Times are in ms. */
 export const SAVE_AFTER = 3000;
 /** The longest that a save waits for clients that are taking a response. */
 const MAX_BUSY = 60_000;
@@ -37,6 +37,7 @@ const MAX_BUSY = 60_000;
 export const READ_TIMEOUT = 5000;
 /** The time for the save at shutdown, which runs while the streams drain. */
 const CLOSE_TIMEOUT = 3000;
+const QUIET_INTERVAL = 500;
 const WARM_INTERVAL = 50;
 
 /** Spares flash memory: views that keep changing are written at less than 1 GB a day. */
@@ -192,10 +193,12 @@ export class StoredViews implements ViewCache, AsyncDisposable {
     const { clock, server } = this.#options;
     const { signal } = this.#stop;
     const deadline = clock.now() + MAX_BUSY;
-    while (!signal.aborted) {
+    let quietSince = clock.now();
+    while (!signal.aborted && clock.now() - quietSince < SAVE_AFTER) {
       const before = this.#changes;
-      await clock.sleep(SAVE_AFTER, signal);
-      if (before === this.#changes && (clock.now() >= deadline || !server().isBusy)) return;
+      await clock.sleep(QUIET_INTERVAL, signal);
+      const isBusy = clock.now() < deadline && server().isBusy;
+      if (isBusy || before !== this.#changes) quietSince = clock.now();
     }
   }
 

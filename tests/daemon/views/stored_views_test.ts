@@ -289,7 +289,10 @@ Deno.test("stored views: are saved between changes, and at a limited rate", asyn
   };
   for (const last of [1, 2, 3, 4]) await change(`10.0.${last}`, SAVE_AFTER - 1);
   assertEquals(writesOf(disk), 0);
-  await run.clock.advance(4);
+  run.isBusy = true;
+  await run.clock.advance(2 * SAVE_AFTER + 4);
+  assertEquals(writesOf(disk), 0);
+  run.isBusy = false;
   await run.clock.advance(SAVE_AFTER);
   const [first] = pathsOf(disk);
   const rest = await disk.size(first) / BYTES_PER_MS;
