@@ -12,6 +12,8 @@ import { Sessions } from "./session/sessions.ts";
 import type { Targets } from "./session/wave_assignments.ts";
 import { DiscoveryListeners, type DiscoveryListenersOptions } from "./discovery_listeners.ts";
 import type { ListenerStatus } from "../net/listen/listeners.ts";
+import type { ClientViews } from "../view/client_views.ts";
+import type { ViewCache } from "../view/view_cache.ts";
 import { ViewManager } from "./view_manager.ts";
 import { PreparedViews, type PreparedViewsOptions } from "./prepared_views.ts";
 
@@ -24,6 +26,7 @@ export interface DiscoveryServerOptions
   readonly sender: Sender;
   readonly observer: SessionObserver;
   readonly usedViews: PreparedViewsOptions["file"];
+  readonly viewCache: ViewCache;
 }
 
 /** Serves published snapshots. Created once, and opened when there is something to serve. */
@@ -35,7 +38,12 @@ export class DiscoveryServer implements AsyncDisposable {
 
   constructor(options: DiscoveryServerOptions) {
     const { log, suggest, targets, sender, observer } = options;
-    this.#viewManager = new ViewManager({ log, suggest, onChange: () => this.sessions.refresh() });
+    this.#viewManager = new ViewManager({
+      log,
+      suggest,
+      onChange: () => this.sessions.refresh(),
+      cache: options.viewCache,
+    });
     const watch = new ClientWatch(systemClock);
     this.sessions = new Sessions({
       targets,
@@ -51,6 +59,10 @@ export class DiscoveryServer implements AsyncDisposable {
       clock: monotonicClock,
     });
     this.#listeners = new DiscoveryListeners({ ...options, sessions: this.sessions, watch });
+  }
+
+  get views(): ClientViews {
+    return this.#viewManager.views;
   }
 
   /** The open ports, and those waiting for their TLS files. */

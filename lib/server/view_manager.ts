@@ -6,6 +6,7 @@ import { monotonicClock } from "../base/clock.ts";
 import { DnsCache, type NameStatus } from "../net/dns/dns_cache.ts";
 import { systemLookups } from "../net/dns/shared_lookups.ts";
 import { ClientViews, type ViewKind } from "../view/client_views.ts";
+import type { ViewCache } from "../view/view_cache.ts";
 import { findingSummarizer, type FindingSummary } from "../view/finding_summary.ts";
 import { systemSlices } from "../base/slices.ts";
 import { FindingLog } from "../log/finding_log.ts";
@@ -20,6 +21,7 @@ export interface ViewManagerOptions {
   readonly suggest: Suggest;
   /** Called when views must be fetched again, because one is ready or DNS results changed. */
   readonly onChange: () => void;
+  readonly cache: ViewCache;
 }
 
 /** Owns the client views and their DNS cache. Disposing it cancels all lookups. */
@@ -38,7 +40,7 @@ export class ViewManager implements AsyncDisposable {
   /** The number of names that are not resolved because they exceed the DNS cache's limit. */
   #skippedNames = 0;
 
-  constructor({ log, suggest, onChange }: ViewManagerOptions) {
+  constructor({ log, suggest, onChange, cache }: ViewManagerOptions) {
     this.#suggest = suggest;
     this.#findings = new FindingLog(log, { category: "view" });
     this.#dnsCache = new DnsCache({
@@ -56,6 +58,7 @@ export class ViewManager implements AsyncDisposable {
       onMade: () => this.#onViewBuilt(),
       onReady: onChange,
       slices: systemSlices(),
+      cache,
     });
   }
 

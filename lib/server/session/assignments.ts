@@ -40,7 +40,7 @@ export class Assignments {
   /** The client views requested since the latest publication. */
   readonly #requested = new Map<Select, Map<string, ViewRequest>>();
   readonly #limited = new RestrictedSelects();
-  readonly #scopes = new SidecarScopes();
+  readonly #scopes: SidecarScopes;
   readonly #revisions = new Revisions();
   /** Selectors by matching rule (undefined for none), then by the peer's revision. */
   readonly #selects = new Map<PeerRule | undefined, Map<string, Select>>();
@@ -51,6 +51,7 @@ export class Assignments {
   constructor(clientViews?: ClientViews, views: SnapshotViews = new SnapshotViews()) {
     this.#views = views;
     this.#clientViews = clientViews;
+    this.#scopes = new SidecarScopes(clientViews?.restrictions);
   }
 
   /** The latest publication, if any. */
