@@ -76,7 +76,7 @@ export async function requestCertificate(
   }
   const cas = certificatesToPem(certificatesOf(answer.cas, ANSWER));
   // CAs that do not verify the receiver itself would cut the edge off for good.
-  if (verifyChain(chain, { ca: cas, role: "server", now: Date.now() }) !== undefined) {
+  if (await verifyChain(chain, { ca: cas, role: "server", now: Date.now() }) !== undefined) {
     throw new EnrolError(
       "the CAs that the receiver gives to its sites do not verify its own certificate",
       "on the receiver, add its issuer to ca.crt or to `receive.enrol.serverCa`",

@@ -6,11 +6,11 @@ import { verifyChain } from "../net/tls/x509/verify_chain.ts";
 import { sha256, type SiteRecord } from "./record.ts";
 
 /** `record` is that of the name which the certificate claims. Its dates do not matter. */
-export function isGenuine(
-  { chain, ca }: Pick<RefusedClient, "chain" | "ca">,
+export async function isGenuine(
+  { chain, ca, signal }: Pick<RefusedClient, "chain" | "ca" | "signal">,
   record: SiteRecord | undefined,
   now: number,
-): boolean {
+): Promise<boolean> {
   const leaf = parseCertificate(chain[0]!);
   if (typeof leaf === "string") return false;
   if (record?.revoked?.keys.includes(sha256(leaf.publicKeyDer))) return true;
@@ -18,7 +18,8 @@ export function isGenuine(
   const lastSecond = Number(notAfter.getTime()) - 1000;
   const validAt = Math.max(Number(notBefore.getTime()), Math.min(now, lastSecond));
   const issuers = [ca, record?.credential?.issuer ?? ""].join("\n");
-  return verifyChain(chain, { ca: issuers, role: "client", now: validAt }) === undefined;
+  return await verifyChain(chain, { ca: issuers, role: "client", now: validAt, signal }) ===
+    undefined;
 }
 
 /** Returns the names in the client's certificate. Anyone can claim them; see {@link isGenuine}. */

@@ -6,27 +6,37 @@ import type { Profile } from "./profile.ts";
 import type { SiteRecord } from "./record.ts";
 
 export class ServedCertificate {
-  readonly #profile: Pick<Profile, "chain" | "cas">;
-  readonly #now: number;
-  /** By the CAs, which most sites share. */
-  readonly #verdicts = new Map<string, boolean>();
+  readonly #cas: string;
+  /** The CAs, as PEM, that do not verify the certificate. Most sites share theirs. */
+  readonly #distrusting: ReadonlySet<string>;
 
-  /** `now` is the wall clock, in milliseconds since the epoch. */
-  constructor(profile: Pick<Profile, "chain" | "cas">, now: number) {
-    this.#profile = profile;
-    this.#now = now;
+  private constructor(cas: string, distrusting: ReadonlySet<string>) {
+    this.#cas = cas;
+    this.#distrusting = distrusting;
+  }
+
+  /**
+   * Verifies the certificate with the CAs of these records, and with the receiver's, which a site
+   * may confirm next. `now` is the wall clock, in milliseconds since the epoch.
+   */
+  static async verify(
+    { chain, cas }: Pick<Profile, "chain" | "cas">,
+    records: readonly SiteRecord[],
+    now: number,
+  ): Promise<ServedCertificate> {
+    const stored = records.flatMap(({ credential }) => credential?.trustedCas ?? []);
+    const distrusting = new Set<string>();
+    for (const ca of new Set([cas, ...stored])) {
+      const fault = await verifyChain(trustStore(chain), { ca, role: "server", now });
+      if (fault !== undefined) distrusting.add(ca);
+    }
+    return new ServedCertificate(cas, distrusting);
   }
 
   /** False for a site whose CAs are unknown, such as one that has not started since it joined. */
   isUntrustedBy({ credential }: SiteRecord): boolean {
-    const ca = credential && (credential.trustedCas ?? confirmedCas(credential, this.#profile.cas));
-    if (ca === undefined) return false;
-    const known = this.#verdicts.get(ca);
-    if (known !== undefined) return known;
-    const chain = trustStore(this.#profile.chain);
-    const isUntrusted = verifyChain(chain, { ca, role: "server", now: this.#now }) !== undefined;
-    this.#verdicts.set(ca, isUntrusted);
-    return isUntrusted;
+    const ca = credential && (credential.trustedCas ?? confirmedCas(credential, this.#cas));
+    return ca !== undefined && this.#distrusting.has(ca);
   }
 
   /** Returns the records for the fleet, with the verdict of each. */

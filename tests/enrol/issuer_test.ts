@@ -121,7 +121,8 @@ Deno.test("enrolment: a certificate outlasts rotations until the next regular re
     const now = NOW + day * DAY;
     const { record, event } = await issue(store, renewalOf(request), SETTINGS, now);
     const ca = record.credential!.issuer;
-    return [event, verifyChain(trustStore(first), { ca, role: "client", now })?.kind ?? "accepted"];
+    const fault = await verifyChain(trustStore(first), { ca, role: "client", now });
+    return [event, fault?.kind ?? "accepted"];
   };
   for (const day of [1, 2]) {
     await store.writeAuthority(await createEnrolmentCa(NOW), { replace: true });

@@ -28,18 +28,19 @@ function confirming(cas: string, current = cas, before?: SiteRecord): SiteRecord
   };
 }
 
-function isUntrusted(record: SiteRecord, chain: string, cas: string): boolean {
-  return new ServedCertificate({ chain, cas }, Date.now()).isUntrustedBy(record);
+async function isUntrusted(record: SiteRecord, chain: string, cas: string): Promise<boolean> {
+  const served = await ServedCertificate.verify({ chain, cas }, [record], Date.now());
+  return served.isUntrustedBy(record);
 }
 
-Deno.test("served certificate: no step of a correct rotation is reported", () => {
+Deno.test("served certificate: no step of a correct rotation is reported", async () => {
   const steps = [[fromOld, old.cert], [fromOld, both], [fromNext, both], [fromNext, next.cert]];
   let held = old.cert;
   let record = confirming(held);
   for (const [chain, cas] of steps) {
     // The first request of a site gets the CAs, and the second confirms them.
     for (const reported of [held, cas!]) {
-      assertEquals(isUntrusted(record, chain!, cas!), false);
+      assertEquals(await isUntrusted(record, chain!, cas!), false);
       record = confirming(reported, cas, record);
     }
     held = cas!;
@@ -50,20 +51,20 @@ Deno.test("served certificate: no step of a correct rotation is reported", () =>
 Deno.test("served certificate: one that the confirmed CAs do not verify is reported", async () => {
   const record = confirming(old.cert);
   for (const cas of [old.cert, both, next.cert]) {
-    assertEquals(isUntrusted(record, fromNext, cas), true);
-    assertEquals(isUntrusted(record, fromOld, cas), false);
+    assertEquals(await isUntrusted(record, fromNext, cas), true);
+    assertEquals(await isUntrusted(record, fromOld, cas), false);
   }
   const expired = await old.issue({ from: LONG_AGO, to: stamp(-DAY) });
-  assertEquals(isUntrusted(record, expired.cert, old.cert), true);
+  assertEquals(await isUntrusted(record, expired.cert, old.cert), true);
   const fetchedOnly = confirming(old.cert, both, record);
-  assertEquals(isUntrusted(fetchedOnly, fromNext, both), true);
+  assertEquals(await isUntrusted(fetchedOnly, fromNext, both), true);
 });
 
-Deno.test("served certificate: a record with only a digest is judged if the CAs are current", () => {
+Deno.test("served certificate: a record with only a digest is judged if the CAs are current", async () => {
   const record = confirming(old.cert, both);
   assertEquals(record.credential!.trustedCas, undefined);
-  assertEquals(isUntrusted(record, fromNext, old.cert), true);
-  assertEquals(isUntrusted(record, fromNext, next.cert), false);
+  assertEquals(await isUntrusted(record, fromNext, old.cert), true);
+  assertEquals(await isUntrusted(record, fromNext, next.cert), false);
   assertEquals(confirming(old.cert.repeat(100)).credential!.trustedCas, undefined);
 });
 
@@ -76,7 +77,7 @@ Deno.test("served certificate: the fleet and the alert follow the receiver's fil
   const trust = new CertificateTrust();
   const serve = async (cert: string, ca: string, now: number) => {
     await folder.writeTls({ cert, ca });
-    await trust.refresh(settings, folder.path);
+    await trust.refresh(settings, folder.path, records);
     const { sites } = buildFleet(
       [{ source, isConnected: true }],
       trust.assess(records),

@@ -163,7 +163,7 @@ function lifetimeInDays({ validFrom, validTo }: X509Certificate): number {
 async function issuerNear(folder: string, leaf: X509Certificate): Promise<string | undefined> {
   for (const ca of casNear(folder)) {
     const certificates = await readCertificates(caPathsIn(ca).cert, "").catch(() => []);
-    if (certificates.some((one) => isSignedBy(leaf, one))) return ca;
+    if (await isSignedBy(leaf, certificates)) return ca;
   }
   return undefined;
 }

@@ -45,8 +45,15 @@ export async function leafIn(folder: string): Promise<X509Certificate | undefine
   return isFile ? (await readCertificates(path, "").catch(() => []))[0] : undefined;
 }
 
-export function isSignedBy(leaf: X509Certificate, issuer: X509Certificate): boolean {
-  return signatureFault(fieldsOf(leaf), fieldsOf(issuer)) === undefined;
+/** Whether any of the issuers has signed the certificate. */
+export async function isSignedBy(
+  leaf: X509Certificate,
+  issuers: readonly X509Certificate[],
+): Promise<boolean> {
+  for (const issuer of issuers) {
+    if (await signatureFault(fieldsOf(leaf), fieldsOf(issuer)) === undefined) return true;
+  }
+  return false;
 }
 
 /** Throws if the CA's key is in a folder that is meant to be copied to another machine. */
@@ -75,13 +82,13 @@ export async function prepareIssue(
   return {
     files: [
       { path: keyPath, text: keyToPem(key), secret: true, replace },
-      { path: certPath, text: verifiedChain(ca, certificate, now), replace },
+      { path: certPath, text: await verifiedChain(ca, certificate, now), replace },
       { path: caPath, text: certificatesToPem(ca.trusted), replace },
     ],
     description: describe(ca, certificate, days, now),
     warnings: old === undefined
       ? []
-      : [...lossesOf(old, certificate, ca), ...await droppedCas(caPath, ca)],
+      : [...await lossesOf(old, certificate, ca), ...await droppedCas(caPath, ca)],
     notes: old !== undefined && allowsRole(fieldsOf(old), "client") && Date.parse(old.validTo) > now
       ? [
         `The old certificate stays valid until ${formatCertDate(Date.parse(old.validTo))}. ` +
@@ -103,7 +110,11 @@ async function droppedCas(path: string, ca: Authority): Promise<string[]> {
   ];
 }
 
-function lossesOf(old: X509Certificate, replacement: X509Certificate, ca: Authority): string[] {
+async function lossesOf(
+  old: X509Certificate,
+  replacement: X509Certificate,
+  ca: Authority,
+): Promise<string[]> {
   const [before, after] = [summarize(old), summarize(replacement)];
   const names = before.names.filter((name) => !after.names.includes(name));
   const usages = before.usages.filter((usage) => !after.usages.includes(usage));
@@ -112,7 +123,7 @@ function lossesOf(old: X509Certificate, replacement: X509Certificate, ca: Author
     `the new certificate drops ${names.join(", ")}; peers that dial or allow a dropped name ` +
       "will fail, so issue it again with every name that is still in use",
     usages.length > 0 && `the new certificate drops the ${usages.join(" and ")} usage`,
-    !ca.trusted.some((one) => isSignedBy(old, one)) &&
+    !await isSignedBy(old, ca.trusted) &&
     `the replaced certificate was from another CA (${before.issuer}); peers that trust only ` +
       "that CA will reject the new one",
   ].filter((warning) => warning !== false);
@@ -135,7 +146,7 @@ export async function prepareRenewal(
     throw new SetupError(`${certPath} is a CA certificate`, reissue);
   }
   // Otherwise the CA would sign whatever names a returned folder claims.
-  if (!isSignedBy(old, ca.certificate)) {
+  if (!await isSignedBy(old, [ca.certificate])) {
     throw new SetupError(
       `${certPath} was not signed by the CA in ${ca.paths.cert}`,
       issuerHint(old),
@@ -151,7 +162,7 @@ export async function prepareRenewal(
   const certificate = await signAgain(ca, old, validityUnder(ca, days, now))
     .catch((error) => signingFailed(ca, error));
   return {
-    files: [{ path: certPath, text: verifiedChain(ca, certificate, now), replace: true }],
+    files: [{ path: certPath, text: await verifiedChain(ca, certificate, now), replace: true }],
     description: describe(ca, certificate, days, now),
     warnings: [],
   };
@@ -179,12 +190,12 @@ function signingFailed({ paths, unusableHint }: Authority, error: unknown): neve
  * Returns the content of `tls.crt` after verifying it as a peer would. This catches every CA that
  * may not issue the certificate, for example because of its name constraints.
  */
-function verifiedChain(ca: Authority, leaf: X509Certificate, now: number): string {
+async function verifiedChain(ca: Authority, leaf: X509Certificate, now: number): Promise<string> {
   const chain = [leaf, ...intermediatesOf(ca)];
   const roles = (["server", "client"] as const).filter((role) => allowsRole(fieldsOf(leaf), role));
   for (const role of roles) {
     const policy = { ca: certificatesToPem(ca.trusted), role, now };
-    const fault = verifyChain(chain.map(({ raw }) => raw), policy);
+    const fault = await verifyChain(chain.map(({ raw }) => raw), policy);
     if (fault === undefined) continue;
     const problem = fault.kind === "invalid" ? fault.detail : "does not chain to that CA";
     throw new SetupError(

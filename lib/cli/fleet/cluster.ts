@@ -108,7 +108,7 @@ async function readFleet(
     return [];
   });
   const profile = await listedProfile(connection.resources, namespace, signal);
-  const served = profile && new ServedCertificate(profile, client.serverTime);
+  const served = profile && await ServedCertificate.verify(profile, records, client.serverTime);
   const sites = served?.assess(records) ?? records;
   return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
 }

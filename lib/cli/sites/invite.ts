@@ -54,7 +54,8 @@ export function invite(name: string, flags: InviteFlags): Promise<number> {
     const address = await addressOf(flags, profile, receiver, err);
     const advice = await adviseOnMeshes(receiver, grants, tunnel === true);
     const secret = randomBytes(32).toString("base64url");
-    const token = formatToken({ address, source, ca: pinOf(profile, now), secret, tunnel });
+    const ca = await pinOf(profile, now);
+    const token = formatToken({ address, source, ca, secret, tunnel });
     if (await store.readAuthority() === undefined) {
       await store.writeAuthority(await createEnrolmentCa(now), { replace: false });
     }
@@ -182,10 +183,10 @@ function hostsInOrder(leaf: Uint8Array): string[] {
 }
 
 /** Returns the hash of the CA that verifies the receiver. */
-function pinOf({ chain, cas }: Profile, now: number): string {
+async function pinOf({ chain, cas }: Profile, now: number): Promise<string> {
   for (const one of certificatesOf(cas, "the receiver's CA file")) {
     const policy = { ca: certificatesToPem([one]), role: "server", now } as const;
-    if (verifyChain(trustStore(chain), policy) === undefined) return sha256(one.raw);
+    if (await verifyChain(trustStore(chain), policy) === undefined) return sha256(one.raw);
   }
   throw new SetupError("no CA in the receiver's CA file verifies its own certificate", [
     "if the certificate has expired, renew it",

@@ -5,17 +5,9 @@
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { systemClock } from "../../base/clock.ts";
-import { type ClientPolicy, reverifyClient } from "./server_handshake.ts";
+import { type ClientCriteria, reverifyClient } from "./server_handshake.ts";
 import { RECHECK_BATCH_SIZE, RECHECK_INTERVAL } from "../auth/stream_authorizer.ts";
 import { unmapAddress } from "../../base/host_port.ts";
-
-/** The criteria for verifying a client. */
-export interface ClientCriteria {
-  /** The trusted CAs as PEM. Undefined if client certificates are not requested. */
-  readonly ca: string | undefined;
-  /** Compared by identity, so it must stay the same object while its content is unchanged. */
-  readonly policy: ClientPolicy;
-}
 
 interface Client extends ClientCriteria {
   readonly secured: TLSSocket;
@@ -45,23 +37,31 @@ export class AdmittedClients {
    * that fails loses its whole connection, because it can present a renewed certificate only on a
    * new one.
    */
-  async reverify({ ca, policy }: ClientCriteria, signal: AbortSignal): Promise<void> {
+  async reverify(criteria: ClientCriteria, signal: AbortSignal): Promise<void> {
+    const { ca, policy } = criteria;
     if (ca === undefined) return;
     const now = policy.now();
-    let checked = 0;
-    for (const [raw, client] of this.#clients) {
-      const { secured, at } = client;
-      const fresh = Math.abs(now - at) < RECHECK_INTERVAL; // the clock may have been set back
-      if (secured.destroyed || (fresh && client.ca === ca && client.policy === policy)) continue;
-      const reason = await reverifyClient(secured, ca, policy);
-      if (reason === undefined) this.#clients.set(raw, { secured, ca, policy, at: now });
-      else {
-        this.#onEvicted(unmapAddress(raw.remoteAddress ?? ""), reason);
-        secured.destroy();
-        raw.destroy();
-      }
-      if (++checked % RECHECK_BATCH_SIZE === 0) await systemClock.sleep(0, signal);
-      if (signal.aborted) return;
+    const due = [...this.#clients].filter(([, client]) => {
+      const fresh = Math.abs(now - client.at) < RECHECK_INTERVAL; // the clock may have been set back
+      return !fresh || client.ca !== ca || client.policy !== policy;
+    });
+    for (let start = 0; start < due.length && !signal.aborted; start += RECHECK_BATCH_SIZE) {
+      const batch = due.slice(start, start + RECHECK_BATCH_SIZE);
+      await Promise.all(
+        batch.map(([raw, { secured }]) => this.#check(raw, { ...criteria, secured, at: now })),
+      );
+      if (batch.length === RECHECK_BATCH_SIZE) await systemClock.sleep(0, signal);
     }
+  }
+
+  async #check(raw: Socket, client: Client): Promise<void> {
+    const { secured } = client;
+    if (secured.destroyed) return;
+    const reason = await reverifyClient(secured, client);
+    if (secured.destroyed || raw.destroyed) return; // closed during the check
+    if (reason === undefined) return void this.#clients.set(raw, client);
+    this.#onEvicted(unmapAddress(raw.remoteAddress ?? ""), reason);
+    secured.destroy();
+    raw.destroy();
   }
 }

@@ -7,7 +7,7 @@ import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../../model/settings.ts";
 import { formatCertDate } from "./format_date.ts";
 import { loadX509 } from "./load_x509.ts";
-import { peerChain, propagateBackpressure } from "./runtime_handle.ts";
+import { holdInput, peerChain, propagateBackpressure } from "./runtime_handle.ts";
 import { readSystemCas } from "./system_roots.ts";
 import {
   checkCas,
@@ -93,7 +93,7 @@ export async function completeClientTls(
   serverName: string,
   defaultCas: (material: TlsMaterial) => Promise<DefaultCas> = systemUnlessCa,
 ): Promise<ClientTlsMaterial> {
-  await loadX509(); // before connecting, so that no socket event is missed while it loads
+  await loadX509(); // before connecting, so that no connection waits while it loads
   return { ...material, ...await defaultCas(material), serverName };
 }
 
@@ -155,8 +155,9 @@ export async function secureClient(
   let firstError: Error | undefined;
   secured.on("error", (error) => firstError ??= error); // stays, or a later error would be uncaught
   try {
-    await untilAborted(handshake(secured), signal);
-    await verify(secured, material);
+    using _held = await untilAborted(handshake(secured, socket), signal);
+    await untilAborted(verify(secured, material, signal), signal);
+    if (secured.destroyed) throw firstError ?? closedError();
     propagateBackpressure(secured, socket);
     // The runtime emits an alert without destroying the socket, possibly right after the handshake.
     if (firstError !== undefined) secured.destroy(firstError);
@@ -184,14 +185,17 @@ function contextFor({ cert, key }: ClientTlsMaterial): tls.SecureContext {
   return secureContext;
 }
 
-function handshake(secured: tls.TLSSocket): Promise<void> {
+/** Holds the input at once, because the bytes that complete the handshake may also end the input. */
+function handshake(secured: tls.TLSSocket, raw: Socket): Promise<Disposable> {
   return new Promise((resolve, reject) => {
-    secured.once("secureConnect", resolve);
+    secured.once("secureConnect", () => resolve(holdInput(secured, raw)));
     secured.once("error", reject);
-    secured.once("close", () => {
-      reject(Object.assign(new Error("closed"), { code: "ECONNRESET" }));
-    });
+    secured.once("close", () => reject(closedError()));
   });
+}
+
+function closedError(): Error {
+  return Object.assign(new Error("closed"), { code: "ECONNRESET" });
 }
 
 function untrusted(code: ConnectCode, detail: string, options?: ConnectErrorOptions): ConnectError {
@@ -205,15 +209,17 @@ function untrusted(code: ConnectCode, detail: string, options?: ConnectErrorOpti
 async function verifyServer(
   secured: tls.TLSSocket,
   material: ClientTlsMaterial,
+  signal: AbortSignal,
 ): Promise<void> {
   const { ca, caFile, system, systemProblem, runtimeRoots = false, serverName } = material;
   const chain = peerChain(secured);
   const { certificateNames, matchesHostname, verifyChain } = await loadX509();
-  const fault = verifyChain(chain, {
+  const fault = await verifyChain(chain, {
     ca: [ca, system].join("\n"),
     role: "server",
     now: Date.now(),
     hasRuntimeRoot: runtimeRoots && secured.authorized,
+    signal,
   });
   if (fault?.kind === "invalid") {
     const remedy =

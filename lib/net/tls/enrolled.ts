@@ -26,6 +26,8 @@ export interface RefusedClient {
   /** Continues "the certificate". It may quote the chain. */
   readonly fault: string;
   readonly address: string;
+  /** Aborts when the connection closes. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Adds enrolment and revocation to a TLS port. No method throws. */
@@ -33,10 +35,13 @@ export interface PortEnrolment {
   /** The ALPN name of the connections that go to {@link serve}, and nowhere else. */
   readonly protocol: string;
   serve(secured: TLSSocket, address: string): void;
-  /** Decides on a DER certificate before its chain is verified. */
+  /** Decides on a DER certificate before its chain is verified, and again afterwards. */
   judge(leaf: Uint8Array, secured: TLSSocket): ClientVerdict;
-  /** Takes note of a client whose certificate was refused. It may claim any name. */
-  refused(client: RefusedClient): void;
+  /**
+   * Takes note of a client whose certificate was refused. It may claim any name. Rejects only with
+   * the reason of the client's signal.
+   */
+  refused(client: RefusedClient): Promise<void>;
   /** Closes an admitted connection as soon as its certificate is refused. */
   track(secured: TLSSocket, raw: Socket): void;
 }

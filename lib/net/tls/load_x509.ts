@@ -3,7 +3,7 @@ import type * as x509 from "./x509/mod.ts";
 
 let loading: Promise<typeof x509> | undefined;
 
-/** Returns the X.509 module. Once it is loaded, no socket event can run while this is awaited. */
+/** Returns the X.509 module. */
 export function loadX509(): Promise<typeof x509> {
   return loading ??= import("./x509/mod.ts");
 }

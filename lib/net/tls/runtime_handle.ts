@@ -12,23 +12,52 @@ interface TlsHandle {
   getPeerCertificateChain(): { readonly certificates: readonly Uint8Array[] } | null;
 }
 
+/** Returns undefined once the socket is closed. */
+function tcpHandleOf(raw: Socket): TcpHandle | undefined {
+  return (raw as { readonly _handle?: TcpHandle | null })._handle ?? undefined;
+}
+
 /**
  * Makes pausing and resuming `secured` also apply to `raw`, its underlying connection. Otherwise
  * the runtime keeps reading without limit while a TLS socket is paused (Deno 2.9.6).
  */
 export function propagateBackpressure(secured: TLSSocket, raw: Socket): void {
-  const handle = () => (raw as { readonly _handle?: TcpHandle | null })._handle; // null once closed
   const [pause, resume] = [secured.pause.bind(secured), secured.resume.bind(secured)];
   let stopped = false;
   secured.pause = () => {
-    if (!stopped) handle()?.readStop?.();
+    if (!stopped) tcpHandleOf(raw)?.readStop?.();
     stopped = true;
     return pause();
   };
   secured.resume = () => {
-    if (stopped) handle()?.readStart?.();
+    if (stopped) tcpHandleOf(raw)?.readStart?.();
     stopped = false;
     return resume();
+  };
+}
+
+/**
+ * Reads nothing more from a peer until the result is disposed, so that an unverified peer cannot
+ * fill the memory. An end of input that was already read waits too, because nobody listens yet.
+ * `secured` must have no reader.
+ */
+export function holdInput(secured: TLSSocket, raw: Socket): Disposable {
+  const { push } = secured;
+  let hasEnded = false;
+  secured.push = (chunk, encoding) => {
+    hasEnded ||= chunk === null;
+    return chunk !== null && push.call(secured, chunk, encoding);
+  };
+  tcpHandleOf(raw)?.readStop?.();
+  return {
+    [Symbol.dispose]: () => {
+      secured.push = push;
+      if (secured.destroyed) return;
+      tcpHandleOf(raw)?.readStart?.();
+      if (!hasEnded) return;
+      secured.push(null);
+      secured.read(0);
+    },
   };
 }
 

@@ -1,12 +1,13 @@
 /** The server side of a TLS handshake, including authentication and authorization of the client. */
+import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import tls from "node:tls";
-import { type SecuredSocket, TUNNEL_PROTOCOL } from "../listen/listen_options.ts";
+import { TUNNEL_PROTOCOL } from "../listen/listen_options.ts";
 import { matchesIdentityPattern } from "../../model/identity_pattern.ts";
 import { sendGoAway, sendHttp1Rejection } from "../http2/goaway.ts";
 import type { PeerIdentity } from "../http2/filter.ts";
 import { loadX509 } from "./load_x509.ts";
-import { peerChain, propagateBackpressure, rawSocketOf } from "./runtime_handle.ts";
+import { holdInput, peerChain, propagateBackpressure, rawSocketOf } from "./runtime_handle.ts";
 import type { TlsMaterial } from "./tls_files.ts";
 import type { PortEnrolment } from "./enrolled.ts";
 import { unmapAddress } from "../../base/host_port.ts";
@@ -23,6 +24,14 @@ export interface ClientPolicy {
   readonly acceptsTunnels?: boolean | undefined;
   /** Returns milliseconds since the epoch. */
   readonly now: () => number;
+}
+
+/** The criteria for verifying a client. */
+export interface ClientCriteria {
+  /** The trusted CAs as PEM. Undefined if client certificates are not requested. */
+  readonly ca: string | undefined;
+  /** Compared by identity, so it must stay the same object while its content is unchanged. */
+  readonly policy: ClientPolicy;
 }
 
 /** A client was rejected. The message identifies the client and gives the reason. */
@@ -50,17 +59,24 @@ interface Rejection {
   readonly clientMessage: string;
 }
 
+interface Admission {
+  readonly identity?: PeerIdentity;
+  /** The criteria that the client has met. */
+  readonly criteria: ClientCriteria;
+}
+
 /**
  * Performs the TLS handshake and verifies the client. On failure, it destroys the socket and
  * rejects with a {@link HandshakeError} or {@link ClientLeftError}. A client with a rejected
  * certificate gets the reason in a GOAWAY or an HTTP/1.1 response, because TLS alerts carry no
- * message.
+ * message. `current` returns the criteria in force, which may change while the client is verified.
  */
 export async function secureServer(
   socket: Socket,
   material: TlsMaterial,
   policy: ClientPolicy,
-): Promise<SecuredSocket & { readonly socket: tls.TLSSocket }> {
+  current: () => ClientCriteria = () => ({ ca: material.ca, policy }),
+): Promise<Admission & { readonly socket: tls.TLSSocket }> {
   const { protocol = "h2", enrolment } = policy;
   const protocols: string[] = [protocol];
   if (enrolment !== undefined) protocols.push(enrolment.protocol);
@@ -70,12 +86,41 @@ export async function secureServer(
     await serveEnrolment(enrolment, secured, socket);
     throw new ClientLeftError("the client only enrolled");
   }
-  const result = material.ca === undefined ? {} : await verifyClient(secured, material.ca, policy);
+  const result = await verifyNewClient(secured, socket, current);
   if (!("reason" in result)) return { socket: secured, ...result };
   await (protocol === "h2" ? sendGoAway : sendHttp1Rejection)(secured, result.clientMessage);
   secured.destroy();
   socket.destroy();
   throw new HandshakeError(result.reason, result.message);
+}
+
+/**
+ * Holds the client's input until the verdict. The connection keeps its handshake slot and deadline
+ * meanwhile, and closing it ends the verification with a {@link ClientLeftError}.
+ */
+async function verifyNewClient(
+  secured: tls.TLSSocket,
+  raw: Socket,
+  current: () => ClientCriteria,
+): Promise<Admission | Rejection> {
+  const criteria = current();
+  if (criteria.ca === undefined) return { criteria };
+  const closed = new AbortController();
+  const abort = () => closed.abort(new ClientLeftError("the connection closed before the verdict"));
+  raw.once("close", abort);
+  try {
+    using _held = holdInput(secured, raw);
+    const outcome = await verifyClient(secured, current, closed.signal);
+    if ("reason" in outcome || !(secured.destroyed || raw.destroyed)) return outcome;
+    abort();
+    throw closed.signal.reason;
+  } catch (error) {
+    secured.destroy();
+    raw.destroy();
+    throw error;
+  } finally {
+    raw.off("close", abort);
+  }
 }
 
 /** The connection keeps its handshake slot and deadline until it closes. */
@@ -98,10 +143,9 @@ async function serveEnrolment(
 /** Returns why an open connection no longer passes verification, if it does not. */
 export async function reverifyClient(
   secured: tls.TLSSocket,
-  ca: string,
-  policy: ClientPolicy,
+  criteria: ClientCriteria,
 ): Promise<string | undefined> {
-  const result = await verifyClient(secured, ca, policy);
+  const result = await verifyClient(secured, () => criteria);
   return "reason" in result ? result.message : undefined;
 }
 
@@ -160,29 +204,21 @@ function createServer({ cert, key, ca }: TlsMaterial, protocols: string[]): tls.
 /** Verifies the whole chain each time, so a resumed session gets the result of a full handshake. */
 async function verifyClient(
   secured: tls.TLSSocket,
-  ca: string,
-  policy: ClientPolicy,
-): Promise<Rejection | { readonly identity?: PeerIdentity }> {
+  current: () => ClientCriteria,
+  signal?: AbortSignal,
+): Promise<Admission | Rejection> {
   const chain = peerChain(secured);
   const [leaf] = chain;
-  if (leaf === undefined) return withoutCertificate(policy);
-  const { certificateExpiry, certificateNames, certificateSubject, verifyChain } = await loadX509();
+  if (leaf === undefined) return withoutCertificate(current());
+  const { certificateExpiry, certificateNames, certificateSubject } = await loadX509();
   const { uris, dnsNames } = certificateNames(leaf);
+  const expires = certificateExpiry(leaf);
   const clientName = [...uris, ...dnsNames].join(", ") || certificateSubject(leaf);
-  const verdict = policy.enrolment?.judge(leaf, secured) ?? {};
-  const refusal = verdict.refusal === undefined
-    ? verifyChain(chain, { ca: verdict.ca ?? ca, role: "client", now: policy.now() })
-    : { kind: "invalid", detail: verdict.refusal };
-  if (refusal !== undefined) {
-    const fault = refusal.kind === "untrusted"
-      ? `is not signed by a trusted CA ${refusal.detail}`
-      : refusal.detail;
-    policy.enrolment?.refused({
-      chain,
-      ca,
-      fault,
-      address: rawSocketOf(secured).remoteAddress ?? "",
-    });
+  const { fault, criteria } = await judgeChain(chain, secured, current, signal);
+  const { ca = "", policy } = criteria;
+  if (fault !== undefined) {
+    const address = rawSocketOf(secured).remoteAddress ?? "";
+    await policy.enrolment?.refused({ chain, ca, fault, address, signal });
     const message = `the client's certificate (${clientName}) ${fault}`;
     return { reason: "handshake", message, clientMessage: `your certificate ${fault}` };
   }
@@ -196,13 +232,36 @@ async function verifyClient(
       clientMessage: "none of your certificate's names is allowed to connect",
     };
   }
-  return { identity: { uris, dnsNames, expires: certificateExpiry(leaf) } };
+  return { identity: { uris, dnsNames, expires }, criteria };
 }
 
-function withoutCertificate(
-  { certificate, allow }: ClientPolicy,
-): Rejection | Record<never, never> {
-  if (certificate === "request" && allow.length === 0) return {};
+/**
+ * Returns the criteria in force at the verdict, and any fault as a phrase that continues "the
+ * certificate". It starts again if the CAs or the site's record change while a signature is checked.
+ */
+async function judgeChain(
+  chain: readonly Buffer[],
+  secured: tls.TLSSocket,
+  current: () => ClientCriteria,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly criteria: ClientCriteria; readonly fault: string | undefined }> {
+  const { verifyChain } = await loadX509();
+  let checked: { readonly ca: string; readonly fault: string | undefined } | undefined;
+  while (true) {
+    const criteria = current();
+    const { enrolment, now } = criteria.policy;
+    const { refusal, ca = criteria.ca ?? "" } = enrolment?.judge(chain[0]!, secured) ?? {};
+    if (refusal !== undefined) return { criteria, fault: refusal };
+    if (checked?.ca === ca) return { criteria, fault: checked.fault };
+    const found = await verifyChain(chain, { ca, role: "client", now: now(), signal });
+    const prefix = found?.kind === "untrusted" ? "is not signed by a trusted CA " : "";
+    checked = { ca, fault: found && prefix + found.detail };
+  }
+}
+
+function withoutCertificate(criteria: ClientCriteria): Admission | Rejection {
+  const { certificate, allow } = criteria.policy;
+  if (certificate === "request" && allow.length === 0) return { criteria };
   const clientMessage = "a client certificate is required"; // the admin client matches this prefix
   return { reason: "handshake", message: "the client presented no certificate", clientMessage };
 }

@@ -8,10 +8,10 @@ import type { SecuredSocket } from "../listen/listen_options.ts";
 import { errorMessage } from "../../base/error_message.ts";
 import type { TlsFiles } from "../../model/settings.ts";
 import { systemClock } from "../../base/clock.ts";
-import { AdmittedClients, type ClientCriteria } from "./admitted_clients.ts";
+import { AdmittedClients } from "./admitted_clients.ts";
 import { ContentWatch } from "../../base/content_watch.ts";
 import { formatCertDate } from "./format_date.ts";
-import { type ClientPolicy, secureServer } from "./server_handshake.ts";
+import { type ClientCriteria, type ClientPolicy, secureServer } from "./server_handshake.ts";
 import {
   caDatesFault,
   checkCas,
@@ -129,8 +129,9 @@ export class TlsServer implements AsyncDisposable {
 
   /** Implements `ListenOptions.secure`. Rejects with a HandshakeError naming client and reason. */
   readonly secure = async (socket: Socket): Promise<SecuredSocket> => {
-    const criteria = this.#criteria;
-    const secured = await secureServer(socket, this.#inUse.material, criteria.policy);
+    const { material } = this.#inUse;
+    const current = () => this.#criteria;
+    const { criteria, ...secured } = await secureServer(socket, material, this.#policy, current);
     this.#clients.add(socket, secured.socket, criteria);
     this.#options.enrolment?.track(secured.socket, socket);
     return secured;

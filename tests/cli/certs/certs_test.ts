@@ -42,8 +42,12 @@ Deno.test("certs: a certificate is valid only for its role", async () => {
     const flags = roles.map((role) => `--${role}`);
     await succeeds("certs", "issue", folder, "a.example", ...flags, "--ca", root.at("ca"));
     const chain = [certificateAt(`${folder}/tls.crt`).raw];
-    const accepted = (["server", "client"] as const)
-      .filter((role) => verifyChain(chain, { ca, role, now: Date.now() }) === undefined);
+    const accepted: string[] = [];
+    for (const role of ["server", "client"] as const) {
+      if (await verifyChain(chain, { ca, role, now: Date.now() }) === undefined) {
+        accepted.push(role);
+      }
+    }
     assertEquals(accepted, roles);
   }
 });

@@ -9,7 +9,7 @@ import { readClientTls } from "../../../lib/net/tls/client_tls.ts";
 import { HttpPeer } from "../http_peer.ts";
 import { now } from "../sockets.ts";
 import { TempFolder } from "./certificates.ts";
-import { authority, server } from "./tls_bench.ts";
+import { authority } from "./tls_bench.ts";
 
 const REQUIRED = "the server requires a client certificate, but none is configured";
 
@@ -19,6 +19,8 @@ const REQUIRED = "the server requires a client certificate, but none is configur
  */
 async function start(end: (socket: tls.TLSSocket) => void) {
   const stack = new AsyncDisposableStack();
+  // The client has not seen this certificate, so the connection ends while its signature is checked.
+  const server = await authority.issue({ names: "DNS:localhost" });
   const options = { ...server, ALPNProtocols: ["h2", "http/1.1"] };
   const { port } = stack.use(await HttpPeer.start({ tls: options, respond: () => {} }));
   const folder = stack.use(await (await TempFolder.create()).writeTls({ ca: authority.cert }));

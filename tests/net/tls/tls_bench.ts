@@ -102,8 +102,13 @@ export class Client implements AsyncDisposable {
   error = "";
   closed = false;
 
-  constructor(port: number, ca: string, options: tls.ConnectionOptions) {
-    const raw = net.connect({ port, host: "127.0.0.1" });
+  constructor(
+    port: number,
+    ca: string,
+    options: tls.ConnectionOptions,
+    greeting: Uint8Array | string = PREFACE,
+  ) {
+    const raw = options.socket ?? net.connect({ port, host: "127.0.0.1" });
     raw.on("error", () => {});
     this.socket = tls.connect({
       socket: raw,
@@ -112,7 +117,7 @@ export class Client implements AsyncDisposable {
       ALPNProtocols: ["h2"],
       ...options,
     });
-    this.socket.once("secureConnect", () => this.socket.write(PREFACE));
+    this.socket.once("secureConnect", () => this.socket.write(greeting));
     this.socket.on("data", (data) => this.received += data.toString("latin1"));
     this.socket.on("error", (error) => this.error = error.message);
     this.socket.on("close", () => this.closed = true);

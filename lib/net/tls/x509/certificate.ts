@@ -1,9 +1,21 @@
 /** Parses a certificate into the fields that verification needs (RFC 5280, section 4). */
 import { Buffer } from "node:buffer";
-import { AsnConvert, AsnParser, BitString } from "@peculiar/asn1-schema";
+import {
+  AsnBitStringConverter,
+  AsnBooleanConverter,
+  AsnConvert,
+  AsnIntegerArrayBufferConverter,
+  AsnIntegerConverter,
+  AsnObjectIdentifierConverter,
+  AsnParser,
+  AsnUTCTimeConverter,
+  BitString,
+  type IAsnConverter,
+} from "@peculiar/asn1-schema";
 import * as pkix from "@peculiar/asn1-x509";
-import type { BaseBlock } from "asn1js";
-import { bytesOf, decodeDer, elementsOf } from "./der.ts";
+import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
+import { cachedByBytes } from "./cached_by_bytes.ts";
+import { asBuffer, decodeDer, type DerValue, splitDer } from "./der.ts";
 
 /** The side of a TLS connection that presents a certificate. */
 export type Role = "server" | "client";
@@ -26,7 +38,8 @@ export interface Extensions {
 /** A well-formed certificate. Parsing implies no trust. */
 export interface Certificate extends Extensions {
   readonly der: Buffer;
-  readonly fields: pkix.TBSCertificate;
+  readonly fields: Omit<pkix.TBSCertificate, "issuerUniqueID" | "subjectUniqueID" | "extensions">;
+  readonly hasUniqueIds: boolean;
   readonly signedBytes: Buffer;
   readonly signature: Buffer;
   readonly issuerDer: Buffer;
@@ -37,27 +50,18 @@ export interface Certificate extends Extensions {
 /** Maximum total DER size of the cached certificates, in bytes. */
 const CACHE_SIZE = 256 * 1024;
 
-/** Least recently used first. Parsing costs more than the rest of a handshake. */
-const cache = new Map<string, Certificate>();
-let cachedBytes = 0;
+/** The same for each type of field. The certificates of one CA repeat most of their fields. */
+const FIELD_CACHE_SIZE = 4 * 1024;
+
+const cachedCertificate = cachedByBytes(CACHE_SIZE, decode);
 
 /** Parses a DER certificate, or returns the reason why it is malformed. */
 export function parseCertificate(bytes: Uint8Array): Certificate | string {
-  const key = Buffer.from(bytes).toString("latin1");
-  let certificate: Certificate;
   try {
-    certificate = cache.get(key) ?? decode(Uint8Array.from(bytes));
+    return cachedCertificate(asBuffer(bytes));
   } catch (error) {
     return (error as Error).message;
   }
-  if (!cache.delete(key)) cachedBytes += key.length;
-  cache.set(key, certificate);
-  for (const oldest of cache.keys()) {
-    if (cachedBytes <= CACHE_SIZE) break;
-    cache.delete(oldest);
-    cachedBytes -= oldest.length;
-  }
-  return certificate;
 }
 
 /** Whether subject and issuer are the same name; the keys may still differ. */
@@ -85,50 +89,99 @@ export function displayName(name: pkix.Name): string {
   return (attributesOf(name, COMMON_NAME)[0] ?? attributesOf(name).join(", ")).slice(0, 200);
 }
 
+/** Decodes field by field, so that a field which another certificate had is not decoded again. */
 function decode(bytes: Uint8Array): Certificate {
-  const root = decodeDer(bytes);
-  const { tbsCertificate: fields, signatureValue } = AsnParser.fromASN(root, pkix.Certificate);
-  checkLayout(root);
-  const [signed, outerAlgorithm, signatureBits] = elementsOf(root);
-  const parts = elementsOf(signed!).map(bytesOf);
-  const [, algorithm, issuer, , subject, publicKey] = parts.slice(parts[0]![0] === 0xa0 ? 1 : 0);
-  if (!bytesOf(outerAlgorithm!).equals(algorithm!)) {
+  const root = splitDer(bytes);
+  if (root.tag !== SEQUENCE) throw new Error("unexpected tag");
+  const [signed, outerAlgorithm, signatureBits] = elementsIn(root, /^30 30 03$/);
+  const parts = elementsIn(signed!, /^(a0 )?02( 30){5}( 81)?( 82)?( a3)?$/);
+  const tagged = (wanted: number) => parts.filter(({ tag }) => tag === wanted);
+  const [version] = tagged(0xa0).flatMap((one) => elementsIn(one, /^02$/));
+  const [serialNumber] = tagged(0x02);
+  const [algorithm, issuer, validity, subject, publicKey] = tagged(SEQUENCE);
+  const [notBefore, notAfter] = elementsIn(validity!, /^1[78] 1[78]$/).map(decodeTime);
+  const [keyAlgorithm, keyBits] = elementsIn(publicKey!, /^30 03$/);
+  const [extensions] = tagged(0xa3).flatMap((one) => elementsIn(one, /^30$/));
+  if (!outerAlgorithm!.der.equals(algorithm!.der)) {
     throw new Error("its two signature algorithm fields differ");
   }
-  if (bytesOf(signatureBits!)[1 + signatureBits!.lenBlock.blockLength] !== 0) {
-    throw new Error("its signature has unused bits");
-  }
+  if (signatureBits!.content[0] !== 0) throw new Error("its signature has unused bits");
   return {
-    der: bytesOf(root),
-    fields,
-    signedBytes: bytesOf(signed!),
-    signature: Buffer.from(signatureValue),
-    issuerDer: issuer!,
-    subjectDer: subject!,
-    publicKeyDer: publicKey!,
-    ...decodeExtensions([...fields.extensions ?? []]),
+    der: root.der,
+    fields: {
+      version: version ? decodeVersion(version.der) as pkix.Version : pkix.Version.v1,
+      serialNumber: convert(serialNumber!.der, AsnIntegerArrayBufferConverter),
+      signature: decodeAs(algorithm!.der, pkix.AlgorithmIdentifier),
+      issuer: decodeAs(issuer!.der, pkix.Name),
+      validity: { notBefore: notBefore!, notAfter: notAfter! },
+      subject: decodeAs(subject!.der, pkix.Name),
+      subjectPublicKeyInfo: {
+        algorithm: decodeAs(keyAlgorithm!.der, pkix.AlgorithmIdentifier),
+        subjectPublicKey: convert(keyBits!.der, AsnBitStringConverter),
+      },
+    },
+    hasUniqueIds: parts.some(({ tag }) => tag === 0x81 || tag === 0x82),
+    signedBytes: signed!.der,
+    signature: asBuffer(signatureBits!.content.subarray(1)),
+    issuerDer: issuer!.der,
+    subjectDer: subject!.der,
+    publicKeyDer: publicKey!.der,
+    ...decodeExtensions(extensions?.elements.map(splitExtension) ?? []),
   };
 }
 
-/** The library ignores surplus elements in a sequence; the runtime does not (see `der.ts`). */
-function checkLayout(root: BaseBlock): void {
-  const expect = (block: BaseBlock, tags: RegExp): readonly BaseBlock[] => {
-    const elements = elementsOf(block);
-    if (tags.test(elements.map((one) => bytesOf(one).toString("hex", 0, 1)).join(" "))) {
-      return elements;
-    }
-    throw new Error("unexpected fields");
+const SEQUENCE = 0x30;
+
+/** Throws unless the tags match. The runtime allows no surplus element either (see `der.ts`). */
+function elementsIn({ elements }: DerValue, tags: RegExp): readonly DerValue[] {
+  const found = elements.map(({ tag }) => tag.toString(16).padStart(2, "0"));
+  if (!tags.test(found.join(" "))) throw new Error("unexpected fields");
+  return elements;
+}
+
+/** The caller must have checked that the tag fits the converter. */
+function convert<T>(der: Buffer, converter: IAsnConverter<T>): T {
+  return converter.fromASN(decodeDer(der));
+}
+
+function cachedConverter<T>(converter: IAsnConverter<T>): (der: Buffer) => T {
+  return cachedByBytes(FIELD_CACHE_SIZE, (der) => convert(der, converter));
+}
+
+const decodeVersion = cachedConverter(AsnIntegerConverter);
+const decodeBoolean = cachedConverter(AsnBooleanConverter);
+const decodeOid = cachedConverter(AsnObjectIdentifierConverter);
+
+/** The converter also reads a GeneralizedTime. */
+function decodeTime({ der }: DerValue): pkix.Time {
+  return new pkix.Time(convert(der, AsnUTCTimeConverter));
+}
+
+const decoderOf = cachedByIdentity((type: new () => unknown) =>
+  cachedByBytes(FIELD_CACHE_SIZE, (der) => AsnParser.fromASN(decodeDer(der), type))
+);
+
+/** Certificates may share the result, so it must not be modified. */
+function decodeAs<T>(der: Buffer, type: new () => T): T {
+  return decoderOf(type)(der) as T;
+}
+
+interface Extension {
+  readonly oid: string;
+  readonly isCritical: boolean;
+  readonly value: Buffer;
+}
+
+function splitExtension(extension: DerValue): Extension {
+  // The schema library takes a context tag for an implicitly tagged sequence, here as in names.
+  const isImplicit = extension.tag >= 0xa0 && extension.tag < 0xbf;
+  if (extension.tag !== SEQUENCE && !isImplicit) throw new Error("unexpected tag");
+  const parts = elementsIn(extension, /^06( 01)? 04$/);
+  return {
+    oid: decodeOid(parts[0]!.der),
+    isCritical: parts.length === 3 && decodeBoolean(parts[1]!.der),
+    value: asBuffer(parts.at(-1)!.content),
   };
-  const [signed] = expect(root, /^30 30 03$/);
-  const fields = expect(signed!, /^(a0 )?02( 30){5}( 81)?( 82)?( a3)?$/);
-  const tagged = (tag: number) => fields.filter((one) => bytesOf(one)[0] === tag);
-  const [, , validity, , publicKey] = tagged(0x30);
-  expect(validity!, /^1[78] 1[78]$/);
-  expect(publicKey!, /^30 03$/);
-  for (const version of tagged(0xa0)) expect(version, /^02$/);
-  for (const list of tagged(0xa3).flatMap((one) => expect(one, /^30$/))) {
-    for (const extension of elementsOf(list)) expect(extension, /^06( 01)? 04$/);
-  }
 }
 
 const NETSCAPE_TYPE = "2.16.840.1.113730.1.1";
@@ -148,21 +201,8 @@ const SUPPORTED: readonly string[] = [
 /** Binding even if not marked critical: IP and AS delegation (RFC 3779), proxy certificates. */
 const ALWAYS_CRITICAL = ["1.3.6.1.5.5.7.1.7", "1.3.6.1.5.5.7.1.8", "1.3.6.1.5.5.7.1.14"];
 
-/** The last value of each known extension. The certificates of one CA repeat all but their names. */
-const lastExtensions = new Map<string, { readonly der: Buffer; readonly value: unknown }>();
-
-/** Certificates may share the result, so it must not be modified. */
-function decodeExtension<T>(oid: string, bytes: ArrayBuffer, type: new () => T): T {
-  const der = Buffer.from(bytes);
-  const last = lastExtensions.get(oid);
-  if (last?.der.equals(der)) return last.value as T;
-  const value: T = AsnParser.fromASN(decodeDer(bytes), type);
-  lastExtensions.set(oid, { der, value });
-  return value;
-}
-
-function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
-  const values = new Map(list.map(({ extnID, extnValue }) => [extnID, extnValue.buffer]));
+function decodeExtensions(list: readonly Extension[]): Extensions {
+  const values = new Map(list.map(({ oid, value }) => [oid, value]));
   if (values.size !== list.length) throw new Error("an extension is repeated");
   const read = <T>(
     oid: string,
@@ -172,7 +212,7 @@ function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
     const bytes = values.get(oid);
     if (bytes === undefined) return undefined;
     try {
-      const value = decodeExtension(oid, bytes, type);
+      const value = decodeAs(bytes, type);
       if (isValid?.(value) === false) throw new Error("invalid value");
       return value;
     } catch (cause) {
@@ -181,9 +221,7 @@ function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
   };
   // Decoding must not have dropped a subtree or rounded a netmask.
   const isExact = (value: pkix.NameConstraints): boolean =>
-    Buffer.from(AsnConvert.serialize(value)).equals(
-      Buffer.from(values.get(pkix.id_ce_nameConstraints)!),
-    );
+    Buffer.from(AsnConvert.serialize(value)).equals(values.get(pkix.id_ce_nameConstraints)!);
   read(pkix.id_ce_cRLDistributionPoints, pkix.CRLDistributionPoints);
   return {
     basicConstraints: read(
@@ -198,8 +236,8 @@ function decodeExtensions(list: readonly pkix.Extension[]): Extensions {
     nameConstraints: read(pkix.id_ce_nameConstraints, pkix.NameConstraints, isExact),
     subjectKeyId: read(pkix.id_ce_subjectKeyIdentifier, pkix.SubjectKeyIdentifier),
     authorityKeyId: read(pkix.id_ce_authorityKeyIdentifier, pkix.AuthorityKeyIdentifier),
-    unsupported: list.filter(({ extnID, critical }) =>
-      critical ? !SUPPORTED.includes(extnID) : ALWAYS_CRITICAL.includes(extnID)
-    ).map(({ extnID }) => extnID),
+    unsupported: list.filter(({ oid, isCritical }) =>
+      isCritical ? !SUPPORTED.includes(oid) : ALWAYS_CRITICAL.includes(oid)
+    ).map(({ oid }) => oid),
   };
 }

@@ -4,10 +4,56 @@
  * authenticate a peer that does not hold the key.
  */
 import { Buffer } from "node:buffer";
+import { DER } from "@noble/curves/abstract/der.js";
 import * as asn1 from "asn1js";
 
+/** A value whose tag and length are checked, but whose content is not decoded. */
+export interface DerValue {
+  /** The first byte, which includes the class and the form. */
+  readonly tag: number;
+  /** Includes tag and length. */
+  readonly der: Buffer;
+  readonly content: Uint8Array;
+  /** Empty for a primitive value. */
+  readonly elements: readonly DerValue[];
+}
+
+/** The limits of {@link decodeDer}, which must also hold for a value that is decoded in parts. */
+const MAX_DEPTH = 100;
+const MAX_VALUES = 10_000;
+
+const CONSTRUCTED = 0x20;
+
+/**
+ * Finds the values inside exactly one DER value, at a fraction of the cost of decoding them. Throws
+ * if a length is not in DER form. Each part must still go through {@link decodeDer}.
+ */
+export function splitDer(bytes: Uint8Array): DerValue {
+  let count = 0;
+  const first = (input: Uint8Array, depth: number): DerValue => {
+    if (depth > MAX_DEPTH || ++count > MAX_VALUES) throw new Error("too many nested values");
+    const tag = input[0] ?? 0;
+    const { v: content, l: rest } = DER._tlv.decode(tag, input);
+    const elements: DerValue[] = [];
+    for (let at = 0; (tag & CONSTRUCTED) !== 0 && at < content.length;) {
+      const element = first(content.subarray(at), depth + 1);
+      elements.push(element);
+      at += element.der.length;
+    }
+    return { tag, der: asBuffer(input, input.length - rest.length), content, elements };
+  };
+  const root = first(new Uint8Array(bytes), 0);
+  if (root.der.length !== bytes.length) throw new Error("trailing data");
+  return root;
+}
+
+/** Returns a view of the first `length` bytes. */
+export function asBuffer(bytes: Uint8Array, length: number = bytes.length): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, length);
+}
+
 /** Decodes exactly one DER value. Throws on any other input. */
-export function decodeDer(bytes: Uint8Array | ArrayBuffer): asn1.BaseBlock {
+export function decodeDer(bytes: Uint8Array): asn1.BaseBlock {
   // By default the library also tries to decode every key and signature, and discards the failures.
   const { offset, result } = asn1.fromBER(bytes, { parseEmbedded: false });
   if (offset < 0) throw new Error(result.error);
@@ -19,14 +65,13 @@ export function decodeDer(bytes: Uint8Array | ArrayBuffer): asn1.BaseBlock {
 }
 
 /** Returns the elements of a constructed value, or none for a primitive one. */
-export function elementsOf(block: asn1.BaseBlock): readonly asn1.BaseBlock[] {
+function elementsOf(block: asn1.BaseBlock): readonly asn1.BaseBlock[] {
   return block instanceof asn1.Constructed ? block.valueBlock.value : [];
 }
 
 /** Returns a value's original bytes, including tag and length. */
-export function bytesOf(block: asn1.BaseBlock): Buffer {
-  const { buffer, byteOffset, length } = block.valueBeforeDecodeView;
-  return Buffer.from(buffer, byteOffset, length);
+function bytesOf(block: asn1.BaseBlock): Buffer {
+  return asBuffer(block.valueBeforeDecodeView);
 }
 
 const UNIVERSAL_CLASS = 1;
@@ -39,7 +84,7 @@ function checkEncoding(block: asn1.BaseBlock): void {
     throw new Error("a tag or length is not in DER form");
   }
   const isCollection = block instanceof asn1.Sequence || block instanceof asn1.Set;
-  const isConstructed = (bytesOf(block)[0]! & 0x20) !== 0;
+  const isConstructed = (bytesOf(block)[0]! & CONSTRUCTED) !== 0;
   const wrongForm = tag.tagClass === UNIVERSAL_CLASS && isConstructed !== isCollection;
   if (wrongForm || content.length !== length || !hasValidContent(block, content)) {
     throw new Error("a value is not in DER form");

@@ -33,7 +33,7 @@ export function leafFault(leaf: Certificate, usage: Usage): string | undefined {
   const { role, trusted } = usage;
   // For these two, the runtime may not have checked that the peer holds the key.
   if (fields.version !== Version.v3) return `${NOT_V3} with a subjectAltName`;
-  if (fields.issuerUniqueID || fields.subjectUniqueID) return "has obsolete unique identifiers";
+  if (leaf.hasUniqueIds) return "has obsolete unique identifiers";
   if (keyUsage && !LEAF_KEY_USAGES[role].some((one) => keyUsage.includes(one))) {
     return "has a key usage without digitalSignature";
   }

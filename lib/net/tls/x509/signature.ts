@@ -1,6 +1,7 @@
-/** Verifies certificate signatures. Deno's `X509Certificate.verify` lacks RSA-PSS and P-521. */
-import { constants, createHash, createPublicKey, type KeyObject, verify } from "node:crypto";
-import { p521 } from "@noble/curves/nist.js";
+/** Verifies certificate signatures with WebCrypto, which the runtime runs on other threads. */
+import { createPublicKey, type KeyObject } from "node:crypto";
+import { DER } from "@noble/curves/abstract/der.js";
+import { concatBytes, numberToBytesBE } from "@noble/curves/utils.js";
 import * as rsa from "@peculiar/asn1-rsa";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import { AlgorithmIdentifier } from "@peculiar/asn1-x509";
@@ -11,7 +12,7 @@ import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 interface Scheme {
   readonly keyType: "rsa" | "ec" | "ed25519";
   readonly hash: "sha256" | "sha384" | "sha512" | null;
-  readonly pss?: { readonly padding: number; readonly saltLength: number };
+  readonly pss?: { readonly saltLength: number };
 }
 
 const SCHEMES: Readonly<Record<string, Scheme>> = {
@@ -30,13 +31,28 @@ const PSS_HASHES: Readonly<Record<string, Scheme["hash"]>> = {
   [rsa.id_sha512]: "sha512",
 };
 
-const CURVES = ["prime256v1", "secp384r1", "secp521r1"];
+/** The WebCrypto name of each supported curve, and the size of its numbers in bytes. */
+const CURVES: ReadonlyMap<string, { readonly namedCurve: string; readonly size: number }> = new Map(
+  [
+    ["prime256v1", { namedCurve: "P-256", size: 32 }],
+    ["secp384r1", { namedCurve: "P-384", size: 48 }],
+    ["secp521r1", { namedCurve: "P-521", size: 66 }],
+  ],
+);
+
+const KEY_ALGORITHMS = { rsa: "RSASSA-PKCS1-v1_5", ec: "ECDSA", ed25519: "Ed25519" } as const;
+
+/** In bytes. No signature has room for more, and WebCrypto would wrap a much larger number. */
+const MAX_SALT_LENGTH = 512;
 
 /** The issuer whose signature on a certificate was last verified. */
 const verified = new WeakMap<Certificate, WeakRef<Certificate>>();
 
 /** Returns why `issuer` did not validly sign `certificate`, or undefined if it did. */
-export function signatureFault(certificate: Certificate, issuer: Certificate): string | undefined {
+export async function signatureFault(
+  certificate: Certificate,
+  issuer: Certificate,
+): Promise<string | undefined> {
   if (verified.get(certificate)?.deref() === issuer) return undefined;
   const { fields } = certificate;
   const name = displayName(issuer.fields.subject);
@@ -52,8 +68,7 @@ export function signatureFault(certificate: Certificate, issuer: Certificate): s
       if (!isSupported(key)) {
         return `is signed by ${name} with a weak or unsupported key (${describeKey(key)})`;
       }
-      isValid = key.asymmetricKeyType === scheme.keyType &&
-        matches(certificate, issuer, key, scheme);
+      isValid = key.asymmetricKeyType === scheme.keyType && await matches(certificate, key, scheme);
     }
     if (!isValid) return `has a signature that does not match the key of ${name}`;
     verified.set(certificate, new WeakRef(issuer));
@@ -67,19 +82,53 @@ const publicKeyOf = cachedByIdentity((issuer: Certificate): KeyObject =>
   createPublicKey({ key: issuer.publicKeyDer, format: "der", type: "spki" })
 );
 
-function matches(
+async function matches(
   { signedBytes, signature }: Certificate,
-  issuer: Certificate,
   key: KeyObject,
-  { hash, pss }: Scheme,
-): boolean {
-  if (key.asymmetricKeyDetails?.namedCurve !== "secp521r1" || hash !== "sha256") {
-    return verify(hash, signedBytes, { key, ...pss }, signature);
+  { keyType, hash, pss }: Scheme,
+): Promise<boolean> {
+  const curve = CURVES.get(key.asymmetricKeyDetails?.namedCurve ?? "");
+  const bytes = curve ? fixedWidthSignature(signature, curve.size) : signature;
+  if (bytes === undefined) return false;
+  const algorithm = {
+    name: pss ? "RSA-PSS" : KEY_ALGORITHMS[keyType],
+    hash: hash?.replace("sha", "SHA-"),
+    namedCurve: curve?.namedCurve,
+    ...pss,
+  };
+  const imported = await importKey(key, algorithm);
+  return crypto.subtle.verify(
+    algorithm,
+    imported,
+    bytes as BufferSource,
+    signedBytes as BufferSource,
+  );
+}
+
+/** By algorithm and hash, because a WebCrypto key is bound to both. */
+const importsOf = cachedByIdentity((_: KeyObject) => new Map<string, Promise<CryptoKey>>());
+
+function importKey(
+  key: KeyObject,
+  algorithm: { readonly name: string; readonly hash: string | undefined },
+): Promise<CryptoKey> {
+  const imports = importsOf(key);
+  const id = `${algorithm.name} ${algorithm.hash}`;
+  if (!imports.has(id)) {
+    const spki = new Uint8Array(key.export({ format: "der", type: "spki" }));
+    imports.set(id, crypto.subtle.importKey("spki", spki, algorithm, false, ["verify"]));
   }
-  // The runtime rejects every signature of this combination, which is OpenSSL's default for P-521.
-  const point = new Uint8Array(issuer.fields.subjectPublicKeyInfo.subjectPublicKey);
-  const digest = createHash(hash).update(signedBytes).digest();
-  return p521.verify(signature, digest, point, { format: "der", prehash: false, lowS: false });
+  return imports.get(id)!;
+}
+
+/** Converts an ECDSA signature from DER to the form of WebCrypto. Undefined if it is malformed. */
+function fixedWidthSignature(der: Uint8Array, size: number): Uint8Array | undefined {
+  try {
+    const { r, s } = DER.toSig(der, size + 1);
+    return concatBytes(numberToBytesBE(r, size), numberToBytesBE(s, size));
+  } catch {
+    return undefined;
+  }
 }
 
 function describeKey({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): string {
@@ -90,7 +139,7 @@ function describeKey({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObjec
 function isSupported({ asymmetricKeyType: type, asymmetricKeyDetails }: KeyObject): boolean {
   const { modulusLength = 0, namedCurve = "" } = asymmetricKeyDetails ?? {};
   if (type === "rsa") return modulusLength >= 2048;
-  return type === "ed25519" || CURVES.includes(namedCurve);
+  return type === "ed25519" || CURVES.has(namedCurve);
 }
 
 function schemeOf({ algorithm, parameters }: AlgorithmIdentifier): Scheme | undefined {
@@ -100,8 +149,9 @@ function schemeOf({ algorithm, parameters }: AlgorithmIdentifier): Scheme | unde
     rsa.RsaSaPssParams,
   );
   const hash = PSS_HASHES[hashAlgorithm.algorithm];
-  const isStandard = mask.algorithm === rsa.id_mgf1 && trailerField === 1 && saltLength >= 0 &&
+  const isStandard = mask.algorithm === rsa.id_mgf1 && trailerField === 1 &&
+    saltLength >= 0 && saltLength <= MAX_SALT_LENGTH &&
     AsnConvert.parse(mask.parameters!, AlgorithmIdentifier).algorithm === hashAlgorithm.algorithm;
   if (hash === undefined || !isStandard) return undefined;
-  return { keyType: "rsa", hash, pss: { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength } };
+  return { keyType: "rsa", hash, pss: { saltLength } };
 }

@@ -23,6 +23,8 @@ export interface ChainPolicy extends Omit<Usage, "trusted"> {
   readonly ca: string;
   /** The runtime verified the chain up to a built-in root, so the root need not be in `ca`. */
   readonly hasRuntimeRoot?: boolean;
+  /** Ends the search before its next signature, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Limit on the certificates in a path, including leaf and root. */
@@ -33,13 +35,17 @@ const MAX_ATTEMPTS = 64;
 
 /**
  * Returns why the chain does not verify, or undefined if it does. `chain` is DER: the leaf, then
- * other certificates in any order. The caller checks the leaf's names.
+ * other certificates in any order. The caller checks the leaf's names. Other events run while a
+ * signature is checked, and a chain has one such check at a time.
  */
-export function verifyChain(chain: readonly Buffer[], policy: ChainPolicy): ChainFault | undefined {
+export async function verifyChain(
+  chain: readonly Buffer[],
+  policy: ChainPolicy,
+): Promise<ChainFault | undefined> {
   if (chain[0] === undefined) return invalid("is missing");
   const leaf = parseCertificate(chain[0]);
   if (typeof leaf === "string") return invalid(`is malformed: ${leaf}`);
-  return new PathSearch(chain.slice(1), policy).verify(leaf);
+  return await new PathSearch(chain.slice(1), policy).verify(leaf);
 }
 
 /** Depth-first search for a valid path, trusted issuers first. */
@@ -56,16 +62,16 @@ class PathSearch {
     this.#policy = policy;
   }
 
-  verify(leaf: Certificate): ChainFault | undefined {
+  async verify(leaf: Certificate): Promise<ChainFault | undefined> {
     const fault = leafFault(leaf, this.#usage(leaf));
-    return fault === undefined ? this.#extend([leaf]) : invalid(fault);
+    return fault === undefined ? await this.#extend([leaf]) : invalid(fault);
   }
 
   #usage({ der }: Certificate): Usage {
     return { ...this.#policy, trusted: this.#store.some((one) => one.equals(der)) };
   }
 
-  #extend(path: readonly Certificate[]): ChainFault | undefined {
+  async #extend(path: readonly Certificate[]): Promise<ChainFault | undefined> {
     const last = path.at(-1)!;
     const { trusted } = this.#usage(last);
     if (looksSelfSigned(last)) return trusted ? undefined : this.#withoutAnchor(path);
@@ -82,7 +88,7 @@ class PathSearch {
       if (path.length === MAX_PATH || ++this.#attempts > MAX_ATTEMPTS) {
         return invalid("has a chain that is too long or too complex to verify");
       }
-      const fault = this.#tryIssuer(path, issuer);
+      const fault = await this.#tryIssuer(path, issuer);
       if (fault === undefined) return undefined;
       first ??= fault;
     }
@@ -92,12 +98,16 @@ class PathSearch {
     return invalidIssuer(last, `is malformed: ${malformed}`);
   }
 
-  #tryIssuer(path: readonly Certificate[], issuer: Certificate): ChainFault | undefined {
+  async #tryIssuer(
+    path: readonly Certificate[],
+    issuer: Certificate,
+  ): Promise<ChainFault | undefined> {
     const last = path.at(-1)!;
     // Checking from the root down means that an untrusted key or constraint is never used.
-    const above = this.#extend([...path, issuer]);
+    const above = await this.#extend([...path, issuer]);
     if (above !== undefined) return above;
-    const unsigned = signatureFault(last, issuer);
+    this.#policy.signal?.throwIfAborted();
+    const unsigned = await signatureFault(last, issuer);
     if (unsigned !== undefined) {
       return path.length === 1 ? invalid(unsigned) : invalidIssuer(path.at(-2)!, unsigned);
     }

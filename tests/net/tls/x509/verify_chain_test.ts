@@ -1,24 +1,24 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { sign } from "node:crypto";
-import * as asn1 from "asn1js";
 import { readSystemCas } from "../../../../lib/net/tls/system_roots.ts";
 import { checkCas } from "../../../../lib/net/tls/tls_files.ts";
 import { parseCertificate } from "../../../../lib/net/tls/x509/certificate.ts";
-import { bytesOf, decodeDer, elementsOf } from "../../../../lib/net/tls/x509/der.ts";
+import { splitDer } from "../../../../lib/net/tls/x509/der.ts";
 import { signatureFault } from "../../../../lib/net/tls/x509/signature.ts";
 import { trustStore, verifyChain } from "../../../../lib/net/tls/x509/verify_chain.ts";
 import { buildChain, materialOf, opensslAccepts } from "../chain_builder.ts";
 import { CHAINS } from "../chain_cases.ts";
 import { otherAuthority } from "../tls_bench.ts";
+import { hex, wrap } from "./der_mutation.ts";
 import { fullTest } from "../../../scale.ts";
 
-function faultOf(
+async function faultOf(
   chain: readonly Buffer[],
   ca: string,
   role: "server" | "client" = "server",
-): string {
-  return verifyChain(chain, { ca, role, now: Date.now() })?.detail ?? "";
+): Promise<string> {
+  return (await verifyChain(chain, { ca, role, now: Date.now() }))?.detail ?? "";
 }
 
 function flipped(bytes: Buffer, index: number, mask: number): Buffer {
@@ -33,14 +33,14 @@ for (const [name, one] of Object.entries(CHAINS)) {
     const { ca, chain } = materialOf(folder);
     for (const role of ["server", "client"] as const) {
       const refusal = one.validFor === role ? undefined : one.refusal;
-      assertMatch(faultOf(chain, ca, role), refusal ?? /^$/);
+      assertMatch(await faultOf(chain, ca, role), refusal ?? /^$/);
       const accepted = await opensslAccepts(folder, role, one.trust?.includes(0) === false);
       if (!one.stricter) assertEquals(accepted, refusal === undefined, `openssl, as ${role}`);
     }
     if (one.refusal !== undefined) return;
     await checkCas({ ca }, { kind: "folder", folder: folder.path });
     const tampered = chain.with(0, flipped(chain[0]!, chain[0]!.length - 9, 1));
-    assertMatch(faultOf(tampered, ca), /signature|self-signed/);
+    assertMatch(await faultOf(tampered, ca), /signature|self-signed/);
   });
 }
 
@@ -48,10 +48,10 @@ fullTest("chain verification: rejects a leaf with any one bit flipped", async ()
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain: [leaf] } = materialOf(folder);
   for (let bit = 0; bit < 8 * leaf!.length; bit++) {
-    assert(faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
+    assert(await faultOf([flipped(leaf!, bit >> 3, 1 << bit % 8)], ca) !== "", `bit ${bit}`);
   }
-  assertEquals(faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
-  assertEquals(faultOf([], ca), "is missing");
+  assertEquals(await faultOf([leaf!, Buffer.from("not a certificate")], ca), "");
+  assertEquals(await faultOf([], ca), "is missing");
 });
 
 fullTest("chain verification: reads a CA file as OpenSSL does", async () => {
@@ -72,23 +72,16 @@ fullTest("chain verification: reads a CA file as OpenSSL does", async () => {
   for (const [name, [text, isTrusted]] of Object.entries(files)) {
     await checkCas({ ca: text }, { kind: "files", ca: await folder.write("ca.crt", text) });
     assertEquals(await opensslAccepts(folder, "server"), isTrusted, `openssl: ${name}`);
-    assertEquals(faultOf(chain, text) === "", isTrusted, name);
+    assertEquals(await faultOf(chain, text) === "", isTrusted, name);
   }
 });
-
-const hex = (text: string): Buffer => Buffer.from(text, "hex");
-
-function wrap(tag: number, ...parts: Uint8Array[]): Buffer {
-  const encoded = new asn1.OctetString({ valueHex: Buffer.concat(parts) }).toBER();
-  return Buffer.from(encoded).fill(tag, 0, 1);
-}
 
 fullTest("chain verification: rejects bad encodings despite a valid signature", async () => {
   await using folder = await buildChain(CHAINS["signed by the root"]!);
   const { ca, chain } = materialOf(folder);
-  const blocks = elementsOf(decodeDer(chain[0]!));
-  const [outer, fields] = [blocks.map(bytesOf), elementsOf(blocks[0]!).map(bytesOf)];
-  const extensions = elementsOf(elementsOf(elementsOf(blocks[0]!)[7]!)[0]!).map(bytesOf);
+  const blocks = splitDer(chain[0]!).elements;
+  const [outer, fields] = [blocks.map(({ der }) => der), blocks[0]!.elements.map(({ der }) => der)];
+  const extensions = blocks[0]!.elements[7]!.elements[0]!.elements.map(({ der }) => der);
   const signed = (parts: Buffer[]) => {
     const body = wrap(0x30, ...parts);
     const signature = sign("sha256", body, Deno.readTextFileSync(folder.at("0.key")));
@@ -97,7 +90,7 @@ fullTest("chain verification: rejects bad encodings despite a valid signature", 
   const extended = (more: Buffer) =>
     signed(fields.with(7, wrap(0xa3, wrap(0x30, ...extensions, more))));
   const times = ["201301000000Z", "490101000000Z"].map((one) => wrap(0x17, Buffer.from(one)));
-  assertEquals(faultOf([signed(fields)], ca), "");
+  assertEquals(await faultOf([signed(fields)], ca), "");
   const cases = {
     "trailing byte": Buffer.concat([chain[0]!, hex("00")]),
     "padded length": Buffer.concat([hex("308300"), chain[0]!.subarray(2)]),
@@ -113,10 +106,13 @@ fullTest("chain verification: rejects bad encodings despite a valid signature", 
     "truncated": chain[0]!.subarray(0, 100),
   };
   for (const [name, der] of Object.entries(cases)) {
-    assertMatch(faultOf([der], ca), /^is malformed/, name);
+    assertMatch(await faultOf([der], ca), /^is malformed/, name);
   }
-  assertMatch(faultOf([signed(fields.slice(1))], ca), /not X.509 v3/);
-  assertMatch(faultOf([signed(fields.toSpliced(7, 0, hex("81020001")))], ca), /unique identifiers/);
+  assertMatch(await faultOf([signed(fields.slice(1))], ca), /not X.509 v3/);
+  assertMatch(
+    await faultOf([signed(fields.toSpliced(7, 0, hex("81020001")))], ca),
+    /unique identifiers/,
+  );
 });
 
 Deno.test("chain verification: parses every system root and verifies its signature", async () => {
@@ -126,6 +122,9 @@ Deno.test("chain verification: parses every system root and verifies its signatu
     const root = parseCertificate(der);
     assert(typeof root !== "string", `${root}: ${der.toString("base64")}`);
     if (!root.issuerDer.equals(root.subjectDer)) continue;
-    assertMatch(signatureFault(root, root) ?? "", /^$|weak or unsupported signature algorithm/);
+    assertMatch(
+      await signatureFault(root, root) ?? "",
+      /^$|weak or unsupported signature algorithm/,
+    );
   }
 });
