@@ -158,10 +158,10 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     return this.#judge(presentedBy(leaf, this.#enrol.trustDomain), secured);
   }
 
-  refused(client: RefusedClient): void {
+  async refused(client: RefusedClient): Promise<void> {
     const claimed = nameInCertificate(claimedNames(client));
     if (claimed === undefined || !("name" in claimed)) return;
-    const isVerified = isGenuine(client, this.#roster.find(claimed.name), Date.now());
+    const isVerified = await isGenuine(client, this.#roster.find(claimed.name), Date.now());
     if (!isVerified && !this.#mayBeLostSite(client, claimed.name)) return;
     this.#options.onRefused({
       source: claimed.name,
@@ -226,7 +226,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   }
 
   #followCertificate(): void {
-    const refresh = () => this.#trust.refresh(this.#settings, this.#options.folder);
+    const refresh = () => this.#trust.refresh(this.#settings, this.#options.folder, this.records);
     this.#repeat("read the receiver's certificate", PROFILE_INTERVAL, refresh);
   }
 

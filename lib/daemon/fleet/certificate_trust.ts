@@ -13,9 +13,10 @@ export class CertificateTrust {
   #since: number | undefined;
 
   /** While the files are unusable, the port keeps the last good ones and reports why itself. */
-  async refresh(settings: Settings, folder: string): Promise<void> {
+  async refresh(settings: Settings, folder: string, records: readonly SiteRecord[]): Promise<void> {
     this.#profile = await readProfile(settings, folder).catch(() => this.#profile);
-    this.#served = this.#profile && new ServedCertificate(this.#profile, Date.now());
+    this.#served = this.#profile &&
+      await ServedCertificate.verify(this.#profile, records, Date.now());
   }
 
   assess(records: readonly SiteRecord[]): readonly EnrolledSite[] {
