@@ -17,6 +17,10 @@ const QUEUE_DELAY = 80;
 const INBOUND_PART = 1 / 2;
 /** The answers at the smallest window from which a longer idle round trip is learnt. */
 const DRAINED_ANSWERS = 8;
+/** After this many milliseconds with only late answers, the path itself may have become longer. */
+const MAX_STALL = 8000;
+/** The milliseconds by which the queue may grow, to keep the link busy while an end stalls. */
+const STALL_DELAY = 250;
 const PROBES_PER_WINDOW = 4;
 const FRAMES_PER_WINDOW = 8;
 /** A peer ends the tunnel beyond 20 PINGs a second, or 200 at once. */
@@ -32,6 +36,9 @@ interface Probe {
   readonly inFlight: number;
   /** The time of the last answer before it. The bytes in flight arrive from then on. */
   readonly since: number;
+  readonly window: number;
+  /** The first answer that arrived while this probe was on its way. */
+  firstAnswer?: { readonly at: number; readonly sent: number };
 }
 
 /** Times are in milliseconds. */
@@ -49,6 +56,8 @@ export class Pacer {
   #delivered = 0;
   #answers = 0;
   #answeredAt: number | undefined;
+  /** The time of the last answer that was not late. */
+  #timelyAt = -Infinity;
   #isProbeRequested = false;
 
   /** The bytes of data to write next. */
@@ -90,7 +99,8 @@ export class Pacer {
     }
     const id = 1 + (this.#answers + this.#probes.length) % MAX_PROBES;
     const inFlight = this.#sent - this.#delivered;
-    this.#probes.push({ id, at: now, sent: this.#sent, inFlight, since: this.#answeredAt ?? now });
+    const since = this.#answeredAt ?? now;
+    this.#probes.push({ id, at: now, sent: this.#sent, inFlight, since, window: this.#window });
     this.#probed = this.#sent;
     this.#isProbeRequested = false;
     return id;
@@ -102,19 +112,25 @@ export class Pacer {
     this.#answers++;
     this.#answeredAt = now;
     this.#delivered = probe.sent;
+    for (const later of this.#probes) later.firstAnswer ??= { at: now, sent: probe.sent };
     this.#resize(probe, now);
   }
 
-  #resize({ at, inFlight, since }: Probe, now: number): void {
+  #resize(probe: Probe, now: number): void {
+    const { at, inFlight, since } = probe;
     const roundTrip = now - at;
     const inbound = Math.min(this.inbound.at(now), roundTrip);
     const rate = inFlight / Math.max(1, now - since);
     this.#learnIdleRoundTrip(inFlight, roundTrip, inbound);
     const target = 2 * this.#idleRoundTrip + QUEUE_DELAY + INBOUND_PART * inbound;
-    const fitting = Math.min(rate * target, 3 * inFlight, MAX_WINDOW);
+    const fitting = Math.min(rate * target, 3 * inFlight);
+    if (roundTrip <= target) this.#timelyAt = now;
+    const mayBeStall = roundTrip > target && now - this.#timelyAt < MAX_STALL;
+    const bySpacing = mayBeStall ? windowBySpacing(probe, now, inbound, target) : 0;
+    const despiteStall = Math.min(bySpacing, Math.max(probe.window, rate * (target + STALL_DELAY)));
     // One late answer may be a lost packet or a busy peer, so the window shrinks in steps.
     const floor = roundTrip > target ? 0.75 * this.#window : this.#window;
-    this.#window = Math.max(MIN_WINDOW, floor, fitting);
+    this.#window = Math.min(Math.max(MIN_WINDOW, floor, fitting, despiteStall), MAX_WINDOW);
   }
 
   /** A delay that remains at the smallest window comes from the path or from other traffic. */
@@ -127,4 +143,22 @@ export class Pacer {
     }
     this.#idleRoundTrip = Math.min(this.#idleRoundTrip, roundTrip);
   }
+}
+
+/**
+ * Returns the window that fits the rate at which answers arrived while a probe was on its way. A
+ * slow link spreads late answers out. An end that gets no CPU delays them too, but they then arrive
+ * together, because the link has delivered the data meanwhile.
+ */
+function windowBySpacing(
+  { sent, firstAnswer }: Probe,
+  now: number,
+  inbound: number,
+  target: number,
+): number {
+  if (firstAnswer === undefined) return 0;
+  const bytes = sent - firstAnswer.sent;
+  // The peer's queue also brings answers together.
+  const rate = bytes / Math.max(1, now - firstAnswer.at + inbound);
+  return Math.min(rate * target, 2 * bytes);
 }

@@ -17,7 +17,7 @@ interface Path {
 class End {
   readonly pacer = new Pacer();
   readonly #peerLimit = new TokenBucket(FRAME_LIMITS.pings);
-  readonly #onTheWay: { at: number; arrive(now: number): void }[] = [];
+  readonly #incoming: { at: number; arrive(now: number): void }[] = [];
   #busyUntil = 0;
   longestQueue = 0;
   sent = 0;
@@ -25,15 +25,15 @@ class End {
   step(now: number, path: Path, peer: End, hasData: boolean): void {
     const { pacer } = this;
     this.#busyUntil = Math.max(this.#busyUntil, now);
-    while (this.#onTheWay[0] && this.#onTheWay[0].at <= now) this.#onTheWay.shift()!.arrive(now);
+    while (this.#incoming[0] && this.#incoming[0].at <= now) this.#incoming.shift()!.arrive(now);
     if (now === 0) pacer.requestProbe();
     while (true) {
       const id = pacer.isProbeDue ? pacer.probe(now) : undefined;
       if (id !== undefined) {
         assert(this.#peerLimit.spend(now), "too many PINGs");
-        this.#send(path, (arrival) => {
+        this.#send(path, peer, (arrival) => {
           peer.pacer.inbound.record(now + 12_345, arrival);
-          peer.#send(path, (answer) => pacer.answered(id, answer));
+          peer.#send(path, this, (answer) => pacer.answered(id, answer));
         });
       }
       if (!hasData || pacer.allowance <= 0) break;
@@ -45,8 +45,8 @@ class End {
     this.longestQueue = Math.max(this.longestQueue, this.#busyUntil - now);
   }
 
-  #send({ roundTrip }: Path, arrive: (now: number) => void): void {
-    this.#onTheWay.push({ at: this.#busyUntil + roundTrip / 2, arrive });
+  #send({ roundTrip }: Path, peer: End, arrive: (now: number) => void): void {
+    peer.#incoming.push({ at: this.#busyUntil + roundTrip / 2, arrive });
   }
 }
 
@@ -79,6 +79,43 @@ Deno.test("tunnel pacer: keeps a link busy and its queue short, also after the l
   assertPaced(slow, near);
   assertPaced(medium, far);
   for (const path of [slow, near, medium]) assertPaced(path, path, { bothWays: true });
+});
+
+/** Returns whether a process runs at a time. From 3 s on, it gets 20 ms after each of its stalls. */
+function starved(stalls: readonly number[]): (now: number) => boolean {
+  const cycle = stalls.flatMap((stall) => [...Array(20).fill(true), ...Array(stall).fill(false)]);
+  return (now) => now < 3000 || stalls.length === 0 || cycle[now % cycle.length];
+}
+
+/** Returns the part of the link that 40 s of a transfer use, and the longest queue. */
+function transfer(path: Path, senderStalls: readonly number[], peerStalls: readonly number[]) {
+  const [sender, peer] = [new End(), new End()];
+  const [isSenderRunning, isPeerRunning] = [starved(senderStalls), starved(peerStalls)];
+  for (let now = 0; now < 50_000; now++) {
+    if (now === 10_000) sender.longestQueue = sender.sent = 0;
+    if (isSenderRunning(now)) sender.step(now, path, peer, now > 1000);
+    if (isPeerRunning(now)) peer.step(now, path, sender, false);
+  }
+  return { used: sender.sent / 40_000 / path.bytesPerMs, longestQueue: sender.longestQueue };
+}
+
+const STALLS = [30, 250, 60, 10, 140, 90, 330, 200];
+const OTHER_STALLS = [170, 20, 110, 280, 40, 5, 220];
+const STARVED_ENDS = [[STALLS, []], [[], STALLS], [STALLS, OTHER_STALLS]] as const;
+
+Deno.test("tunnel pacer: does not take an end that gets little CPU for a slow link", () => {
+  for (const [sender, peer] of STARVED_ENDS) {
+    const { used } = transfer({ bytesPerMs: 12_500, roundTrip: 30 }, sender, peer);
+    const least = sender.length > 0 && peer.length > 0 ? 0.45 : 0.7;
+    assert(used > least, JSON.stringify({ sender, peer, used }));
+  }
+});
+
+Deno.test("tunnel pacer: keeps the queue of a slow link short while an end gets little CPU", () => {
+  for (const [sender, peer] of STARVED_ENDS) {
+    const { longestQueue } = transfer({ bytesPerMs: 125, roundTrip: 60 }, sender, peer);
+    assert(longestQueue < 1200, JSON.stringify({ sender, peer, longestQueue }));
+  }
 });
 
 Deno.test("tunnel pacer: a link holds data back until its peer confirms the delivery", async () => {
