@@ -3,15 +3,18 @@
  *
  * @module
  */
-import { V8_FLAGS } from "../scripts/compile.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
-import { buildRelease } from "../tests/interop/lib/releases.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, usageOf, waitUntilIdle } from "./programs.ts";
+import { earlierProgram } from "./released.ts";
 
 /** The last commit whose admission read neither fields nor the addresses of endpoints. */
-const UNCHECKED_COMMIT = "1cd8f195d243af6db9039d693b6fc5ae64874ef3";
+const UNCHECKED = {
+  binary: "pinnace-unchecked",
+  what: "an earlier commit",
+  commit: "1cd8f195d243af6db9039d693b6fc5ae64874ef3",
+};
 
 /** Every second one also has a DestinationRule and a VirtualService. */
 const SERVICES = 1000;
@@ -58,18 +61,8 @@ async function isSynced({ admin }: PinnaceServer): Promise<boolean> {
   return (await response.json()).synced;
 }
 
-let unchecked: Promise<string[]> | undefined;
-
 export async function measureUncheckedAdmission(context: BenchContext): Promise<Figures> {
-  unchecked ??= buildUnchecked(context);
-  return await measureAdmission({ ...context, program: await unchecked });
-}
-
-async function buildUnchecked(context: BenchContext): Promise<string[]> {
-  const folder = await Deno.makeTempDir({ dir: context.folder });
-  const peer = { binary: "pinnace", what: "an earlier commit", commit: UNCHECKED_COMMIT };
-  await buildRelease(peer, `${folder}/${peer.binary}`);
-  return [V8_FLAGS, `${folder}/bundle/main.js`];
+  return await measureAdmission({ ...context, program: await earlierProgram(UNCHECKED) });
 }
 
 function serviceYaml(number: number, revision: number): string {

@@ -9,7 +9,13 @@ import { Istiod } from "../tests/interop/lib/istiod.ts";
 import { freePort } from "../tests/interop/lib/ports.ts";
 import type { Process } from "../tests/interop/lib/process.ts";
 import { changingCluster, type Load, startLoad } from "./load.ts";
-import { type BenchContext, denoRun, PinnaceServer } from "./pinnace_server.ts";
+import {
+  type BenchContext,
+  denoRun,
+  type GeneratedConfig,
+  PinnaceServer,
+  usualService,
+} from "./pinnace_server.ts";
 import { LONG_WAIT, start, waitForEvent } from "./programs.ts";
 import type { Server } from "./push_workload.ts";
 
@@ -76,9 +82,12 @@ function recordFullState(context: BenchContext, load: Load): Promise<string> {
 }
 
 /** Records Pinnace's response with all resources, unless it is cached, and returns the file's path. */
-export async function recordResponse(context: BenchContext, load: Load): Promise<string> {
-  const { mode, services, agent = "istio" } = load;
-  const path = `${context.folder}/${mode}-${services}-${agent}.response`;
+export async function recordResponse(
+  context: BenchContext,
+  load: Load & GeneratedConfig,
+): Promise<string> {
+  const { mode, services, agent = "istio", serviceYaml = usualService } = load;
+  const path = `${context.folder}/${mode}-${services}-${agent}-${serviceYaml.name}.response`;
   if (existsSync(path)) return path;
   await using pinnace = await PinnaceServer.start(context, load);
   await using client = startLoad(

@@ -10,94 +10,68 @@ import { fileURLToPath } from "node:url";
 import { ENTRY, V8_FLAGS } from "../scripts/compile.ts";
 import { bundleInto } from "../tests/runner/bundle.ts";
 import { growthChart } from "./chart.ts";
-import { FIGURES, type Figures, rounded, SIZE_FIGURES, spreadsOf } from "./figures.ts";
-import { startCluster } from "./kubernetes.ts";
+import { FIGURES, SIZE_FIGURES } from "./figures.ts";
 import { describeMachine } from "./machine.ts";
+import { measureApart, type Task, workloadOf } from "./measure.ts";
 import { PAGES, withTables } from "./pages.ts";
-import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
-import { buildPrograms, tidyAtSignals } from "./programs.ts";
+import { PinnaceServer } from "./pinnace_server.ts";
+import { print, tidyAtSignals } from "./programs.ts";
 import { fullReport, type Results } from "./report.ts";
-import { checkTarget, committedVerdicts, compare, type Result } from "./verdicts.ts";
-import { PINNACE, QUICK, type Workload, WORKLOADS } from "./workloads.ts";
+import { committedVerdicts, compare, type Result } from "./verdicts.ts";
+import { QUICK, WORKLOADS } from "./workloads.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
 const CHART = fileURLToPath(new URL("../docs/performance.svg", import.meta.url));
 
-const DEFAULT_RUNS = 5;
 const QUICK_RUNS = 3;
 
 interface Flags {
   readonly quick?: boolean;
   readonly sizes?: boolean;
   readonly report?: boolean;
+  readonly resume?: boolean;
   readonly runs?: number;
   readonly alone?: boolean;
   readonly profile?: string;
   readonly bundle?: string;
 }
 
-const print = (line: string) => void Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+/** What all workloads of one invocation share. */
+type Setup = Pick<Task, "context" | "machine">;
 
-/**
- * Interleaves the runs of the contenders (A B A B) so that background noise affects them equally.
- */
-async function measure(
-  name: string,
-  workload: Workload,
-  context: BenchContext,
-  runs?: number,
-): Promise<Result> {
-  await using kube = workload.needsKube ? await startCluster(context) : undefined;
-  const all = Object.entries(workload.contenders).map(([contender, run]) => ({
-    who: contender,
-    run,
-    rounds: runs ?? workload.runs?.[contender] ?? DEFAULT_RUNS,
-    got: [] as Figures[],
-  }));
-  for (let round = 0; all.some(({ rounds }) => round < rounds); round++) {
-    for (const { who: contender, run, rounds, got: samples } of all) {
-      if (round >= rounds) continue;
-      samples.push(await run({ ...context, kube }));
-      const shown = Object.entries(samples[round]!).map(([key, value]) =>
-        `${key} ${rounded(value)}`
-      );
-      print(`${name}, ${contender}: ${shown.join(", ")}`);
-    }
-  }
-  const measured = Object.fromEntries(
-    all.map(({ who: contender, got: samples }) => [contender, spreadsOf(samples)]),
-  );
-  return {
-    machine: describeMachine(),
-    measured,
-    verdicts: workload.targets.map((one) => checkTarget(one, measured)),
-  };
+function readResults(): Results {
+  return JSON.parse(Deno.readTextFileSync(RESULTS));
 }
 
-/** Leaves out the contenders with which only times are compared. */
-function withSizesOnly(workload: Workload): Workload {
-  const targets = workload.targets.filter(({ figure }) => SIZE_FIGURES.has(figure));
-  const needed = new Set([PINNACE, ...targets.flatMap(({ of = [] }) => of)]);
-  const contenders = Object.entries(workload.contenders).filter(([name]) => needed.has(name));
-  return { ...workload, targets, contenders: Object.fromEntries(contenders) };
+/** Measures a workload, and prints how long that took. Returns undefined if it failed. */
+async function measure(task: Task): Promise<Result | undefined> {
+  const from = performance.now();
+  const result = await measureApart(task);
+  const seconds = Math.round((performance.now() - from) / 1000);
+  print(`${task.name} ${result === undefined ? "FAILED after" : "took"} ${seconds} s`);
+  return result;
 }
 
-/** Returns false if the median of a figure is over 1.5 times the committed one. */
+/** Returns false if a workload fails, or the median of a figure is over 1.5 times the committed one. */
 async function checkRegressions(
   names: readonly string[],
-  context: BenchContext,
+  setup: Setup,
   { sizes }: Flags,
 ): Promise<boolean> {
-  const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
+  const committed = readResults();
   const counts = { passed: 0, failed: 0 };
+  const form = sizes ? { only: "sizes", runs: 1 } as const : { runs: QUICK_RUNS };
   for (const name of names) {
     // `file` includes saving the snapshot, so its ratio depends on the disk.
     const verdicts = committedVerdicts(name, committed[name]).filter(({ figure }) =>
       sizes ? SIZE_FIGURES.has(figure) : figure !== "file"
     );
-    const workload = sizes ? withSizesOnly(WORKLOADS[name]!) : WORKLOADS[name]!;
-    const measured = await measure(name, workload, context, sizes ? 1 : QUICK_RUNS);
+    const measured = await measure({ name, ...setup, ...form });
+    if (measured === undefined) {
+      counts.failed++;
+      continue;
+    }
     for (const { figure, value, committed, ok } of compare(verdicts, measured.verdicts)) {
       counts[ok ? "passed" : "failed"]++;
       print(
@@ -111,7 +85,7 @@ async function checkRegressions(
 
 /** Replaces a workload's result in results.json, and in the tables and chart of the docs. */
 async function record(name: string, result: Result): Promise<void> {
-  const merged: Results = { ...JSON.parse(await Deno.readTextFile(RESULTS)), [name]: result };
+  const merged: Results = { ...readResults(), [name]: result };
   const all = Object.fromEntries(
     Object.keys(WORKLOADS).flatMap((one) => merged[one] ? [[one, merged[one]]] : []),
   );
@@ -125,40 +99,43 @@ async function record(name: string, result: Result): Promise<void> {
   await new Deno.Command(Deno.execPath(), { args, cwd: ROOT }).output();
 }
 
+/** Returns false if a workload fails. The others are still measured and recorded. */
 async function runWorkloads(
   names: readonly string[],
-  context: BenchContext,
+  setup: Setup,
   flags: Flags,
-): Promise<void> {
+): Promise<boolean> {
+  const isRecording = Object.keys(flags).every((flag) => flag === "resume");
+  const only = flags.alone ? "pinnace" : undefined;
   const results: Record<string, Result> = {};
   for (const name of names) {
-    const whole = WORKLOADS[name]!;
-    const workload = flags.alone
-      ? { ...whole, contenders: { [PINNACE]: whole.contenders[PINNACE]! }, targets: [] }
-      : whole;
-    results[name] = await measure(name, workload, context, flags.runs);
-    if (Object.keys(flags).length === 0) await record(name, results[name]);
+    const result = await measure({ name, ...setup, only, runs: flags.runs });
+    if (result === undefined) continue;
+    results[name] = result;
+    if (isRecording) await record(name, result);
   }
   if (!flags.alone) print(`\n${fullReport(results)}`);
+  const failed = names.filter((name) => !(name in results));
+  if (failed.length > 0) print(`\nfailed: ${failed.join(" ")}`);
+  return failed.length === 0;
 }
 
 function defaultWorkloads({ quick, sizes }: Flags): readonly string[] {
   if (!quick) return Object.keys(WORKLOADS);
-  const hasSize = (name: string) => withSizesOnly(WORKLOADS[name]!).targets.length > 0;
+  const hasSize = (name: string) => workloadOf({ name, only: "sizes" }).targets.length > 0;
   return sizes ? QUICK.filter(hasSize) : QUICK;
 }
 
 async function main(chosen: readonly string[], flags: Flags): Promise<void> {
-  const names = chosen.length > 0 ? chosen : defaultWorkloads(flags);
+  const wanted = chosen.length > 0 ? chosen : defaultWorkloads(flags);
+  const committed = readResults();
   if (flags.report) {
-    const committed: Results = JSON.parse(await Deno.readTextFile(RESULTS));
-    return print(fullReport(Object.fromEntries(names.map((name) => [name, committed[name]!]))));
+    return print(fullReport(Object.fromEntries(wanted.map((name) => [name, committed[name]!]))));
   }
-  const kube = names.some((name) => WORKLOADS[name]!.needsKube);
-  const registries = new Set(names.flatMap((name) => WORKLOADS[name]!.needsRegistry ?? []));
-  const envoy = names.some((name) => WORKLOADS[name]!.needsEnvoy);
-  const all = !flags.quick && !flags.alone && names.some((name) => name !== "tunnel");
-  await buildPrograms({ all, kube, envoy, registries }, print);
+  // The bundle is built now, so later changes of the checkout are not measured.
+  const machine = describeMachine();
+  const names = wanted.filter((name) => !flags.resume || committed[name]?.machine !== machine);
+  if (names.length === 0) return print(`every workload has a result for ${machine}`);
   await using cleanUp = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
@@ -172,8 +149,8 @@ async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   const context = { folder, program: [V8_FLAGS, ...profiling, bundled], floor: [V8_FLAGS, floor] };
   // Warm Deno's cache: the first start analyses the modules, which `deno compile` does in advance.
   await (await PinnaceServer.start(context, { services: 1 }))[Symbol.asyncDispose]();
-  if (!flags.quick) await runWorkloads(names, context, flags);
-  else if (!await checkRegressions(names, context, flags)) Deno.exitCode = 1;
+  const run = flags.quick ? checkRegressions : runWorkloads;
+  if (!await run(names, { context, machine }, flags)) Deno.exitCode = 1;
 }
 
 function count(text: string): number {
@@ -199,6 +176,10 @@ await new Command("deno task bench")
     "--runs <count>",
     "runs of each contender (default: 5, or fewer for slow workloads)",
     count,
+  )
+  .addOption(
+    new Option("--resume", "record only the workloads without a result for this commit and machine")
+      .conflicts(["quick", "sizes", "runs", "alone", "profile", "bundle"]),
   )
   .option("--report", "print every committed figure, and measure nothing")
   .option("--alone", "run only Pinnace")

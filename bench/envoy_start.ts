@@ -9,13 +9,17 @@ import { dump } from "js-yaml";
 import { Envoy } from "../tests/interop/lib/envoy.ts";
 import { bootstrapFor } from "../tests/interop/lib/envoy_bootstrap.ts";
 import { Istiod, PLAIN_ENVOY } from "../tests/interop/lib/istiod.ts";
+import type { Process } from "../tests/interop/lib/process.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
-import { LONG_WAIT, pause, usageOf, waitUntilIdle } from "./programs.ts";
+import { LONG_WAIT, pause, usageAtRest, usageOf, waitUntilIdle } from "./programs.ts";
 
 const SERVICES_PER_FILE = 100;
 
 const PORT = 8080;
+
+/** Milliseconds until memory counts as being at rest. Pinnace stores its views meanwhile. */
+const REST = 5000;
 
 /** Like Istio's bootstrap, this omits the statistics of each cluster, which dominate Envoy's time. */
 const STATISTICS = [
@@ -30,20 +34,28 @@ export async function measurePinnaceStart(
   context: BenchContext,
   services: number,
 ): Promise<Figures> {
-  const settings = { include: [await writeManifests(context, services)] };
-  await using pinnace = new PinnaceServer(context, { services: 0, settings });
-  const timeStart = async () => {
-    const from = Date.now();
-    await pinnace.launch().expect("Pinnace is ready", () => pinnace.isReady(), LONG_WAIT);
-    return await envoyReadyAt(pinnace.address, services) - from;
-  };
-  const envoyReady = await timeStart();
-  const { peak, cpu: startCpu } = usageOf(pinnace.process);
+  await using pinnace = await preparePinnace(context, services);
+  const first = await timePinnace(pinnace, services, () => usageOfStart(pinnace.process));
   await waitUntilIdle(pinnace.process);
-  const from = Date.now();
-  const envoyAlone = await envoyReadyAt(pinnace.address, services) - from;
+  const alone = await timeEnvoy(Date.now(), pinnace.address, services);
   await pinnace.process[Symbol.asyncDispose]();
-  return { envoyReady, envoyRestarted: await timeStart(), envoyAlone, peak, startCpu };
+  const restarted = await timePinnace(pinnace, services);
+  return { ...first, envoyRestarted: restarted.envoyReady!, envoyAlone: alone.envoyReady! };
+}
+
+/** Measures a first start in which Deno's cache is empty too, as after an installation. */
+export async function measureUncachedStart(
+  context: BenchContext,
+  services: number,
+): Promise<Figures> {
+  await using pinnace = await preparePinnace(context, services);
+  const env = { DENO_DIR: await Deno.makeTempDir({ dir: context.folder }) };
+  const usage = (): Figures => {
+    const { cpu, peak } = usageOf(pinnace.process);
+    return { uncachedCpu: cpu, uncachedPeak: peak };
+  };
+  const { envoyReady, ...used } = await timePinnace(pinnace, services, usage, env);
+  return { uncachedReady: envoyReady!, ...used };
 }
 
 /** Measures istiod. It stores nothing, so a restart is the same as its first start. */
@@ -54,13 +66,42 @@ export async function measureIstiodStart(
   const folder = await writeManifests(context, services);
   const from = Date.now();
   await using istiod = await Istiod.fromFiles(folder, PLAIN_ENVOY.mesh, PLAIN_ENVOY.env, LONG_WAIT);
-  const envoyReady = await envoyReadyAt(istiod.xds, services) - from;
-  const { peak, cpu: startCpu } = usageOf(istiod.process);
-  return { envoyReady, envoyRestarted: envoyReady, peak, startCpu };
+  const first = await timeEnvoy(from, istiod.xds, services, () => usageOfStart(istiod.process));
+  return { ...first, envoyRestarted: first.envoyReady! };
 }
 
-/** Starts an Envoy, and returns when it was ready, in milliseconds since the epoch. */
-async function envoyReadyAt(ads: string, services: number): Promise<number> {
+/** Returns further figures, while the ready Envoy is still connected. */
+type WhileConnected = () => Figures | Promise<Figures>;
+
+async function usageOfStart(server: Process): Promise<Figures> {
+  const { peak, cpu: startCpu } = usageOf(server);
+  const { memory: resting } = await usageAtRest(server, REST);
+  return { peak, resting, startCpu };
+}
+
+async function preparePinnace(context: BenchContext, services: number): Promise<PinnaceServer> {
+  const settings = { include: [await writeManifests(context, services)] };
+  return new PinnaceServer(context, { services: 0, settings });
+}
+
+async function timePinnace(
+  pinnace: PinnaceServer,
+  services: number,
+  then?: WhileConnected,
+  env?: Readonly<Record<string, string>>,
+): Promise<Figures> {
+  const from = Date.now();
+  await pinnace.launch(env).expect("Pinnace is ready", () => pinnace.isReady(), LONG_WAIT);
+  return await timeEnvoy(from, pinnace.address, services, then);
+}
+
+/** Starts an Envoy, and times it from `from`, which is in milliseconds since the epoch. */
+async function timeEnvoy(
+  from: number,
+  ads: string,
+  services: number,
+  then?: WhileConnected,
+): Promise<Figures> {
   await using envoy = await Envoy.run({
     ...bootstrapFor({
       ads,
@@ -74,9 +115,9 @@ async function envoyReadyAt(ads: string, services: number): Promise<number> {
   });
   const isReady = () => envoy.process.text.some((line) => line.includes("starting workers"));
   await envoy.process.expect("Envoy is ready", isReady, LONG_WAIT);
-  const readyAt = Date.now();
+  const envoyReady = Date.now() - from;
   await assertConfigured(envoy, services);
-  return readyAt;
+  return { envoyReady, ...await then?.() };
 }
 
 /** Envoy also becomes ready when it rejects a response or gives up waiting for one. */

@@ -19,10 +19,13 @@ const SERVICES = 300;
 const ROUNDS = 2;
 const EDITS = 11;
 
+/** Two revisions of each kind. Encoding them takes seconds, so all runs share them. */
+let encoded: Readonly<Record<"densePushes" | "fullPushes", readonly Uint8Array[]>> | undefined;
+
 /** Alternates between a silent source, refused pushes and accepted ones, on one receiver. */
 export async function measureGreedy(context: BenchContext): Promise<Figures> {
-  const densePushes = [densePush(0), densePush(1)];
-  const fullPushes = [fullPush(0), fullPush(1)];
+  encoded ??= { densePushes: [0, 1].map(densePush), fullPushes: [0, 1].map(fullPush) };
+  const { densePushes, fullPushes } = encoded;
   const address = `127.0.0.1:${freePort()}`;
   await using receiver = await PinnaceServer.start(context, {
     services: 0,

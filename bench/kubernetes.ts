@@ -3,12 +3,13 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import type { Status } from "../lib/admin/status_schema.ts";
 import { Kube } from "../tests/interop/lib/kube.ts";
 import { pathOf, SERVICE_ENTRIES } from "../tests/interop/lib/kube_resources.ts";
 import { type Figures, median } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
-import { LONG_WAIT, pause, usageOf, waitUntilIdle } from "./programs.ts";
+import { LONG_WAIT, usageAtRest, waitUntilIdle } from "./programs.ts";
 import { loadAll } from "js-yaml";
 import { MAX_IN_FLIGHT } from "../lib/sinks/kubernetes/api/client.ts";
 import type { RenderedObject } from "../lib/convert/render.ts";
@@ -41,11 +42,10 @@ export async function startCluster(context: BenchContext): Promise<Kube> {
 /** Measures kubectl's first apply, and its apply of all objects after one has changed. */
 export async function measureKubectl(context: BenchContext): Promise<Figures> {
   const kube = await emptyCluster(context);
-  await using files = new PinnaceServer(context, { services: OBJECTS });
-  const first = await timeApply(kube, await files.render());
+  const first = await timeApply(kube, await manifests(context, 0));
   const before = await countWrites(kube);
-  files.change();
-  const edit = await timeApply(kube, await files.render());
+  await waitUntilIdle(kube.api);
+  const edit = await timeApply(kube, await manifests(context, 1));
   await assertStored(kube, 1);
   return { first, edit, writes: await countWrites(kube) - before };
 }
@@ -53,8 +53,7 @@ export async function measureKubectl(context: BenchContext): Promise<Figures> {
 /** Measures the API server's share: ready objects, applied as many at a time as the sink does. */
 export async function measureBareApply(context: BenchContext): Promise<Figures> {
   const kube = await emptyCluster(context);
-  await using files = new PinnaceServer(context, { services: OBJECTS });
-  const objects = loadAll(await Deno.readTextFile(await files.render())) as RenderedObject[];
+  const objects = loadAll(await Deno.readTextFile(await manifests(context, 0))) as RenderedObject[];
   const headers = {
     "authorization": `Bearer ${kube.credentials.token(USER)}`,
     "content-type": "application/apply-patch+yaml",
@@ -93,7 +92,7 @@ export async function measureSink(context: BenchContext): Promise<Figures> {
     await waitUntilIdle(pinnace.process);
     writes.push(await countWrites(kube) - before);
   }
-  const { memory, peak } = await settledUsage(pinnace);
+  const { memory, peak } = await usageAtRest(pinnace.process);
   await assertStored(kube, EDITS);
   return {
     ...startTimes,
@@ -170,12 +169,17 @@ async function memoryWithoutSink(context: BenchContext): Promise<{ memory: numbe
     await waitUntilIdle(pinnace.process);
     await pinnace.change().publishedAt();
   }
-  return await settledUsage(pinnace);
+  return await usageAtRest(pinnace.process);
 }
 
-async function settledUsage({ process }: PinnaceServer): Promise<{ memory: number; peak: number }> {
-  await pause(3000);
-  return usageOf(process);
+/** Returns the path of the manifests after this many edits. They are rendered once for all runs. */
+async function manifests(context: BenchContext, edits: 0 | 1): Promise<string> {
+  const path = `${context.folder}/rendered-${edits}.yaml`;
+  if (existsSync(path)) return path;
+  await using files = new PinnaceServer(context, { services: OBJECTS });
+  if (edits > 0) files.change();
+  await Deno.rename(await files.render(), path);
+  return path;
 }
 
 async function countWrites(kube: Kube): Promise<number> {

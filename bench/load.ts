@@ -21,6 +21,8 @@ export interface Load {
   readonly pick?: number | undefined;
   /** If set, connections use mutual TLS, and each client has its own certificate. */
   readonly tls?: TlsFolders | undefined;
+  /** Whether clients connect at once, each from its own address. Default: in turn, from one. */
+  readonly atOnce?: boolean;
 }
 
 /** The folders that `pinnace certs` wrote for a CA and for the server. */
@@ -38,7 +40,7 @@ export function changingCluster({ services }: Load): string {
 
 /** Starts the clients. `more` holds extra arguments for xdsload. */
 export function startLoad(address: string, load: Load, ...more: string[]): Process {
-  const { services, streams, mode, agent, pick = 0, tls } = load;
+  const { services, streams, mode, agent, pick = 0, tls, atOnce = false } = load;
   const entries = mode.startsWith("mcp")
     ? "istio/networking/v1alpha3/serviceentries"
     : "networking.istio.io/v1/ServiceEntry";
@@ -49,6 +51,13 @@ export function startLoad(address: string, load: Load, ...more: string[]): Proce
     names: services,
     pick,
   };
-  const flags = Object.entries({ address, mode, streams, ca: tls?.ca ?? "", ...what });
+  const flags = Object.entries({
+    address,
+    mode,
+    streams,
+    ca: tls?.ca ?? "",
+    "at-once": atOnce,
+    ...what,
+  });
   return start("xdsload", [...flags.map(([flag, value]) => `-${flag}=${value}`), ...more]);
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import type { ChangeEvent } from "../lib/admin/event_schema.ts";
 import type { Status } from "../lib/admin/status_schema.ts";
 import { PERMISSIONS } from "../scripts/compile.ts";
@@ -86,11 +87,12 @@ export class PinnaceServer implements Server {
     return this.#process!;
   }
 
-  /** Starts the process. */
-  launch(): Process {
+  /** Starts the process. `env` adds to its environment. */
+  launch(env: Readonly<Record<string, string>> = {}): Process {
     const { store } = this.#site;
     const storeFlag = store === undefined ? [] : ["--store", store];
-    return this.#process = denoRun([...this.#context.program, ...this.#configFlag, ...storeFlag]);
+    const args = [...this.#context.program, ...this.#configFlag, ...storeFlag];
+    return this.#process = denoRun(args, env);
   }
 
   /** Starts the process and waits until it is serving. */
@@ -169,13 +171,18 @@ export class PinnaceServer implements Server {
   }
 }
 
-/** Creates a CA and a server certificate for 127.0.0.1 with `pinnace certs`, which also gets `more`. */
+/**
+ * Creates a CA and a server certificate for 127.0.0.1 with `pinnace certs`, which also gets `more`.
+ * Later runs get the same ones.
+ */
 export async function issueCertificates(
   { folder, program }: BenchContext,
   ...more: string[]
 ): Promise<TlsFolders> {
-  const root = await Deno.makeTempDir({ dir: folder });
+  const root = `${folder}/certificates-${encodeURIComponent(more.join())}`;
   const [ca, server] = [`${root}/ca`, `${root}/server`];
+  if (existsSync(server)) return { ca, server };
+  await Deno.mkdir(root, { recursive: true });
   for (
     const args of [["ca", ca], ["issue", server, "127.0.0.1", ...more, "--server", "--ca", ca]]
   ) {
@@ -186,8 +193,16 @@ export async function issueCertificates(
 }
 
 /** Runs a module with the same permissions as the binary. */
-export function denoRun(args: readonly string[]): Process {
-  return Process.start({ name: "pinnace", command: Deno.execPath(), args: [...DENO_RUN, ...args] });
+export function denoRun(
+  args: readonly string[],
+  env: Readonly<Record<string, string>> = {},
+): Process {
+  return Process.start({
+    name: "pinnace",
+    command: Deno.execPath(),
+    args: [...DENO_RUN, ...args],
+    env,
+  });
 }
 
 /** Returns the YAML of a service, which is about 300 bytes both as YAML and on the wire. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { rmSync } from "node:fs";
 import { binary } from "../tests/interop/lib/binaries.ts";
 import { buildPeers, KUBERNETES } from "../tests/interop/lib/build.ts";
 import { CONSUL_PEER } from "../tests/interop/lib/conda.ts";
@@ -14,34 +15,37 @@ import { WHEELS } from "../tests/interop/lib/wheels.ts";
 /** A long deadline and a polling interval that is slow enough not to affect the measurements. */
 export const LONG_WAIT = { deadline: 300_000, every: 20 } as const;
 
-/**
- * Builds the missing programs, including istiod and java-control-plane if `all` is set, the
- * Kubernetes API if `kube` is, and the `registries`. Throws if a build fails.
- */
-export async function buildPrograms(
-  { all, kube, envoy, registries }: {
-    readonly all: boolean;
-    readonly kube: boolean;
-    /** Adds Envoy and the TCP load generator. */
-    readonly envoy: boolean;
-    readonly registries: ReadonlySet<string>;
-  },
-  print: (line: string) => void,
-): Promise<void> {
+/** Writes a line to standard output. */
+export function print(line: string): void {
+  Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+}
+
+/** The programs that a workload needs besides the load generator and the servers in Go. */
+interface Needs {
+  readonly istiod: boolean;
+  readonly java: boolean;
+  readonly kube: boolean;
+  /** Envoy and the TCP load generator. */
+  readonly envoy: boolean;
+  readonly registry: string | undefined;
+}
+
+/** Builds the programs that the cache lacks. Throws if a build fails. */
+export async function buildPrograms({ istiod, java, kube, envoy, registry }: Needs): Promise<void> {
   const what = "a benchmark program";
   const built = [
     ...["xdsload", "floor", "go-control-plane", ...(envoy ? ["tcpload"] : [])].map((name) => (
       { binary: `bench-${name}`, module: "../../bench/go", package: `./cmd/${name}`, what }
     )),
     { binary: "bench-source", module: "peers/istio15", package: "./cmd/bench-source", what },
-    ...PEERS.filter((peer) => all && peer.binary === "istiod"),
+    ...PEERS.filter((peer) => istiod && peer.binary === "istiod"),
   ];
   const run = ["java", "-cp", "@/target/classes:@/lib/*", "bench.Rival"];
-  const java = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
+  const javaPeer = { ...MAVEN, binary: "bench-java", folder: "../../bench/java", what, run };
   const cluster = kube ? KUBERNETES : {};
-  const isWanted = ({ binary }: Peer) => registries.has(binary);
+  const isWanted = ({ binary }: Peer) => binary === registry;
   const conda = [...cluster.conda ?? [], ...[CONSUL_PEER].filter(isWanted)];
-  const installs = [...(all ? [java] : []), ...INSTALLS.filter(isWanted)];
+  const installs = [...(java ? [javaPeer] : []), ...INSTALLS.filter(isWanted)];
   const wanted = { ...cluster, conda, installs, built, wheels: envoy ? WHEELS : [] };
   const [failure] = await buildPeers(print, wanted);
   if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
@@ -59,7 +63,7 @@ export function tidyAtSignals(folder: string): void {
   for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
     Deno.addSignalListener(signal, () => {
       Process.killAll();
-      Deno.removeSync(folder, { recursive: true });
+      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
       Deno.exit(code);
     });
   }
@@ -102,6 +106,15 @@ export function usageOf({ pid }: Process): { cpu: number; memory: number; peak: 
 
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+/** Returns {@link usageOf} a process after it has been left alone for `rest` milliseconds. */
+export async function usageAtRest(
+  process: Process,
+  rest = 3000,
+): Promise<ReturnType<typeof usageOf>> {
+  await pause(rest);
+  return usageOf(process);
 }
 
 /** Waits up to 30 s for a process to become idle. */

@@ -34,6 +34,8 @@ export interface PushWorkload extends Load {
   readonly changes: number;
   /** Whether to connect new clients at the end, to measure a warm server. */
   readonly again?: boolean;
+  /** Whether all clients finally connect again, at the same time. */
+  readonly reconnect?: boolean;
   /** Whether to restart the server at the end, and connect new clients. */
   readonly restart?: boolean;
 }
@@ -43,12 +45,12 @@ export async function measurePushes(server: Server, workload: PushWorkload): Pro
   await waitUntilIdle(server.process);
   const unasked = usageOf(server.process).peak;
   const figures = await withClients(server, workload, async (clients, cold) => {
-    const [ready, asked] = await Promise.all(
-      ["ready", "asked"].map((event) => waitForEvent(clients, event)),
-    );
-    const handshakes = workload.tls && { connect: asked!.at - ready!.at };
+    const handshakes = workload.tls && { connect: await timeToConnect(clients) };
     return { ...await measureChanges(server, clients, workload), unasked, cold, ...handshakes };
   });
+  if (workload.reconnect === true) {
+    return { ...figures, ...await measureReconnect(server, workload) };
+  }
   if (workload.restart === true) {
     if (server.restart === undefined) return { ...figures, restarted: figures.cold! };
     await server.restart();
@@ -56,6 +58,20 @@ export async function measurePushes(server: Server, workload: PushWorkload): Pro
   }
   if (workload.again !== true) return figures;
   return await withClients(server, workload, (_, warm) => ({ ...figures, warm }));
+}
+
+/** The clients come from different addresses, as a fleet does, and offer no versions. */
+function measureReconnect(server: Server, load: Load): Promise<Figures> {
+  return withClients(server, { ...load, atOnce: true }, async (clients, snapshot) => {
+    const reconnect = await timeToConnect(clients);
+    return { reconnect, reconnectAcked: reconnect + snapshot };
+  });
+}
+
+async function timeToConnect(clients: Process): Promise<number> {
+  const ready = await waitForEvent(clients, "ready");
+  const asked = await waitForEvent(clients, "asked");
+  return asked.at - ready.at;
 }
 
 async function withClients(

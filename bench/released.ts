@@ -7,22 +7,36 @@ import { dirname, join } from "node:path";
 import { V8_FLAGS } from "../scripts/compile.ts";
 import { binary } from "../tests/interop/lib/binaries.ts";
 import { buildPeers } from "../tests/interop/lib/build.ts";
-import { type Release, RELEASE_PEERS, releasePeer } from "../tests/interop/lib/releases.ts";
+import {
+  type Release,
+  RELEASE_PEERS,
+  type ReleasePeer,
+  releasePeer,
+} from "../tests/interop/lib/releases.ts";
 import type { Figures } from "./figures.ts";
 import { measureEdit } from "./files_workloads.ts";
 import { type BenchContext, PinnaceServer } from "./pinnace_server.ts";
-import { pause, usageOf } from "./programs.ts";
+import { usageAtRest } from "./programs.ts";
 
 /** Installs the release and `peers`, and returns the release's arguments for `deno run`. */
-export async function releasedProgram(
+export function releasedProgram(
   release: Release,
   peers: Parameters<typeof buildPeers>[1] = {},
 ): Promise<string[]> {
-  const name = releasePeer(release);
-  const releases = RELEASE_PEERS.filter((peer) => peer.binary === name);
-  const [failure] = await buildPeers(() => {}, { ...peers, releases });
+  return earlierProgram(
+    RELEASE_PEERS.find(({ binary }) => binary === releasePeer(release))!,
+    peers,
+  );
+}
+
+/** Like {@link releasedProgram}, for any commit. The bundle stays in the cache of peers. */
+export async function earlierProgram(
+  peer: ReleasePeer,
+  peers: Parameters<typeof buildPeers>[1] = {},
+): Promise<string[]> {
+  const [failure] = await buildPeers(() => {}, { ...peers, releases: [peer] });
   if (failure !== undefined) throw new Error(`${failure.peer.binary}: ${failure.reason}`);
-  return [V8_FLAGS, join(dirname(await Deno.realPath(binary(name))), "bundle/main.js")];
+  return [V8_FLAGS, join(dirname(await Deno.realPath(binary(peer.binary))), "bundle/main.js")];
 }
 
 /** Measures an edge without optional features: an edit, its first start and its idle memory. */
@@ -32,6 +46,6 @@ export async function measurePlainEdge(context: BenchContext): Promise<Figures> 
   const from = performance.now();
   await pinnace.serve();
   const ready = performance.now() - from;
-  await pause(3000);
-  return { ready, memory: usageOf(pinnace.process).memory, ...edit };
+  const { memory } = await usageAtRest(pinnace.process);
+  return { ready, memory, ...edit };
 }

@@ -13,6 +13,12 @@ export type Results = Readonly<Record<string, Result>>;
 /** Figures by workload name. */
 export type Selection = Readonly<Record<string, readonly Figure[]>>;
 
+/** Texts by workload name and figure. */
+export type Notes = Readonly<Record<string, { readonly [F in Figure]?: string }>>;
+
+/** Stands for a figure that was added after its workload was last recorded. */
+const NOT_RECORDED = "not recorded";
+
 /** Renders every target and figure. */
 export function fullReport(results: Results): string {
   return `${allFigures(results)}\n\n${targetTable(results)}`;
@@ -36,39 +42,80 @@ export function medianTable(results: Results, selection: Selection): string {
   return table(["workload", "figure", PINNACE], rows);
 }
 
-/** Renders Pinnace's medians beside those of each workload's first alternative. */
-export function comparisonTable(results: Results, selection: Selection): string {
-  const rows = selectedRows(results, selection, ({ measured }, figure) => {
-    const rival = Object.keys(measured).find((contender) => contender !== PINNACE)!;
-    const ours = measured[PINNACE]![figure]!.median;
-    const theirs = measured[rival]![figure]!.median;
-    return [`${withUnit(theirs, figure)}, ${labelOf(rival)}`, (ours / theirs).toPrecision(2)];
-  });
-  return table(["workload", "figure", PINNACE, "compared with", "ratio"], rows);
+/** Renders Pinnace's medians beside those of each workload's first alternative, and with any notes. */
+export function comparisonTable(results: Results, selection: Selection, notes?: Notes): string {
+  const rows = selectedRows(results, selection, (name, figure) => [
+    ...rivalCells(results, name, figure),
+    ...notes ? [notes[name]?.[figure] ?? ""] : [],
+  ]);
+  return table([
+    "workload",
+    "figure",
+    PINNACE,
+    "compared with",
+    "ratio",
+    ...notes ? ["unequal work"] : [],
+  ], rows);
+}
+
+/** Like {@link comparisonTable}, with the medians of a baseline instead of notes. */
+export function baselineTable(results: Results, selection: Selection, baseline: string): string {
+  const rows = selectedRows(results, selection, (name, figure) => [
+    ...rivalCells(results, name, figure),
+    withUnit(medianOf(results[name]!, baseline, figure), figure),
+  ]);
+  return table(["workload", "figure", PINNACE, "compared with", "ratio", labelOf(baseline)], rows);
+}
+
+/** Renders the figures of `fleet` for each replica, at both of its sizes. */
+export function fleetTable({ fleet }: Results): string {
+  const figures: readonly (readonly [title: string, tenth: Figure | undefined, whole: Figure])[] = [
+    ["Memory of a replica", "memoryTenth", "memory"],
+    ["Idle CPU of a replica", "coreTenth", "core"],
+    ["Idle API writes", "idleWritesTenth", "idleWrites"],
+    ["Time of an edit, relative to 10 edges", "editGrowthTenth", "editGrowth"],
+    ["A replica is killed → all edges are current", undefined, "failover"],
+    ["Peak memory of the two that remain", undefined, "failoverPeak"],
+  ];
+  const cell = (figure: Figure | undefined) =>
+    figure === undefined ? "" : withUnit(medianOf(fleet!, PINNACE, figure), figure);
+  const rows = figures.map(([title, tenth, whole]) => [title, cell(tenth), cell(whole)]);
+  return table(["3 replicas", "100 edges", "1,000 edges"], rows);
+}
+
+/** Returns the median of a workload's first alternative, and the ratio of Pinnace's to it. */
+function rivalCells(results: Results, name: string, figure: Figure): string[] {
+  const rival = Object.keys(WORKLOADS[name]!.contenders).find((who) => who !== PINNACE)!;
+  const [ours, theirs] = [PINNACE, rival].map((who) => medianOf(results[name]!, who, figure));
+  const ratio = ours === undefined || theirs === undefined ? "" : (ours / theirs).toPrecision(2);
+  return [`${withUnit(theirs, figure)}, ${labelOf(rival)}`, ratio];
 }
 
 function selectedRows(
   results: Results,
   selection: Selection,
-  furtherCells: (result: Result, figure: Figure) => readonly string[],
+  furtherCells: (name: string, figure: Figure) => readonly string[],
 ): string[][] {
-  return Object.entries(selection).flatMap(([name, figures]) => {
-    const result = results[name]!;
-    return figures.map((figure, at) => [
+  return Object.entries(selection).flatMap(([name, figures]) =>
+    figures.map((figure, at) => [
       at === 0 ? titleOf(name) : "",
       FIGURES[figure][0],
-      withUnit(result.measured[PINNACE]![figure]!.median, figure),
-      ...furtherCells(result, figure),
-    ]);
-  });
+      withUnit(medianOf(results[name]!, PINNACE, figure), figure),
+      ...furtherCells(name, figure),
+    ])
+  );
+}
+
+function medianOf({ measured }: Result, contender: string, figure: Figure): number | undefined {
+  return measured[contender]?.[figure]?.median;
 }
 
 function titleOf(workload: string): string {
   return `\`${workload}\`: ${WORKLOADS[workload]!.title}`;
 }
 
-function withUnit(value: number, figure: Figure): string {
-  return `${value} ${FIGURES[figure][1]}`;
+function withUnit(value: number | undefined, figure: Figure): string {
+  return value === undefined ? NOT_RECORDED : `${value} ${FIGURES[figure][1]}`;
 }
 
 /** Renders each target and whether it is met. */

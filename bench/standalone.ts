@@ -9,8 +9,8 @@ import type { Process } from "../tests/interop/lib/process.ts";
 import { type Figures, median } from "./figures.ts";
 import { startLoad } from "./load.ts";
 import { type BenchContext, denoRun, PinnaceServer } from "./pinnace_server.ts";
-import { LONG_WAIT, pause, usageOf, waitForEvent, waitUntilIdle } from "./programs.ts";
-import { ackedAt, recordResponse } from "./alternatives.ts";
+import { LONG_WAIT, pause, usageAtRest, usageOf, waitForEvent, waitUntilIdle } from "./programs.ts";
+import { ackedAt, ALTERNATIVES, recordResponse } from "./alternatives.ts";
 
 const SINGLE_CLIENT = { services: 10_000, streams: 1, mode: "sotw" } as const;
 
@@ -110,8 +110,16 @@ async function timeToFirstAck(context: BenchContext, address: string, launch: ()
 export async function measureIdle(context: BenchContext): Promise<Figures> {
   await using pinnace = await PinnaceServer.start(context, { services: 1000 });
   const { memory: empty } = await emptyProgram(context);
-  await pause(3000);
-  return { memory: usageOf(pinnace.process).memory, empty };
+  const { memory } = await usageAtRest(pinnace.process);
+  return { memory, empty };
+}
+
+/** Measures the idle memory of go-control-plane. */
+export async function measureGoIdle(context: BenchContext): Promise<Figures> {
+  const start = ALTERNATIVES["go-control-plane snapshot"];
+  await using server = await start(context, { ...SINGLE_CLIENT, services: 1000 });
+  const { memory } = await usageAtRest(server.process);
+  return { memory };
 }
 
 /** Measures the idle memory of the baseline server, with one worker as Pinnace has. */
@@ -119,8 +127,8 @@ export async function measureBaselineIdle(context: BenchContext): Promise<Figure
   const response = await recordResponse(context, { ...SINGLE_CLIENT, services: 1000 });
   await using floor = denoRun([...context.floor, `127.0.0.1:${freePort()}`, response, "--worker"]);
   await waitForEvent(floor, "ready");
-  await pause(3000);
-  return { memory: usageOf(floor).memory };
+  const { memory } = await usageAtRest(floor);
+  return { memory };
 }
 
 /** Measures memory use while services change and clients subscribe but never read. */

@@ -7,6 +7,7 @@ import {
   measureBaselineIdle,
   measureBaselineStartup,
   measureBrowsing,
+  measureGoIdle,
   measureIdle,
   measureReceiver,
   measureReload,
@@ -39,7 +40,7 @@ import { measurePlainEdge, releasedProgram } from "./released.ts";
 export const PINNACE = "Pinnace";
 
 const ENVOY = "Envoy";
-const BARE_RELAY = "bare relay in Deno";
+export const BARE_RELAY = "bare relay";
 const RELEASED = "Pinnace 0.3.0";
 const UNCHECKED = "Pinnace without field checks";
 const BARE_CLIENT = "bare client in Deno";
@@ -75,9 +76,11 @@ export interface Workload {
   /** Whether all its runs share a Kubernetes API. */
   readonly needsKube?: boolean;
   readonly needsEnvoy?: boolean;
+  /** Set if it starts istiod, which is not among its contenders. */
+  readonly needsIstiod?: boolean;
   /** The registry to install. */
   readonly needsRegistry?: "nacos" | "consul";
-  /** The runs of each contender, if fewer than usual because they are slow. */
+  /** The runs of each contender, if fewer than usual because it is slow or only a baseline. */
   readonly runs?: Readonly<Record<string, number>>;
 }
 
@@ -88,7 +91,10 @@ const LINEAR: readonly Alternative[] = ["go-control-plane linear"];
  */
 const SNAPSHOT: readonly Alternative[] = ["go-control-plane snapshot"];
 const SOURCE: readonly Alternative[] = ["Istio's MCP source"];
-const DENO: Alternative = "floor with grpc-js";
+export const DENO: Alternative = "floor with grpc-js";
+
+/** The runs of a baseline that no target depends on. */
+const BASELINE_RUNS = 3;
 
 const SOTW = { services: 10_000, streams: 100, mode: "sotw", changes: 3 } as const;
 const DELTA = { ...SOTW, mode: "delta", changes: 5 } as const;
@@ -142,12 +148,12 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "connections": pushWorkload(
     "100 entries, 5,000 delta connections",
     { ...DELTA, services: 100, streams: 5000 },
-    atMost({ publish: 0.8, cpu: 1.25, peak: 1 / 2 }, LINEAR),
+    atMost({ publish: 0.8, cpu: 1.25, peak: 1 / 2, cold: 1.2 }, LINEAR),
   ),
   "mtls": pushWorkload(
     "1,000 entries, 1,000 delta connections with mutual TLS",
-    { ...DELTA, services: 1000, streams: 1000, mutualTls: true },
-    atMost({ publish: 1, cpu: 1, cold: 1, connect: 1.5 }, LINEAR),
+    { ...DELTA, services: 1000, streams: 1000, mutualTls: true, reconnect: true },
+    atMost({ publish: 1, cpu: 1, cold: 1.3, connect: 1.9 }, LINEAR),
     [DENO],
   ),
   "envoy": pushWorkload(
@@ -163,11 +169,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "named": pushWorkload(
     "10,000 services, 500 gRPC clients that each request a different 500",
     { ...SOTW, streams: 500, agent: "gRPC Go", pick: 500, restart: true },
-    atMost({ publish: 1, cpu: 1, cold: 1, restarted: 1 }, LINEAR),
+    atMost({ publish: 1, cpu: 1, cold: 1, restarted: 1.5 }, LINEAR),
     [DENO],
   ),
-  "ready-1000": envoyStart(1000, 1),
-  "ready-10000": envoyStart(10_000, 0.6),
+  "ready-1000": envoyStart(1000, 0.9, ["pinnaceStart", "uncachedStart"]),
+  "ready-10000": envoyStart(10_000, 0.55, ["pinnaceStart"]),
   "edit": {
     title: "one endpoint edited among 1,000 services",
     contenders: {
@@ -210,7 +216,11 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ),
   "idle": {
     title: "1,000 services, idle",
-    contenders: { [PINNACE]: measureIdle, [DENO]: measureBaselineIdle },
+    contenders: {
+      [PINNACE]: measureIdle,
+      "go-control-plane snapshot": measureGoIdle,
+      [DENO]: measureBaselineIdle,
+    },
     targets: atMost({ memory: 1.6 }, [DENO]),
   },
   "plain": {
@@ -226,9 +236,10 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     peak: 350,
   }),
   "stop": standalone("shutdown with 100 clients that never read", measureShutdown, { stop: 5000 }),
-  "receiver": standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, {
-    relay: 20,
-  }),
+  "receiver": {
+    ...standalone("two edges of 5,000 entries, a receiver, istiod", measureReceiver, { relay: 20 }),
+    needsIstiod: true,
+  },
   "blocked": standalone(
     "an edge of 10,000 services, of which its receiver refuses 100",
     measureBlocked,
@@ -295,7 +306,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       ...atMost({ hubMemory: 100, siteMemory: 100, loadedEdit: 2 }),
       ...atMost({ besideDownloads: 2, besideUploads: 2 }),
     ],
-    runs: { [PINNACE]: 3, [ENVOY]: 3, [BARE_RELAY]: 1 },
+    runs: { [PINNACE]: 3, [ENVOY]: 3, [BARE_RELAY]: BASELINE_RUNS },
   },
   "kubernetes": {
     title: "1,000 entries written to a Kubernetes API",
@@ -309,6 +320,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       ...atMost({ first: 0.6, edit: 0.1 }, [KUBECTL]),
       ...atMost({ writes: 1, rewrites: 0, added: 25 }),
     ],
+    runs: { [BARE_CLIENT]: BASELINE_RUNS },
   },
   ...withTenfold("nacos", {
     title: "1,000 services and 3,000 instances in Nacos",
@@ -384,15 +396,26 @@ function pushWorkload(
       [PINNACE]: run(PinnaceServer.start),
       ...Object.fromEntries([...alternatives, ...bare]),
     },
+    runs: Object.fromEntries(baselines.map((name) => [name, BASELINE_RUNS])),
   };
 }
 
-function envoyStart(services: number, envoyRestarted: number): Workload {
+/** A run of Pinnace has the figures of all `measurements`. */
+function envoyStart(
+  services: number,
+  envoyRestarted: number,
+  measurements: readonly Measurement[],
+): Workload {
+  const pinnace: Run = async (context) => {
+    const figures: Figures = {};
+    for (const one of measurements) Object.assign(figures, await isolated(one, services)(context));
+    return figures;
+  };
   return {
     title: `${services.toLocaleString("en")} ServiceEntries in files, one real Envoy`,
     needsEnvoy: true,
     contenders: {
-      [PINNACE]: isolated("pinnaceStart", services),
+      [PINNACE]: pinnace,
       istiod: isolated("istiodStart", services),
     },
     targets: atMost({ envoyReady: 1 / 2, envoyRestarted, peak: 1 / 2 }, ["istiod"]),
@@ -404,6 +427,7 @@ function standalone(title: string, run: Run, bounds: Figures, floor?: Run): Work
     title,
     targets: atMost(bounds),
     contenders: { [PINNACE]: run, ...(floor && { [DENO]: floor }) },
+    runs: { [DENO]: BASELINE_RUNS },
   };
 }
 

@@ -80,6 +80,20 @@ Deno.test("bench: a new result reaches every page, and a lost marker is an error
   }
 });
 
+Deno.test("bench: a figure without a result shows as such, and gets no ratio", () => {
+  const page = "docs/performance.md";
+  const results = JSON.parse(read("../bench/results.json"));
+  const row = () =>
+    /\| one edit → stored \|(.*?)\|(.*?)\|(.*?)\|/.exec(
+      withTables(page, read(`../${page}`), results),
+    )!.slice(1).map((cell) => cell.trim());
+  results.kubernetes.measured[PINNACE].edit.median = 50;
+  results.kubernetes.measured.kubectl.edit.median = 200;
+  assertEquals(row(), ["50 ms", "200 ms, kubectl", "0.25"]);
+  delete results.kubernetes.measured[PINNACE].edit;
+  assertEquals(row(), ["not recorded", "200 ms, kubectl", ""]);
+});
+
 Deno.test("bench: the check rejects a workload without a ratio", () => {
   const verdicts = [{ figure: "file", most: 1, ours: 1, met: true }] as const;
   for (const result of [undefined, { machine: "", measured: {}, verdicts }]) {

@@ -23,9 +23,11 @@ export interface Failover {
   readonly writes: number;
 }
 
+/** `deadline` is the longest wait for the edges, in milliseconds. */
 export async function measureFailover(
   cluster: FleetCluster,
   fleet: SimulatedFleet,
+  deadline?: number,
 ): Promise<Failover> {
   const countWrites = async () => (await cluster.writes()).filter(isNeedless).length;
   await pause(SETTLING_TIME);
@@ -35,7 +37,7 @@ export async function measureFailover(
   const from = performance.now();
   await receivers.killLast();
   const { time, isCurrent } = await whileServicesChange(cluster, async () => {
-    const isCurrent = await becomesCurrent(fleet);
+    const isCurrent = await becomesCurrent(fleet, deadline);
     return { time: performance.now() - from, isCurrent };
   });
   if (isCurrent) await fleet.tunnelsUp();
@@ -48,9 +50,9 @@ export async function measureFailover(
 }
 
 /** Replicas of 0.3.0 may never catch up. The time is then a lower bound. */
-async function becomesCurrent(fleet: SimulatedFleet): Promise<boolean> {
+async function becomesCurrent(fleet: SimulatedFleet, deadline?: number): Promise<boolean> {
   try {
-    await fleet.current();
+    await fleet.current(deadline);
     return true;
   } catch (error) {
     if (!(error instanceof Error && error.cause instanceof WaitError)) throw error;

@@ -37,6 +37,9 @@ const ROUNDS = 5;
 /** Milliseconds. An event costs so little that many are needed to stand out from the idle use. */
 const INTERVALS = { edit: 75, service: 50 };
 
+/** The wait for the failover of 0.3.0, relative to the time of the current release. */
+const RELEASED_PATIENCE = 5;
+
 interface Sites {
   readonly all: readonly Site[];
   readonly tenth: readonly Site[];
@@ -54,7 +57,8 @@ export async function measureFleet(context: BenchContext): Promise<Figures> {
   const current = await measureReplicas(context, cluster, sites);
   print(`fleet, before 0.3.0 runs: ${JSON.stringify({ ...single, ...current })}`);
   await cluster.deleteLeases();
-  const released = await measureReleasedFailover(v030, cluster, sites.all);
+  const deadline = RELEASED_PATIENCE * current.failover!;
+  const released = await measureReleasedFailover(v030, cluster, sites.all, deadline);
   return {
     ...current,
     failoverReleased: released.time,
@@ -160,11 +164,12 @@ async function measureReleasedFailover(
   context: BenchContext,
   cluster: FleetCluster,
   sites: readonly Site[],
+  deadline: number,
 ): ReturnType<typeof measureFailover> {
   await using replicas = await cluster.startReplicas(context);
   await using fleet = new SimulatedFleet(replicas, "0.3.0");
   await fleet.add(sites);
-  return await measureFailover(cluster, fleet);
+  return await measureFailover(cluster, fleet, deadline);
 }
 
 /** 0.2.0 has no invitations, and its idle writes do not depend on the services, so it gets none. */

@@ -55,12 +55,12 @@ export class SimulatedFleet implements AsyncDisposable {
   }
 
   /** Waits until each edge is in sync, and each receiver shows it as connected, with its report. */
-  async current(): Promise<void> {
+  async current(deadline: number = LONG_WAIT.deadline): Promise<void> {
     for (const receiver of this.receivers.running) {
       await receiver.server.process.expect("the fleet is current", async () => {
         if (!this.edges.every((edge) => edge.isSynced)) return false;
         return await this.receivers.countConnected(receiver) === this.edges.length;
-      }, { ...LONG_WAIT, every: 100 });
+      }, { deadline, every: 100 });
     }
   }
 

@@ -11,7 +11,7 @@ import type { BenchContext } from "../pinnace_server.ts";
 import { measureChecks } from "./checks_workload.ts";
 import { startConsul, startNacos } from "./registries.ts";
 import { measureBridge, measureIstioModule } from "./registry_workload.ts";
-import { measureIstiodStart, measurePinnaceStart } from "../envoy_start.ts";
+import { measureIstiodStart, measurePinnaceStart, measureUncachedStart } from "../envoy_start.ts";
 
 const MEASUREMENTS = {
   nacos: (context, services) => measureBridge(context, startNacos, services),
@@ -19,6 +19,7 @@ const MEASUREMENTS = {
   consul: (context, services) => measureBridge(context, startConsul, services),
   checks: measureChecks,
   pinnaceStart: measurePinnaceStart,
+  uncachedStart: measureUncachedStart,
   istiodStart: measureIstiodStart,
 } satisfies Record<string, (context: BenchContext, services: number) => Promise<Figures>>;
 

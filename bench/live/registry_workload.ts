@@ -7,7 +7,7 @@
 import type { ServiceEntry } from "../../lib/wire/messages.ts";
 import { type Figure, type Figures, median } from "../figures.ts";
 import { type BenchContext, PinnaceServer } from "../pinnace_server.ts";
-import { LONG_WAIT, pause, usageOf, waitUntilIdle } from "../programs.ts";
+import { LONG_WAIT, pause, usageAtRest, usageOf, waitUntilIdle } from "../programs.ts";
 import { DELTA, EntryClient, SOTW_V1ALPHA3 } from "./entry_client.ts";
 import {
   type Instance,
@@ -72,8 +72,7 @@ export async function measureBridge(
   if (timings.some(({ acked }) => acked === undefined)) {
     throw new Error(`Pinnace lost a change: ${JSON.stringify(timings)}\n${process.describe()}`);
   }
-  await pause(3000);
-  const { memory, peak } = usageOf(process);
+  const { memory, peak } = await usageAtRest(process);
   const extra = memory - usageOf(fromFile.process).memory;
   return {
     ...latencyFigures(timings),

@@ -63,7 +63,7 @@ export function startBareRelay(
   { context, stack, tls, entry, accept, dial, backend }: Layout,
 ): Ends {
   const [v8Flags] = context.floor;
-  const program = [v8Flags!, fileURLToPath(new URL("bare_relay.js", import.meta.url))];
+  const program = [v8Flags!, fileURLToPath(new URL("bare_relay.ts", import.meta.url))];
   return {
     hub: stack.use(denoRun([...program, "hub", `${entry}`, `${dial}`, tls])),
     site: stack.use(denoRun([...program, "site", `${accept}`, `${backend}`, tls])),

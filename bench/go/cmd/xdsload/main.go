@@ -41,6 +41,7 @@ var (
 	count   = flag.Int("names", 0, "how many of those names")
 	pick    = flag.Int("pick", 0, "if set, each client asks for its own random choice of this many names")
 	ca      = flag.String("ca", "", "folder with ca.crt and ca.key; each client gets its own certificate")
+	atOnce  = flag.Bool("at-once", false, "connect all clients at once, each from its own loopback address")
 	stall   = flag.Bool("stall", false, "ask, and never read")
 	dump    = flag.String("dump", "", "write the first response to this file, and end")
 )
@@ -86,15 +87,24 @@ func main() {
 	report.Event("ready", time.Now(), nil)
 	var seen rounds
 	clients := make([]func(), *streams)
+	var connecting sync.WaitGroup
 	for i := range clients {
 		if *mode == "tcp" {
-			socket := report.Must(dial(context.Background(), *address))
+			socket := report.Must(dial(context.Background(), nil, *address))
 			clients[i] = func() { followBare(socket, &seen) }
+		} else if *atOnce {
+			connecting.Add(1)
+			go func() {
+				defer connecting.Done()
+				connection := connect(security[i], &net.TCPAddr{IP: net.IPv4(127, 1, byte(i/250), byte(1+i%250))})
+				clients[i] = func() { follow(connection, i, own[i], &seen) }
+			}()
 		} else {
-			connection := connect(security[i])
+			connection := connect(security[i], nil)
 			clients[i] = func() { follow(connection, i, own[i], &seen) }
 		}
 	}
+	connecting.Wait()
 	report.Event("asked", time.Now(), nil)
 	for _, client := range clients {
 		go client()
@@ -133,9 +143,9 @@ func issueCredentials(client int) credentials.TransportCredentials {
 	return credentials.NewTLS(&tls.Config{RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
 }
 
-func dial(ctx context.Context, address string) (net.Conn, error) {
+func dial(ctx context.Context, from net.Addr, address string) (net.Conn, error) {
 	for {
-		socket, err := net.Dial("tcp", address)
+		socket, err := (&net.Dialer{LocalAddr: from}).Dial("tcp", address)
 		if err == nil || ctx.Err() != nil {
 			return socket, err
 		}
@@ -143,9 +153,10 @@ func dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-func connect(security credentials.TransportCredentials) *grpc.ClientConn {
+func connect(security credentials.TransportCredentials, from net.Addr) *grpc.ClientConn {
+	dialFrom := func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, from, address) }
 	connection := report.Must(grpc.NewClient("passthrough:///"+*address,
-		grpc.WithTransportCredentials(security), grpc.WithContextDialer(dial),
+		grpc.WithTransportCredentials(security), grpc.WithContextDialer(dialFrom),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{}), grpc.MaxCallRecvMsgSize(math.MaxInt32))))
 	connection.Connect()
 	for state := connection.GetState(); state != connectivity.Ready; state = connection.GetState() {
