@@ -140,7 +140,6 @@ async function main(chosen: readonly string[], flags: Flags): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "pinnace-bench-" });
   cleanUp.defer(() => Deno.remove(folder, { recursive: true }));
   tidyAtSignals(folder);
-  Deno.env.set("TMPDIR", folder); // so that a signal also removes the data of the Kubernetes API
   const bundled = resolve(flags.bundle ?? `${await bundleInto(`${folder}/bundle`)}/${ENTRY}`);
   const floor = `${await bundleInto(`${folder}/floor`, "bench/deno_floor.ts")}/deno_floor.js`;
   const profiling = flags.profile === undefined

@@ -3,7 +3,16 @@ import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 
 /** The paths that decide what the bundle does. Recording results changes none of them. */
-const PROGRAM = ["main.ts", "lib", "proto", "vendor", "deno.json", "deno.lock", "scripts"];
+const PROGRAM = [
+  "main.ts",
+  "lib",
+  "proto",
+  "vendor",
+  "deno.json",
+  "deno.lock",
+  "scripts",
+  "packaging",
+];
 
 export function describeMachine(): string {
   const cores = `${navigator.hardwareConcurrency} cores of ${cpus()[0]?.model.trim()}`;

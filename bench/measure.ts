@@ -88,6 +88,8 @@ function resultPath({ context, name }: Task): string {
 if (import.meta.main) {
   const task: Task = JSON.parse(Deno.args[0]!);
   tidyAtSignals(task.context.folder);
+  // A signal then also removes the data of the Kubernetes API.
+  Deno.env.set("TMPDIR", task.context.folder);
   // An uncaught error skips disposal.
   for (const event of ["error", "unhandledrejection"]) addEventListener(event, Process.killAll);
   // Standard input ends if the benchmark's main process does.
