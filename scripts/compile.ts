@@ -14,32 +14,15 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { errorMessage } from "../lib/base/error_message.ts";
 import { VERSION } from "../lib/base/version.ts";
+import { PERMISSIONS, RUNTIME_FLAGS, V8_FLAGS } from "../packaging/runtime_flags.js";
 import { compact, deferImports, namePackages, requireOnlyBuiltins } from "./chunks.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";
 import { DIST, print, ROOT } from "./script.ts";
 
-/**
- * The binary's permissions. They exclude native libraries and remote imports. Only commands run
- * programs: a server gives up that right first.
- */
-export const PERMISSIONS = [
-  "--allow-net",
-  "--allow-read",
-  "--allow-write",
-  "--allow-env",
-  "--allow-sys=hostname",
-  "--allow-run",
-  "--deny-import",
-] as const;
-
-/**
- * Limits memory use. On a large machine V8 otherwise gives each thread a young generation of tens
- * of megabytes and lets a heap grow fourfold between collections.
- */
-export const V8_FLAGS = "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25";
+export { PERMISSIONS, V8_FLAGS };
 
 /** With a code cache, the binary would load a file that any user can put into the temporary folder. */
-const COMPILE_FLAGS = ["--no-config", "--no-check", "--no-prompt", "--no-code-cache"];
+const COMPILE_FLAGS = ["--no-config", "--no-check", "--no-code-cache"];
 
 /** The bundle's entry point. */
 export const ENTRY = "main.js";
@@ -97,7 +80,7 @@ export async function compile(
   to: string,
   { options = [], env = Deno.env.toObject() }: CompileOptions = {},
 ): Promise<Outcome> {
-  const fixed = ["compile", ...COMPILE_FLAGS, V8_FLAGS, ...PERMISSIONS];
+  const fixed = ["compile", ...COMPILE_FLAGS, ...RUNTIME_FLAGS];
   const outcome = await deno([...fixed, ...options, "--output", to, bundled], env);
   if (outcome.ok) return outcome;
   return { ok: false, output: explainFailure(outcome.output, env["DENORT_BIN"]) };

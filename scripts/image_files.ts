@@ -9,7 +9,8 @@
 import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { bundle, ENTRY, PERMISSIONS, V8_FLAGS } from "./compile.ts";
+import { RUNTIME_FLAGS } from "../packaging/runtime_flags.js";
+import { bundle, ENTRY } from "./compile.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";
 import { runScript } from "./script.ts";
 
@@ -21,9 +22,7 @@ const RUN = [
   "--no-lock",
   "--no-remote",
   "--no-npm",
-  "--no-prompt",
-  V8_FLAGS,
-  ...PERMISSIONS,
+  ...RUNTIME_FLAGS,
 ];
 
 /** Unlike a compiled binary, `deno run` raises the soft limit of open files to the hard limit. */

@@ -6,16 +6,15 @@
  *
  * @module
  */
-import { join } from "node:path";
 import { VERSION } from "../lib/base/version.ts";
-import { print, ROOT, runScript } from "./script.ts";
+import { type Copies, updatesOf, writeUpdates } from "./copies.ts";
+import { print, runScript } from "./script.ts";
 
 const JSON_FIELD = /(?<=^ {2}"version": ")[^"]+/gm;
 const TARBALL_NAME = /(?<=pinnace-)\d\S*(?=\.tgz)/g;
 const IMAGE_TAG = /(?<=REGISTRY\/pinnace:)\S+/g;
 
-/** What matches the version in each file that has a copy of it. */
-const COPIES: Readonly<Record<string, RegExp>> = {
+const COPIES: Copies = {
   "deno.json": JSON_FIELD,
   "package.json": JSON_FIELD,
   "packaging/helm/pinnace-receiver/Chart.yaml": /(?<=^version: |^appVersion: ")[^"\s]+/gm,
@@ -30,24 +29,14 @@ export function versionUpdates(version: string): Map<string, string> {
   if (!/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/.test(version)) {
     throw new Error(`the version "${version}" must have the form 1.2.3 or 1.2.3-rc.1`);
   }
-  const updates = new Map<string, string>();
-  for (const [file, pattern] of Object.entries(COPIES)) {
-    const text = Deno.readTextFileSync(join(ROOT, file));
-    if (text.search(pattern) < 0) throw new Error(`${file} has no version that matches ${pattern}`);
-    const updated = text.replace(pattern, version);
-    if (updated !== text) updates.set(file, updated);
-  }
-  return updates;
+  return updatesOf(COPIES, version);
 }
 
 async function main(): Promise<void> {
   if (Deno.args.length > 0) {
     throw new Error("this task takes no arguments; set the version in lib/base/version.ts");
   }
-  for (const [file, text] of versionUpdates(VERSION)) {
-    await Deno.writeTextFile(join(ROOT, file), text);
-    print(`updated ${file}`);
-  }
+  await writeUpdates(versionUpdates(VERSION));
   print(`the version is ${VERSION}`);
 }
 

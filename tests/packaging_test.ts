@@ -97,10 +97,10 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   assertEquals(kinds(flags(documented)), ofServer);
 });
 
-Deno.test("packaging: the npm launcher has the binary's permissions and V8 flags", () => {
+Deno.test("packaging: the npm launcher takes its permissions and V8 flags from the shared file", () => {
   const launcher = Deno.readTextFileSync(`${ROOT}/${manifest.bin.pinnace}`);
-  const flags = [...launcher.matchAll(/"(--(?:allow|deny|v8)-[^"]*)"/g)].map(([, flag]) => flag);
-  assertEquals(flags, [V8_FLAGS, ...PERMISSIONS]);
+  assertMatch(launcher, /^import \{ RUNTIME_FLAGS \} from "\.\.\/runtime_flags\.js";$/m);
+  assertEquals(launcher.match(/--(allow|deny|v8)-/g), null);
 });
 
 Deno.test("packaging: package.json is private, runs no scripts and has the pinned versions", () => {

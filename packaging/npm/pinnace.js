@@ -10,21 +10,9 @@ import { constants } from "node:os";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
+import { RUNTIME_FLAGS } from "../runtime_flags.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
-
-/** A test checks that these match the binary's. */
-const RUNTIME_FLAGS = [
-  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25",
-  "--no-prompt",
-  "--allow-net",
-  "--allow-read",
-  "--allow-write",
-  "--allow-env",
-  "--allow-sys=hostname",
-  "--allow-run",
-  "--deny-import",
-];
 
 const IS_WINDOWS = process.platform === "win32";
 

@@ -2,6 +2,7 @@
 import { rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { RUNTIME_FLAGS } from "../../../packaging/runtime_flags.js";
 import { shellWords } from "../../base/shell.ts";
 import { SERVICE_PROGRAM } from "../../daemon/config/installed_service.ts";
 import { SetupError } from "../certs/setup_error.ts";
@@ -34,19 +35,6 @@ const PROGRAM = `${FOLDER.current}/pinnace`;
 
 /** The file that the unit starts. */
 export const UNIT_PROGRAM: string = STARTER.current;
-
-/** A test checks that these match the binary's. */
-export const RUNTIME_FLAGS: readonly string[] = [
-  "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=25",
-  "--no-prompt",
-  "--allow-net",
-  "--allow-read",
-  "--allow-write",
-  "--allow-env",
-  "--allow-sys=hostname",
-  "--allow-run",
-  "--deny-import",
-];
 
 const BUNDLE_FLAGS = ["--quiet", "--no-config", "--no-lock", "--no-remote", "--no-npm"];
 

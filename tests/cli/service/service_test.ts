@@ -12,7 +12,7 @@ import { refuseOtherContext } from "../../../lib/cli/service/kubeconfig_parts.ts
 import { planLayout } from "../../../lib/cli/service/layout.ts";
 import { referencesOf, variablesOf } from "../../../lib/cli/service/needs.ts";
 import { readValidConfig, refuseLosingServices } from "../../../lib/cli/service/plan.ts";
-import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
+import { commandOf } from "../../../lib/cli/service/program.ts";
 import { withKeysOfAddresses } from "../../../lib/cli/service/receivers.ts";
 import { dropIn } from "../../../lib/cli/service/unit.ts";
 import { dialledBy } from "../../../lib/cli/sites/dialled.ts";
@@ -318,7 +318,9 @@ Deno.test("service: the drop-in quotes its paths, and has a capability only for 
 });
 
 Deno.test("service: the copied bundle runs with the binary's flags", () => {
-  assertEquals(RUNTIME_FLAGS.toSorted(), [V8_FLAGS, "--no-prompt", ...PERMISSIONS].sort());
+  const flags = commandOf({ kind: "bundle", entry: "main.js" })
+    .filter((word) => /^--(allow-|deny-|v8-|no-prompt)/.test(word));
+  assertEquals(flags, [V8_FLAGS, "--no-prompt", ...PERMISSIONS]);
 });
 
 fullTest("service: the modes of its files and folders do not depend on the umask", async () => {

@@ -7,7 +7,7 @@ import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert"
 import { cp } from "node:fs/promises";
 import { dirname } from "node:path";
 import { arch } from "node:process";
-import { RUNTIME_FLAGS } from "../../../lib/cli/service/program.ts";
+import { RUNTIME_FLAGS } from "../../../packaging/runtime_flags.js";
 import { until } from "../lib/wait.ts";
 import { binary } from "../lib/binaries.ts";
 import type { Machine } from "../requests/machine.ts";
