@@ -9,7 +9,7 @@
 import { cachedByIdentity } from "../base/cached_by_identity.ts";
 import type { Resource } from "../model/resource.ts";
 import { encodeResources, type Format } from "../wire/compose.ts";
-import { contentHash } from "../wire/hash.ts";
+import { contentHash, HashInputs } from "../wire/hash.ts";
 
 /** The average number of resources per leaf. Must be a power of two. */
 const LEAF_SIZE = 128;
@@ -22,25 +22,31 @@ class Leaf {
   readonly hash: string;
   /** The total size of the resources, without framing. */
   readonly byteLength: number;
-  readonly #encoded = new Map<Format, Uint8Array>();
+  #encoded: Map<Format, Uint8Array> | undefined;
 
-  constructor(resources: readonly Resource[]) {
+  /** `picked` has what the index of a larger collection knows about these resources. */
+  constructor(resources: readonly Resource[], picked?: Pick<Leaf, "hash" | "byteLength">) {
     this.resources = resources;
     this.name = resources.at(-1)!.name;
-    const parts: string[] = [];
-    for (const { name, version } of resources) parts.push(name, version);
-    this.hash = contentHash(parts);
-    this.byteLength = resources.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    this.hash = picked?.hash ?? hashOfResources(resources);
+    this.byteLength = picked?.byteLength ??
+      resources.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    if (picked === undefined) this.#encoded = new Map();
   }
 
   encoded(format: Format, anyType: string): Uint8Array {
-    let bytes = this.#encoded.get(format);
-    if (bytes === undefined) {
-      bytes = encodeResources(format, anyType, this.resources);
-      this.#encoded.set(format, bytes);
-    }
+    const bytes = this.#encoded?.get(format) ?? encodeResources(format, anyType, this.resources);
+    // Most picked leaves are sent once, to one client, so their first encoding is not kept.
+    if (this.#encoded === undefined) this.#encoded = new Map();
+    else this.#encoded.set(format, bytes);
     return bytes;
   }
+}
+
+function hashOfResources(resources: readonly Resource[]): string {
+  const parts: string[] = [];
+  for (const { name, version } of resources) parts.push(name, version);
+  return contentHash(parts);
 }
 
 /** The changes from one collection to another. `changed` holds added and updated resources. */
@@ -123,13 +129,13 @@ export class Collection {
   pick(names: ReadonlySet<string>): Collection {
     // An index pays off once the names, of one caller or of many, are a good part of all.
     this.#picked += names.size;
-    let picked: Resource[];
     if (this.#picked * INDEX_SHARE < this.size) {
-      picked = [...names].sort().flatMap((name) => this.get(name) ?? []);
-    } else {
-      picked = (this.#index ??= new NameIndex([...this])).pick(names);
+      return this.#withSorted([...names].sort().flatMap((name) => this.get(name) ?? []));
     }
-    return picked.length === this.size ? this : this.#withSorted(picked);
+    const index = this.#index ??= new NameIndex([...this]);
+    const positions = index.positionsOf(names);
+    if (positions.length === this.size) return this;
+    return new Collection(this.anyType, index.leavesAt(positions));
   }
 
   /** Iterates over the resources in name order. */
@@ -213,27 +219,72 @@ export class Collection {
 /** A collection is indexed once one in this many of its names has been picked. */
 const INDEX_SHARE = 8;
 
-/** Finds resources by name, and orders them, without comparing strings. */
+/**
+ * Finds resources by name, and orders them, without comparing strings. It examines each picked
+ * resource once, however many clients pick it.
+ */
 class NameIndex {
+  readonly #resources: readonly Resource[];
   readonly #positions = new Map<string, number>();
+  /** These have an item for each position, which is set when that is first picked. */
+  readonly #places: Uint8Array;
+  readonly #byteLengths: Uint32Array;
+  readonly #hashInputs: HashInputs;
 
   /** `resources` must be sorted by name. */
-  constructor(readonly resources: readonly Resource[]) {
+  constructor(resources: readonly Resource[]) {
+    this.#resources = resources;
+    this.#places = new Uint8Array(resources.length);
+    this.#byteLengths = new Uint32Array(resources.length);
+    this.#hashInputs = new HashInputs(resources.length);
     resources.forEach(({ name }, position) => this.#positions.set(name, position));
   }
 
-  pick(names: ReadonlySet<string>): Resource[] {
+  /** Returns the ascending positions of those names that exist. */
+  positionsOf(names: ReadonlySet<string>): Uint32Array {
     const found = new Uint32Array(names.size);
     let count = 0;
     for (const name of names) {
       const position = this.#positions.get(name);
       if (position !== undefined) found[count++] = position;
     }
-    const picked: Resource[] = [];
-    for (const position of found.subarray(0, count).sort()) picked.push(this.resources[position]!);
-    return picked;
+    return found.subarray(0, count).sort();
+  }
+
+  /** Returns the same leaves as a {@link LeafBuilder} that gets the resources at these positions. */
+  leavesAt(positions: Uint32Array): Leaf[] {
+    const leaves: Leaf[] = [];
+    let from = 0;
+    for (let to = 1; to <= positions.length; to++) {
+      const position = positions[to - 1]!;
+      if (this.#places[position] === PLACE.unknown) this.#examine(position);
+      if (this.#places[position] === PLACE.inside && to < positions.length) continue;
+      leaves.push(this.#leafOf(positions.subarray(from, to)));
+      from = to;
+    }
+    return leaves;
+  }
+
+  #examine(position: number): void {
+    const { name, version, bytes } = this.#resources[position]!;
+    this.#places[position] = endsLeaf(name) ? PLACE.last : PLACE.inside;
+    this.#byteLengths[position] = bytes.length;
+    this.#hashInputs.set(position, [name, version]);
+  }
+
+  #leafOf(positions: Uint32Array): Leaf {
+    const resources = new Array<Resource>(positions.length);
+    let byteLength = 0;
+    for (let at = 0; at < positions.length; at++) {
+      resources[at] = this.#resources[positions[at]!]!;
+      byteLength += this.#byteLengths[positions[at]!]!;
+    }
+    return new Leaf(resources, { hash: this.#hashInputs.hash(positions), byteLength });
   }
 }
+
+/** The place of a resource in its leaf. */
+const PLACE = { unknown: 0, inside: 1, last: 2 } as const;
 
 class ResourceDiff implements Diff {
   readonly #encoded = new Map<Format, readonly Uint8Array[]>();

@@ -16,6 +16,64 @@ export const VERSION_LENGTH = 16;
 export function contentHash(parts: readonly (string | Uint8Array)[]): string {
   // Concatenate first, because each native call costs more than hashing a name.
   const input = (parts.length >= MANY_PARTS ? joinAscii(parts) : undefined) ?? concatenate(parts);
+  return hashOf(input);
+}
+
+/**
+ * Numbered lists of parts, for hashing many different sequences of the same lists. Each list is
+ * encoded once, and then only copied.
+ */
+export class HashInputs {
+  /** The start and the end of each list in `#bytes`. */
+  readonly #bounds: Uint32Array;
+  #bytes = new Uint8Array(0);
+  #used = 0;
+
+  /** Lists are numbered from 0 to `count - 1`. */
+  constructor(count: number) {
+    this.#bounds = new Uint32Array(2 * count);
+  }
+
+  set(list: number, parts: readonly string[]): void {
+    const input = concatenate(parts);
+    this.#reserve(input.length);
+    this.#bytes.set(input, this.#used);
+    this.#bounds[2 * list] = this.#used;
+    this.#bounds[2 * list + 1] = this.#used += input.length;
+  }
+
+  /** Returns the {@link contentHash} of the parts of these lists, which must have been set. */
+  hash(lists: Uint32Array): string {
+    const bounds = this.#bounds;
+    let length = 0;
+    for (const list of lists) length += bounds[2 * list + 1]! - bounds[2 * list]!;
+    this.#reserve(length);
+    // The input is gathered after the lists. For so few bytes, a loop is faster than a native copy.
+    const words = new DataView(this.#bytes.buffer);
+    let to = this.#used;
+    for (const list of lists) {
+      const from = bounds[2 * list]!;
+      const size = bounds[2 * list + 1]! - from;
+      for (let at = 0; at < size; at += WORD) {
+        words.setInt32(to + at, words.getInt32(from + at, true), true);
+      }
+      to += size;
+    }
+    return hashOf(this.#bytes.subarray(this.#used, to));
+  }
+
+  /** Makes room after the lists for this many bytes, and for the rest of the last word. */
+  #reserve(length: number): void {
+    const needed = this.#used + length + WORD;
+    if (needed <= this.#bytes.length) return;
+    this.#bytes = new Uint8Array(this.#bytes.buffer.transferToFixedLength(Math.ceil(1.5 * needed)));
+  }
+}
+
+/** The bytes that {@link HashInputs} copies at a time. */
+const WORD = 4;
+
+function hashOf(input: string | Uint8Array): string {
   const digest = createHash("sha256").update(input).digest("hex");
   // Joining copies the characters. A slice would retain the whole digest, at three times the memory.
   return [digest[0], digest.slice(1, VERSION_LENGTH)].join("");

@@ -1,7 +1,8 @@
 /**
  * Decodes the long name lists of xDS requests. A state-of-the-world client repeats all its names in
  * every ACK, and the clients of a fleet send the same names. Requests with identical lists share
- * one array, and all others share the strings.
+ * one array, and all others share the strings. A stream also keeps its own last list, because a
+ * fleet can have more different lists than the shared cache holds.
  */
 import { Buffer } from "node:buffer";
 import { MAX_FIELDS } from "./codec.ts";
@@ -13,6 +14,9 @@ const NAMES_TAG = (3 << 3) | DELIMITED;
 
 /** Cache limits: minimum bytes per list, maximum number of lists, and maximum total bytes. */
 const CACHE_LIMITS = { from: 1024, lists: 32, bytes: 8 * 1024 * 1024 };
+
+/** The longest list that a stream keeps, in bytes. */
+const MAX_OWN_BYTES = 64 * 1024;
 
 /** Maximum fields to scan for the start of the names. Version, node and type may precede them. */
 const MAX_LEADING_FIELDS = 8;
@@ -30,23 +34,33 @@ interface NameList {
 
 /**
  * Wraps `decode` with a cache for the name list in the field `key`. The wrapper returns the same
- * results and throws the same errors.
+ * results and throws the same errors. Its `stream` is any object that lives as long as the stream of
+ * a client that repeats its names.
  */
 export function withNameCache<K extends string, T extends Readonly<Record<K, readonly string[]>>>(
   decode: (bytes: Uint8Array) => T,
   key: K,
-): (bytes: Uint8Array) => T {
+): (bytes: Uint8Array, stream?: object) => T {
   const cache: NameList[] = []; // newest first
-  const decodeAround = (bytes: Uint8Array, from: number): T | undefined => {
-    const list = findList(cache, bytes, from) ?? remember(cache, readList(bytes, from));
+  const lastLists = new WeakMap<object, NameList>();
+  const listAt = (bytes: Uint8Array, from: number, stream?: object): NameList => {
+    const last = stream && lastLists.get(stream);
+    if (last !== undefined && isListAt(last, bytes, from)) return last;
+    const list = cache.find((one) => isListAt(one, bytes, from)) ??
+      remember(cache, readList(bytes, from));
+    if (stream !== undefined && isKept(list, MAX_OWN_BYTES)) lastLists.set(stream, list);
+    return list;
+  };
+  const decodeAround = (bytes: Uint8Array, from: number, stream?: object): T | undefined => {
+    const list = listAt(bytes, from, stream);
     const after = bytes.subarray(from + list.bytes.length);
     const rest = decode(Buffer.concat([bytes.subarray(0, from), after]));
     return rest[key].length === 0 ? { ...rest, [key]: list.names } : undefined;
   };
-  return (bytes) => {
+  return (bytes, stream) => {
     try {
       const from = bytes.length < CACHE_LIMITS.from ? undefined : startOfNames(bytes);
-      const request = from === undefined ? undefined : decodeAround(bytes, from);
+      const request = from === undefined ? undefined : decodeAround(bytes, from, stream);
       if (request !== undefined) return request;
     } catch {
       // The full decode reports the error.
@@ -55,26 +69,30 @@ export function withNameCache<K extends string, T extends Readonly<Record<K, rea
   };
 }
 
-function findList(cache: readonly NameList[], bytes: Uint8Array, from: number) {
-  return cache.find(({ bytes: list }) => {
-    const to = from + list.length;
-    if (to > bytes.length || bytes[to] === NAMES_TAG) return false;
-    // Different lists nearly always differ in their last bytes, which saves a native call.
-    for (let back = 1; back <= 64; back++) {
-      if (bytes[to - back] !== list[list.length - back]) return false;
-    }
-    return Buffer.compare(list, bytes.subarray(from, to)) === 0;
-  });
+function isListAt({ bytes: list }: NameList, bytes: Uint8Array, from: number): boolean {
+  const to = from + list.length;
+  if (to > bytes.length || bytes[to] === NAMES_TAG) return false;
+  // Different lists nearly always differ in their last bytes, which saves a native call.
+  for (let back = 1; back <= 64; back++) {
+    if (bytes[to - back] !== list[list.length - back]) return false;
+  }
+  return Buffer.compare(list, bytes.subarray(from, to)) === 0;
 }
 
+/** Whether a list is long enough to keep, and no longer than `most` bytes. */
+function isKept({ bytes }: NameList, most: number): boolean {
+  return bytes.length >= CACHE_LIMITS.from && bytes.length <= most;
+}
+
+/** Returns the cache's copy of the list, or the list itself if it is not kept. */
 function remember(cache: NameList[], list: NameList): NameList {
-  const { bytes, names } = list;
-  if (bytes.length < CACHE_LIMITS.from || bytes.length > CACHE_LIMITS.bytes) return list;
-  cache.unshift({ bytes: new Uint8Array(bytes), names });
+  if (!isKept(list, CACHE_LIMITS.bytes)) return list;
+  const copy = { bytes: new Uint8Array(list.bytes), names: list.names };
+  cache.unshift(copy);
   let size = 0;
   const over = cache.findIndex((one) => (size += one.bytes.length) > CACHE_LIMITS.bytes);
   cache.splice(over < 0 ? CACHE_LIMITS.lists : over);
-  return list;
+  return copy;
 }
 
 function startOfNames(bytes: Uint8Array): number | undefined {

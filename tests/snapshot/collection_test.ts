@@ -1,8 +1,15 @@
-import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertNotEquals,
+  assertNotStrictEquals,
+  assertStrictEquals,
+} from "@std/assert";
 import fc from "../fast_check.ts";
 import type { Resource } from "../../lib/model/resource.ts";
 import { Collection } from "../../lib/snapshot/collection.ts";
 import { composeDelta, encodeResources, flatten, type Format } from "../../lib/wire/compose.ts";
+import { contentHash } from "../../lib/wire/hash.ts";
 import { deltaDiscoveryResponseCodec } from "../../lib/wire/messages.ts";
 import { fullTest, isSampled, runs } from "../scale.ts";
 import { cpuTimeOf } from "../cpu_time.ts";
@@ -272,9 +279,50 @@ Deno.test("collection: picking names equals building from them, with and without
         const expected = Collection.of(ANY, resources.filter(({ name }) => names.has(name)));
         const picked = all.pick(names);
         assertEquals([[...picked], picked.version], [[...expected], expected.version]);
+        assertEquals(picked.byteLength, expected.byteLength);
+        for (const format of FORMATS) assertEquals(picked.pieces(format), expected.pieces(format));
       }
       assertStrictEquals(all.pick(new Set(["more", ...resources.map(({ name }) => name)])), all);
     }),
     runs(200),
   );
+});
+
+Deno.test("collection: overlapping picks and their patches have the versions of built ones", () => {
+  const subset = fc.record({ step: fc.integer({ min: 2, max: 5 }), offset: fc.nat(4), patch });
+  const subsets = fc.array(subset, { minLength: 2, maxLength: 4 });
+  const wire = (one: Collection) => [one.version, hex(one.pieces("sotw"))];
+  fc.assert(
+    fc.property(patch, subsets, ({ changed: unusual }, subsets) => {
+      const all = Collection.of(ANY, [...many(900), ...unusual]);
+      for (const { step, offset, patch: { changed, removed } } of subsets) {
+        const wanted = [...all].filter((_, at) => (at + offset) % step === 0);
+        const picked = all.pick(new Set(wanted.map(({ name }) => name).reverse()));
+        const built = Collection.of(ANY, wanted);
+        assertEquals(wire(picked), wire(built));
+        assertEquals(wire(picked.patch(changed, removed)), wire(built.patch(changed, removed)));
+      }
+    }),
+    runs(100),
+  );
+});
+
+Deno.test("collection: a pick has the version and the bytes that 0.4.0 sends", () => {
+  const all = Collection.of(ANY, [...many(2000), resource("é/\u{10000}", "1")]);
+  const names = [...all].filter((_, at) => at % 2 === 0).map(({ name }) => name);
+  const picked = all.pick(new Set(names));
+  const digests = FORMATS.map((format) => contentHash(picked.pieces(format)));
+  assertEquals([picked.version, ...digests], [
+    "d6ac50aefe0f8664",
+    "2d6561086faadfc0",
+    "922681c98a26fa5d",
+    "d787c78b2e168b56",
+  ]);
+});
+
+Deno.test("collection: a pick keeps its encoding only once it is sent again", () => {
+  const picked = Collection.of(ANY, many(100)).pick(new Set(many(50).map(({ name }) => name)));
+  const [first, second, third] = [1, 2, 3].map(() => picked.pieces("sotw")[0]);
+  assertNotStrictEquals(first, second);
+  assertStrictEquals(second, third);
 });

@@ -1,6 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import fc from "../fast_check.ts";
-import { contentHash, VERSION_LENGTH } from "../../lib/wire/hash.ts";
+import { contentHash, HashInputs, VERSION_LENGTH } from "../../lib/wire/hash.ts";
 import { runs } from "../scale.ts";
 
 Deno.test("content hash: is 16 hex characters and stable across releases", () => {
@@ -51,4 +51,21 @@ Deno.test("content hash: covers the last byte of a large part", () => {
   const before = contentHash([bytes]);
   bytes[bytes.length - 1] = 1;
   assertNotEquals(contentHash([bytes]), before);
+});
+
+Deno.test("hash inputs: any sequence of lists hashes as its parts do, also while lists are added", () => {
+  const part = fc.oneof(fc.string({ unit: "binary" }), fc.constantFrom("\ud800", "x".repeat(300)));
+  const step = fc.record({ parts: fc.array(part, { maxLength: 3 }), choices: fc.array(fc.nat()) });
+  fc.assert(
+    fc.property(fc.array(step), (steps) => {
+      const inputs = new HashInputs(steps.length);
+      steps.forEach(({ parts, choices }, list) => {
+        inputs.set(list, parts);
+        const lists = choices.map((choice) => choice % (list + 1));
+        const expected = contentHash(lists.flatMap((one) => steps[one]!.parts));
+        assertEquals(inputs.hash(Uint32Array.from(lists)), expected);
+      });
+    }),
+    runs(1000),
+  );
 });

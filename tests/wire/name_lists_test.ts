@@ -1,4 +1,4 @@
-import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertNotStrictEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import fc from "../fast_check.ts";
 import { runs } from "../scale.ts";
 import { WireError } from "../../lib/wire/codec.ts";
@@ -43,7 +43,9 @@ Deno.test("name lists: any sequence of intact or damaged requests decodes as usu
     more: fc.array(fc.oneof(odd, fc.string({ unit: "binary" })), { maxLength: 4 }),
     damage: fc.option(fc.tuple(fc.nat(), fc.nat(255))),
   });
-  const sharing = withNameCache(decode, "resourceNames");
+  const cached = withNameCache(decode, "resourceNames");
+  const stream = {};
+  const sharing = (bytes: Uint8Array) => cached(bytes, stream);
   fc.assert(
     fc.property(request, ({ order, more, damage }) => {
       const bytes = encode({ versionInfo: "1", resourceNames: [...more, ...order], typeUrl: "t" });
@@ -60,5 +62,36 @@ Deno.test("name lists: names stay correct when the table of known names fills up
   const many = Array.from({ length: 40_000 }, (_, i) => `${i}`.padEnd(120 + i % 8, "x"));
   for (const names of [many, ["", ...many.toReversed()]]) {
     assertEquals(sharing(encode({ resourceNames: names })).resourceNames.join(), names.join());
+  }
+});
+
+Deno.test("name lists: a stream keeps its last list among many others, unless it is very long", () => {
+  const sharing = withNameCache(decode, "resourceNames");
+  const readTwice = (names: string[]) => {
+    const stream = {};
+    const request = encode({ resourceNames: names });
+    const first = sharing(request, stream).resourceNames;
+    request.fill(0); // the transport may reuse its buffer
+    for (let other = 0; other < 40; other++) {
+      sharing(encode({ resourceNames: [...resourceNames, `${other}`] }), {});
+    }
+    const second = sharing(encode({ resourceNames: names, responseNonce: "n" }), stream);
+    assertEquals(second.resourceNames, names);
+    return [first, second.resourceNames] as const;
+  };
+  assertStrictEquals(...readTwice(resourceNames));
+  assertNotStrictEquals(...readTwice(resourceNames.map((name) => name.padEnd(400, "x"))));
+});
+
+Deno.test("name lists: a stream's longer, shorter or changed list replaces its last", () => {
+  const sharing = withNameCache(decode, "resourceNames");
+  const stream = {};
+  const changed = [
+    [...resourceNames, "a"],
+    resourceNames.slice(0, -1),
+    resourceNames.with(0, "name-x"),
+  ];
+  for (const names of changed.flatMap((one) => [resourceNames, one])) {
+    assertEquals(sharing(encode({ resourceNames: names }), stream).resourceNames, names);
   }
 });
