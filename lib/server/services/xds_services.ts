@@ -61,8 +61,8 @@ function withDefaultType<Request extends { readonly typeUrl: string }>(
 ): SessionCodec<Request> {
   return {
     ...codec,
-    decode: (bytes) => {
-      const request = codec.decode(bytes);
+    decode: (bytes, stream) => {
+      const request = codec.decode(bytes, stream);
       return request.typeUrl === "" ? { ...request, typeUrl } : request;
     },
   };

@@ -65,7 +65,7 @@ export function sotwCodec(controlPlane: string): SessionCodec<DiscoveryRequest> 
 export function deltaCodec(controlPlane: string): SessionCodec<DeltaDiscoveryRequest> {
   return {
     protocol: "ads-delta",
-    decode: decodeDelta,
+    decode: (bytes) => decodeDelta(bytes), // a delta client does not repeat its names
     identify: (request) => identifyNode(request.node),
     typeOf: (request) => request.typeUrl,
     compose: (push) => {

@@ -291,7 +291,7 @@ export class Session<Request> implements SessionInfo {
     this.#onRequest?.();
     let request: Request;
     try {
-      request = codec.decode(bytes);
+      request = codec.decode(bytes, this);
     } catch (error) {
       this.#reason = `invalid request: ${errorMessage(error)}`;
       return stream.end({ code: "INVALID_ARGUMENT", message: this.#reason });

@@ -22,8 +22,8 @@ export type ProtocolName =
 /** Decodes the requests and encodes the pushes of one protocol. */
 export interface SessionCodec<Request> {
   readonly protocol: ProtocolName;
-  /** Throws if the bytes are not a valid request. */
-  decode(bytes: Uint8Array): Request;
+  /** Throws if the bytes are not a valid request. Requests of one `stream` may share their parts. */
+  decode(bytes: Uint8Array, stream?: object): Request;
   compose(push: Push, peer?: PeerIntroduction, portOrder?: PortOrder): Message;
   /** Returns the peer's description of itself, if the request has one. */
   identify(request: Request): PeerIntroduction | undefined;
