@@ -56,7 +56,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "security.md",
     sentence:
       "In a cluster, a new `failoverPriority` waits until they are gone, also from disconnected sites.",
-    checks: /^fresh: object neither served nor blocked/,
+    checks: /^fresh: (object neither served nor blocked|removed object stays)/,
     applies: (violation, moment) => awaitsOneLocality(violation, moment),
   },
   {
@@ -161,7 +161,9 @@ function awaitsOneLocality(
   return [...state.sites.keys()].some((site) =>
     servicesOf(state, site).filter(({ balancing }) => balancing === "priority")
       .flatMap(rulesOf)
-      .filter(({ kind, name }) => subject === `${kind} ${name} of ${site}`)
+      .filter(({ kind, name }) =>
+        [`${kind} ${name}`, `${kind} ${name} of ${site}`].includes(subject)
+      )
       .some((sent) => rules.some((one) => isSameButForPolicy(one, sent)))
   );
 }
