@@ -382,9 +382,9 @@ function placeholdersAmong(
 }
 
 /**
- * Drops the outdated version of a waiting rule that has lost or yielded its host. Once the set has no
- * entry for that host, or one that equals the winner's, it would be served for the winner. `before`
- * is the set without the changes that have just entered it.
+ * Drops the outdated version of a waiting rule that is not served, or has lost or yielded its host.
+ * Nothing keeps the endpoints that it needs, and it would be served as soon as its rival goes.
+ * `before` is the set without the changes that have just entered it.
  */
 function withoutStrandedRules(
   set: SourceSet,
@@ -412,7 +412,7 @@ function withoutStrandedRules(
     const hosts = hostsOfRuleSpec(trafficObjectOf(kind, stored).spec);
     // A delegate has no host to lose.
     if (hosts.length === 0) return false;
-    if (hosts.every((one) => yielded.includes(one))) return true;
+    if (lostKeys.has(keyOf(change)) || hosts.every((one) => yielded.includes(one))) return true;
     // The new half of a rename is in the set already if it is blocked for the host.
     const newest = change.received
       ? [change.received.resource]
@@ -422,7 +422,7 @@ function withoutStrandedRules(
     if (own.length > 0) return own.every(isLoser);
     // A rule that equals the winner's is not among the lost ones, although its entry is.
     const left = entriesFor(before, hosts);
-    return lostKeys.has(keyOf(change)) || (left.length > 0 && left.every(wasLost));
+    return left.length > 0 && left.every(wasLost);
   };
   return without(set, waiting.filter(isStranded));
 }

@@ -49,6 +49,11 @@ export function stageMark(digest: string): string {
   return markOf("stage", digest);
 }
 
+/** Stands for an inherited rule with this UID that the source has had in its own files since. */
+export function adoptedMark(uid: string): string {
+  return markOf("adopted", uid);
+}
+
 /** Stands for a vote to give a shared entry the definition with this ID. */
 export function definitionMark(id: string): string {
   return markOf("definition", id);

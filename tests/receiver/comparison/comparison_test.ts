@@ -50,6 +50,7 @@ const KNOWN_SEEDS = [
   200382,
   200440,
   200761,
+  210305,
 ];
 
 const isRelevant = ({ check }: Violation) => CHECKS.test(check);

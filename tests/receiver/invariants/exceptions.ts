@@ -190,10 +190,15 @@ function differ(values: readonly unknown[]): boolean {
 }
 
 /** Returns the version of a host's entry that its owner wants. */
-function wantedBy({ state }: Moment, { name: host, entries: [entry] }: Host): Service | undefined {
+function wantedBy({ setup, state }: Moment, served: Host): Service | undefined {
+  const { name: host, entries: [entry] } = served;
   const services = servicesOf(state, entry?.owner);
+  // In a cluster, an inherited entry keeps the previous owner's name.
+  const mayBeInherited = setup.route === "replica" && setup.merges === true;
+  const own = mayBeInherited ? served.endpoints.filter(({ site }) => site === entry?.owner) : [];
   return services.find(({ hosts }) => hosts.includes(host)) ??
-    services.find(({ name }) => qualified(name) === entry!.name);
+    services.find(({ name }) => qualified(name) === entry!.name) ??
+    services.find(({ endpoints }) => own.some(({ id }) => id in endpoints));
 }
 
 /** An endpoint that several sites have is served once, so the others do not show among its sites. */

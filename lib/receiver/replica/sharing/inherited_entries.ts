@@ -12,6 +12,7 @@ import { existingWorkloads } from "../../../sinks/kubernetes/workloads/changes.t
 import { newestVersionsOf } from "../../../sinks/kubernetes/workloads/kept_entries.ts";
 import { claimsOfResource } from "../../../snapshot/grants/claims.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
+import { adoptedMark } from "../lease_offers.ts";
 import { isFailingSplit } from "./failing_split.ts";
 import { ownRulesFor } from "./handover.ts";
 import { entriesOf, workloadsOf } from "./members.ts";
@@ -111,7 +112,24 @@ export function unwantedRules(
   const isInherited = (rule: LiveObject): boolean =>
     entry === inherited || rulesInHandover(entry).some(({ uid }) => uid === rule.uid);
   return ownRulesFor(entry, input)
-    .filter((rule) => rule.isWritten && desired.has(rule.kind) && isInherited(rule));
+    .filter((rule) => rule.isWritten && desired.has(rule.kind) && isInherited(rule))
+    .filter((rule) => !wasAdopted(rule, input));
+}
+
+/**
+ * Returns the marks of the inherited rules that have become the heir's own. An equal rule is not
+ * written again, so the cluster does not show that.
+ */
+export function adoptionMarks({ own, inherited }: Served, input: SiteInput): string[] {
+  const entry = inherited ?? own;
+  return (entry ? rulesInHandover(entry) : [])
+    .filter(({ kind, name, uid }) => input.objects.get(kind, name)?.uid === uid)
+    .filter((rule) => input.desired.get(rule.kind)?.get(rule.name) || wasAdopted(rule, input))
+    .map(({ uid }) => adoptedMark(uid));
+}
+
+function wasAdopted({ uid }: Pick<LiveObject, "uid">, { records, owner }: SiteInput): boolean {
+  return records(owner)?.offers?.marks.has(adoptedMark(uid)) === true;
 }
 
 /** Returns the inherited splits that must not wait for the heir's routes to replace them. */

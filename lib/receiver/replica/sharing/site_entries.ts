@@ -42,6 +42,7 @@ import {
 } from "./findings.ts";
 import { rulesLeftBehind } from "./handover.ts";
 import {
+  adoptionMarks,
   foreignEntryOf,
   isDisplaced,
   ownEntryOf,
@@ -86,7 +87,7 @@ export interface EntryPlan {
   readonly unwanted?: readonly LiveObject[];
   /** Whether it waits for other sites to agree, which they may do just by connecting. */
   readonly awaitsVote?: boolean;
-  /** The marks of what the site wants for another site's entry. */
+  /** The marks of what the site wants for another site's entry, or has adopted from one. */
   readonly votes?: readonly string[];
 }
 
@@ -131,7 +132,8 @@ export class SiteEntries {
     const steps = plan.steps.map((step) =>
       namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
     );
-    return { standIn, ...plan, steps, inherited: foreignEntryOf(served) };
+    const votes = [...plan.votes ?? [], ...adoptionMarks(served, this.#input)];
+    return { standIn, ...plan, steps, votes, inherited: foreignEntryOf(served) };
   }
 
   /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */

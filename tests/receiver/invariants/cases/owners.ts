@@ -17,6 +17,12 @@ import {
 const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
 
 export const OWNER_CASES: Cases = {
+  "a member whose rules and edit are blocked takes over": on(confined(MERGING), [
+    { do: "edit", site: "b" },
+    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
+    { do: "edit", site: "a", hosts: ["bank"], endpoints: { a1: "v1" } },
+    { do: "forget", site: "b" },
+  ]),
   "an heir whose entry is blocked adds an allowed and a refused endpoint": on(MERGING, [
     { do: "edit", site: "b", name: "pos-b" },
     { do: "edit", site: "c" },
