@@ -14,7 +14,7 @@ import { refusalFor } from "../snapshot/grants/remedies.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
 import type { Surroundings } from "../snapshot/resolve/resolve_set.ts";
-import { type BlockedObject, keyOf } from "../model/blocks.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
 
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;
@@ -92,12 +92,11 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     checks.restrict?.(collections, []) ?? {};
   // The loser of a conflict would be served, unchecked, as soon as its rival goes.
   const lost = conflicts.lost.filter((one) => refused?.has(keyOf(one)));
-  const leaving = [
-    ...evicted,
-    ...lost,
-    ...applied.blocked.rulesForRefusedHosts(applied.set, checks),
-  ];
-  if (leaving.length > 0) applied = applied.blocked.evict(applied.set, leaving, checks);
+  const evict = (objects: readonly ObjectName[]): AppliedPushes =>
+    objects.length === 0 ? applied : applied.blocked.evict(applied.set, objects, checks);
+  applied = evict([...evicted, ...lost]);
+  // A disconnected source keeps no blocked changes, so the rules must leave with their entry.
+  applied = evict(applied.blocked.rulesForRefusedHosts(applied.set, checks));
   conflicts.finish([...applied.blocked.objects, ...held]);
   return { ...applied, tolerated };
 }

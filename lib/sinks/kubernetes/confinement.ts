@@ -7,6 +7,8 @@ import {
 } from "../../snapshot/grants/fields/restricted_values.ts";
 import { type Backend, backendsOf } from "../../snapshot/grants/backends.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { workloadsKey } from "./index_keys.ts";
+import { SELECTOR_KEY } from "./spec_summary.ts";
 import { withoutMarks } from "./live_resources.ts";
 import { SERVICE } from "./api/resources.ts";
 import { type Problem, servicesUnread } from "./findings.ts";
@@ -124,7 +126,8 @@ function* candidatesOf(
   const asSent = (live: LiveObject): Claims => {
     const claims = liveClaims(live, domain);
     if (!selectsGenerated(live)) return claims;
-    return { ...claims, hasSelector: false, endpoints: byParent.get(live.name)?.length ?? 0 };
+    const workloads = byParent.get(live.name) ?? inheritedWorkloads(live, input);
+    return { ...claims, hasSelector: false, endpoints: workloads.length };
   };
   // What a stage retains beyond the quota must not make room for the next edit.
   const servedAs = (live: LiveObject): Claims => {
@@ -180,6 +183,14 @@ function* candidatesOf(
       wanted: desired.has(live.kind) ? undefined : served,
     };
   }
+}
+
+/** An heir's WorkloadEntries bear its own name for the entry, which it may not have written yet. */
+function inheritedWorkloads(entry: LiveObject, { objects }: PlanInput): LiveObject[] {
+  const key = workloadsKey(namespaceOf(entry.name), entry.selector![SELECTOR_KEY]!);
+  return [...objects.find(key)]
+    .filter((one) => one.owner === entry.owner && !isGone(one) && parentOf(one) !== undefined)
+    .filter((one) => objects.get(SERVICE_ENTRY, parentOf(one)!)?.owner !== entry.owner);
 }
 
 function generatedBackends(

@@ -17,6 +17,21 @@ import {
 const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
 
 export const OWNER_CASES: Cases = {
+  "a lower quota refuses the entry of a disconnected loser": on(SEPARATE, [
+    { do: "edit", site: "a", rulesName: "rules-1", balancing: "priority" },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "edit", site: "b", service: 2, endpoints: { b11: "v1", b12: "v2" } },
+    { do: "disconnect", site: "b" },
+    { do: "grant", quota: 3 },
+  ]),
+  "a member at its quota takes over while its entry is refused": on(MERGING, [
+    { do: "edit", site: "b", name: "pos-b" },
+    { do: "edit", site: "a" },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "a", endpoints: { x6: "v1", a3: "v1", a2: "v2" } },
+    { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" } },
+    { do: "remove", site: "b" },
+  ]),
   "a member whose rules and edit are blocked takes over": on(confined(MERGING), [
     { do: "edit", site: "b" },
     { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
