@@ -2,15 +2,8 @@
  * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
  * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
  */
-import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
-import type { Collections } from "../publish/source_states.ts";
-import type {
-  AcceptedPush,
-  ReceivedResource,
-  RefusedObject,
-  RefusedResource,
-  SourceSet,
-} from "./received.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
+import type { AcceptedPush, ReceivedResource, RefusedObject, SourceSet } from "./received.ts";
 import { hostsOfRuleSpec } from "../model/full_host.ts";
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
@@ -18,56 +11,21 @@ import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
-import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
-import { findJoiningRules } from "./joining_rules.ts";
+import { AUTHORIZATION_POLICY } from "./widening_policies.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
-import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import {
-  type KeptObject,
-  resolveChanges,
-  type ResourceChange,
-  type Surroundings,
-} from "../snapshot/resolve/resolve_set.ts";
+import type { KeptObject } from "../snapshot/resolve/resolve_set.ts";
 import { trafficObjectOf } from "../snapshot/resolve/host_changes.ts";
 import { findByHost } from "../snapshot/resolve/host_index.ts";
-import type { Admission } from "../snapshot/grants/admission.ts";
-
-/** The newest state of an object at its source. It is removed if both fields are absent. */
-interface SentChange extends ObjectName {
-  readonly received?: ReceivedResource;
-  readonly refused?: RefusedResource;
-}
-
-export interface PredictedConflict extends BlockedObject {
-  /** The name of its previous version, if that is only a copy of the winner's, or blocks the winner. */
-  readonly drops?: string;
-  /** The hosts that the source gives up with that version. Its rules for them go too. */
-  readonly yieldedHosts?: readonly string[];
-}
-
-/** The conflicts of one source with the others. */
-export interface Conflicts extends Pick<Surroundings, "othersFor"> {
-  /** The objects of its set that are not served. */
-  readonly lost: readonly BlockedObject[];
-  /**
-   * Returns the conflict that a resource would lose. `isRemoved` tells which of the source's
-   * ServiceEntries go in the same change, so that a rename is recognized. For a rule,
-   * `refusedHosts` are those of the source's new entries that are refused.
-   */
-  predict(
-    kind: string,
-    resource: Resource,
-    isRemoved?: (name: string) => boolean,
-    refusedHosts?: readonly string[],
-  ): PredictedConflict | undefined;
-  /** Whether an equal object is served already, for any source. */
-  readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
-  /** Returns a resource as it would be served, with complete hosts. */
-  complete(kind: string, resource: Resource): Resource;
-  /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */
-  readonly restrict?: (stored: Collections, changes: readonly ResourceChange[]) => Admission;
-}
+import {
+  type Conflicts,
+  judge,
+  type Judgement,
+  refusedHostsOf,
+  removes,
+  resourceOf,
+  type SentChange,
+} from "./judgement.ts";
 
 export interface AppliedPushes {
   readonly set: SourceSet;
@@ -128,8 +86,8 @@ export class BlockedChanges {
     if (isFree && pushes.every(isClean)) {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
-    const sent = allSent();
-    const { kept, entering = new Set<string>(), yielded = [] }: Judgement = conflicts
+    const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
+    const { kept, entering = new Set<string>(), yielded = [], widening = [] }: Judgement = conflicts
       ? judge(set.collections, sent, conflicts)
       : { kept: onlyRefused(sent) };
     const waiting: SentChange[] = [];
@@ -154,7 +112,7 @@ export class BlockedChanges {
     }
     let held: SentChange[] = [];
     if (conflicts !== undefined) {
-      next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
+      next = without(withoutStrandedRules(next, set, waiting, yielded, conflicts), widening);
       const added = [...entering].map((key) => sent.get(key)!)
         .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
       held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
@@ -252,118 +210,17 @@ export class BlockedChanges {
   }
 }
 
-interface Judgement {
-  readonly kept: ReadonlyMap<string, KeptObject>;
-  /** The keys in `kept` of the objects that enter the set nonetheless. */
-  readonly entering?: ReadonlySet<string>;
-  /** The hosts that the source gives up with the previous versions that are dropped. */
-  readonly yielded?: readonly string[];
-}
-
-/**
- * A contested object that has no served version enters the set, where it takes over as soon as its
- * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
- * change outside the set stays out too, or it would take over without that change. A security policy
- * does not, because a failover without it could open access.
- */
-function judge(
-  stored: Collections,
+/** A change of any policy has those that have lost their name judged again. */
+function withLostPolicies(
   sent: ReadonlyMap<string, SentChange>,
-  { lost, predict, complete, restrict, othersFor, isServed }: Conflicts,
-): Judgement {
-  const unserved = new Map(lost.map((object) => [keyOf(object), object]));
-  const asStored: ResourceChange[] = [];
-  const losing: string[] = [];
-  const dropped = new Set<string>();
-  const yields = new Map<string, readonly string[]>();
-  const isRemoved = (name: string): boolean => removes(sent, name);
-  // If a shared entry continues under a new name, its old one is free for another service.
-  const isRenamed = (entry: Resource): boolean => {
-    const hosts = hostsOfEntry(complete(SERVICE_ENTRY, entry));
-    const isGone = (name: string): boolean => name === entry.name || isRemoved(name);
-    const hasHost = (one: Resource | undefined): boolean =>
-      one !== undefined &&
-      hostsOfEntry(complete(SERVICE_ENTRY, one)).some((host) => hosts.includes(host));
-    return sent.values().some(({ kind, name, received }) => {
-      if (kind !== SERVICE_ENTRY || !received || hasHost(stored.get(kind)?.get(name))) return false;
-      return hasHost(received.resource) &&
-        predict(kind, complete(kind, received.resource), isGone) === undefined;
-    });
-  };
-  for (const [key, change] of sent) {
-    const { kind, name, refused } = change;
-    const before = unserved.delete(key) ? undefined : stored.get(kind)?.get(name);
-    const after = resourceOf(change);
-    if (refused === undefined && before?.version === after?.version) continue;
-    const desired = after && complete(kind, after);
-    const predicted = refused || !desired ? undefined : predict(kind, desired, isRemoved);
-    const conflict = predicted?.awaitsOtherSites && before && isRenamed(before)
-      ? undefined
-      : predicted;
-    const delivered = before && complete(kind, before);
-    if (conflict && !conflict.awaitsOtherSites) losing.push(key);
-    if (conflict?.yieldedHosts) yields.set(key, conflict.yieldedHosts);
-    if (conflict?.drops) dropped.add(keyOf({ kind, name: conflict.drops }));
-    const cause = refused?.cause ?? (conflict && causeOf(conflict));
-    const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
-    asStored.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
-  }
-  // The old half of a rename may have to give way long after its new half has entered the set.
-  const yieldedLater: string[] = [];
-  for (const loser of asStored.some(removesEntry) ? unserved.values() : []) {
-    const entry = loser.kind === SERVICE_ENTRY && stored.get(loser.kind)?.get(loser.name);
-    const conflict = entry && predict(loser.kind, complete(loser.kind, entry), isRemoved);
-    if (!conflict || conflict.drops === undefined || !isRemoved(conflict.drops)) continue;
-    dropped.add(keyOf({ kind: loser.kind, name: conflict.drops }));
-    yieldedLater.push(...conflict.yieldedHosts ?? []);
-  }
-  // `resolve` keeps only what it is given as delivered. A kept copy of an entry would hide from the
-  // union that the source has lost the host. A member's kept rule would be outdated when it takes over.
-  const remaining = asStored.map((one) =>
-    dropped.has(keyOf(one)) ? { ...one, delivered: undefined } : one
-  );
-  // The union sets these rules aside.
-  const joining = new Set(Array.from(findJoiningRules(asStored, othersFor), keyOf));
-  const changes = withoutCauses(remaining, joining);
-  const keeping = new Set(changes.filter(({ delivered }) => delivered).map(keyOf));
-  const entering = losing.filter((key) => !keeping.has(key) && !joining.has(key));
-  const incumbents: ResourceChange[] = [];
-  for (const object of changes.length === 0 ? [] : unserved.values()) {
-    const { kind, name } = object;
-    const resource = stored.get(kind)?.get(name);
-    const desired = resource && complete(kind, resource);
-    incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
-  }
-  // Losers in the set get the quota first. Two would otherwise evict each other at every review.
-  const admission = changes.length === 0
-    ? undefined
-    : restrict?.(stored, [...incumbents, ...changes]);
-  const all = [...changes, ...incumbents];
-  const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
-  const refusedHosts = refusedHostsOf(admitted, stored, predict);
-  const barred = new Set<string>();
-  const judged = admitted.filter((one) => !isCopyOfServed(one, isServed)).map((one) => {
-    const conflict = refusedHosts.conflictOf(one);
-    if (conflict === undefined) return one;
-    barred.add(keyOf(one));
-    return { ...one, cause: causeOf(conflict) };
-  });
-  const staysOut = (key: string): boolean =>
-    barred.has(key) || admission?.refused.has(key) === true;
-  const surroundings = { othersFor, limitsOf: admission?.limitsOf };
-  const kept = resolveChanges(stored, judged, surroundings);
-  if (entering.length === 0) return { kept, yielded: yieldedLater };
-  const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
-  const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
-  const waits = (key: string): boolean =>
-    outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind);
-  const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
-  const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
-  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater] };
-}
-
-function removesEntry({ kind, desired }: ResourceChange): boolean {
-  return kind === SERVICE_ENTRY && desired === undefined;
+  set: SourceSet,
+  lost: readonly ObjectName[],
+): ReadonlyMap<string, SentChange> {
+  const policies = lost.filter(({ kind }) => kind === AUTHORIZATION_POLICY)
+    .map((one) => changeIn(set, one))
+    .filter(({ received }) => received !== undefined);
+  if (policies.length === 0 || !sent.values().some(isPolicy)) return sent;
+  return new Map([...policies.map((one) => [keyOf(one), one] as const), ...sent]);
 }
 
 /** `set` has the objects of `added`, and the kept versions of `waiting`. */
@@ -442,59 +299,12 @@ function without(set: SourceSet, objects: readonly ObjectName[]): SourceSet {
   }, set);
 }
 
-function refusedHostsOf(
-  changes: readonly JudgedChange[],
-  stored: Collections,
-  predict: Conflicts["predict"],
-): RefusedHosts {
-  return new RefusedHosts(
-    changes,
-    stored,
-    (kind, rule, hosts) => predict(kind, rule, undefined, hosts),
-  );
-}
-
-/**
- * A policy that another source has had served changes nothing now, so it waits for nothing. Without
- * it in the set, that source's departure would open access.
- */
-function isCopyOfServed(change: ResourceChange, isServed: Conflicts["isServed"]): boolean {
-  const { kind, delivered, desired, cause } = change;
-  if (!isPolicy(change) || delivered !== undefined || cause !== undefined) return false;
-  return desired !== undefined && isServed?.(kind, desired) === true;
-}
-
-function withoutCauses(
-  changes: readonly ResourceChange[],
-  keys: ReadonlySet<string>,
-): ResourceChange[] {
-  return changes.map((one) => keys.has(keyOf(one)) ? { ...one, cause: undefined } : one);
-}
-
-function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean {
-  const change = sent.get(keyOf({ kind: SERVICE_ENTRY, name: entry }));
-  return change !== undefined && resourceOf(change) === undefined;
-}
-
-function withRefusal(change: ResourceChange, { refused }: Admission): ResourceChange {
-  if (change.cause?.code === "rejected") return change;
-  return { ...change, cause: refused.get(keyOf(change)) ?? change.cause };
-}
-
 function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, KeptObject> {
   const kept = new Map<string, KeptObject>();
   for (const [key, { kind, name, refused }] of sent) {
     if (refused) kept.set(key, { block: { kind, name, ...refused.cause }, served: undefined });
   }
   return kept;
-}
-
-function causeOf({ code, reason, remedy }: BlockedObject): BlockCause {
-  return { code, reason, remedy };
-}
-
-function resourceOf({ received, refused }: SentChange): Resource | undefined {
-  return (received ?? refused)?.resource;
 }
 
 /** A received resource is a view of its whole push, which must not stay in memory. */

@@ -3,7 +3,7 @@ import { type BlockedObject, keyOf } from "../model/blocks.ts";
 import type { Resource } from "../model/resource.ts";
 import type { ExistingHosts } from "../snapshot/grants/rights.ts";
 import type { TrafficObject } from "../snapshot/resolve/needs.ts";
-import type { Conflicts } from "./blocked_changes.ts";
+import type { Conflicts } from "./judgement.ts";
 
 /** The queries that a judgement can make about the other sources. */
 export interface OtherSources

@@ -1,7 +1,8 @@
 /** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
 import { type Admission, admit, type Candidate } from "../snapshot/grants/admission.ts";
 import type { Collections } from "../publish/source_states.ts";
-import type { AppliedPushes, Conflicts } from "./blocked_changes.ts";
+import type { AppliedPushes } from "./blocked_changes.ts";
+import type { Conflicts } from "./judgement.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../snapshot/grants/rights.ts";

@@ -39,7 +39,8 @@ fullTest("binary: the bundle is self-contained and is all that gets compiled", a
     for (const name of ["main.ts", "lib/config/worker/worker.ts", "proto/descriptor.ts"]) {
       assert(modules.includes(name), `${name} is missing from the bundle`);
     }
-    const known = /^(main\.ts|lib\/|proto\/(?:descriptor|envoy_types)\.ts$|vendor\/std_log\/|npm:)/;
+    const known =
+      /^(main\.ts|lib\/|proto\/(?:descriptor|envoy_types)\.ts$|packaging\/runtime_flags\.js$|vendor\/std_log\/|npm:)/;
     assertEquals(modules.filter((name) => !known.test(name)), []);
     assertEquals(modules.filter((name) => /^npm:(fast-check|[^/]*assert)/.test(name)), []);
     assertEquals(program.match(/from "node:(assert|test)[^"]*"/g), null);

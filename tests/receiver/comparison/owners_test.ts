@@ -1,5 +1,5 @@
 /** Whose objects are served when several sites have one template, or want one host. */
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { SHARED_ADDRESS_ANNOTATION } from "../../../lib/model/registry_annotation.ts";
 import type { IstioObject, SiteStream } from "./streams.ts";
 import { World } from "./world.ts";
@@ -50,7 +50,10 @@ class Sites extends World {
     await this.time.sleep(2000);
     const isStaged = () =>
       this.#streams.get(site)!.blocks.listed.some(({ code }) => code === "staged");
-    await this.time.until("the stages have ended", () => !isStaged());
+    for (let waited = 0; isStaged(); waited += 250) {
+      assert(waited < 60_000, "the stages do not end");
+      await this.time.sleep(250);
+    }
     await this.time.sleep(500);
   }
 

@@ -91,6 +91,13 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
+    page: "contributing/internals.md",
+    sentence: "A host briefly has no rule while a new owner writes its entry anew",
+    checks: /^closed: neither half/,
+    applies: ({ host, subject }, moment) =>
+      !subject.startsWith("ServiceEntry") && passesToMember(moment, host),
+  },
+  {
     page: "safety.md",
     sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
     checks: /^history/,
@@ -199,6 +206,17 @@ function wantedBy({ setup, state }: Moment, served: Host): Service | undefined {
   return services.find(({ hosts }) => hosts.includes(host)) ??
     services.find(({ name }) => qualified(name) === entry!.name) ??
     services.find(({ endpoints }) => own.some(({ id }) => id in endpoints));
+}
+
+/** Whether a shared host is passing to a member, which has a further host that its owner wants. */
+function passesToMember(moment: Moment, name: string): boolean {
+  const { setup, rested } = moment;
+  if (setup.route !== "replica" || !setup.merges || isRest(moment)) return false;
+  const host = rested.host(name);
+  const members = host.endpoints.map(({ site }) => site)
+    .filter((site) => site !== host.entries[0]!.owner);
+  const isOfMember = (one: string) => members.includes(rested.host(one).entries[0]?.owner);
+  return wantedBy(moment, host)?.hosts.some(isOfMember) === true;
 }
 
 /** An endpoint that several sites have is served once, so the others do not show among its sites. */

@@ -16,7 +16,33 @@ import {
 
 const DENY_TILLS = { name: "tills", action: "DENY", callers: ["tills"] } as const;
 
+const ALLOW_TILLS = { name: "tills", action: "ALLOW", app: "pos", callers: ["tills"] } as const;
+const ALLOW_OPS = { name: "contested", action: "ALLOW", callers: ["ops"] } as const;
+const ALLOW_GUESTS = { ...ALLOW_OPS, app: "pos", callers: ["guests"] } as const;
+const REFUSED_DENIAL = { name: "istio-system/a", action: "DENY", callers: ["guests"] } as const;
+
 export const OWNER_CASES: Cases = {
+  "the owners of two hosts both want one service with both": ["v1", "v2"].flatMap((version) =>
+    on(MERGING, [
+      { do: "edit", site: "a", name: "pos-a", hosts: ["cam"], split: "all" },
+      { do: "edit", site: "a", endpoints: { a2: version } },
+      { do: "edit", site: "b", split: "all", rulesName: "rules-1" },
+      { do: "edit", site: "a", hosts: ["cam", "pos"] },
+      { do: "edit", site: "b", hosts: ["cam"], name: "new-b" },
+      { do: "edit", site: "b", hosts: ["cam", "pos"] },
+    ])
+  ),
+  "an ALLOW policy that has lost its name waits for a refused DENY policy": [
+    [ALLOW_TILLS],
+    [ALLOW_TILLS, ALLOW_GUESTS],
+  ].flatMap((earlier) =>
+    on(confined(SEPARATE), [
+      { do: "secure", site: "b", policies: [ALLOW_TILLS, ALLOW_OPS] },
+      { do: "secure", site: "a", policies: earlier },
+      { do: "secure", site: "a", policies: [ALLOW_TILLS, ALLOW_GUESTS, REFUSED_DENIAL] },
+      { do: "secure", site: "b", policies: [] },
+    ])
+  ),
   "a lower quota refuses the entry of a disconnected loser": on(SEPARATE, [
     { do: "edit", site: "a", rulesName: "rules-1", balancing: "priority" },
     { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },

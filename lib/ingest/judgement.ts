@@ -1,0 +1,236 @@
+/** Decides which of the changes that a source has sent enter its set, and which wait. Does no I/O. */
+import { type BlockCause, type BlockedObject, keyOf, type ObjectName } from "../model/blocks.ts";
+import type { Collections } from "../publish/source_states.ts";
+import type { ReceivedResource, RefusedResource } from "./received.ts";
+import type { Resource } from "../model/resource.ts";
+import { RULE_KINDS } from "../model/shared_hosts.ts";
+import { isPolicy } from "../snapshot/dependence.ts";
+import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
+import { AUTHORIZATION_POLICY, onlyWidens } from "./widening_policies.ts";
+import { findJoiningRules } from "./joining_rules.ts";
+import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import {
+  type KeptObject,
+  resolveChanges,
+  type ResourceChange,
+  type Surroundings,
+} from "../snapshot/resolve/resolve_set.ts";
+import type { Admission } from "../snapshot/grants/admission.ts";
+
+/** The newest state of an object at its source. It is removed if both fields are absent. */
+export interface SentChange extends ObjectName {
+  readonly received?: ReceivedResource;
+  readonly refused?: RefusedResource;
+}
+
+export interface PredictedConflict extends BlockedObject {
+  /** The name of its previous version, if that is only a copy of the winner's, or blocks the winner. */
+  readonly drops?: string;
+  /** The hosts that the source gives up with that version. Its rules for them go too. */
+  readonly yieldedHosts?: readonly string[];
+}
+
+/** The conflicts of one source with the others. */
+export interface Conflicts extends Pick<Surroundings, "othersFor"> {
+  /** The objects of its set that are not served. */
+  readonly lost: readonly BlockedObject[];
+  /**
+   * Returns the conflict that a resource would lose. `isRemoved` tells which of the source's
+   * ServiceEntries go in the same change, so that a rename is recognized. For a rule,
+   * `refusedHosts` are those of the source's new entries that are refused.
+   */
+  predict(
+    kind: string,
+    resource: Resource,
+    isRemoved?: (name: string) => boolean,
+    refusedHosts?: readonly string[],
+  ): PredictedConflict | undefined;
+  /** Whether an equal object is served already, for any source. */
+  readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
+  /** Returns a resource as it would be served, with complete hosts. */
+  complete(kind: string, resource: Resource): Resource;
+  /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */
+  readonly restrict?: (stored: Collections, changes: readonly ResourceChange[]) => Admission;
+}
+
+export interface Judgement {
+  readonly kept: ReadonlyMap<string, KeptObject>;
+  /** The keys in `kept` of the objects that enter the set nonetheless. */
+  readonly entering?: ReadonlySet<string>;
+  /** The hosts that the source gives up with the previous versions that are dropped. */
+  readonly yielded?: readonly string[];
+  /** The policies that have lost their name, and must not be in the set. */
+  readonly widening?: readonly ObjectName[];
+}
+
+/**
+ * A contested object that has no served version enters the set, where it takes over as soon as its
+ * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
+ * change outside the set stays out too, or it would take over without that change. A security policy
+ * mostly does not, because a failover without it could open access; see `widening_policies.ts`.
+ */
+export function judge(
+  stored: Collections,
+  sent: ReadonlyMap<string, SentChange>,
+  { lost, predict, complete, restrict, othersFor, isServed }: Conflicts,
+): Judgement {
+  const unserved = new Map(lost.map((object) => [keyOf(object), object]));
+  const asStored: ResourceChange[] = [];
+  const losing: string[] = [];
+  const dropped = new Set<string>();
+  const yields = new Map<string, readonly string[]>();
+  const isRemoved = (name: string): boolean => removes(sent, name);
+  // If a shared entry continues under a new name, its old one is free for another service.
+  const isRenamed = (entry: Resource): boolean => {
+    const hosts = hostsOfEntry(complete(SERVICE_ENTRY, entry));
+    const isGone = (name: string): boolean => name === entry.name || isRemoved(name);
+    const hasHost = (one: Resource | undefined): boolean =>
+      one !== undefined &&
+      hostsOfEntry(complete(SERVICE_ENTRY, one)).some((host) => hosts.includes(host));
+    return sent.values().some(({ kind, name, received }) => {
+      if (kind !== SERVICE_ENTRY || !received || hasHost(stored.get(kind)?.get(name))) return false;
+      return hasHost(received.resource) &&
+        predict(kind, complete(kind, received.resource), isGone) === undefined;
+    });
+  };
+  for (const [key, change] of sent) {
+    const { kind, name, refused } = change;
+    const before = unserved.delete(key) ? undefined : stored.get(kind)?.get(name);
+    const after = resourceOf(change);
+    if (refused === undefined && before?.version === after?.version) continue;
+    const desired = after && complete(kind, after);
+    const predicted = refused || !desired ? undefined : predict(kind, desired, isRemoved);
+    const conflict = predicted?.awaitsOtherSites && before && isRenamed(before)
+      ? undefined
+      : predicted;
+    const delivered = before && complete(kind, before);
+    if (conflict && !conflict.awaitsOtherSites) losing.push(key);
+    if (conflict?.yieldedHosts) yields.set(key, conflict.yieldedHosts);
+    if (conflict?.drops) dropped.add(keyOf({ kind, name: conflict.drops }));
+    const cause = refused?.cause ?? (conflict && causeOf(conflict));
+    const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
+    asStored.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
+  }
+  // The old half of a rename may have to give way long after its new half has entered the set.
+  const yieldedLater: string[] = [];
+  for (const loser of asStored.some(removesEntry) ? unserved.values() : []) {
+    const entry = loser.kind === SERVICE_ENTRY && stored.get(loser.kind)?.get(loser.name);
+    const conflict = entry && predict(loser.kind, complete(loser.kind, entry), isRemoved);
+    if (!conflict || conflict.drops === undefined || !isRemoved(conflict.drops)) continue;
+    dropped.add(keyOf({ kind: loser.kind, name: conflict.drops }));
+    yieldedLater.push(...conflict.yieldedHosts ?? []);
+  }
+  // `resolve` keeps only what it is given as delivered. A kept copy of an entry would hide from the
+  // union that the source has lost the host. A member's kept rule would be outdated when it takes over.
+  const remaining = asStored.map((one) =>
+    dropped.has(keyOf(one)) ? { ...one, delivered: undefined } : one
+  );
+  // The union sets these rules aside.
+  const joining = new Set(Array.from(findJoiningRules(asStored, othersFor), keyOf));
+  const changes = withoutCauses(remaining, joining);
+  const keeping = new Set(changes.filter(({ delivered }) => delivered).map(keyOf));
+  const entering = losing.filter((key) => !keeping.has(key) && !joining.has(key));
+  const incumbents: ResourceChange[] = [];
+  for (const object of changes.length === 0 ? [] : unserved.values()) {
+    const { kind, name } = object;
+    const resource = stored.get(kind)?.get(name);
+    const desired = resource && complete(kind, resource);
+    incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
+  }
+  // Losers in the set get the quota first. Two would otherwise evict each other at every review.
+  const admission = changes.length === 0
+    ? undefined
+    : restrict?.(stored, [...incumbents, ...changes]);
+  const all = [...changes, ...incumbents];
+  const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
+  const refusedHosts = refusedHostsOf(admitted, stored, predict);
+  const barred = new Set<string>();
+  const judged = admitted.filter((one) => !isCopyOfServed(one, isServed)).map((one) => {
+    const conflict = refusedHosts.conflictOf(one);
+    if (conflict === undefined) return one;
+    barred.add(keyOf(one));
+    return { ...one, cause: causeOf(conflict) };
+  });
+  const staysOut = (key: string): boolean =>
+    barred.has(key) || admission?.refused.has(key) === true;
+  const surroundings = { othersFor, limitsOf: admission?.limitsOf };
+  const kept = resolveChanges(stored, judged, surroundings);
+  if (entering.length === 0) return { kept, yielded: yieldedLater };
+  const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
+  const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
+  const widening = entering.filter((key) => outside.has(key)).map((key) => sent.get(key)!)
+    .filter(({ kind }) => kind === AUTHORIZATION_POLICY)
+    .filter((one) => onlyWidens(resourceOf(one)!, servedPolicies(stored, admitted, isServed)));
+  const waits = (key: string): boolean =>
+    outside.has(key) &&
+    (RULE_KINDS.includes(sent.get(key)!.kind) || widening.includes(sent.get(key)!));
+  const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
+  const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
+  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater], widening };
+}
+
+/** Returns the source's policies that are served, for it or as another source's identical ones. */
+function servedPolicies(
+  stored: Collections,
+  changes: readonly ResourceChange[],
+  isServed: Conflicts["isServed"],
+): Resource[] {
+  const copies = changes.filter((one) => one.kind === AUTHORIZATION_POLICY)
+    .filter((one) => isCopyOfServed(one, isServed))
+    .map(({ desired }) => desired!);
+  const own = [...stored.get(AUTHORIZATION_POLICY) ?? []]
+    .filter((one) => isServed?.(AUTHORIZATION_POLICY, one));
+  return [...own, ...copies];
+}
+
+function removesEntry({ kind, desired }: ResourceChange): boolean {
+  return kind === SERVICE_ENTRY && desired === undefined;
+}
+
+export function refusedHostsOf(
+  changes: readonly JudgedChange[],
+  stored: Collections,
+  predict: Conflicts["predict"],
+): RefusedHosts {
+  return new RefusedHosts(
+    changes,
+    stored,
+    (kind, rule, hosts) => predict(kind, rule, undefined, hosts),
+  );
+}
+
+/**
+ * A policy that another source has had served changes nothing now, so it waits for nothing. Without
+ * it in the set, that source's departure would open access.
+ */
+function isCopyOfServed(change: ResourceChange, isServed: Conflicts["isServed"]): boolean {
+  const { kind, delivered, desired, cause } = change;
+  if (!isPolicy(change) || delivered !== undefined || cause !== undefined) return false;
+  return desired !== undefined && isServed?.(kind, desired) === true;
+}
+
+function withoutCauses(
+  changes: readonly ResourceChange[],
+  keys: ReadonlySet<string>,
+): ResourceChange[] {
+  return changes.map((one) => keys.has(keyOf(one)) ? { ...one, cause: undefined } : one);
+}
+
+export function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean {
+  const change = sent.get(keyOf({ kind: SERVICE_ENTRY, name: entry }));
+  return change !== undefined && resourceOf(change) === undefined;
+}
+
+function withRefusal(change: ResourceChange, { refused }: Admission): ResourceChange {
+  if (change.cause?.code === "rejected") return change;
+  return { ...change, cause: refused.get(keyOf(change)) ?? change.cause };
+}
+
+function causeOf({ code, reason, remedy }: BlockedObject): BlockCause {
+  return { code, reason, remedy };
+}
+
+export function resourceOf({ received, refused }: SentChange): Resource | undefined {
+  return (received ?? refused)?.resource;
+}
