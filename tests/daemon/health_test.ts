@@ -52,7 +52,12 @@ fullTest(
     using _back = Deno.listen({ hostname: "127.0.0.1", port: dead });
     await running.write(config.replace("drain: true", "drain: false"));
     await peer.holds({ "default/a": ["127.0.0.1", "127.0.0.1"] });
-    assertMatch((await pinnace(...explain)).stdout, new RegExp(`:${dead} +tcp +healthy `));
+    // On a busy machine, a check can miss its 200 ms.
+    const healthyRow = new RegExp(`:${dead} +tcp +healthy `);
+    await running.process.expect(
+      "explain shows the endpoint as healthy",
+      async () => healthyRow.test((await pinnace(...explain)).stdout),
+    );
   },
 );
 
