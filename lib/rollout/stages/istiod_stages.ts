@@ -42,6 +42,7 @@ export class IstiodStages implements Disposable {
   /** Identifies the content of the file. */
   #saved = "[]";
   #isPolling = false;
+  #isSettleDue = false;
 
   constructor(options: IstiodStagesOptions) {
     this.#options = options;
@@ -80,16 +81,20 @@ export class IstiodStages implements Disposable {
 
   /** Call it with each push to an istiod. */
   serves(stream: IstiodStream): void {
-    if (!this.#istiods.add(stream)) return;
+    if (this.#istiods.has(stream)) return;
+    const isFirst = !this.#istiods.hasAny(stream.wave);
+    this.#istiods.add(stream);
     this.#waves.get(stream.wave)?.stages?.restartPauses();
-    this.#options.refresh();
+    if (isFirst) this.#options.refresh();
+    else void this.#settleSoon();
   }
 
   closed(stream: IstiodStream): void {
     const stages = this.#waves.get(stream.wave)?.stages;
     this.#istiods.remove(stream, stages?.isRunning ?? false, this.#options.clock.now());
     stages?.restartPauses();
-    this.#settle();
+    if (this.#istiods.hasAny(stream.wave)) void this.#settleSoon();
+    else this.#settle();
   }
 
   /** Takes the snapshot of each wave, and returns what differs for the istiods. */
@@ -147,6 +152,15 @@ export class IstiodStages implements Disposable {
   #inputFor({ settings }: Snapshot): StageInput {
     const { clock, isWithdrawn } = this.#options;
     return { now: clock.now(), pause: stagePauseOf(settings.push), isWithdrawn };
+  }
+
+  /** Counting and saving the istiods for each one of a burst would take quadratic time. */
+  async #settleSoon(): Promise<void> {
+    if (this.#isSettleDue) return;
+    this.#isSettleDue = true;
+    await this.#options.clock.sleep(POLL_INTERVAL, this.#end.signal);
+    this.#isSettleDue = false;
+    this.#settle();
   }
 
   #settle(): void {

@@ -25,18 +25,19 @@ export class Istiods {
   /** By wave, the number of istiods before one left, and the start of the wait for it. */
   readonly #awaited = new Map<number, { readonly count: number; readonly since: number }>();
 
-  /** Returns whether the stream is new. */
-  add(stream: IstiodStream): boolean {
-    const isNew = !this.#streams.has(stream);
+  has(stream: IstiodStream): boolean {
+    return this.#streams.has(stream);
+  }
+
+  add(stream: IstiodStream): void {
     this.#streams.add(stream);
-    return isNew;
   }
 
   /** Outside stages, an istiod that leaves is awaited only if it was the last. */
   remove(stream: IstiodStream, isMidStage: boolean, now: number): void {
-    const count = this.#streamsOf(stream.wave).length;
     if (!this.#streams.delete(stream)) return;
-    if (!isMidStage && count > 1) return;
+    if (!isMidStage && this.hasAny(stream.wave)) return;
+    const count = this.#streamsOf(stream.wave).length + 1;
     this.expect(stream.wave, this.countOf(stream.wave, now, count), now);
   }
 
@@ -53,7 +54,7 @@ export class Istiods {
   }
 
   hasAny(wave: number): boolean {
-    return this.#streamsOf(wave).length > 0;
+    return this.#streams.values().some((stream) => stream.wave === wave);
   }
 
   isAwaiting(wave: number, now: number): boolean {

@@ -53,3 +53,33 @@ Deno.test("stages: an edit stays staged for a while after the only istiod has go
   await clock.advance(2000);
   assertEquals([stages.blocks(), warnings], [[], 1]);
 });
+
+Deno.test("stages: a burst of istiods is counted once, and not for each that comes or goes", async () => {
+  const clock = new FakeClock();
+  const snapshots = new Map([[1, release("blue", "192.0.2.1")]]);
+  const savedCounts = [];
+  const save = (stored) => Promise.resolve(void savedCounts.push(stored[0].istiods));
+  using stages = new IstiodStages({
+    file: { load: () => Promise.resolve(undefined), save },
+    clock,
+    refresh: () => stages.follow(snapshots),
+    isWithdrawn: () => false,
+    onUnconfirmed() {},
+    onReport() {},
+  });
+  let reads = 0;
+  const istiods = Array.from({ length: 1000 }, () => ({
+    isAnswered: true,
+    get wave() {
+      reads++;
+      return 1;
+    },
+  }));
+  for (const istiod of istiods) stages.serves(istiod);
+  await clock.advance(1000);
+  for (const istiod of istiods.slice(2)) stages.closed(istiod);
+  await clock.advance(1000);
+
+  assertEquals(savedCounts, [1, 1000, 2]);
+  assert(reads < 30 * istiods.length, `the streams were read ${reads} times`);
+});
