@@ -7,7 +7,8 @@
 import { resolve } from "node:path";
 import { Argument, Command, InvalidArgumentError, Option } from "commander";
 import { fileURLToPath } from "node:url";
-import { ENTRY, V8_FLAGS } from "../scripts/compile.ts";
+import { V8_FLAGS } from "../packaging/runtime_flags.js";
+import { ENTRY } from "../scripts/compile.ts";
 import { bundleInto } from "../tests/runner/bundle.ts";
 import { growthChart } from "./chart.ts";
 import { FIGURES, SIZE_FIGURES } from "./figures.ts";
@@ -37,7 +38,7 @@ interface Flags {
   readonly bundle?: string;
 }
 
-/** What all workloads of one invocation share. */
+/** The bundle, folder and machine that all workloads of one invocation share. */
 type Setup = Pick<Task, "context" | "machine">;
 
 function readResults(): Results {

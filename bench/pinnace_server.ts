@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import type { ChangeEvent } from "../lib/admin/event_schema.ts";
 import type { Status } from "../lib/admin/status_schema.ts";
-import { PERMISSIONS } from "../scripts/compile.ts";
+import { PERMISSIONS } from "../packaging/runtime_flags.js";
 import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
 import { Process } from "../tests/interop/lib/process.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { dirname, join } from "node:path";
-import { V8_FLAGS } from "../scripts/compile.ts";
+import { V8_FLAGS } from "../packaging/runtime_flags.js";
 import { binary } from "../tests/interop/lib/binaries.ts";
 import { buildPeers } from "../tests/interop/lib/build.ts";
 import {

@@ -14,12 +14,10 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { errorMessage } from "../lib/base/error_message.ts";
 import { VERSION } from "../lib/base/version.ts";
-import { PERMISSIONS, RUNTIME_FLAGS, V8_FLAGS } from "../packaging/runtime_flags.js";
+import { PERMISSIONS, RUNTIME_FLAGS } from "../packaging/runtime_flags.js";
 import { compact, deferImports, namePackages, requireOnlyBuiltins } from "./chunks.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";
 import { DIST, print, ROOT } from "./script.ts";
-
-export { PERMISSIONS, V8_FLAGS };
 
 /** With a code cache, the binary would load a file that any user can put into the temporary folder. */
 const COMPILE_FLAGS = ["--no-config", "--no-check", "--no-code-cache"];

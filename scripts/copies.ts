@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { print, ROOT } from "./script.ts";
 
-/** What matches the copies in each file, by its path from the repository root. */
+/** The pattern that matches the copies in each file, by its path from the repository root. */
 export type Copies = Readonly<Record<string, RegExp>>;
 
 /** Returns the new text of each file that has another value. Throws if a file has no copy. */

@@ -31,7 +31,10 @@ function forward(from: net.Socket, to: net.Socket): void {
     waiting = 0;
     isWriting = true;
     writeDirectly(to, bytes, (error) => {
-      if (error) return void to.destroy();
+      if (error) {
+        to.destroy();
+        return;
+      }
       isWriting = false;
       flush();
     });

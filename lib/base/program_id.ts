@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { VERSION } from "./version.ts";
 
-/** What a run from source loads. The lock file stands for the packages. */
+/** The files and folders that a run from source loads. The lock file stands for the packages. */
 const SOURCES = ["lib", "proto", "vendor", "deno.json", "deno.lock"];
 
 /**

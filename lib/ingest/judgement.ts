@@ -159,9 +159,11 @@ export function judge(
   if (entering.length === 0) return { kept, yielded: yieldedLater };
   const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
   const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
-  const widening = entering.filter((key) => outside.has(key)).map((key) => sent.get(key)!)
-    .filter(({ kind }) => kind === AUTHORIZATION_POLICY)
-    .filter((one) => onlyWidens(resourceOf(one)!, servedPolicies(stored, admitted, isServed)));
+  const waitingPolicies = entering.filter((key) => outside.has(key))
+    .map((key) => sent.get(key)!)
+    .filter(({ kind }) => kind === AUTHORIZATION_POLICY);
+  const served = waitingPolicies.length === 0 ? [] : servedPolicies(stored, admitted, isServed);
+  const widening = waitingPolicies.filter((one) => onlyWidens(resourceOf(one)!, served));
   const waits = (key: string): boolean =>
     outside.has(key) &&
     (RULE_KINDS.includes(sent.get(key)!.kind) || widening.includes(sent.get(key)!));

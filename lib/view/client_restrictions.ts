@@ -40,7 +40,7 @@ const KINDS: Readonly<Record<string, RestrictionParser>> = {
 /** Number of objects parsed between yields. */
 const YIELD_INTERVAL = 100;
 
-/** What is needed of the index to normalize clients, as plain data. */
+/** The part of the index that normalizes clients, as plain data. */
 export interface ClientClasses {
   /** The entries of {@link NamespaceClasses.representatives}. */
   readonly representatives: readonly (readonly [string, string])[];

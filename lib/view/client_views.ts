@@ -44,7 +44,7 @@ export interface ClientViewsOptions {
   readonly cache?: ViewCache | undefined;
 }
 
-/** What a later run can reuse. */
+/** The views and classes of clients that a later run can reuse. */
 export interface Cacheable {
   readonly views: readonly (readonly [ViewInputs, CachedView])[];
   readonly classes: readonly (readonly [key: string, ClientClasses])[];

@@ -1,14 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { existsSync } from "node:fs";
-import {
-  binaryName,
-  bundleForBinary,
-  checkStart,
-  compile,
-  ENTRY,
-  PERMISSIONS,
-  V8_FLAGS,
-} from "../../scripts/compile.ts";
+import { PERMISSIONS, V8_FLAGS } from "../../packaging/runtime_flags.js";
+import { binaryName, bundleForBinary, checkStart, compile, ENTRY } from "../../scripts/compile.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { folder } from "./command.ts";
 import { readEmbedded } from "../daemon/embedded.ts";

@@ -3,7 +3,7 @@
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { PERMISSIONS } from "../../scripts/compile.ts";
+import { PERMISSIONS } from "../../packaging/runtime_flags.js";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { folder } from "../cli/command.ts";

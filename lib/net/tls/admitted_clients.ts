@@ -59,7 +59,10 @@ export class AdmittedClients {
     if (secured.destroyed) return;
     const reason = await reverifyClient(secured, client);
     if (secured.destroyed || raw.destroyed) return; // closed during the check
-    if (reason === undefined) return void this.#clients.set(raw, client);
+    if (reason === undefined) {
+      this.#clients.set(raw, client);
+      return;
+    }
     this.#onEvicted(unmapAddress(raw.remoteAddress ?? ""), reason);
     secured.destroy();
     raw.destroy();

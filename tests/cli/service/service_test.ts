@@ -18,7 +18,7 @@ import { dropIn } from "../../../lib/cli/service/unit.ts";
 import { dialledBy } from "../../../lib/cli/sites/dialled.ts";
 import { certificatesToPem, keyToPem } from "../../../lib/net/tls/pem.ts";
 import { createRoot } from "../../../lib/net/tls/sign.ts";
-import { PERMISSIONS, V8_FLAGS } from "../../../scripts/compile.ts";
+import { PERMISSIONS, V8_FLAGS } from "../../../packaging/runtime_flags.js";
 import { fullTest } from "../../scale.ts";
 
 /** Installs from `fra/` into `etc/pinnace/`. The service can read only `public/`. */

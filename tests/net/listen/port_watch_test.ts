@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { listen } from "../../../lib/net/listen/listener.ts";
 import { connectionsWithin, openFileLimit } from "../../../lib/net/listen/open_files.ts";
 import { PortWatch, type PortWatchOptions } from "../../../lib/net/listen/port_watch.ts";
-import { PERMISSIONS } from "../../../scripts/compile.ts";
+import { PERMISSIONS } from "../../../packaging/runtime_flags.js";
 import { PREFACE } from "../http2/frames.ts";
 import { now, RawPeer, until } from "../sockets.ts";
 import { HeldTimers } from "../../held_timers.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { PERMISSIONS } from "../../../scripts/compile.ts";
+import { PERMISSIONS } from "../../../packaging/runtime_flags.js";
 import { fullTest } from "../../scale.ts";
 
 fullTest(
