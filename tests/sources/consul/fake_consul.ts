@@ -45,6 +45,8 @@ export class FakeConsul implements AsyncDisposable {
   connections = 0;
   /** The number of blocking queries that are waiting. */
   waiting = 0;
+  /** The number of open requests whose response is withheld. */
+  frozen = 0;
   readonly #server = http.createServer((...call) => void this.#handle(...call));
   readonly #clock: Clock;
   readonly #instances = new Map<string, Stored>();
@@ -140,9 +142,15 @@ export class FakeConsul implements AsyncDisposable {
     const isAllowed = this.token === undefined || request.headers["x-consul-token"] === this.token;
     const reply = this.intercept(route) ??
       (isAllowed ? { body: JSON.stringify(this.#body(route, url, text)) } : FORBIDDEN);
-    if (reply === "freeze") return;
+    if (reply === "freeze") return await this.#freeze(gone.signal);
     const headers = { "x-consul-index": this.#indexOf(route), "x-consul-knownleader": "true" };
     response.writeHead(reply.status ?? 200, { ...headers, ...reply.headers }).end(reply.body);
+  }
+
+  async #freeze(gone: AbortSignal): Promise<void> {
+    this.frozen++;
+    if (!gone.aborted) await once(gone, "abort");
+    this.frozen--;
   }
 
   #indexOf(route: string): number {

@@ -3,15 +3,20 @@
  *
  * @module
  */
+import { assert } from "@std/assert";
+import type { Clock } from "../../../lib/base/clock.ts";
 import { errorMessage } from "../../../lib/base/error_message.ts";
 import type { RegistryFeed, RegistryService } from "../../../lib/plugin/registry/feed.ts";
-import { ConsulApi } from "../../../lib/sources/consul/api.ts";
+import { ConsulApi, TIMEOUT } from "../../../lib/sources/consul/api.ts";
 import { Follower } from "../../../lib/sources/consul/follower.ts";
 import { Mirror, type Served } from "../../../lib/sources/consul/mirror.ts";
 import type { Selector } from "../../../lib/sources/consul/selection.ts";
 import { FakeClock } from "../../base/fake_clock.ts";
 import { until } from "../../net/sockets.ts";
 import { FakeConsul, type FakeInstance } from "./fake_consul.ts";
+
+/** In milliseconds of the manual clock. */
+const MAX_ADVANCE = 600_000;
 
 export class Following implements AsyncDisposable {
   readonly consul: FakeConsul;
@@ -28,6 +33,7 @@ export class Following implements AsyncDisposable {
   readonly #served = new Map<string, Served>();
   readonly #stop = new AbortController();
   #ended: Promise<void> | undefined;
+  #requestsInFlight = 0;
 
   private constructor(consul: FakeConsul, clock: FakeClock, selector: Partial<Selector>) {
     this.consul = consul;
@@ -70,9 +76,20 @@ export class Following implements AsyncDisposable {
     await until(() => this.healthy(id) === expected, `${id} is ${expected}`);
   }
 
-  /** Advances the clock in steps, between which requests complete, until the condition holds. */
+  /**
+   * Advances the clock in steps until the condition holds. The clock stands still while a request
+   * or response is on its way, which would otherwise time out on a busy machine.
+   */
   async advanceUntil(condition: () => boolean, step = 250): Promise<void> {
-    await until(() => condition() || (void this.clock.advance(step), false), String(condition));
+    const { consul, clock } = this;
+    const isIdle = () => this.#requestsInFlight <= consul.waiting + consul.frozen;
+    const end = clock.now() + MAX_ADVANCE;
+    while (true) {
+      await until(() => condition() || isIdle(), "the requests have arrived");
+      if (condition()) return;
+      assert(clock.now() < end, `never: ${condition}; the connection's failure: ${this.failure}`);
+      await clock.advance(step);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -81,11 +98,24 @@ export class Following implements AsyncDisposable {
     await this.consul[Symbol.asyncDispose]();
   }
 
+  /** Each request has one timer for its time limit. The client's other timers are shorter. */
+  #countingClock(): Clock {
+    return {
+      now: () => this.clock.now(),
+      sleep: async (ms, signal) => {
+        const count = ms >= TIMEOUT ? 1 : 0;
+        this.#requestsInFlight += count;
+        await this.clock.sleep(ms, signal);
+        this.#requestsInFlight -= count;
+      },
+    };
+  }
+
   async #follow(): Promise<void> {
     const { clock, services, unreadable, calls } = this;
     const { datacenter, tokenFile } = this.#selector;
     const target = { url: new URL(this.consul.url), ...(tokenFile && { tokenFile }) };
-    using api = new ConsulApi(target, { datacenter, clock });
+    using api = new ConsulApi(target, { datacenter, clock: this.#countingClock() });
     const take = (service: RegistryService) => {
       services.set(service.id, service);
       unreadable.delete(service.id);
