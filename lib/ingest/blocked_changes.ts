@@ -8,10 +8,9 @@ import { hostsOfRuleSpec } from "../model/full_host.ts";
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
-import { MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
+import { AUTHORIZATION_POLICY, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
-import { AUTHORIZATION_POLICY } from "./widening_policies.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import type { KeptObject } from "../snapshot/resolve/resolve_set.ts";
@@ -87,7 +86,7 @@ export class BlockedChanges {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
     const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
-    const { kept, entering = new Set<string>(), yielded = [], widening = [] }: Judgement = conflicts
+    const { kept, entering = new Set<string>(), yielded = [] }: Judgement = conflicts
       ? judge(set.collections, sent, conflicts)
       : { kept: onlyRefused(sent) };
     const waiting: SentChange[] = [];
@@ -104,7 +103,7 @@ export class BlockedChanges {
         }
         waiting.push(change);
         const { served } = object;
-        const isUpdated = kindName === SERVICE_ENTRY &&
+        const isUpdated = [SERVICE_ENTRY, AUTHORIZATION_POLICY].includes(kindName) &&
           served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
         if (served && isUpdated) resources.push({ resource: served, upstreamVersion: "" });
       }
@@ -112,7 +111,7 @@ export class BlockedChanges {
     }
     let held: SentChange[] = [];
     if (conflicts !== undefined) {
-      next = without(withoutStrandedRules(next, set, waiting, yielded, conflicts), widening);
+      next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
       const added = [...entering].map((key) => sent.get(key)!)
         .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
       held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);

@@ -6,7 +6,7 @@ import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
 import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
-import { AUTHORIZATION_POLICY, onlyWidens } from "./widening_policies.ts";
+import { findRestrictedPolicies, withoutRules } from "./closed_policies.ts";
 import { findJoiningRules } from "./joining_rules.ts";
 import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -60,15 +60,13 @@ export interface Judgement {
   readonly entering?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
-  /** The policies that have lost their name, and must not be in the set. */
-  readonly widening?: readonly ObjectName[];
 }
 
 /**
  * A contested object that has no served version enters the set, where it takes over as soon as its
  * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
  * change outside the set stays out too, or it would take over without that change. A security policy
- * mostly does not, because a failover without it could open access; see `widening_policies.ts`.
+ * does not, because a failover without it could open access; see `closed_policies.ts`.
  */
 export function judge(
   stored: Collections,
@@ -159,31 +157,15 @@ export function judge(
   if (entering.length === 0) return { kept, yielded: yieldedLater };
   const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
   const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
-  const waitingPolicies = entering.filter((key) => outside.has(key))
-    .map((key) => sent.get(key)!)
-    .filter(({ kind }) => kind === AUTHORIZATION_POLICY);
-  const served = waitingPolicies.length === 0 ? [] : servedPolicies(stored, admitted, isServed);
-  const widening = waitingPolicies.filter((one) => onlyWidens(resourceOf(one)!, served));
-  const waits = (key: string): boolean =>
-    outside.has(key) &&
-    (RULE_KINDS.includes(sent.get(key)!.kind) || widening.includes(sent.get(key)!));
-  const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
+  const restricted = findRestrictedPolicies(judged.filter((one) => outside.has(keyOf(one))));
+  const entered = new Set<string>();
+  for (const key of entering.filter((key) => !staysOut(key))) {
+    const policy = restricted.get(key);
+    if (policy !== undefined) kept.set(key, { ...kept.get(key)!, served: withoutRules(policy) });
+    else if (!outside.has(key) || !RULE_KINDS.includes(sent.get(key)!.kind)) entered.add(key);
+  }
   const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
-  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater], widening };
-}
-
-/** Returns the source's policies that are served, for it or as another source's identical ones. */
-function servedPolicies(
-  stored: Collections,
-  changes: readonly ResourceChange[],
-  isServed: Conflicts["isServed"],
-): Resource[] {
-  const copies = changes.filter((one) => one.kind === AUTHORIZATION_POLICY)
-    .filter((one) => isCopyOfServed(one, isServed))
-    .map(({ desired }) => desired!);
-  const own = [...stored.get(AUTHORIZATION_POLICY) ?? []]
-    .filter((one) => isServed?.(AUTHORIZATION_POLICY, one));
-  return [...own, ...copies];
+  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater] };
 }
 
 function removesEntry({ kind, desired }: ResourceChange): boolean {

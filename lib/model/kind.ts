@@ -45,6 +45,8 @@ const extension = (kind: string, plural: string): Kind => ({
 
 const ALL_NETWORKING = ["v1", "v1beta1", "v1alpha3"];
 
+export const AUTHORIZATION_POLICY = "AuthorizationPolicy";
+
 /** Every kind that current istiod versions request from a config source, except MeshConfig. */
 export const KINDS: readonly Kind[] = [
   networking("ServiceEntry", "serviceentries", ALL_NETWORKING),

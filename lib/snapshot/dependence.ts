@@ -13,7 +13,7 @@ import type { References } from "./references.ts";
 import { Multimap } from "../base/indexes/multimap.ts";
 import { namespaceOf } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
-import { kindByName } from "../model/kind.ts";
+import { AUTHORIZATION_POLICY, kindByName } from "../model/kind.ts";
 
 /** The difference between what a destination has and what it should have, for one object. */
 export interface ObjectChange extends ObjectName {
@@ -69,7 +69,7 @@ export class Dependences<Change extends ObjectChange> {
     yield* this.#find(change, kept.map((one) => `removes ${one}`), visited);
     yield* this.#find(change, added(change, "provides").map((one) => `needs ${one}`), visited);
     const { kind, name, before, after } = change;
-    const endsAllowance = kind === "AuthorizationPolicy" && after === undefined && !before?.denies;
+    const endsAllowance = kind === AUTHORIZATION_POLICY && after === undefined && !before?.denies;
     const version = endsAllowance ? before : after;
     if (!isPolicy(change) || version === undefined) return;
     // A workload's policies take effect together, so part of a change can allow what neither the old

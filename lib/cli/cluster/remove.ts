@@ -1,4 +1,5 @@
 /** `pinnace cluster remove`: deletes the objects and the Lease of one owner, or of all. */
+import { AUTHORIZATION_POLICY } from "../../model/kind.ts";
 import { forEachConcurrently } from "../../base/semaphore.ts";
 import { listFirst, plural } from "../../base/text.ts";
 import { MAX_IN_FLIGHT } from "../../sinks/kubernetes/api/client.ts";
@@ -16,7 +17,6 @@ import { writtenFor } from "./search.ts";
 import { keyOf } from "../../model/blocks.ts";
 import { findSuccessors } from "./successors.ts";
 import { positionOf } from "../../sinks/kubernetes/phases.ts";
-import { POLICY_KIND } from "../../sinks/kubernetes/policy_order.ts";
 import { deleteStep, type Step } from "../../sinks/kubernetes/step.ts";
 import { MERGE_PATCH } from "../../sinks/kubernetes/writer.ts";
 import {
@@ -138,7 +138,7 @@ async function removeListed(
   for (const batch of batches) {
     const { key, successor } = batch[0]!;
     // An heir may need the earlier objects gone, and a policy that stays may need the later ones.
-    const needsEarlier = successor !== undefined || key.startsWith(`${POLICY_KIND} `);
+    const needsEarlier = successor !== undefined || key.startsWith(`${AUTHORIZATION_POLICY} `);
     if (deleted < attempted && needsEarlier) break;
     if (successor === undefined) refuseIfConnected(await leasesOf(connection, name));
     const done = await deleteAll(batch, connection, screens);

@@ -1,4 +1,5 @@
 /** Confirms in the cluster that the callers which `grant --replace` drops have lost their access. */
+import { AUTHORIZATION_POLICY } from "../../model/kind.ts";
 import { type Clock, monotonicClock } from "../../base/clock.ts";
 import type { SiteGrants } from "../../enrol/record.ts";
 import { Leases } from "../../receiver/replica/lease.ts";
@@ -6,7 +7,6 @@ import {
   type Callers,
   callersOf,
   excessCallers,
-  POLICY,
   readPolicy,
 } from "../../receiver/replica/tunnel/mesh/policy.ts";
 import {
@@ -51,19 +51,26 @@ export async function confirmCallers(
     }
     const excess = await excessIn(cluster, name, granted);
     if (excess === undefined) {
-      return [`Its callers are NOT CONFIRMED, because you may not read the ${POLICY} ${name}.`];
+      return [
+        `Its callers are NOT CONFIRMED, because you may not read the ${AUTHORIZATION_POLICY} ${name}.`,
+      ];
     }
-    if (excess === "") return withdrawn ? [`Its ${POLICY} no longer admits ${withdrawn}.`] : [];
+    if (excess === "") {
+      return withdrawn ? [`Its ${AUTHORIZATION_POLICY} no longer admits ${withdrawn}.`] : [];
+    }
     // A replica that has gone silent may still have the ports.
     if (tunnel.holder === undefined && abandonedBy(tunnel.status) === undefined) {
-      return [`Its tunnel is down. Its ports stay closed while its ${POLICY} admits ${excess}.`];
+      return [
+        `Its tunnel is down. Its ports stay closed while its ${AUTHORIZATION_POLICY} admits ${excess}.`,
+      ];
     }
     const fault = tunnel.meshFault?.severity === "error" ? tunnel.meshFault.message : undefined;
     if (fault !== undefined || clock.now() >= deadline) {
       const namespace = cluster.target.leaseNamespace!;
       const edit = ["--namespace", namespace, "edit", "authorizationpolicy", name];
       throw new SetupError(`the grants are stored, but ${excess} MAY STILL CALL THE SITE`, [
-        fault ?? `no replica has updated its ${POLICY} in time; see \`pinnace fleet\``,
+        fault ??
+          `no replica has updated its ${AUTHORIZATION_POLICY} in time; see \`pinnace fleet\``,
         "the receiver keeps trying; repeat this command to check",
         `or remove those callers yourself: ${kubectlCommand(cluster, ...edit)}`,
       ]);
@@ -90,7 +97,7 @@ async function excessIn(
   name: string,
   granted: Callers,
 ): Promise<string | undefined> {
-  const scope = { kind: POLICY, namespace: target.leaseNamespace! };
+  const scope = { kind: AUTHORIZATION_POLICY, namespace: target.leaseNamespace! };
   const query = { fieldSelector: `metadata.name=${name}` };
   try {
     const { objects } = await resources.list(scope, query, readPolicy, signal);

@@ -1,4 +1,5 @@
 /** Orders the requests of a plan. Does no I/O. */
+import { AUTHORIZATION_POLICY } from "../../model/kind.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
 import { type DnsEndpoint, placementOf } from "../../snapshot/grants/dns_groups.ts";
@@ -7,7 +8,7 @@ import { RULE } from "../../snapshot/resolve/host_changes.ts";
 import { added, removed } from "../../snapshot/dependence.ts";
 import { type ClusterChange, withReferences } from "./blocked_objects.ts";
 import type { Departure } from "./departure.ts";
-import { POLICY_KIND, POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
+import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
 import type { Change } from "./retries.ts";
 
 export interface PhasedStep extends Change, ClusterChange {
@@ -109,7 +110,7 @@ function phaseOf(step: PhasedStep): typeof PHASES[number] {
   if (step.departure && !step.departure.copy && RULE_KINDS.includes(kind)) return "finishHandovers";
   if (step.departure?.awaitsDeletions) return "passLostRules";
   if (step.departure?.copy && kind === SERVICE_ENTRY) return "passEntries";
-  if (kind === POLICY_KIND) return policyPhaseOf(step);
+  if (kind === AUTHORIZATION_POLICY) return policyPhaseOf(step);
   if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";
   if (verb === "delete") return kind === SERVICE_ENTRY ? "deleteEntries" : "deleteOthers";
   if (createsFurtherPort(step)) return "createFurtherPorts";

@@ -6,6 +6,7 @@
  * therefore grow first and shrink last, and a workload gets its new ALLOW policies before it loses
  * the old ones. https://istio.io/latest/docs/reference/config/security/authorization-policy/
  */
+import { AUTHORIZATION_POLICY } from "../../model/kind.ts";
 import { cachedByIdentity } from "../../base/cached_by_identity.ts";
 import { canonicalJson } from "../../base/canonical_json.ts";
 import { renderResource } from "../../convert/render.ts";
@@ -15,8 +16,6 @@ import type { ClusterChange } from "./blocked_objects.ts";
 import { encodeLive } from "./live_resources.ts";
 import { isGone, type LiveObject } from "./objects.ts";
 import { list } from "./spec_summary.ts";
-
-export const POLICY_KIND = "AuthorizationPolicy";
 
 /** In the order of their writes. */
 export const POLICY_PHASES = [
@@ -73,7 +72,7 @@ export class PolicyUnions {
     batch: readonly Step[],
     changes: readonly (readonly ObjectName[])[],
   ): readonly Step[] {
-    const isPolicy = ({ kind }: ObjectName) => kind === POLICY_KIND;
+    const isPolicy = ({ kind }: ObjectName) => kind === AUTHORIZATION_POLICY;
     if (!batch.some(isPolicy) || changes.flat().filter(isPolicy).length < 2) return batch;
     return batch.map((step) => {
       const union = isPolicy(step) && !step.isDryRun && this.#unionOf(step);

@@ -64,3 +64,27 @@ for (const kind of ["single", "replica"]) {
     assertEquals(policies.map(({ name }) => name), ["shop/tills"]);
   });
 }
+
+Deno.test("single receiver: an ALLOW policy takes over closed while its DENY policy is refused", async () => {
+  const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
+  const collections = [kindByName("AuthorizationPolicy").collection];
+  await using world = new World("single", "separate", { from, collections });
+  const servedRules = async () => {
+    await world.time.sleep(20_000);
+    return (await world.receiver.objects()).map(({ name, spec }) => [name, spec.rules]);
+  };
+  await world.receiver.start();
+  const allowance = allowPolicy("shop/callers");
+  const denial = allowPolicy("istio-system/guests");
+  denial.spec.action = "DENY";
+  const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
+  const second = await world.connect("b", [allowance, denial]);
+
+  await world.publish(first, []);
+  assertEquals(await servedRules(), [["shop/callers", undefined]]);
+  const block = second.blocks.get("AuthorizationPolicy shop/callers");
+  assertEquals(block.waitsFor, "AuthorizationPolicy istio-system/guests");
+
+  await world.publish(second, [allowance]);
+  assertEquals(await servedRules(), [["shop/callers", allowance.spec.rules]]);
+});

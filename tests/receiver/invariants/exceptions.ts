@@ -253,10 +253,16 @@ function outvotedChangeOf(
 
 /** Whether a chain of owners, each of which wants the host of the next, leads back to this host. */
 function isInSwap(moment: Moment, start: string): boolean {
-  const { served } = moment;
+  const { served, state } = moment;
   const ownerOf = (host: string) => served.host(host).entries[0]?.owner;
+  // An entry must still move if another service of its owner wants to take its host over.
+  const namesakesOf = (host: string) =>
+    servicesOf(state, ownerOf(host))
+      .filter(({ name }) => qualified(name) === served.host(host).entries[0]?.name);
   const nextOf = (host: string) =>
-    wantedBy(moment, served.host(host))?.hosts.filter((one) => one !== host) ?? [];
+    [wantedBy(moment, served.host(host)), ...namesakesOf(host)]
+      .flatMap((service) => service?.hosts ?? [])
+      .filter((one) => one !== host);
   const reached = new Set(nextOf(start));
   for (const host of reached) for (const next of nextOf(host)) reached.add(next);
   return reached.has(start) && [...reached].some((host) => ownerOf(host) !== ownerOf(start));

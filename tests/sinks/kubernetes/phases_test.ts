@@ -6,7 +6,8 @@ import { renderResource } from "../../../lib/convert/render.ts";
 import type { Resource } from "../../../lib/model/resource.ts";
 import { type LiveObject, summarizeLive } from "../../../lib/sinks/kubernetes/objects.ts";
 import { firstPhase } from "../../../lib/sinks/kubernetes/phases.ts";
-import { POLICY_KIND, PolicyUnions } from "../../../lib/sinks/kubernetes/policy_order.ts";
+import { AUTHORIZATION_POLICY } from "../../../lib/model/kind.ts";
+import { PolicyUnions } from "../../../lib/sinks/kubernetes/policy_order.ts";
 import { deleteStep, type Step, writeStep } from "../../../lib/sinks/kubernetes/step.ts";
 import { entry, names, planOf, stored } from "./objects.ts";
 
@@ -38,7 +39,7 @@ function policy(name: string, callers: readonly string[]): Resource {
   const rules = callers.map((caller) => ({ from: [{ source: { namespaces: [caller] } }] }));
   return convertManifest({
     apiVersion: "security.istio.io/v1",
-    kind: POLICY_KIND,
+    kind: AUTHORIZATION_POLICY,
     metadata: { name },
     spec: { action: name.startsWith("d") ? "DENY" : "ALLOW", rules },
   }, { namespace: "shop", domain: "svc.cluster.local" }).resource!;
@@ -54,7 +55,7 @@ function written(resource: Resource): [string, LiveObject] {
   const { metadata: { name }, spec } = renderResource(resource);
   const labels = { "pinnace/owner": "edge" };
   const metadata = { name, namespace: "shop", uid: name, resourceVersion: "1", labels };
-  return [resource.name, summarizeLive(POLICY_KIND, { metadata, spec })];
+  return [resource.name, summarizeLive(AUTHORIZATION_POLICY, { metadata, spec })];
 }
 
 function allowed(cluster: ReadonlyMap<string, LiveObject>): string[] {
@@ -80,7 +81,7 @@ Deno.test("phases: no write of a policy allows a caller that is denied before an
       const unions = new PolicyUnions();
       const pending = (): Step[] => [
         ...wanted.filter(({ name }) => cluster.get(name)?.digest !== goal.get(name)!.digest)
-          .map((resource) => ({ kind: POLICY_KIND, name: resource.name, resource }))
+          .map((resource) => ({ kind: AUTHORIZATION_POLICY, name: resource.name, resource }))
           .map((write) => writeStep({ ...write, live: cluster.get(write.name) }, false)),
         ...cluster.values().filter(({ name }) => !goal.has(name)).map(deleteStep),
       ];

@@ -43,6 +43,17 @@ export const OWNER_CASES: Cases = {
       { do: "secure", site: "b", policies: [] },
     ])
   ),
+  "an ALLOW policy without its refused DENY policy would add to another site's": [false, true]
+    .flatMap((isOffline) =>
+      on(confined(SEPARATE), [
+        { do: "secure", site: "b", policies: [ALLOW_OPS] },
+        { do: "secure", site: "a", policies: [ALLOW_GUESTS, REFUSED_DENIAL] },
+        ...isOffline ? [{ do: "disconnect", site: "a" } as const] : [],
+        { do: "secure", site: "b", policies: [{ ...ALLOW_OPS, name: "renamed" }] },
+        { do: "connect", site: "a" },
+        { do: "secure", site: "a", policies: [ALLOW_GUESTS] },
+      ])
+    ),
   "a lower quota refuses the entry of a disconnected loser": on(SEPARATE, [
     { do: "edit", site: "a", rulesName: "rules-1", balancing: "priority" },
     { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },

@@ -197,7 +197,7 @@ function union(first: readonly IstioObject[], second: readonly IstioObject[]): I
 function allows(policies: readonly IstioObject[], app: string, caller: string): boolean {
   const applying = policies.map(({ spec }) => spec)
     .filter(({ selector }) => (selector?.matchLabels.app ?? app) === app);
-  const isMatch = ({ rules }: Json) =>
+  const isMatch = ({ rules = [] }: Json) =>
     rules.some(({ from }: Json) => from[0].source.namespaces.includes(caller));
   if (applying.some((one) => one.action === "DENY" && isMatch(one))) return false;
   const allowing = applying.filter(({ action }) => action !== "DENY");

@@ -2,6 +2,7 @@
  * The AuthorizationPolicies of a receiver's pods. Does no I/O.
  * https://istio.io/latest/docs/reference/config/security/authorization-policy/
  */
+import { AUTHORIZATION_POLICY } from "../../../../model/kind.ts";
 import { isMapping } from "../../../../base/is_mapping.ts";
 import { matchesAny } from "../../../../base/pattern.ts";
 import { hasLabels } from "../../../../model/in_service.ts";
@@ -11,8 +12,6 @@ import { list, mappings } from "../../../../sinks/kubernetes/spec_summary.ts";
 import type { SourceGrants } from "../../../../snapshot/grants/rights.ts";
 import type { StringMap } from "../../../../wire/messages/common.ts";
 import { ROLE_KEY } from "../../lease_rules.ts";
-
-export const POLICY = "AuthorizationPolicy";
 
 /** Istio allows one wildcard, at either end. */
 const ISTIO_PATTERN = /^(?:\*?[^*]*|[^*]*\*)$/;
@@ -105,7 +104,12 @@ export function siteMetadata(name: string, baseline: Policy, apiVersion: string)
   return {
     name,
     labels: { ...MANAGED_BY, [ROLE_KEY]: "tunnel" },
-    ownerReferences: [{ apiVersion, kind: POLICY, name: baseline.name, uid: baseline.uid }],
+    ownerReferences: [{
+      apiVersion,
+      kind: AUTHORIZATION_POLICY,
+      name: baseline.name,
+      uid: baseline.uid,
+    }],
   };
 }
 

@@ -1,11 +1,12 @@
 /** Follows and writes the policies of the receiver's namespace. It keeps them during an outage. */
+import { AUTHORIZATION_POLICY } from "../../../../model/kind.ts";
 import { canonicalJson } from "../../../../base/canonical_json.ts";
 import { Multimap } from "../../../../base/indexes/multimap.ts";
 import { hasStatus } from "../../../../sinks/kubernetes/api/errors.ts";
 import { OBJECT } from "../../../../sinks/kubernetes/api/reply_shapes.ts";
 import type { ApiObject } from "../../../../sinks/kubernetes/api/resources.ts";
 import type { TunnelContext } from "../context.ts";
-import { type Access, POLICY, type Policy, readPolicy, siteMetadata, siteSpec } from "./policy.ts";
+import { type Access, type Policy, readPolicy, siteMetadata, siteSpec } from "./policy.ts";
 
 export class PolicyStore {
   isListed = false;
@@ -30,7 +31,12 @@ export class PolicyStore {
   /** Ends only by rejecting. */
   async follow({ cluster, leases: { namespace } }: TunnelContext): Promise<void> {
     const { resources, clock, signal } = cluster;
-    const events = resources.follow({ kind: POLICY, namespace }, readPolicy, clock, signal);
+    const events = resources.follow(
+      { kind: AUTHORIZATION_POLICY, namespace },
+      readPolicy,
+      clock,
+      signal,
+    );
     for await (const event of events) {
       if (event.type === "listed") {
         for (const { name } of this.all()) this.#delete(name);
@@ -50,7 +56,7 @@ export class PolicyStore {
     { name, known, baseline }: { name: string; known: Policy | undefined; baseline: Policy },
     access: Access,
   ): Promise<boolean> {
-    const collection = resources.path({ kind: POLICY, namespace });
+    const collection = resources.path({ kind: AUTHORIZATION_POLICY, namespace });
     const path = known ? `${collection}/${name}` : collection;
     const version = known && { resourceVersion: known.version };
     try {
@@ -62,9 +68,9 @@ export class PolicyStore {
       const spec = siteSpec(baseline, access);
       const isIntact = known?.isOfSite && known.selector && known.ownerUid === baseline.uid;
       if (isIntact && canonicalJson(known.spec) === canonicalJson(spec)) return true;
-      const apiVersion = resources.apiVersion(POLICY);
+      const apiVersion = resources.apiVersion(AUTHORIZATION_POLICY);
       const metadata = { ...siteMetadata(name, baseline, apiVersion), ...version };
-      const body = { apiVersion, kind: POLICY, metadata, spec };
+      const body = { apiVersion, kind: AUTHORIZATION_POLICY, metadata, spec };
       const request = { method: known ? "PUT" : "POST", path, body, shape: OBJECT };
       this.#put(readPolicy(await resources.client.call<ApiObject>(request, signal)));
       return true;

@@ -1,0 +1,44 @@
+/**
+ * A policy that has lost its name takes over when its rival goes, also while another of its source's
+ * policies is blocked, because a workload without any `ALLOW` policy is open to everyone. Without a
+ * `DENY` policy that is blocked, it would admit callers that its source denies. It then takes over
+ * closed: without rules, so that it admits nobody. Does no I/O.
+ * https://istio.io/latest/docs/concepts/security/#implicit-enablement
+ */
+import { keyOf } from "../model/blocks.ts";
+import { AUTHORIZATION_POLICY } from "../model/kind.ts";
+import type { Resource } from "../model/resource.ts";
+import { decodeObject } from "../snapshot/decode_object.ts";
+import { Dependences, isPolicy } from "../snapshot/dependence.ts";
+import { referencesOfResource } from "../snapshot/references.ts";
+import type { ResourceChange } from "../snapshot/resolve/resolve_set.ts";
+import { encode } from "../snapshot/stages/encode.ts";
+import type { SpecByKind } from "../wire/istio.ts";
+
+type PolicySpec = SpecByKind[typeof AUTHORIZATION_POLICY];
+
+/** Returns, by key, the `ALLOW` policies among `waiting` that another of them would restrict. */
+export function findRestrictedPolicies(waiting: readonly ResourceChange[]): Map<string, Resource> {
+  const policies = waiting.filter(isPolicy).flatMap(({ kind, name, desired }) =>
+    desired
+      ? [{ kind, name, desired, before: undefined, after: referencesOfResource(kind, desired) }]
+      : []
+  );
+  const dependences = new Dependences(policies);
+  const restricted = policies.filter((one) => !allows(one.kind, one.desired))
+    .flatMap((one) => [...dependences.dependentsOf(one)])
+    .filter((one) => allows(one.kind, one.desired));
+  return new Map(restricted.map((one) => [keyOf(one), one.desired]));
+}
+
+export function withoutRules(policy: Resource): Resource {
+  const decoded = decodeObject(AUTHORIZATION_POLICY, policy);
+  const origin = { ...decoded, resource: policy, spec: decoded.spec as PolicySpec };
+  return encode(AUTHORIZATION_POLICY, origin, { ...origin.spec, rules: [] }).resource;
+}
+
+function allows(kind: string, policy: Resource): boolean {
+  if (kind !== AUTHORIZATION_POLICY) return false;
+  const { action = "ALLOW" }: Partial<PolicySpec> = decodeObject(kind, policy).spec;
+  return action === "ALLOW";
+}
