@@ -136,10 +136,12 @@ export function judge(
     const desired = resource && complete(kind, resource);
     incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
+  const removedLosers = lost.filter((one) => removes(sent, one.name, one.kind))
+    .map((one) => ({ ...one, delivered: undefined, desired: undefined, cause: causeOf(one) }));
   // Losers in the set get the quota first. Two would otherwise evict each other at every review.
   const admission = changes.length === 0
     ? undefined
-    : restrict?.(stored, [...incumbents, ...changes]);
+    : restrict?.(stored, [...removedLosers, ...incumbents, ...changes]);
   const all = [...changes, ...incumbents];
   const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
   const refusedHosts = refusedHostsOf(admitted, stored, predict);
@@ -201,8 +203,12 @@ function withoutCauses(
   return changes.map((one) => keys.has(keyOf(one)) ? { ...one, cause: undefined } : one);
 }
 
-export function removes(sent: ReadonlyMap<string, SentChange>, entry: string): boolean {
-  const change = sent.get(keyOf({ kind: SERVICE_ENTRY, name: entry }));
+export function removes(
+  sent: ReadonlyMap<string, SentChange>,
+  name: string,
+  kind: string = SERVICE_ENTRY,
+): boolean {
+  const change = sent.get(keyOf({ kind, name }));
   return change !== undefined && resourceOf(change) === undefined;
 }
 

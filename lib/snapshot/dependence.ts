@@ -130,13 +130,16 @@ export class Dependences<Change extends ObjectChange> {
     return this.#find(change, removed(change, "identities").map((one) => `takes ${one}`), visited);
   }
 
-  /** Whether an entry's name passes to another service: it leaves all its hosts for another's. */
+  /**
+   * Whether an entry's name passes to another service: it leaves all its hosts, and either takes
+   * another entry's or leaves its own to one.
+   */
   #passesName(change: Change): boolean {
     const { kind, before, after } = change;
     if (kind !== "ServiceEntry" || before === undefined) return false;
     if (after!.hosts.some((host) => before.hosts.includes(host))) return false;
     const keys = added(change, "identities").map((one) => `removes ${one}`);
-    return !this.#find(change, keys).next().done;
+    return !this.#find(change, keys).next().done || !this.#successorsOf(change).next().done;
   }
 
   /** They would act on the service that has the host now. */

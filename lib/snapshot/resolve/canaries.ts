@@ -37,10 +37,10 @@ export function findEarlyEndpoints<Own>(
   const route = changes.find(({ wanted }) => isSplit(wanted, host));
   const own = unchanged.filter(({ isForeign }) => !isForeign);
   const served = changes.map((one) => one.served);
-  // A new service replaces no traffic.
-  if (route === undefined || [...own, ...served].flatMap(endpointsIn).length === 0) {
-    return undefined;
-  }
+  // A new service or host replaces no traffic.
+  const hasTraffic = [...unchanged, ...served].some((one) => declares(one, host)) &&
+    [...own, ...served].flatMap(endpointsIn).length > 0;
+  if (route === undefined || !hasTraffic) return undefined;
   const wanted = [...unchanged, ...changes.flatMap((one) => one.wanted ?? [])];
   const subsets = subsetsOf(wanted, host);
   const isMain = mainTest(route.wanted!, subsets);
@@ -92,6 +92,11 @@ function mainTest(
 
 function idOf({ address, ports = {} }: Instance): string {
   return canonicalJson([address, Object.values(ports)]);
+}
+
+function declares(object: TrafficObject | undefined, host: string): boolean {
+  if (object?.kind !== SERVICE_ENTRY) return false;
+  return object.spec.hosts?.some((one) => one.toLowerCase() === host) === true;
 }
 
 function isSplit(object: TrafficObject | undefined, host: string): boolean {

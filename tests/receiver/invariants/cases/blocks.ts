@@ -254,6 +254,35 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2", a3: "v2" }, split: "all" },
     { do: "edit", site: "a", endpoints: { a3: "v1", x4: "v2" } },
   ]),
+  "a refused move to another host adds a version to generated endpoints": on(confined(RECEIVERS), [
+    { do: "edit", site: "a", endpoints: { a1: "v1", "a1:9001": "v1" }, split: "all" },
+    { do: "edit", site: "a", hosts: ["bank"], endpoints: { a2: "v2", "a1:9001": "v1" } },
+  ]),
+  "another service takes the name of a blocked rename's old half": on([EDGE], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", name: "till-a" },
+    { do: "edit", site: "a", endpoints: { a2: "v3" } },
+    { do: "edit", site: "a", endpoints: { "a5:9001": "v3", a2: "v3" }, name: "taken" },
+    { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" }, name: "till-a" },
+    { do: "edit", site: "a", endpoints: { a2: "v3" } },
+  ]),
+  "a site at its quota renames an entry that has lost its name": on([SINGLE, REPLICA], [
+    { do: "edit", site: "a", service: 2 },
+    { do: "edit", site: "a", split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "b", endpoints: { b5: "v3", b2: "v2", "b2:9001": "v3" }, name: "till" },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "b", name: "pos", endpoints: { a1: "v1" } },
+  ]),
+  "an edge stops in the middle of a rename": on([EDGE], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", name: "new-a" },
+    { do: "accept", wait: 300 },
+    { do: "restart", wait: 300 },
+    { do: "disconnect", site: "a" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

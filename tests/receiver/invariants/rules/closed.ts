@@ -34,6 +34,8 @@ export function* checkClosed(moment: Moment): Generator<Violation, void> {
 
 /** Both halves of a rename may exist only between two writes, as may a loser's differing rules. */
 export function* checkWhole(rest: Rest): Generator<Violation, void> {
+  // An edge that writes to the cluster itself may have been stopped between two writes.
+  if (rest.setup.route === "edge" && !rest.state.sites.get("a")?.isConnected) return;
   for (const host of rest.served.hosts) {
     for (const [first, ...others] of PARTS.map((part) => host[part])) {
       if (first === undefined) continue;
