@@ -50,10 +50,15 @@ function ruleChangesOf({ writes, orphans, displaced }: Plan): Step[] {
   ];
 }
 
-/** Only a source with offers can lose a host or a name to another. */
-function evictableIn({ offers, owned, orphans, displaced }: Plan): Set<string> {
+/**
+ * Only a source with offers can lose a host or a name to another. The owner of an identical route
+ * passes it on, and deletes it only if the source is about to lose.
+ */
+function evictableIn({ offers, owned, copies, orphans, displaced }: Plan): Set<string> {
   if (!offers?.size) return new Set();
   const leaving = new Set([...orphans, ...displaced]);
-  const routes = owned.filter((live) => live.kind === ROUTE && !isGone(live) && !leaving.has(live));
+  const routes = [...owned, ...copies].filter((live) =>
+    live.kind === ROUTE && !isGone(live) && !leaving.has(live)
+  );
   return new Set(routes.map(keyOf));
 }

@@ -411,4 +411,27 @@ export const OWNER_CASES: Cases = {
     },
     { do: "edit", site: "b", service: 2, hosts: ["pos"] },
   ]),
+  "an owner empties a service that another site has too": on(SEPARATE, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "b", endpoints: {} },
+  ]),
+  "an owner moves a route, which another site has too, to another host": on(SEPARATE, [
+    {
+      do: "edit",
+      site: "a",
+      endpoints: { a1: "v1", a2: "v2" },
+      split: "all",
+      name: "pos-a",
+      rulesName: "rules-1",
+    },
+    {
+      do: "edit",
+      site: "b",
+      endpoints: { b1: "v1", b2: "v2" },
+      split: "all",
+      rulesName: "rules-1",
+    },
+    { do: "edit", site: "a", hosts: ["till"] },
+  ]),
 };
