@@ -80,8 +80,9 @@ export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[
  * Whether an inherited entry stands in for the heir's previous version, which had the name of its
  * present one. The heir has then renamed nothing, so the change counts as an edit of that entry.
  */
-export function standsIn({ name, inherited, workloads }: Served): boolean {
-  return inherited !== undefined && workloads.every((one) => parentOf(one) === name);
+export function standsIn(served: Served): boolean {
+  if (served.inherited === undefined || foreignEntryOf(served)) return false;
+  return served.workloads.every((one) => parentOf(one) === served.name);
 }
 
 /**

@@ -125,22 +125,21 @@ export class SiteEntries {
 
   plan(name: string): EntryPlan {
     const served = this.#served(name);
-    const standIn = this.#movesInherited(served) ? served.inherited : undefined;
     const plan = this.#plan(served);
+    const isEdit = standsIn(served) && (plan.awaitsVote || this.#leavesInheritedHosts(served));
+    const standIn = isEdit ? served.inherited : undefined;
     // An heir's endpoints are served even while its own entry is blocked.
     const namespace = served.inherited && namespaceOf(served.inherited.name);
     const steps = plan.steps.map((step) =>
       namespaceOf(step.name) === namespace ? { ...step, isOffer: true } : step
     );
     const votes = [...plan.votes ?? [], ...adoptionMarks(served, this.#input)];
-    return { standIn, ...plan, steps, votes, inherited: foreignEntryOf(served) };
+    return { ...plan, standIn, steps, votes, inherited: foreignEntryOf(served) };
   }
 
   /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */
-  #movesInherited(served: Served): boolean {
-    if (!standsIn(served) || foreignEntryOf(served)) return false;
+  #leavesInheritedHosts({ name, inherited }: Served): boolean {
     const { desired, refused } = this.#input;
-    const { name, inherited } = served;
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const wanted = refusal?.resource ?? desired.get(SERVICE_ENTRY)!.get(name)!;
     return !summarizeDesired(wanted).hosts.some((host) => inherited!.hosts.includes(host));
@@ -228,8 +227,7 @@ export class SiteEntries {
         const refusal = describe(sent.name, cause);
         const steps = this.#keep(served, sent);
         const unwanted = isMove ? [] : unwantedRules(served, sent, this.#input);
-        const standIn = !isMove && standsIn(served) ? served.inherited : undefined;
-        return { action: { is: "blocked", refusal }, steps, unwanted, standIn, awaitsVote: true };
+        return { action: { is: "blocked", refusal }, steps, unwanted, awaitsVote: true };
       }
       const rival = cause.rival.live;
       if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
