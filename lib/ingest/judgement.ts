@@ -146,7 +146,10 @@ export function judge(
   const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
   const refusedHosts = refusedHostsOf(admitted, stored, predict);
   const barred = new Set<string>();
-  const judged = admitted.filter((one) => !isCopyOfServed(one, isServed)).map((one) => {
+  // A policy that another source has had served changes nothing now, so it waits for nothing.
+  // Without it in the set, that source's departure would open access.
+  const isFree = (one: ResourceChange): boolean => isPolicy(one) && isCopyOfServed(one, isServed);
+  const judged = admitted.filter((one) => !isFree(one)).map((one) => {
     const conflict = refusedHosts.conflictOf(one);
     if (conflict === undefined) return one;
     barred.add(keyOf(one));
@@ -156,6 +159,10 @@ export function judge(
     barred.has(key) || admission?.refused.has(key) === true;
   const surroundings = { othersFor, limitsOf: admission?.limitsOf };
   const kept = resolveChanges(stored, judged, surroundings);
+  // Like a differing rule, an identical one must be in the set when its lost entry takes over.
+  const copies = judged.filter((one) => RULE_KINDS.includes(one.kind) && kept.has(keyOf(one)))
+    .filter((one) => isCopyOfServed(one, isServed));
+  entering.push(...copies.map(keyOf));
   if (entering.length === 0) return { kept, yielded: yieldedLater };
   const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
   const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
@@ -186,13 +193,9 @@ export function refusedHostsOf(
   );
 }
 
-/**
- * A policy that another source has had served changes nothing now, so it waits for nothing. Without
- * it in the set, that source's departure would open access.
- */
 function isCopyOfServed(change: ResourceChange, isServed: Conflicts["isServed"]): boolean {
   const { kind, delivered, desired, cause } = change;
-  if (!isPolicy(change) || delivered !== undefined || cause !== undefined) return false;
+  if (delivered !== undefined || cause !== undefined) return false;
   return desired !== undefined && isServed?.(kind, desired) === true;
 }
 

@@ -434,4 +434,11 @@ export const OWNER_CASES: Cases = {
     },
     { do: "edit", site: "a", hosts: ["till"] },
   ]),
+  "a disconnected loser with the winner's route takes over": on(SEPARATE, [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all" },
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+    { do: "disconnect", site: "a" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "forget", site: "b" },
+  ]),
 };
