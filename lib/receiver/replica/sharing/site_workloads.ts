@@ -19,6 +19,7 @@ import {
 } from "../../../sinks/kubernetes/workloads/generate.ts";
 import { keptEntry, newestVersionsOf } from "../../../sinks/kubernetes/workloads/kept_entries.ts";
 import { LabelUsers } from "../../../sinks/kubernetes/workloads/label_users.ts";
+import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { definitionOf, sharedIdOf } from "./definition.ts";
 import { belongsTo } from "./members.ts";
 
@@ -94,6 +95,7 @@ export class SiteWorkloads {
       (one) => current && belongsTo(one, current) ? "selected" : "unused",
     );
     if (current === undefined) return deletesFor(unused);
+    if (sent && hasPassedMembership(sent, this.#input)) return deletesFor(workloads);
     const live = { ...current, name };
     const versions = newestVersionsOf(live, sent, this.#input)
       .map((one) => ({ ...one, resource: formOf(one.resource!) }));
@@ -125,6 +127,18 @@ export class SiteWorkloads {
       site: { owner: this.#input.owner, namespace },
     }, this.#input.isStage);
   }
+}
+
+/** Whether an entry leaves a shared host, which another entry of its site has already joined. */
+function hasPassedMembership(sent: Resource, { memberships, desired }: ShapeInput): boolean {
+  const joined = memberships?.get(sent.name)?.entry;
+  if (joined === undefined) return false;
+  const hasHost = (entry: Resource | undefined): boolean =>
+    entry !== undefined && summarizeDesired(entry).hosts.some((one) => joined.hosts.includes(one));
+  if (hasHost(sent)) return false;
+  return memberships!.entries().some(([name, { entry }]) =>
+    entry === joined && hasHost(desired.get(SERVICE_ENTRY)!.get(name))
+  );
 }
 
 /** A site's last endpoints stay until a replacement exists, because its write may fail. */

@@ -283,6 +283,13 @@ export const BLOCK_CASES: Cases = {
     { do: "restart", wait: 300 },
     { do: "disconnect", site: "a" },
   ]),
+  "another service joins the host that a member's refused edit leaves": on(MERGING, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", hosts: ["till"] },
+    { do: "edit", site: "a", service: 2 },
+    { do: "edit", site: "b", hosts: ["pos"], endpoints: { "x4:9001": "v2" } },
+    { do: "copy", site: "b", service: 2, from: "a" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
