@@ -86,9 +86,8 @@ export class BlockedChanges {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
     const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
-    const { kept, entering = new Set<string>(), yielded = [] }: Judgement = conflicts
-      ? judge(set.collections, sent, conflicts)
-      : { kept: onlyRefused(sent) };
+    const { kept, entering = new Set<string>(), closed = new Set<string>(), yielded = [] }:
+      Judgement = conflicts ? judge(set.collections, sent, conflicts) : { kept: onlyRefused(sent) };
     const waiting: SentChange[] = [];
     let next = set;
     for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {
@@ -122,6 +121,10 @@ export class BlockedChanges {
     const placeholders = changes.slice(waiting.length).map(({ kind, name, received }) => {
       return { kind, name, resource: conflicts!.complete(kind, received!.resource) };
     });
+    // The `DENY` policy may win at the same moment, so a closed policy is judged again if it wins.
+    for (const { block: { kind, name }, served } of Array.from(closed, (key) => kept.get(key)!)) {
+      placeholders.push({ kind, name, resource: served! });
+    }
     return {
       set: without(next, held),
       blocked: new BlockedChanges(changes, objects, placeholders),

@@ -1,7 +1,7 @@
 /**
  * A policy that has lost its name takes over when its rival goes, also while another of its source's
- * policies is blocked, because a workload without any `ALLOW` policy is open to everyone. Without a
- * `DENY` policy that is blocked, it would admit callers that its source denies. It then takes over
+ * policies is blocked, because a workload without any `ALLOW` policy is open to everyone. If the
+ * blocked one is a `DENY` policy, it would admit callers that its source denies. It then takes over
  * closed: without rules, so that it admits nobody. Does no I/O.
  * https://istio.io/latest/docs/concepts/security/#implicit-enablement
  */
@@ -11,14 +11,42 @@ import type { Resource } from "../model/resource.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import { Dependences, isPolicy } from "../snapshot/dependence.ts";
 import { referencesOfResource } from "../snapshot/references.ts";
-import type { ResourceChange } from "../snapshot/resolve/resolve_set.ts";
+import type { KeptObject, ResourceChange } from "../snapshot/resolve/resolve_set.ts";
 import { encode } from "../snapshot/stages/encode.ts";
 import type { SpecByKind } from "../wire/istio.ts";
 
 type PolicySpec = SpecByKind[typeof AUTHORIZATION_POLICY];
 
+const CLOSED = "this policy is served without its rules meanwhile, and admits nobody";
+
+/**
+ * Gives a closed version in `kept` to those of the `entering` policies that need one, and returns
+ * their keys. The block of a policy that is served closed says so.
+ */
+export function closePolicies(
+  changes: readonly ResourceChange[],
+  kept: Map<string, KeptObject>,
+  entering: readonly string[],
+): Set<string> {
+  const closed = new Set<string>();
+  const candidates = new Set(entering);
+  for (
+    const [key, policy] of findRestrictedPolicies(changes.filter((one) => kept.has(keyOf(one))))
+  ) {
+    const { block, served } = kept.get(key)!;
+    const version = withoutRules(policy);
+    if (candidates.has(key)) {
+      kept.set(key, { block, served: version });
+      closed.add(key);
+    } else if (served?.version === version.version) {
+      kept.set(key, { served, block: { ...block, reason: `${block.reason}; ${CLOSED}` } });
+    }
+  }
+  return closed;
+}
+
 /** Returns, by key, the `ALLOW` policies among `waiting` that another of them would restrict. */
-export function findRestrictedPolicies(waiting: readonly ResourceChange[]): Map<string, Resource> {
+function findRestrictedPolicies(waiting: readonly ResourceChange[]): Map<string, Resource> {
   const policies = waiting.filter(isPolicy).flatMap(({ kind, name, desired }) =>
     desired
       ? [{ kind, name, desired, before: undefined, after: referencesOfResource(kind, desired) }]
@@ -31,7 +59,7 @@ export function findRestrictedPolicies(waiting: readonly ResourceChange[]): Map<
   return new Map(restricted.map((one) => [keyOf(one), one.desired]));
 }
 
-export function withoutRules(policy: Resource): Resource {
+function withoutRules(policy: Resource): Resource {
   const decoded = decodeObject(AUTHORIZATION_POLICY, policy);
   const origin = { ...decoded, resource: policy, spec: decoded.spec as PolicySpec };
   return encode(AUTHORIZATION_POLICY, origin, { ...origin.spec, rules: [] }).resource;

@@ -6,7 +6,7 @@ import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
 import { type JudgedChange, RefusedHosts } from "./refused_hosts.ts";
-import { findRestrictedPolicies, withoutRules } from "./closed_policies.ts";
+import { closePolicies } from "./closed_policies.ts";
 import { findJoiningRules } from "./joining_rules.ts";
 import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -58,6 +58,8 @@ export interface Judgement {
   readonly kept: ReadonlyMap<string, KeptObject>;
   /** The keys in `kept` of the objects that enter the set nonetheless. */
   readonly entering?: ReadonlySet<string>;
+  /** The keys in `kept` of the policies that have lost their name, and enter it without rules. */
+  readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
 }
@@ -163,18 +165,15 @@ export function judge(
   const copies = judged.filter((one) => RULE_KINDS.includes(one.kind) && kept.has(keyOf(one)))
     .filter((one) => isCopyOfServed(one, isServed));
   entering.push(...copies.map(keyOf));
+  const closed = closePolicies(judged, kept, entering.filter((key) => !staysOut(key)));
   if (entering.length === 0) return { kept, yielded: yieldedLater };
   const contested = [...entering, ...unserved.keys()].filter((key) => !staysOut(key));
   const outside = resolveChanges(stored, withoutCauses(judged, new Set(contested)), surroundings);
-  const restricted = findRestrictedPolicies(judged.filter((one) => outside.has(keyOf(one))));
-  const entered = new Set<string>();
-  for (const key of entering.filter((key) => !staysOut(key))) {
-    const policy = restricted.get(key);
-    if (policy !== undefined) kept.set(key, { ...kept.get(key)!, served: withoutRules(policy) });
-    else if (!outside.has(key) || !RULE_KINDS.includes(sent.get(key)!.kind)) entered.add(key);
-  }
+  const waits = (key: string): boolean =>
+    closed.has(key) || (outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
+  const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
   const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
-  return { kept, entering: entered, yielded: [...yielded, ...yieldedLater] };
+  return { kept, entering: entered, closed, yielded: [...yielded, ...yieldedLater] };
 }
 
 function removesEntry({ kind, desired }: ResourceChange): boolean {

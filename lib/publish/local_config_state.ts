@@ -182,6 +182,8 @@ function withoutLosses(inEffect: Snapshot, held: Snapshot): Snapshot {
   const withGenerated = (keys: ReadonlySet<string>) => new Set(differenceOf(keys).keys);
   const { blocks } = holdLosses(inEffect.collections, held.collections, cause, {
     widen: withGenerated,
+    // A reverted entry gets no new endpoints, so a route that needs them must wait too.
+    surroundings: { limitsOf: () => ({ mayWrite: () => false }) },
   });
   return differenceOf(new Set(blocks.map(keyOf))).revertIn(held);
 }

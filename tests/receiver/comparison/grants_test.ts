@@ -1,5 +1,5 @@
 /** The old half of a refused rename gets no endpoint that the source's grants forbid, but loses some. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { kindByName } from "../../../lib/model/kind.ts";
 import { World } from "./world.ts";
 
@@ -84,7 +84,36 @@ Deno.test("single receiver: an ALLOW policy takes over closed while its DENY pol
   assertEquals(await servedRules(), [["shop/callers", undefined]]);
   const block = second.blocks.get("AuthorizationPolicy shop/callers");
   assertEquals(block.waitsFor, "AuthorizationPolicy istio-system/guests");
+  assertMatch(block.reason, /served without its rules/);
 
   await world.publish(second, [allowance]);
   assertEquals(await servedRules(), [["shop/callers", allowance.spec.rules]]);
+});
+
+Deno.test("single receiver: an ALLOW policy is closed only while its DENY policy has lost its name", async () => {
+  const collections = [kindByName("AuthorizationPolicy").collection];
+  const policiesOf = (site) =>
+    ["ALLOW", "DENY"].map((action) => ({
+      kind: "AuthorizationPolicy",
+      name: `shop/${action.toLowerCase()}`,
+      spec: { action, rules: [{ to: [{ operation: { paths: [`/${site}`] } }] }] },
+    }));
+  const pathsIn = (objects) =>
+    objects.map(({ name, spec }) => `${name} ${spec.rules?.[0].to[0].operation.paths ?? "closed"}`);
+  for (const keepsDenial of [true, false]) {
+    await using world = new World("single", "separate", { collections });
+    await world.receiver.start();
+    const first = await world.connect("a", policiesOf("a"));
+    await world.connect("b", policiesOf("b"));
+    await world.time.sleep(5000);
+    const pushes = new Set();
+    world.receiver.onWrite = (objects) => pushes.add(pathsIn(objects).sort().join(", "));
+
+    await world.publish(first, keepsDenial ? policiesOf("a").slice(1) : []);
+    await world.time.sleep(20_000);
+    const expected = keepsDenial
+      ? "shop/allow closed, shop/deny /a"
+      : "shop/allow /b, shop/deny /b";
+    assertEquals([...pushes], [expected]);
+  }
 });

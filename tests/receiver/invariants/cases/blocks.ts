@@ -290,6 +290,12 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "b", hosts: ["pos"], endpoints: { "x4:9001": "v2" } },
     { do: "copy", site: "b", service: 2, from: "a" },
   ]),
+  "a held rename has a new version, whose route keeps its name": on([EDGE, ...RECEIVERS], [
+    { do: "edit", site: "a", split: "all", rulesName: "rules-1" },
+    { do: "grow", site: "a" },
+    { do: "shrink", site: "a" },
+    { do: "edit", site: "a", name: "new", endpoints: { a5: "v3" } },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
