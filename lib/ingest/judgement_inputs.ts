@@ -98,6 +98,14 @@ export class JudgementInputs {
     ) => conflict !== undefined || refusedHosts !== undefined || keys.has(keyOf({ kind, name })));
   }
 
+  /** Whether a rule in the set must now give way, because the source's refused entry has lost a host. */
+  hasDisplacedRule(): boolean {
+    return this.#predictions.some(({ kind, resource, refusedHosts, conflict }) =>
+      refusedHosts !== undefined && conflict === undefined &&
+      this.#conflicts.predict(kind, resource, () => false, refusedHosts) !== undefined
+    );
+  }
+
   /**
    * Whether a blocked change now has another conflict or none, or its stale endpoints have other
    * routes around them. That can depend on what other sites have sent and nothing serves, so no key

@@ -80,8 +80,14 @@ export class ReviewQueue<Source extends Reviewed> {
     if (this.#due.size > 0) this.schedule();
   }
 
-  /** Reviews at once the sources with a placeholder that the union would serve. */
+  /**
+   * Reviews at once the sources with an object that the union would serve, but must not: a rule for
+   * the host of a refused entry, or a placeholder.
+   */
   reviewWinners(): void {
+    for (const [source, inputs] of [...this.#waiting]) {
+      if (inputs.hasDisplacedRule()) source.review();
+    }
     if (!this.#waiting.keys().some(({ hasPlaceholders }) => hasPlaceholders)) return;
     for (let round = 0; round < MAX_ROUNDS; round++) {
       this.#collect();

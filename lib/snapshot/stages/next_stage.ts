@@ -53,7 +53,7 @@ export interface Stage {
   readonly needsPause: boolean;
   /** Whether it leads to or from a temporary route. */
   readonly isPinned: boolean;
-  /** Set if it has none of the wanted entries yet. */
+  /** Set if it lacks the entries of new services. */
   readonly awaitsRoutes?: boolean;
 }
 
@@ -71,7 +71,8 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
   const fails = (target: Target): boolean => isBroken(target, served, wanted);
   // A route has no effect until its host gets an entry, so one that would then fail is replaced first.
   const atProxies = history.isSettled ? replaced : [...replaced, ...history.lingering];
-  if (served.hosts.size === 0 && !history.hasEntry && atProxies.some(fails)) {
+  const dormant = atProxies.filter(({ host }) => isOfNewService(host, served, wanted));
+  if (!history.hasEntry && dormant.some(fails)) {
     const needsPause = replaced.length > 0;
     return {
       name: "switch",
@@ -122,6 +123,12 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
     .filter(([id, { isFixed }]) => isFixed || served.endpoints.has(id));
   const filled = refill(new Map(endpoints), served.endpoints, old, old);
   return { ...stage, layout: { ...stage.layout, endpoints: filled }, needsPause, isPinned: true };
+}
+
+/** Whether a host has no entry yet, and shares no endpoint with a host that has one. */
+function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
+  const own = wanted.endpoints.values().filter(({ hosts }) => hosts.includes(host));
+  return ![host, ...own.flatMap(({ hosts }) => hosts)].some((one) => served.hosts.has(one));
 }
 
 /** Returns the served layout, with those changes that stages cannot delay. */

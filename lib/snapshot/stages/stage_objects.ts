@@ -21,7 +21,7 @@ const MAX_ENDPOINTS = 4096;
 
 /** Returns undefined if the objects cannot hold the stage. Unchanged ones keep their identity. */
 export function objectsOf(stage: Stage, edit: Edit): StagedObject[] | undefined {
-  const entries = stage.awaitsRoutes ? [] : entriesOf(stage, edit);
+  const entries = entriesOf(stage, edit);
   const rules = rulesOf(stage, edit);
   if (entries === undefined || rules === undefined) return undefined;
   const newRoutes = edit.newRoutes
@@ -40,7 +40,10 @@ function worksIn(route: Route, layout: Layout): boolean {
     .every((target) => selectsAll(target) || hasMember(target, layout.endpoints));
 }
 
-function entriesOf({ layout, needed }: Stage, edit: Edit): StagedObject[] | undefined {
+function entriesOf(
+  { layout, needed, awaitsRoutes }: Stage,
+  edit: Edit,
+): StagedObject[] | undefined {
   const { before, after, successors, served, wanted } = edit;
   const inline = layout.endpoints.values().flatMap(({ inline, labels }) =>
     inline ? [{ entry: inline.entry, spec: { ...inline.spec, labels } }] : []
@@ -59,7 +62,11 @@ function entriesOf({ layout, needed }: Stage, edit: Edit): StagedObject[] | unde
   if (!ending.every((host) => declared.has(host))) return undefined;
   const predecessors = new Map(successors.entries().map(([old, next]) => [next, old]));
   const objects: StagedObject[] = [];
-  for (const entry of [...after.entries, ...retained]) {
+  const servedNames = new Set(before.entries.map(({ resource }) => resource.name));
+  const isNew = (entry: Entry): boolean =>
+    !servedNames.has(entry.resource.name) && !predecessors.has(entry);
+  const due = awaitsRoutes ? after.entries.filter((entry) => !isNew(entry)) : after.entries;
+  for (const entry of [...due, ...retained]) {
     const endpoints = byEntry.get(entry.resource.name)?.map(({ spec }) => spec) ?? [];
     const spec = withEndpoints(entry, predecessors.get(entry) ?? entry, endpoints);
     if (spec === undefined) return undefined;

@@ -441,4 +441,12 @@ export const OWNER_CASES: Cases = {
     { do: "copy", site: "b", from: "a" },
     { do: "forget", site: "b" },
   ]),
+  "a new service takes the host of a refused site's kept rules": on(confined([SINGLE]), [
+    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "b", hosts: ["pos", "bank"] },
+    { do: "edit", site: "b", name: "till-b" },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "a" },
+  ]),
 };

@@ -426,4 +426,28 @@ export const STAGE_CASES: Cases = {
       { do: "edit", site: "a", endpoints: { a2: "v2" }, name },
     ])
   ),
+  "an owner drops a subset that a refused site's equal rule has too": on([SINGLE], [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all", hosts: ["till"] },
+    { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" }, hosts: ["pos"] },
+    { do: "grant", quota: 3 },
+    {
+      do: "edit",
+      site: "a",
+      endpoints: { a1: "v1", a2: "v2" },
+      split: "all",
+      rulesName: "rules-1",
+      hosts: ["till"],
+    },
+    { do: "edit", site: "b", split: { v1: 80 } },
+  ]),
+  "a new service takes a host whose route has a name that passes on": on([{
+    ...SINGLE,
+    merges: true,
+  }], [
+    { do: "edit", site: "a", split: "all", hosts: ["till"] },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "c", endpoints: { c2: "v2" }, split: "all" },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "a", name: "new", port: 8080 },
+  ]),
 };
