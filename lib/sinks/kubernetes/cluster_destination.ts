@@ -42,8 +42,8 @@ export class ClusterDestination implements Destination<PlannedChange> {
   readonly writesSingly = true;
   readonly #view: ClusterView;
   readonly #progress: Progress;
-  /** For each entry, the best list of endpoints that the cluster has refused. */
-  readonly #refused = new Map<PlannedChange, Step>();
+  /** For each entry, the lists of endpoints that the cluster has refused, the best first. */
+  readonly #refused = new Map<PlannedChange, readonly Step[]>();
 
   constructor(view: ClusterView, progress: Progress) {
     this.#view = view;
@@ -108,12 +108,9 @@ export class ClusterDestination implements Destination<PlannedChange> {
       maxEndpoints: MAX_ENDPOINTS,
       mayWrite: (entry) => {
         const step = endpointsStep(change, newest, entry);
-        const { retries } = this.#progress;
-        if (!retries.hasFailed(step)) return true;
-        const best = this.#refused.get(change) ?? step;
-        this.#refused.set(change, best);
-        // Only the best list is retried. If its failure changes, as after an outage, a part may pass.
-        return retries.predates(step, best);
+        if (!this.#progress.retries.hasFailed(step)) return true;
+        this.#refused.set(change, [...this.#refused.get(change) ?? [], step]);
+        return false;
       },
     };
   }
@@ -123,7 +120,13 @@ export class ClusterDestination implements Destination<PlannedChange> {
     if (entry === undefined) return [];
     const isChanged = entry !== this.servedOf(change);
     const write = isChanged ? endpointsStep(change, newest!, entry) : [];
-    return [write, this.#refused.get(change) ?? []].flat();
+    return [write, this.#retryOf(change) ?? []].flat();
+  }
+
+  /** The best list is retried. If its failure changes, as after an outage, a part may pass. */
+  #retryOf(change: PlannedChange): Step | undefined {
+    const [best, ...parts] = this.#refused.get(change) ?? [];
+    return parts.find((part) => this.#progress.retries.predates(part, best!)) ?? best;
   }
 
   /** Whether a write of the entry's endpoints would race with another, or have no effect. */

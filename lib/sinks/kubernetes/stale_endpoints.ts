@@ -1,14 +1,16 @@
 /** Compares the endpoints that a cluster has for blocked entries with those of their source. No I/O. */
 import { type BlockedObject, keyOf } from "../../model/blocks.ts";
-import type { Resource } from "../../model/resource.ts";
+import { namespaceOf, type Resource } from "../../model/resource.ts";
 import { Dependences, type ObjectChange } from "../../snapshot/dependence.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { hasStaleEndpoints, joinSuccessors } from "../../snapshot/resolve/listed_endpoints.ts";
 import { type ClusterChange, withReferences } from "./blocked_objects.ts";
 import type { ClusterView } from "./cluster_destination.ts";
+import { workloadsKey } from "./index_keys.ts";
 import { configuredPorts, foldEntry, resourceOfLive } from "./live_resources.ts";
 import { isGone, type LiveObject, parentOf, selectsGenerated } from "./objects.ts";
 import type { Plan } from "./plan.ts";
+import { SELECTOR_KEY } from "./spec_summary.ts";
 import { entriesSelecting } from "./workloads/selection.ts";
 
 interface Planned {
@@ -64,13 +66,21 @@ class Entries {
   #servedAs(name: string, live: LiveObject | undefined): (Resource | undefined)[] {
     const { objects } = this.#view;
     const served = live && !isGone(live) && !selectsGenerated(live) ? [resourceOfLive(live)] : [];
-    const workloads = this.#generated.get(name) ?? [];
+    const workloads = this.#generated.get(name) ?? this.#inheritedWith(live);
     for (const group of Map.groupBy(workloads, ({ selectedAs }) => selectedAs).values()) {
       const [entry] = entriesSelecting(group[0]!, objects);
       const ports = configuredPorts(group);
       if (entry !== undefined) served.push(foldEntry(entry, group, ports && { ports }));
     }
     return served;
+  }
+
+  /** An heir's WorkloadEntries have its own name for the entry. */
+  #inheritedWith(entry: LiveObject | undefined): LiveObject[] {
+    if (entry === undefined || !selectsGenerated(entry)) return [];
+    const { objects, owner } = this.#view;
+    const key = workloadsKey(namespaceOf(entry.name), entry.selector![SELECTOR_KEY]!);
+    return [...objects.find(key)].filter((one) => one.owner === owner && !isGone(one));
   }
 }
 

@@ -296,6 +296,17 @@ export const BLOCK_CASES: Cases = {
     { do: "shrink", site: "a" },
     { do: "edit", site: "a", name: "new", endpoints: { a5: "v3" } },
   ]),
+  "a second refused endpoint joins the first of a new version": on([EDGE, REPLICA], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", endpoints: { z6: "v3" } },
+    { do: "edit", site: "a", endpoints: { z2: "v3", z6: "v3" } },
+  ]),
+  "a member with a refused rename takes over": on(MERGING, [
+    { do: "edit", site: "a", name: "pos-a" },
+    { do: "edit", site: "b" },
+    { do: "edit", site: "b", endpoints: { x5: "v1" }, name: "till-b" },
+    { do: "remove", site: "a" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
