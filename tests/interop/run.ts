@@ -41,6 +41,7 @@ const WAITING = [
   "source",
   "rollout_envoy",
   "h2spec",
+  "grpc_conformance",
   "mcp_sink",
 ];
 
@@ -76,7 +77,6 @@ const BACKGROUND = [
   "pilot",
   "probe",
   "alertmanager",
-  "grpc_conformance",
   "clients_guide",
   "validation",
   "tls",
