@@ -86,8 +86,10 @@ export class BlockedChanges {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
     const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
-    const { kept, entering = new Set<string>(), closed = new Set<string>(), yielded = [] }:
-      Judgement = conflicts ? judge(set.collections, sent, conflicts) : { kept: onlyRefused(sent) };
+    const judgement: Judgement = conflicts
+      ? judge(set.collections, sent, conflicts)
+      : { kept: onlyRefused(sent) };
+    const { kept, entering = new Set<string>(), closed = [], yielded = [] } = judgement;
     const waiting: SentChange[] = [];
     let next = set;
     for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {

@@ -30,9 +30,8 @@ export function closePolicies(
 ): Set<string> {
   const closed = new Set<string>();
   const candidates = new Set(entering);
-  for (
-    const [key, policy] of findRestrictedPolicies(changes.filter((one) => kept.has(keyOf(one))))
-  ) {
+  const waiting = changes.filter((one) => kept.has(keyOf(one)));
+  for (const [key, policy] of findRestrictedPolicies(waiting)) {
     const { block, served } = kept.get(key)!;
     const version = withoutRules(policy);
     if (candidates.has(key)) {

@@ -138,6 +138,7 @@ export function judge(
     const desired = resource && complete(kind, resource);
     incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
+  // They are still stored, and would otherwise use the quota.
   const removedLosers = lost.filter((one) => removes(sent, one.name, one.kind))
     .map((one) => ({ ...one, delivered: undefined, desired: undefined, cause: causeOf(one) }));
   // Losers in the set get the quota first. Two would otherwise evict each other at every review.
