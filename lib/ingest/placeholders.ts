@@ -20,8 +20,8 @@ export interface SentObject extends ObjectName {
 
 /**
  * Returns the losers that replace a kept object, the routes for the hosts of kept objects, and the
- * rules of the entries among the first. A policy is none, because a failover without it could open
- * access.
+ * rules of the entries among the first. A policy is never among them: it must be in the set, because
+ * a failover without it could open access.
  */
 export function findPlaceholders(
   losers: readonly SentObject[],

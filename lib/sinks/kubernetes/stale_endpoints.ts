@@ -6,12 +6,11 @@ import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { hasStaleEndpoints, joinSuccessors } from "../../snapshot/resolve/listed_endpoints.ts";
 import { type ClusterChange, withReferences } from "./blocked_objects.ts";
 import type { ClusterView } from "./cluster_destination.ts";
-import { workloadsKey } from "./index_keys.ts";
 import { configuredPorts, foldEntry, resourceOfLive } from "./live_resources.ts";
 import { isGone, type LiveObject, parentOf, selectsGenerated } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { SELECTOR_KEY } from "./spec_summary.ts";
-import { entriesSelecting } from "./workloads/selection.ts";
+import { entriesSelecting, workloadsFor } from "./workloads/selection.ts";
 
 interface Planned {
   readonly plan: Plan;
@@ -79,8 +78,8 @@ class Entries {
   #inheritedWith(entry: LiveObject | undefined): LiveObject[] {
     if (entry === undefined || !selectsGenerated(entry)) return [];
     const { objects, owner } = this.#view;
-    const key = workloadsKey(namespaceOf(entry.name), entry.selector![SELECTOR_KEY]!);
-    return [...objects.find(key)].filter((one) => one.owner === owner && !isGone(one));
+    const all = workloadsFor(objects, namespaceOf(entry.name), entry.selector![SELECTOR_KEY]!);
+    return all.filter((one) => one.owner === owner).toArray();
   }
 }
 

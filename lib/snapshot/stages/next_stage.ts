@@ -127,8 +127,9 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
 
 /** Whether a host has no entry yet, and shares no endpoint with a host that has one. */
 function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
+  if (served.hosts.has(host)) return false;
   const own = wanted.endpoints.values().filter(({ hosts }) => hosts.includes(host));
-  return ![host, ...own.flatMap(({ hosts }) => hosts)].some((one) => served.hosts.has(one));
+  return !own.flatMap(({ hosts }) => hosts).some((one) => served.hosts.has(one));
 }
 
 /** Returns the served layout, with those changes that stages cannot delay. */

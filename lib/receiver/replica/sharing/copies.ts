@@ -1,4 +1,5 @@
 /** Recognizes the objects of a cluster that another source has sent too. Does no I/O. */
+import { workloadsFor } from "../../../sinks/kubernetes/workloads/selection.ts";
 import { cachedByIdentity } from "../../../base/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/canonical_json.ts";
 import { renderResource } from "../../../convert/render.ts";
@@ -15,7 +16,7 @@ import { exportForms } from "../../../snapshot/default_export.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { hostMark, objectMark, ruleMark } from "../lease_offers.ts";
 import { isShareable } from "./definition.ts";
-import { workloadsFor, workloadsOf } from "./members.ts";
+import { workloadsOf } from "./members.ts";
 
 type Claiming = Pick<LiveObject, "kind" | "name" | "hosts">;
 

@@ -1,21 +1,11 @@
 /** Finds the generated WorkloadEntries of shared entries, and the reverse. Does no I/O. */
 import { namespaceOf } from "../../../model/resource.ts";
-import { WITHDRAWN, workloadsKey } from "../../../sinks/kubernetes/index_keys.ts";
+import { WITHDRAWN } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
-import { isGone, type LiveObject, parentOf } from "../../../sinks/kubernetes/objects.ts";
+import { type LiveObject } from "../../../sinks/kubernetes/objects.ts";
 import { SELECTOR_KEY } from "../../../sinks/kubernetes/spec_summary.ts";
-import { entriesSelecting } from "../../../sinks/kubernetes/workloads/selection.ts";
+import { entriesSelecting, workloadsFor } from "../../../sinks/kubernetes/workloads/selection.ts";
 import { isShareable, sharedIdOf } from "./definition.ts";
-
-/** Yields the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
-export function workloadsFor(
-  objects: ObjectIndex,
-  namespace: string,
-  id: string,
-): IteratorObject<LiveObject> {
-  return objects.find(workloadsKey(namespace, id)).values()
-    .filter((one) => one.owner !== undefined && parentOf(one) !== undefined && !isGone(one));
-}
 
 /** Like {@link workloadsFor}. An entry that is not shared has none. */
 export function workloadsOf(objects: ObjectIndex, entry: LiveObject): IteratorObject<LiveObject> {

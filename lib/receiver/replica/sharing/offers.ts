@@ -1,4 +1,5 @@
 /** Reads the offers of other sites from a cluster's objects. Does no I/O. */
+import { workloadsFor } from "../../../sinks/kubernetes/workloads/selection.ts";
 import type { Definition } from "../../../hosts/definition.ts";
 import type { Endpoints, HostPolicy, HostState, Offer, SiteName } from "../../../hosts/offer.ts";
 import { namespaceOf } from "../../../model/resource.ts";
@@ -7,7 +8,7 @@ import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import { type LiveObject, ownerNameOf, parentOf } from "../../../sinks/kubernetes/objects.ts";
 import { definitionMark, emptyMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
 import { liveDefinitionOf } from "./definition.ts";
-import { entriesOf, isReachable, workloadsFor, workloadsOf } from "./members.ts";
+import { entriesOf, isReachable, workloadsOf } from "./members.ts";
 
 export interface ClusterOffer extends Offer {
   /** The shared entry that the site owns or serves. Absent for what a site has sent. */

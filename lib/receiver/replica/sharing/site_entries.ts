@@ -5,6 +5,7 @@
  * changes. The owner also writes the entry that selects them. It does so before a second site
  * exists, because it may be offline by then.
  */
+import { workloadsFor } from "../../../sinks/kubernetes/workloads/selection.ts";
 import { ruleOwnerOf } from "../../../hosts/rules.ts";
 import { entryOf } from "../../../hosts/verdict.ts";
 import { keyOf } from "../../../model/blocks.ts";
@@ -50,7 +51,7 @@ import {
   unwantedRules,
   workloadsByEntry,
 } from "./inherited_entries.ts";
-import { belongsTo, entriesWithHosts, hasMembers, workloadsFor, workloadsOf } from "./members.ts";
+import { belongsTo, entriesWithHosts, hasMembers, workloadsOf } from "./members.ts";
 import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
