@@ -13,7 +13,7 @@ export interface Confirmation {
 }
 
 /** Returns them as PEM, or undefined if the digest is neither of the stored nor of the current CAs. */
-export function confirmedCas(
+function confirmedCas(
   { trusts, trustedCas }: Confirmation,
   current: string | undefined,
 ): string | undefined {

@@ -1,17 +1,19 @@
 /** Predicts which sites will refuse the receiver's certificate when they next connect. */
 import type { EnrolledSite } from "../fleet/fleet.ts";
 import { trustStore, verifyChain } from "../net/tls/x509/verify_chain.ts";
-import { confirmedCas } from "./confirmed_cas.ts";
 import type { Profile } from "./profile.ts";
-import type { SiteRecord } from "./record.ts";
+import { sha256, type SiteRecord } from "./record.ts";
 
 export class ServedCertificate {
   readonly #cas: string;
+  /** Computed once, because every site is compared with it each second. */
+  readonly #digest: string;
   /** The CAs, as PEM, that do not verify the certificate. Most sites share theirs. */
   readonly #distrusting: ReadonlySet<string>;
 
   private constructor(cas: string, distrusting: ReadonlySet<string>) {
     this.#cas = cas;
+    this.#digest = sha256(cas);
     this.#distrusting = distrusting;
   }
 
@@ -35,7 +37,8 @@ export class ServedCertificate {
 
   /** False for a site whose CAs are unknown, such as one that has not started since it joined. */
   isUntrustedBy({ credential }: SiteRecord): boolean {
-    const ca = credential && (credential.trustedCas ?? confirmedCas(credential, this.#cas));
+    const current = credential?.trusts === this.#digest ? this.#cas : undefined;
+    const ca = credential?.trustedCas ?? current;
     return ca !== undefined && this.#distrusting.has(ca);
   }
 
