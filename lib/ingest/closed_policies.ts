@@ -52,9 +52,9 @@ function findRestrictedPolicies(waiting: readonly ResourceChange[]): Map<string,
       : []
   );
   const dependences = new Dependences(policies);
-  const restricted = policies.filter((one) => !allows(one.kind, one.desired))
+  const restricted = policies.filter((one) => mayDeny(one.kind, one.desired))
     .flatMap((one) => [...dependences.dependentsOf(one)])
-    .filter((one) => allows(one.kind, one.desired));
+    .filter((one) => actionOf(one.kind, one.desired) === "ALLOW");
   return new Map(restricted.map((one) => [keyOf(one), one.desired]));
 }
 
@@ -64,8 +64,15 @@ function withoutRules(policy: Resource): Resource {
   return encode(AUTHORIZATION_POLICY, origin, { ...origin.spec, rules: [] }).resource;
 }
 
-function allows(kind: string, policy: Resource): boolean {
-  if (kind !== AUTHORIZATION_POLICY) return false;
+/** Whether a policy can turn away a caller that an `ALLOW` policy admits. */
+function mayDeny(kind: string, policy: Resource): boolean {
+  const action = actionOf(kind, policy);
+  return action !== "ALLOW" && action !== "AUDIT";
+}
+
+/** Returns undefined for a policy of authentication. */
+function actionOf(kind: string, policy: Resource): PolicySpec["action"] | undefined {
+  if (kind !== AUTHORIZATION_POLICY) return undefined;
   const { action = "ALLOW" }: Partial<PolicySpec> = decodeObject(kind, policy).spec;
-  return action === "ALLOW";
+  return action;
 }

@@ -117,3 +117,20 @@ Deno.test("single receiver: an ALLOW policy is closed only while its DENY policy
     assertEquals([...pushes], [expected]);
   }
 });
+
+Deno.test("single receiver: a refused AUDIT policy closes no ALLOW policy that takes over", async () => {
+  const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
+  const collections = [kindByName("AuthorizationPolicy").collection];
+  await using world = new World("single", "separate", { from, collections });
+  await world.receiver.start();
+  const allowance = allowPolicy("shop/callers");
+  const audit = allowPolicy("istio-system/guests");
+  audit.spec.action = "AUDIT";
+  const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
+  await world.connect("b", [allowance, audit]);
+
+  await world.publish(first, []);
+  await world.time.sleep(20_000);
+  const served = await world.receiver.objects();
+  assertEquals(served.map(({ spec }) => spec.rules), [allowance.spec.rules]);
+});
