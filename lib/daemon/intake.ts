@@ -170,6 +170,7 @@ export class Intake {
       clock: monotonicClock,
       signal: hooks.signal,
       hasStages: () => hooks.stages.isActive || clusters().length > 0,
+      istiods: hooks.stages,
       published: () => this.publisher.flushed(),
       sinks: () =>
         hooks.consumers().filter(({ sink }) => clusters().some(({ name }) => name === sink)),

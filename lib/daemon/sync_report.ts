@@ -115,7 +115,7 @@ function* deliveryObstacles(
     }
   }
   if (sources.isStageInterrupted()) {
-    const message = "a route changes in stages, which wait for istiod to reconnect";
+    const message = "the latest changes wait for istiod to reconnect";
     yield { kind: "peer", subject: "istiod", message };
   }
   const running = new Map(sources.sinks().map((one) => [one.name, one]));

@@ -1,29 +1,44 @@
 /**
  * A single receiver acknowledges a push before it publishes it, and so before a stage could be
  * reported. In between, it lists the changed rules as staged, or `status --wait` at the edge could
- * return before the first stage.
+ * return before the first stage. While its istiod is away, it lists every changed object, because
+ * proxies still use the old endpoints.
  */
 import type { Consumer } from "../../admin/consumer.ts";
 import type { Clock } from "../../base/clock.ts";
-import { type BlockedObject, type ObjectName, stagedCause } from "../../model/blocks.ts";
+import {
+  type BlockCause,
+  type BlockedObject,
+  type ObjectName,
+  stagedCause,
+} from "../../model/blocks.ts";
 import type { Resource } from "../../model/resource.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import type { Collections } from "../../publish/source_states.ts";
+import type { IstiodStages } from "../../rollout/stages/istiod_stages.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../../snapshot/references.ts";
+import { STAGED_KINDS } from "../../snapshot/stages/objects.ts";
 
 /** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
 const POLL_INTERVAL = 20;
+const OUTAGE_POLL_INTERVAL = 500;
 const SINK_TIMEOUT = 30_000;
 
 const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
+const ISTIOD_AWAY: BlockCause = {
+  code: "staged",
+  reason: "istiod is not connected to the receiver, so proxies still have the earlier version",
+  remedy: "it continues when istiod has reconnected, or after 10 minutes",
+};
 
 export interface PendingRoutesOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   /** Whether any destination applies changes in stages. */
   readonly hasStages: () => boolean;
+  readonly istiods: Pick<IstiodStages, "isInOutage" | "isAnswered">;
   /** Resolves once every offer so far is published. */
   readonly published: () => Promise<void>;
   /** Returns the sinks that have stages of their own. */
@@ -52,27 +67,44 @@ export class PendingRoutes {
     // Without an earlier service, no request can fail.
     const hadObjects = before?.values().some(({ size }) => size > 0);
     if (!hadObjects || collections === undefined || !this.#options.hasStages()) return;
-    const blocks = mayBeStaged(before!, collections).map((one) => ({ ...one, ...NOT_STARTED }));
+    const { isInOutage } = this.#options.istiods;
+    const blocks = isInOutage
+      ? changedObjects(before!, collections).map((one) => ({ ...one, ...ISTIOD_AWAY }))
+      : mayBeStaged(before!, collections).map((one) => ({ ...one, ...NOT_STARTED }));
     if (blocks.length === 0) return;
     this.#pending.set(source, blocks);
-    void this.#release(source, blocks);
+    void this.#release(source, blocks, isInOutage);
   }
 
-  async #release(source: string, blocks: readonly BlockedObject[]): Promise<void> {
-    const { clock, signal, published, sinks, onReport } = this.#options;
+  async #release(
+    source: string,
+    blocks: readonly BlockedObject[],
+    awaitsIstiod: boolean,
+  ): Promise<void> {
+    const { clock, signal, published, sinks, istiods, onReport } = this.#options;
+    const isNewest = (): boolean => this.#pending.get(source) === blocks;
+    const waitWhile = async (isWaiting: () => boolean, interval: number): Promise<void> => {
+      while (isNewest() && isWaiting() && !signal.aborted) await clock.sleep(interval, signal);
+    };
     await published();
+    await waitWhile(() => awaitsIstiod && istiods.isInOutage, OUTAGE_POLL_INTERVAL);
+
     const awaited = sinks();
     const haveReported = (): boolean =>
+      (!awaitsIstiod || istiods.isAnswered) &&
       awaited.every((sink) => (sink.member?.()?.answered ?? 0) >= (sink.desired?.step ?? 0));
     const deadline = clock.now() + SINK_TIMEOUT;
-    const isNewest = (): boolean => this.#pending.get(source) === blocks;
-    while (isNewest() && !haveReported() && clock.now() < deadline && !signal.aborted) {
-      await clock.sleep(POLL_INTERVAL, signal);
-    }
+    await waitWhile(() => !haveReported() && clock.now() < deadline, POLL_INTERVAL);
     if (!isNewest()) return;
     this.#pending.delete(source);
     onReport(source);
   }
+}
+
+function changedObjects(from: Collections, to: Collections): ObjectName[] {
+  return STAGED_KINDS.flatMap((kind) =>
+    Array.from(changesOf(from.get(kind), to.get(kind)), ({ name }) => ({ kind, name }))
+  );
 }
 
 /** Returns the changed rules, unless they refer to the same as before and no endpoint changes. */

@@ -4,6 +4,7 @@ import { systemSlices } from "../../base/slices.ts";
 import { type BlockedObject, Blocks } from "../../model/blocks.ts";
 import { stagePauseOf } from "../../model/settings.ts";
 import type { Staged } from "../../snapshot/cache.ts";
+import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
 import { ISTIOD_TIMEOUT, Istiods, type IstiodStream } from "./istiods.ts";
@@ -29,6 +30,8 @@ interface Wave {
   /** Undefined while the wave has no istiod, or stages are off. */
   stages: WaveStages | undefined;
   blocks: Blocks;
+  /** Whether the snapshot has changed since the wave's last istiod disconnected. */
+  hasMissedChange: boolean;
 }
 
 export class IstiodStages implements Disposable {
@@ -63,11 +66,24 @@ export class IstiodStages implements Disposable {
     return this.#waves.values().some(({ stages }) => stages !== undefined);
   }
 
-  /** Whether a stage waits for an istiod that has disconnected. */
+  /** Whether a stage or another change waits for an istiod that has disconnected. */
   get isInterrupted(): boolean {
     const now = this.#options.clock.now();
+    return this.#waves.entries().some(([number, { blocks, hasMissedChange }]) =>
+      (blocks.size > 0 || hasMissedChange) && this.#istiods.isAwaiting(number, now)
+    );
+  }
+
+  /** Whether a wave has lost all its istiods, and still expects one back. */
+  get isInOutage(): boolean {
+    const now = this.#options.clock.now();
     return this.#waves.entries()
-      .some(([number, { blocks }]) => blocks.size > 0 && this.#istiods.isAwaiting(number, now));
+      .some(([number, { stages }]) => stages && this.#istiods.isInOutage(number, now));
+  }
+
+  /** Whether every connected istiod has answered all that it was sent. */
+  get isAnswered(): boolean {
+    return this.#waves.keys().every((number) => this.#istiods.haveAnswered(number));
   }
 
   /** Returns the staged objects of each wave that has any. */
@@ -117,12 +133,15 @@ export class IstiodStages implements Disposable {
   }
 
   #advance(number: number, snapshot: Snapshot): Wave {
-    const wave = this.#waves.get(number) ?? { snapshot, stages: undefined, blocks: Blocks.NONE };
+    const wave = this.#waves.get(number) ??
+      { snapshot, stages: undefined, blocks: Blocks.NONE, hasMissedChange: false };
     this.#waves.set(number, wave);
     const input = this.#inputFor(snapshot);
     const isStaged = input.pause > 0 && this.#istiods.countOf(number, input.now) > 0;
     wave.stages = isStaged ? wave.stages ?? this.#begin(number, wave.snapshot) : undefined;
     wave.stages?.advance(snapshot, input);
+    wave.hasMissedChange = isStaged && this.#istiods.isInOutage(number, input.now) &&
+      (wave.hasMissedChange || !sameContent(wave.snapshot, snapshot));
     wave.snapshot = snapshot;
     wave.blocks = wave.blocks.next(wave.stages?.blocks ?? [], input.now);
     this.#resumed.delete(number);

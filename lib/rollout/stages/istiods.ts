@@ -7,8 +7,8 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 export const ISTIOD_TIMEOUT = 30_000;
 
 /**
- * The longest that stages wait while no istiod is connected, in milliseconds. Proxies then keep the
- * old route, so `status --wait` must not succeed within its default timeout.
+ * The longest that a change waits while no istiod is connected, in milliseconds. Proxies then keep
+ * the old routes and endpoints, so `status --wait` must not succeed within its default timeout.
  */
 export const OUTAGE_TIMEOUT = 600_000;
 
@@ -59,6 +59,10 @@ export class Istiods {
 
   isAwaiting(wave: number, now: number): boolean {
     return this.countOf(wave, now) > this.#streamsOf(wave).length;
+  }
+
+  isInOutage(wave: number, now: number): boolean {
+    return !this.hasAny(wave) && this.isAwaiting(wave, now);
   }
 
   /** Whether every connected istiod has answered all that it was sent. */

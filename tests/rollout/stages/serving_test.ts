@@ -99,6 +99,22 @@ Deno.test("stages: wait for an istiod that reconnects", async () => {
   await assertFinishes(istiod);
 });
 
+Deno.test("stages: an edit without any waits for an istiod that has disconnected", async () => {
+  await using edge = await Running.start(quickLaunch(), configOf({ blue: 100 }));
+  using istiod = new FakeIstiod();
+  await istiod.connect(edge.address);
+  await istiod.reaches(BLUE);
+  istiod[Symbol.dispose]();
+  await eventually(async () => assertEquals((await syncOf(edge)).peers, 0));
+  await synced(edge);
+
+  await edge.write(configOf({ blue: 100 }).replace(ADDRESSES.blue, ADDRESSES.green));
+  await shows(edge, "sync", "wait for istiod to reconnect");
+  await istiod.connect(edge.address);
+  await synced(edge);
+  assertEquals(istiod.endpoints.map(({ address }) => address), [ADDRESSES.green]);
+});
+
 fullTest("stages: a second edit continues from the stage that istiod has", async () => {
   await using edge = await Running.start(quickLaunch(), configOf({ blue: 100 }));
   using istiod = new FakeIstiod();
@@ -206,6 +222,26 @@ fullTest(
     await synced(edge);
     assertEquals(istiod.state, GREEN);
     await assertFinishes(istiod);
+  },
+);
+
+fullTest(
+  "stages: an edge's new endpoint waits for istiod after its receiver's restart",
+  async () => {
+    await using mesh = new Mesh();
+    using istiod = new FakeIstiod();
+    const { edge, deploy } = await startSite(mesh, istiod, PUSH);
+    await mesh.stop();
+    istiod[Symbol.dispose]();
+    await deploy("blue", ["other"]);
+    await mesh.start({}, { push: PUSH });
+    await mesh.reaches("web", ["other"]);
+    await shows(edge, "sync", "istiod is not connected to the receiver");
+    assertEquals((await edge.status()).alerts, []);
+
+    await istiod.connect(mesh.receiver.address);
+    await synced(edge);
+    assertEquals(await backendsOf(istiod), ["other"]);
   },
 );
 
