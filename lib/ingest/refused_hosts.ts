@@ -1,5 +1,5 @@
 /**
- * A source whose new entry is refused loses that entry's hosts to any other source, and so its rules
+ * A source whose entry is refused loses that entry's new hosts to any other source, and so its rules
  * for them. These must stay out of its set, because the union does not know of the entry. No I/O.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../model/blocks.ts";
@@ -32,9 +32,8 @@ export class RefusedHosts {
   constructor(changes: readonly JudgedChange[], stored: Collections, predict: Predict) {
     this.#stored = stored;
     this.#predict = predict;
-    const entries = changes.filter(({ kind, cause }) => kind === SERVICE_ENTRY && isRefusal(cause))
-      .filter(({ kind, name }) => stored.get(kind)?.get(name) === undefined);
-    this.#hosts = new Set(entries.flatMap(({ desired }) => desired ? hostsOfEntry(desired) : []));
+    const entries = changes.filter(({ kind, cause }) => kind === SERVICE_ENTRY && isRefusal(cause));
+    this.#hosts = new Set(entries.flatMap((entry) => addedHosts(entry, stored)));
   }
 
   /** Returns the conflict of a change, if it is a rule that gives way. */
@@ -62,6 +61,12 @@ export class RefusedHosts {
         .filter((rule) => this.conflictOf(rule) !== undefined);
     });
   }
+}
+
+function addedHosts({ kind, name, desired }: JudgedChange, stored: Collections): string[] {
+  const before = stored.get(kind)?.get(name);
+  const known = before ? hostsOfEntry(before) : [];
+  return desired ? hostsOfEntry(desired).filter((host) => !known.includes(host)) : [];
 }
 
 function isRefusal(cause: BlockCause | undefined): boolean {

@@ -98,6 +98,12 @@ export const EXCEPTIONS: readonly Exception[] = [
       !subject.startsWith("ServiceEntry") && passesToMember(moment, host),
   },
   {
+    page: "contributing/internals.md",
+    sentence: "Two sites that take a free host at once both have it until one has seen the other.",
+    checks: /^allowed: (sum of weights|several round-robin endpoints)/,
+    applies: ({ host }, moment) => isTakenTwice(moment, host),
+  },
+  {
     page: "safety.md",
     sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
     checks: /^history/,
@@ -217,6 +223,14 @@ function passesToMember(moment: Moment, name: string): boolean {
     .filter((site) => site !== host.entries[0]!.owner);
   const isOfMember = (one: string) => members.includes(rested.host(one).entries[0]?.owner);
   return wantedBy(moment, host)?.hosts.some(isOfMember) === true;
+}
+
+/** Whether two sites have each written an entry for a host that had none at the last rest. */
+function isTakenTwice(moment: Moment, name: string): boolean {
+  const { setup, served, rested } = moment;
+  if (setup.route !== "replica" || isRest(moment)) return false;
+  const owners = served.host(name).entries.map(({ owner }) => owner);
+  return rested.host(name).entries.length === 0 && differ(owners);
 }
 
 /** An endpoint that several sites have is served once, so the others do not show among its sites. */

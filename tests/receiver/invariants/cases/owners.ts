@@ -449,4 +449,16 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "a" },
     { do: "edit", site: "a" },
   ]),
+  "a loser's refused edit moves its rule to another site's host": on(SEPARATE, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", split: "all" },
+    { do: "edit", site: "a", service: 2, balancing: "priority" },
+    { do: "grant", quota: 3 },
+    {
+      do: "edit",
+      site: "b",
+      endpoints: { b3: "v2", b1: "v1", b2: "v2", "b1:9001": "v1" },
+      hosts: ["till"],
+    },
+  ]),
 };
