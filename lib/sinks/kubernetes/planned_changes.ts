@@ -1,15 +1,16 @@
 /** Lists the changes of a plan, each with its next request and the cause of its own block. No I/O. */
 import { type BlockCause, keyOf } from "../../model/blocks.ts";
 import { namespaceOf } from "../../model/resource.ts";
+import { ROUTE } from "../../snapshot/stages/objects.ts";
 import type { ClusterChange } from "./blocked_objects.ts";
-import { blockCauseOf, type Problem } from "./findings.ts";
+import { blockCauseOf, type Problem, RULES } from "./findings.ts";
 import type { LiveObject } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { findPreparations } from "./rename_halves.ts";
 import { attemptKey } from "./retries.ts";
 import { deleteStep, type Progress, type Step, writeStep } from "./step.ts";
 import { type StepQueue, UNCONFIRMED } from "./step_queue.ts";
-import type { StepsInput } from "./steps_input.ts";
+import type { Review, StepsInput } from "./steps_input.ts";
 import { findSwaps } from "./swapped_hosts.ts";
 import { entryOf } from "./workloads/early_writes.ts";
 
@@ -53,11 +54,23 @@ export function listChanges(input: StepsInput, queue: StepQueue): Planned[] {
   ];
 }
 
-/** They are not made yet, but each may be the old half of a rename whose new half is blocked. */
+/**
+ * They are not made yet, but each may be the old half of a rename whose new half is blocked. A route
+ * counts as blocked itself, because it needs its subsets and endpoints until it goes.
+ */
 export function deferredRemovals({ plan, review }: StepsInput): Planned[] {
   const decided = new Set([...review.removable, ...review.withdrawn ?? []]);
-  return plan.orphans.filter((live) => !decided.has(live))
-    .map((live) => ({ kind: live.kind, name: live.name, live, cause: undefined }));
+  const ofRoutes = deferralOf(ROUTE, review);
+  return plan.orphans.filter((live) => !decided.has(live)).map((live) => {
+    const { kind, name } = live;
+    return { kind, name, live, cause: kind === ROUTE ? ofRoutes : undefined };
+  });
+}
+
+/** Returns why objects of this kind may not be removed yet. */
+export function deferralOf(kind: string, { problems }: Review): BlockCause | undefined {
+  const why = problems.find((one) => one.kind === kind && one.rule === RULES.removalDeferred.id);
+  return why && blockCauseOf(why);
 }
 
 /** Returns the objects that must go, whatever is blocked. */

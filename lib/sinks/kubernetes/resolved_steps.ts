@@ -38,7 +38,8 @@ export function resolveSteps(
   input: StepsInput,
 ): ResolvedSteps {
   const { sourceOf, workloads, progress } = input;
-  const isBlocked = planned.some(({ cause }) => cause !== undefined) ||
+  const all = [...planned, ...deferredRemovals(input)];
+  const isBlocked = all.some(({ cause }) => cause !== undefined) ||
     generated.some((step) => failureOf(step, progress) !== undefined);
   if (!isBlocked && areIndependent(planned)) {
     return { steps: planned.map(({ step }) => step!), generated, blocked: [], problems: [] };
@@ -46,7 +47,7 @@ export function resolveSteps(
 
   // 1. Decide which changes wait.
   const cluster = new ClusterDestination(workloads, progress);
-  const changes: PlannedChange[] = [...planned, ...deferredRemovals(input)]
+  const changes: PlannedChange[] = all
     .map((one) => ({ ...withReferences(one), source: sourceOf?.(one) }));
   const dependences = dependencesAmong(changes);
   const stalled = stalledRenames(changes, generated, dependences);

@@ -2,7 +2,7 @@
 import { type BlockedObject, keyOf, type ObjectName } from "../../model/blocks.ts";
 import type { ClusterHold } from "./deletion_guard.ts";
 import { blockCauseOf, type Problem, RULES } from "./findings.ts";
-import { forcedRemovals, listChanges, removalStep } from "./planned_changes.ts";
+import { deferralOf, forcedRemovals, listChanges, removalStep } from "./planned_changes.ts";
 import { resolveSteps } from "./resolved_steps.ts";
 import type { Step } from "./step.ts";
 import { StepQueue, UNCONFIRMED } from "./step_queue.ts";
@@ -70,11 +70,10 @@ export class Steps {
       blocked.push({ kind: one.kind, name: one.subject!, ...blockCauseOf(one) });
     }
     const removable = new Set(review.removable);
+    const listed = new Set(this.#blocked.map(keyOf));
     for (const { kind, name } of plan.orphans.filter((live) => !removable.has(live))) {
-      const why = review.problems.find((one) =>
-        one.kind === kind && one.rule === RULES.removalDeferred.id
-      );
-      if (why !== undefined) blocked.push({ kind, name, ...blockCauseOf(why) });
+      const cause = deferralOf(kind, review);
+      if (cause && !listed.has(keyOf({ kind, name }))) blocked.push({ kind, name, ...cause });
     }
     return {
       hold: review.hold,

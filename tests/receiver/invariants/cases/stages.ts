@@ -450,4 +450,9 @@ export const STAGE_CASES: Cases = {
     { do: "remove", site: "a" },
     { do: "edit", site: "a", name: "new", port: 8080 },
   ]),
+  "an edge restarts behind a temporary route": on([EDGE], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", split: "none", port: 8080, wait: 8000 },
+    { do: "restart" },
+  ]),
 };
