@@ -227,9 +227,11 @@ function manifestOf({ kind, name: fullName, annotations, spec }: IstioObject): o
   return { apiVersion: `${kindByName(kind)!.group}/v1`, kind, metadata, spec };
 }
 
+/** A confirmation may change the IDs of the other holds, so each is read just before it is used. */
 async function confirmHolds(process: Process): Promise<void> {
-  for (const id of await holdsOf(process)) {
-    await process.admin("POST", `/api/v1/snapshots/${id}/confirm`);
+  for (const _ of await holdsOf(process)) {
+    const [id] = await holdsOf(process);
+    if (id !== undefined) await process.admin("POST", `/api/v1/snapshots/${id}/confirm`);
   }
 }
 

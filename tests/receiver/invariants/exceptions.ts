@@ -74,7 +74,7 @@ export const EXCEPTIONS: readonly Exception[] = [
         const waiting = [...moment.state.sites.keys()]
           .flatMap((site) => servicesOf(moment.state, site))
           .filter(({ hosts }) => hosts.includes(shared.name));
-        return shared.name === host ||
+        return shared.name === host || hasOnlyRulesOfMember(moment, host, shared) ||
           [change, ...waiting].some(({ hosts }) => hosts.includes(host));
       }),
   },
@@ -223,6 +223,17 @@ function passesToMember(moment: Moment, name: string): boolean {
     .filter((site) => site !== host.entries[0]!.owner);
   const isOfMember = (one: string) => members.includes(rested.host(one).entries[0]?.owner);
   return wantedBy(moment, host)?.hosts.some(isOfMember) === true;
+}
+
+/** Whether a member has left a host for a shared one, where the new versions of its rules lose. */
+function hasOnlyRulesOfMember(moment: Moment, name: string, shared: Host): boolean {
+  const { entries, rules, routes } = moment.served.host(name);
+  const isKept = ({ kind, name, owner }: ServedObject) =>
+    isRest(moment) && shared.endpoints.some(({ site }) => site === owner) &&
+    moment.blocks.get(owner as SiteName)
+      ?.some((one) => one.kind === kind && one.name === name && one.code === "conflict");
+  const kept = [...rules, ...routes];
+  return entries.length === 0 && kept.length > 0 && kept.every(isKept);
 }
 
 /** Whether two sites have each written an entry for a host that had none at the last rest. */

@@ -135,8 +135,15 @@ function isHeldAsRemoval(rest: Rest, site: SiteName, host: Host): boolean {
   const emptiesHeldRoute = (service: Service) =>
     !rulesOf(service).some(({ kind }) => kind === "VirtualService") &&
     routed.some((subset) => !Object.values(service.endpoints).includes(subset));
-  return isHeldAtEdge(rest) &&
-    !successorsOf(rest, site, host).some((one) => continues(one) && !emptiesHeldRoute(one));
+  // If the cluster has refused a rename, the edge holds the way back as another one.
+  const names = servicesOf(rest.state, site).map(({ name }) => qualified(name));
+  const holdsRefusedName = rest.blocks.get(site)!
+    .filter(({ kind, name }) => host.entries.some((one) => one.kind === kind && one.name === name))
+    .some(({ kind, waitsFor }) =>
+      waitsFor?.startsWith(kind) && !names.some((one) => waitsFor === `${kind} ${one}`)
+    );
+  return isHeldAtEdge(rest) && (holdsRefusedName ||
+    !successorsOf(rest, site, host).some((one) => continues(one) && !emptiesHeldRoute(one)));
 }
 
 function* checkAdded(rest: Rest, site: SiteName, host: Host): Generator<Violation, void> {

@@ -28,9 +28,12 @@ export class Working {
           );
         for (const subset of routedSubsets(route)) {
           const lack = lackOf(host, subset);
-          if (lack === undefined) continue;
           const key = `${host.name} ${subset}`;
-          if (this.#broken.has(key) || isSourceAtFault(moment, host, route)) broken.add(key);
+          if (lack === undefined) {
+            // Another site's endpoint hides the fault of a route, but may go at any time.
+            const wasSentBroken = this.#broken.has(key) || isSentBroken(moment, host, route);
+            if (wasSentBroken && lackOf(ownPartOf(host, route), subset)) broken.add(key);
+          } else if (this.#broken.has(key) || isSourceAtFault(moment, host, route)) broken.add(key);
           else if (!isRepaired && !isLeaving(moment, host, route)) {
             violations.push({ check: `${title}: ${lack}`, host: host.name, subject: subset });
           }
@@ -49,6 +52,14 @@ function lackOf(host: Host, subset: string): string | undefined {
     host.endpoints.some((one) => matches(one, labels))
   );
   return isFilled ? undefined : "no endpoint";
+}
+
+function ownPartOf(host: Host, { owner }: ServedObject): Host {
+  return { ...host, endpoints: host.endpoints.filter(({ site }) => site === owner) };
+}
+
+function isSentBroken({ state }: Moment, host: Host, { owner }: ServedObject): boolean {
+  return servicesOf(state, owner).some((one) => one.hosts.includes(host.name) && isBroken(one));
 }
 
 function isSourceAtFault({ recent, rested }: Moment, host: Host, route: ServedObject): boolean {
