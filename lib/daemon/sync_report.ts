@@ -115,7 +115,8 @@ function* deliveryObstacles(
     }
   }
   if (sources.isStageInterrupted()) {
-    const message = "the latest changes wait for istiod to reconnect";
+    const message = "the latest changes wait for istiod to reconnect, for at most 10 minutes, " +
+      "and then for its proxies to reconnect to it";
     yield { kind: "peer", subject: "istiod", message };
   }
   const running = new Map(sources.sinks().map((one) => [one.name, one]));

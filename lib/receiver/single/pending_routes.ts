@@ -29,8 +29,9 @@ const SINK_TIMEOUT = 30_000;
 const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
 const ISTIOD_AWAY: BlockCause = {
   code: "staged",
-  reason: "istiod is not connected to the receiver, so proxies still have the earlier version",
-  remedy: "it continues when istiod has reconnected, or after 10 minutes",
+  reason: "istiod was not connected to the receiver, so proxies may still have the earlier version",
+  remedy:
+    "it continues when istiod and its proxies have had time to reconnect, or after 10 minutes",
 };
 
 export interface PendingRoutesOptions {
@@ -38,7 +39,7 @@ export interface PendingRoutesOptions {
   readonly signal: AbortSignal;
   /** Whether any destination applies changes in stages. */
   readonly hasStages: () => boolean;
-  readonly istiods: Pick<IstiodStages, "isInOutage" | "isAnswered">;
+  readonly istiods: Pick<IstiodStages, "isInOutage" | "hasMissedChange" | "isAnswered">;
   /** Resolves once every offer so far is published. */
   readonly published: () => Promise<void>;
   /** Returns the sinks that have stages of their own. */
@@ -87,7 +88,7 @@ export class PendingRoutes {
       while (isNewest() && isWaiting() && !signal.aborted) await clock.sleep(interval, signal);
     };
     await published();
-    await waitWhile(() => awaitsIstiod && istiods.isInOutage, OUTAGE_POLL_INTERVAL);
+    await waitWhile(() => awaitsIstiod && istiods.hasMissedChange, OUTAGE_POLL_INTERVAL);
 
     const awaited = sinks();
     const haveReported = (): boolean =>

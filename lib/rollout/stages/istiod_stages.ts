@@ -14,6 +14,13 @@ import { type StageInput, WaveStages } from "./wave_stages.ts";
 /** Milliseconds between two looks at the ACKs and pauses, while a stage runs or an istiod is awaited. */
 const POLL_INTERVAL = 50;
 
+/**
+ * The time that proxies get to reconnect to an istiod that is back, as a multiple of
+ * `push.stagePause`. By default it equals Envoy's longest backoff, which is 30 s.
+ * https://www.envoyproxy.io/docs/envoy/latest/api-v3/config/core/v3/grpc_service.proto
+ */
+const RECONNECT_PAUSES = 15;
+
 export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly file: Pick<StateFile<StoredStages>, "load" | "save">;
   readonly clock: Clock;
@@ -30,8 +37,8 @@ interface Wave {
   /** Undefined while the wave has no istiod, or stages are off. */
   stages: WaveStages | undefined;
   blocks: Blocks;
-  /** Whether the snapshot has changed since the wave's last istiod disconnected. */
-  hasMissedChange: boolean;
+  /** Until when proxies may lack a change that was made without an istiod. Infinity until one is back. */
+  missedUntil: number;
 }
 
 export class IstiodStages implements Disposable {
@@ -69,9 +76,14 @@ export class IstiodStages implements Disposable {
   /** Whether a stage or another change waits for an istiod that has disconnected. */
   get isInterrupted(): boolean {
     const now = this.#options.clock.now();
-    return this.#waves.entries().some(([number, { blocks, hasMissedChange }]) =>
-      (blocks.size > 0 || hasMissedChange) && this.#istiods.isAwaiting(number, now)
-    );
+    return this.hasMissedChange || this.#waves.entries()
+      .some(([number, { blocks }]) => blocks.size > 0 && this.#istiods.isAwaiting(number, now));
+  }
+
+  /** Whether proxies may still lack a change that was made while no istiod was connected. */
+  get hasMissedChange(): boolean {
+    const now = this.#options.clock.now();
+    return this.#waves.values().some(({ missedUntil }) => now < missedUntil);
   }
 
   /** Whether a wave has lost all its istiods, and still expects one back. */
@@ -134,18 +146,24 @@ export class IstiodStages implements Disposable {
 
   #advance(number: number, snapshot: Snapshot): Wave {
     const wave = this.#waves.get(number) ??
-      { snapshot, stages: undefined, blocks: Blocks.NONE, hasMissedChange: false };
+      { snapshot, stages: undefined, blocks: Blocks.NONE, missedUntil: -Infinity };
     this.#waves.set(number, wave);
     const input = this.#inputFor(snapshot);
     const isStaged = input.pause > 0 && this.#istiods.countOf(number, input.now) > 0;
     wave.stages = isStaged ? wave.stages ?? this.#begin(number, wave.snapshot) : undefined;
     wave.stages?.advance(snapshot, input);
-    wave.hasMissedChange = isStaged && this.#istiods.isInOutage(number, input.now) &&
-      (wave.hasMissedChange || !sameContent(wave.snapshot, snapshot));
+    wave.missedUntil = isStaged ? this.#missedUntil(number, wave, snapshot, input) : -Infinity;
     wave.snapshot = snapshot;
     wave.blocks = wave.blocks.next(wave.stages?.blocks ?? [], input.now);
     this.#resumed.delete(number);
     return wave;
+  }
+
+  #missedUntil(number: number, wave: Wave, next: Snapshot, { now, pause }: StageInput): number {
+    if (!this.#istiods.isInOutage(number, now)) {
+      return Math.min(wave.missedUntil, now + RECONNECT_PAUSES * pause);
+    }
+    return sameContent(wave.snapshot, next) ? wave.missedUntil : Infinity;
   }
 
   #begin(number: number, snapshot: Snapshot): WaveStages {

@@ -236,7 +236,8 @@ fullTest(
     await deploy("blue", ["other"]);
     await mesh.start({}, { push: PUSH });
     await mesh.reaches("web", ["other"]);
-    await shows(edge, "sync", "istiod is not connected to the receiver");
+    await pause(3 * ALL_PAUSES);
+  await shows(edge, "sync", "istiod was not connected to the receiver");
     assertEquals((await edge.status()).alerts, []);
 
     await istiod.connect(mesh.receiver.address);

@@ -54,6 +54,42 @@ Deno.test("stages: an edit stays staged for a while after the only istiod has go
   assertEquals([stages.blocks(), warnings], [[], 1]);
 });
 
+Deno.test("stages: proxies get 30 s for a change that istiod has missed, and none for another", async () => {
+  const clock = new FakeClock();
+  let snapshot = release("blue", "192.0.2.1");
+  const refresh = () => stages.follow(new Map([[1, snapshot]]));
+  using stages = new IstiodStages({
+    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+    clock,
+    refresh,
+    isWithdrawn: () => false,
+    onUnconfirmed() {},
+    onReport() {},
+  });
+  const istiod = { wave: 1, isAnswered: true };
+  const edit = (address) => {
+    snapshot = release("blue", address);
+    refresh();
+  };
+  stages.serves(istiod);
+  edit("192.0.2.2");
+  stages.closed(istiod);
+  assertFalse(stages.isInterrupted);
+
+  edit("192.0.2.3");
+  await clock.advance(60_000);
+  stages.serves(istiod);
+  await clock.advance(29_000);
+  assert(stages.isInterrupted);
+  await clock.advance(1000);
+  assertFalse(stages.isInterrupted);
+
+  stages.closed(istiod);
+  edit("192.0.2.4");
+  await clock.advance(OUTAGE_TIMEOUT + 1000);
+  assertFalse(stages.isInterrupted);
+});
+
 Deno.test("stages: a burst of istiods is counted once, and not for each that comes or goes", async () => {
   const clock = new FakeClock();
   const snapshots = new Map([[1, release("blue", "192.0.2.1")]]);
