@@ -95,8 +95,8 @@ function renamedOffers(
   input: SiteInput,
 ): ClusterOffer[] {
   if (current?.name !== offer.entry || current.owner !== ownerLabel(offer.site)) return [];
-  if (!hasMembers(input.objects, current)) return [];
   if (current.hosts.some((host) => hostsOf(offer).includes(host))) return [];
+  if (!hasMembers(input.objects, current)) return [];
   const hasHosts = (entry: Resource): boolean =>
     summarizeDesired(entry).hosts.some((host) => current.hosts.includes(host));
   return [...input.desired.get(SERVICE_ENTRY)!].filter(hasHosts).map((entry) => {
