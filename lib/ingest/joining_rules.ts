@@ -4,7 +4,7 @@
  */
 import { hostsOfRuleSpec } from "../model/full_host.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
-import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
+import { addedHosts } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { trafficObjectOf } from "../snapshot/resolve/host_changes.ts";
 import type { ResourceChange, Surroundings } from "../snapshot/resolve/resolve_set.ts";
@@ -29,5 +29,5 @@ export function findJoiningRules(
 
 function gainedHosts({ kind, delivered, desired, cause }: ResourceChange): string[] {
   if (kind !== SERVICE_ENTRY || !delivered || !desired || cause !== undefined) return [];
-  return hostsOfEntry(desired).filter((host) => !hostsOfEntry(delivered).includes(host));
+  return addedHosts(delivered, desired);
 }

@@ -6,7 +6,7 @@ import type { BlockCause, BlockedObject, ObjectName } from "../model/blocks.ts";
 import type { Resource } from "../model/resource.ts";
 import { RULE_KINDS } from "../model/shared_hosts.ts";
 import type { Collections } from "../publish/source_states.ts";
-import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
+import { addedHosts } from "../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import { referencesOfResource } from "../snapshot/references.ts";
 import { findByHost } from "../snapshot/resolve/host_index.ts";
@@ -33,7 +33,10 @@ export class RefusedHosts {
     this.#stored = stored;
     this.#predict = predict;
     const entries = changes.filter(({ kind, cause }) => kind === SERVICE_ENTRY && isRefusal(cause));
-    this.#hosts = new Set(entries.flatMap((entry) => addedHosts(entry, stored)));
+    const hosts = entries.flatMap(({ kind, name, desired }) =>
+      desired ? addedHosts(stored.get(kind)?.get(name), desired) : []
+    );
+    this.#hosts = new Set(hosts);
   }
 
   /** Returns the conflict of a change, if it is a rule that gives way. */
@@ -61,12 +64,6 @@ export class RefusedHosts {
         .filter((rule) => this.conflictOf(rule) !== undefined);
     });
   }
-}
-
-function addedHosts({ kind, name, desired }: JudgedChange, stored: Collections): string[] {
-  const before = stored.get(kind)?.get(name);
-  const known = before ? hostsOfEntry(before) : [];
-  return desired ? hostsOfEntry(desired).filter((host) => !known.includes(host)) : [];
 }
 
 function isRefusal(cause: BlockCause | undefined): boolean {

@@ -8,3 +8,9 @@ import { decodeEntry } from "../wire/decode_entry.ts";
 export const hostsOfEntry: (resource: Resource) => readonly string[] = cachedByIdentity(
   (resource: Resource) => [...new Set(decodeEntry(resource)?.entry.hosts.map(bareHost))],
 );
+
+/** Returns the hosts of `after` that its earlier version, if there is one, lacks. */
+export function addedHosts(before: Resource | undefined, after: Resource): string[] {
+  const known = before ? hostsOfEntry(before) : [];
+  return hostsOfEntry(after).filter((host) => !known.includes(host));
+}
