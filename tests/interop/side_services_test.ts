@@ -42,6 +42,12 @@ async function run(tool: string, ...args: readonly string[]): Promise<ToolResult
   return { code, out: decode(stdout), error: decode(stderr) };
 }
 
+/** The probe's own limits, 1 s each, would test how busy the machine is. */
+function probe(address: string, service: string): Promise<ToolResult> {
+  const limits = ["-connect-timeout=30s", "-rpc-timeout=30s"];
+  return run("grpc-health-probe", ...limits, `-addr=${address}`, `-service=${service}`);
+}
+
 /**
  * Calls a method with grpcurl, which decodes each Any through reflection, and returns the response.
  */
@@ -208,18 +214,10 @@ interopTest(
       const [address, services] of [[pinnace.address, ON_LISTEN], [receive, ON_RECEIVE]] as const
     ) {
       for (const service of ["", ...services]) {
-        const { code, error } = await run(
-          "grpc-health-probe",
-          `-addr=${address}`,
-          `-service=${service}`,
-        );
+        const { code, error } = await probe(address, service);
         assertEquals([code, error.trim()], [0, "status: SERVING"], service);
       }
-      const unknown = await run(
-        "grpc-health-probe",
-        `-addr=${address}`,
-        "-service=no.such.Service",
-      );
+      const unknown = await probe(address, "no.such.Service");
       assertEquals(unknown.code, 3);
       assertMatch(unknown.error, /NotFound/);
     }
