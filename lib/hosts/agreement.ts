@@ -29,7 +29,8 @@ export function findMinorities<O extends Offer>(
   for (const state of current) {
     if (![state.owner, ...state.members].some(policy.isIsolated)) continue;
     const isOtherService = (offer: O): boolean =>
-      servesOther(offer, state, current) || standsBeside(offer, state, bySite.get(offer.site)!);
+      offer.edits !== state.entry &&
+      (servesOther(offer, state, current) || standsBeside(offer, state, bySite.get(offer.site)!));
     for (const change of changesOf(state, bySite.get(state.owner) ?? [], current)) {
       const isMove = !isInNamespaceOf(state, change);
       const agrees = (offer: O): boolean =>

@@ -120,13 +120,11 @@ class Claims {
     if (offer.isLocal) return "local";
     if (isHeir) return "heir";
     const { site } = offer;
-    const contested = keysOf(offer.entry, hostsOf(offer))
-      .filter((key) => this.#isContested(key, site));
-    const owned = contested.filter((key) => this.#owners.has(key));
+    const owned = keysOf(offer.entry, hostsOf(offer)).filter((key) => this.#owners.has(key));
     const own = owned.filter((key) => this.#owners.get(key).has(site));
     if (own.length > 0 && own.length === owned.length) return "owner";
     if (this.#isMember(offer)) return "member";
-    return own.length > 0 ? "partOwner" : "newcomer";
+    return own.some((key) => this.#isContested(key, site)) ? "partOwner" : "newcomer";
   }
 
   /** Whether another site has the offer's name, and keeps it. */

@@ -103,6 +103,7 @@ export class BlockedChanges {
           continue;
         }
         waiting.push(change);
+        if (judgement.formerCopies?.has(keyOf(change))) removed.push(change.name);
         const { served } = object;
         const isUpdated = [SERVICE_ENTRY, AUTHORIZATION_POLICY].includes(kindName) &&
           served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
@@ -278,7 +279,7 @@ function withoutStrandedRules(
     const newest = change.received
       ? [change.received.resource]
       : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one));
-    if (newest.some((one) => predict(kind, complete(kind, one))?.drops)) return true;
+    if (newest.some((one) => predict(kind, complete(kind, one))?.drops === name)) return true;
     const own = entriesFor(set, hosts);
     if (own.length > 0) return own.every(isLoser);
     // A rule that equals the winner's is not among the lost ones, although its entry is.

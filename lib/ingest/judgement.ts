@@ -28,7 +28,9 @@ export interface PredictedConflict extends BlockedObject {
   /** The name of its previous version, if that is only a copy of the winner's, or blocks the winner. */
   readonly drops?: string;
   /** The hosts that the source gives up with that version. Its rules for them go too. */
-  readonly yieldedHosts?: readonly string[];
+  readonly yieldedHosts?: readonly string[] | undefined;
+  /** Set if that version is a ServiceEntry that only copies the winner's. */
+  readonly dropsCopy?: true | undefined;
 }
 
 /** The conflicts of one source with the others. */
@@ -62,6 +64,8 @@ export interface Judgement {
   readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
+  /** The keys in `kept` of the entries whose previous version, a copy, leaves the set. */
+  readonly formerCopies?: ReadonlySet<string>;
 }
 
 /**
@@ -69,17 +73,22 @@ export interface Judgement {
  * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
  * change outside the set stays out too, or it would take over without that change. A security policy
  * does not, because a failover without it could open access; see `closed_policies.ts`.
+ *
+ * `unyielding` has the keys of the edits that are refused, and so give up no served entry.
  */
 export function judge(
   stored: Collections,
   sent: ReadonlyMap<string, SentChange>,
-  { lost, predict, complete, restrict, othersFor, isServed }: Conflicts,
+  conflicts: Conflicts,
+  unyielding: ReadonlySet<string> = new Set(),
 ): Judgement {
+  const { lost, predict, complete, restrict, othersFor, isServed } = conflicts;
   const unserved = new Map(lost.map((object) => [keyOf(object), object]));
   const asStored: ResourceChange[] = [];
   const losing: string[] = [];
   const dropped = new Set<string>();
   const yields = new Map<string, readonly string[]>();
+  const formerCopies = new Set<string>();
   const isRemoved = (name: string): boolean => removes(sent, name);
   // If a shared entry continues under a new name, its old one is free for another service.
   const isRenamed = (entry: Resource): boolean => {
@@ -106,8 +115,11 @@ export function judge(
       : predicted;
     const delivered = before && complete(kind, before);
     if (conflict && !conflict.awaitsOtherSites) losing.push(key);
-    if (conflict?.yieldedHosts) yields.set(key, conflict.yieldedHosts);
-    if (conflict?.drops) dropped.add(keyOf({ kind, name: conflict.drops }));
+    if (conflict?.drops && !unyielding.has(key)) {
+      dropped.add(keyOf({ kind, name: conflict.drops }));
+      if (conflict.yieldedHosts) yields.set(key, conflict.yieldedHosts);
+      if (conflict.dropsCopy) formerCopies.add(key);
+    }
     const cause = refused?.cause ?? (conflict && causeOf(conflict));
     const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
     asStored.push({ kind, name, delivered, desired, cause, hasRefusedEndpoints });
@@ -145,6 +157,11 @@ export function judge(
   const admission = changes.length === 0
     ? undefined
     : restrict?.(stored, [...removedLosers, ...incumbents, ...changes]);
+  const refusedYields = [...yields.keys()]
+    .filter((key) => admission?.refused.has(key) && !formerCopies.has(key));
+  if (refusedYields.length > 0) {
+    return judge(stored, sent, conflicts, unyielding.union(new Set(refusedYields)));
+  }
   const all = [...changes, ...incumbents];
   const admitted = admission ? all.map((one) => withRefusal(one, admission)) : all;
   const refusedHosts = refusedHostsOf(admitted, stored, predict);
@@ -174,7 +191,7 @@ export function judge(
     closed.has(key) || (outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
   const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
   const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
-  return { kept, entering: entered, closed, yielded: [...yielded, ...yieldedLater] };
+  return { kept, entering: entered, closed, yielded: [...yielded, ...yieldedLater], formerCopies };
 }
 
 function removesEntry({ kind, desired }: ResourceChange): boolean {

@@ -23,6 +23,8 @@ export interface Hidden {
   readonly drops?: string;
   /** The hosts that the source gives up with that version. Its rules for them go too. */
   readonly yieldedHosts?: readonly string[];
+  /** Set if that version is a ServiceEntry that only copies the winner's. */
+  readonly dropsCopy?: true;
   /** Replaces the usual explanation. */
   readonly cause?: Pick<BlockedObject, "reason" | "remedy" | "awaitsOtherSites">;
 }

@@ -241,7 +241,15 @@ export class HostTable implements ClaimTable {
     // An owner keeps its hosts while its change is blocked. A member's change is its vote.
     const resource = this.#isOwner(claim) ? undefined : pending.blocked?.(source.name).get(name);
     if (resource === undefined) return offer;
-    return { ...offer, wanted: this.#offerOf(entryClaimOf({ source, resource })).wanted };
+    const { wanted } = this.#offerOf(entryClaimOf({ source, resource }));
+    return { ...offer, wanted, edits: this.#joinedBy(claim) };
+  }
+
+  /** Returns the name of the entry of which a claim is a member. */
+  #joinedBy(claim: EntryClaim): string | undefined {
+    return this.servedFor(claim.hosts[0] ?? "").values()
+      .map((owner) => this.#nameOf(owner))
+      .find((name) => this.#shared.get(name)?.members.includes(claim));
   }
 
   #decide(current: readonly HostState[], offers: readonly ClaimOffer[]): HostDecision<ClaimOffer> {

@@ -100,11 +100,11 @@ export class MemberRules {
     );
   }
 
-  /** Whether the source has a rule of that name, or for that host, which only equals the owner's. */
-  hasEqual(source: MergeSource, name: string, host: string): boolean {
+  /** Returns the source's rule of that name, or else for that host, which only equals the owner's. */
+  findEqual(source: MergeSource, name: string, host: string): Resource | undefined {
     const sent = this.#sent.get(source) ?? EMPTY;
     return [sent.get(name), ...findByHost(this.kind, sent, host)]
-      .some((resource) => resource && this.judge({ source, resource }).is === "equal");
+      .find((resource) => resource && this.judge({ source, resource }).is === "equal");
   }
 
   blockedOf(source: MergeSource): readonly BlockedRule[] {

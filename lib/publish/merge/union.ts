@@ -265,8 +265,8 @@ export class Union {
     if (rule?.is === "equal") return undefined;
     if (rule?.is === "blocked") {
       const hidden = hiddenRule({ ...rule, ...claim, kind });
-      const hasEqual = rules!.hasEqual(source, resource.name, rule.host);
-      return hasEqual ? { ...hidden, drops: resource.name } : hidden;
+      const equal = rules!.findEqual(source, resource.name, rule.host);
+      return equal ? { ...hidden, drops: equal.name } : hidden;
     }
     const cause = this.#kinds.get(kind)?.predict(claim, pending);
     if (cause?.is === "minority") return hiddenChange(claim, cause);
@@ -286,7 +286,7 @@ export class Union {
     if (copy === undefined) return hidden;
     const wanted = hostsOfEntry(resource);
     const left = hostsOfEntry(copy.resource).filter((host) => !wanted.includes(host));
-    return { ...hidden, drops: copy.resource.name, yieldedHosts: left };
+    return { ...hidden, drops: copy.resource.name, yieldedHosts: left, dropsCopy: true };
   }
 
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */

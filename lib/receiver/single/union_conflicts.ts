@@ -54,8 +54,8 @@ export class UnionConflicts {
         });
         if (conflict === undefined) return undefined;
         const block = conflictBlock(conflict);
-        const { drops, yieldedHosts } = conflict;
-        return { ...block, ...(drops && { drops }), ...(yieldedHosts && { yieldedHosts }) };
+        const { drops, yieldedHosts, dropsCopy } = conflict;
+        return drops === undefined ? block : { ...block, drops, yieldedHosts, dropsCopy };
       },
     };
   }

@@ -107,9 +107,8 @@ export const EXCEPTIONS: readonly Exception[] = [
     page: "safety.md",
     sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
     checks: /^history/,
-    // The kept entry of such a source keeps its other hosts too.
     applies: ({ host }, moment) =>
-      moment.served.host(host).entries.flatMap(hostsOf).some((one) => isInSwap(moment, one)),
+      entriesBefore(moment, host).flatMap(hostsOf).some((one) => isInSwap(moment, one)),
   },
   {
     page: "receiver.md",
@@ -274,6 +273,15 @@ function outvotedChangeOf(
     servicesOf(moment.state, site).some((one) => isDeepStrictEqual(termsOf(one), termsOf(wanted)))
   );
   return 2 * agreeing.length <= sites.length ? wanted : undefined;
+}
+
+/** Returns the entries that have a host, or else those whose blocked edit would give it one. */
+function entriesBefore({ served, state }: Moment, host: string): readonly ServedObject[] {
+  const { entries } = served.host(host);
+  if (entries.length > 0) return entries;
+  return served.hosts.flatMap((one) => one.entries).filter(({ name, owner }) =>
+    servicesOf(state, owner).some((one) => qualified(one.name) === name && one.hosts.includes(host))
+  );
 }
 
 /** Whether a chain of owners, each of which wants the host of the next, leads back to this host. */

@@ -15,6 +15,8 @@ export interface Moment {
   readonly previous: Served;
   /** What was served when the destination was last at rest. */
   readonly rested: Served;
+  /** What has been served from that rest until now. */
+  readonly writes: readonly Served[];
   readonly state: State;
   /** The states from that rest until now. The destination may still work on any of them. */
   readonly recent: readonly State[];

@@ -72,6 +72,7 @@ class Judge {
   readonly #working = new Working();
   #served = new Served([]);
   #rested = this.#served;
+  #sinceRest: readonly Served[] = [];
   #recent = [INITIAL_STATE];
   #length = 0;
 
@@ -152,6 +153,7 @@ class Judge {
     this.record(this.#working.check(moment), moment, write);
     this.record(checkClosed(moment), moment, write);
     this.#served = moment.served;
+    this.#sinceRest = moment.writes;
   }
 
   async #judgeRest(deployment: Deployment): Promise<Rest> {
@@ -166,6 +168,7 @@ class Judge {
       this.record(check(rest), rest, "rest");
     }
     this.#served = this.#rested = served;
+    this.#sinceRest = [];
     this.#recent = [this.#state];
     return rest;
   }
@@ -176,6 +179,7 @@ class Judge {
       served,
       previous: this.#served,
       rested: this.#rested,
+      writes: [...this.#sinceRest, served],
       state: this.#state,
       recent: this.#recent,
     };

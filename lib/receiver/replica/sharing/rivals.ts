@@ -88,6 +88,7 @@ export class SourceRivals implements Rivals {
     const offers = new Set([
       ...site?.votes ?? [],
       ...offersOf(plan, input),
+      ...rules?.equal.flatMap(marksOfSent) ?? [],
       ...waiting,
       ...site ? [...joinOffersOf(plan, input), ...stageMarksOf(plan, input)] : [],
     ]);
@@ -159,10 +160,12 @@ export class SourceRivals implements Rivals {
   #withKeptCopies(plan: Plan, lostHosts: ReadonlyMap<string, LiveObject>, input: PlanInput): Plan {
     let recorded: ReadonlySet<string> | undefined;
     const withCopy = (write: RefusedWrite): RefusedWrite => {
-      if (write.kind === SERVICE_ENTRY || !isLost(write)) return write;
+      if (write.kind === SERVICE_ENTRY) return write;
       const live = foreignObject(write, input);
       if (live === undefined) return write;
       const hosts = RULE_KINDS.includes(live.kind) ? hostsOfRule(live) : [];
+      // A refused edit needs its previous version only while the source serves the host.
+      if (!isLost(write) && !hosts.some((host) => servesHost(host, input))) return write;
       if (hosts.some((host) => lostHosts.has(canonicalHost(host, input.clusterDomain)))) {
         return write;
       }
@@ -220,6 +223,10 @@ export class SourceRivals implements Rivals {
       updates: updatesOf(expected),
     });
   }
+}
+
+function servesHost(host: string, { objects, owner }: PlanInput): boolean {
+  return objects.find(host).values().some((entry) => entry.owner === ownerLabel(owner));
 }
 
 function updatesOf(writes: Plan["writes"]): NonNullable<Outlook["updates"]> {

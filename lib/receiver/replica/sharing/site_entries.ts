@@ -150,11 +150,12 @@ export class SiteEntries {
     const { name, inherited } = served;
     const { desired, refused, isWatched, memberships } = this.#input;
     const joined = memberships?.get(name)?.entry;
-    if (!isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
-      return { action: AS_SENT, steps: [], ruleOwner: joined };
-    }
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const sent = desired.get(SERVICE_ENTRY)!.get(name);
+    if (!isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
+      const steps = inherited ? this.#keep(served, refusal?.resource ?? sent) : [];
+      return { action: AS_SENT, steps, ruleOwner: joined };
+    }
     if (refusal === undefined && sent !== undefined) {
       const forms = this.#formsOf(sent);
       const decided = decideEntry(forms, served.current, this.#input);

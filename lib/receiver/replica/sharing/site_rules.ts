@@ -25,6 +25,8 @@ import { offersNow } from "./other_sites.ts";
 export interface RulePlan {
   /** The keys of the rules that are in force already, or whose previous version must go first. */
   readonly satisfied: ReadonlySet<string>;
+  /** Those among them that are in force, perhaps under another name. */
+  readonly equal: readonly Resource[];
   /** The site's earlier versions of those rules, which are for other hosts. */
   readonly outdated: readonly LiveObject[];
   readonly refusals: readonly Problem[];
@@ -49,6 +51,7 @@ export function planRules(
     return offersNow(records(ownerNameOf(entry)!), marksOfSent(rule));
   };
   const satisfied = new Set<string>();
+  const equal: Resource[] = [];
   const refusals: Problem[] = [];
   for (const kind of RULE_KINDS) {
     for (const resource of desired.get(kind) ?? []) {
@@ -62,6 +65,7 @@ export function planRules(
           isAwaited(entry, kind, resource),
       );
       if (verdict.is === "own") continue;
+      if (verdict.is === "equal") equal.push(resource);
       if (verdict.is === "equal" || leavesWithEntry(rule, input)) satisfied.add(keyOf(rule));
       else refusals.push(differentRule(rule, verdict.owner));
     }
@@ -74,7 +78,7 @@ export function planRules(
     if (entry !== undefined) evictedBy.set(live, entry);
     else if (satisfied.has(keyOf(live)) && !live.isTerminating) outdated.push(live);
   }
-  return { satisfied, outdated, refusals, evictedBy };
+  return { satisfied, equal, outdated, refusals, evictedBy };
 }
 
 /**

@@ -45,7 +45,7 @@ export function decideEntry(
 ): DecidedEntry {
   const { objects, owner: site, desired, records, mayJoin, mayWrite = () => true } = input;
   const label = ownerLabel(site);
-  const offer: ClusterOffer = {
+  let offer: ClusterOffer = {
     site,
     entry: forms[0]!.name,
     edits: current?.owner === label ? current.name : undefined,
@@ -68,14 +68,18 @@ export function decideEntry(
   const owners = read.flatMap(({ owner }) => {
     if (owner.live!.owner !== label) return owner;
     if (owner.entry === offer.entry) return [];
-    const isRemoved = desired.get(SERVICE_ENTRY)!.get(owner.entry) === undefined;
-    return { ...owner, wanted: isRemoved ? [] : [liveDefinitionOf(owner.live!)] };
+    const sent = desired.get(SERVICE_ENTRY)!.get(owner.entry);
+    const stays = sent !== undefined && hasHostOf(owner.live!, sent);
+    return { ...owner, wanted: stays ? [liveDefinitionOf(owner.live!)] : [] };
   });
+  // The members vote on the entry that continues with the hosts, and not on the reuse of its name.
+  const renamed = renamedOffers(offer, current, input);
+  if (renamed.length > 0) offer = { ...offer, canWait: false };
   const { verdicts } = decideHost(
     read.map(({ state }) => state),
     [
       offer,
-      ...renamedOffers(offer, current, input),
+      ...renamed,
       ...owners,
       ...read.flatMap(({ others }) => others),
     ],
@@ -97,11 +101,14 @@ function renamedOffers(
   if (current?.name !== offer.entry || current.owner !== ownerLabel(offer.site)) return [];
   if (current.hosts.some((host) => hostsOf(offer).includes(host))) return [];
   if (!hasMembers(input.objects, current)) return [];
-  const hasHosts = (entry: Resource): boolean =>
-    summarizeDesired(entry).hosts.some((host) => current.hosts.includes(host));
-  return [...input.desired.get(SERVICE_ENTRY)!].filter(hasHosts).map((entry) => {
+  const entries = [...input.desired.get(SERVICE_ENTRY)!].filter((one) => hasHostOf(current, one));
+  return entries.map((entry) => {
     return { ...offer, entry: entry.name, wanted: [definitionOf(entry)], canWait: false };
   });
+}
+
+function hasHostOf(live: LiveObject, entry: Resource): boolean {
+  return summarizeDesired(entry).hosts.some((host) => live.hosts.includes(host));
 }
 
 function endpointsOf(entry: Resource): Endpoints {

@@ -4,7 +4,17 @@
  * @module
  */
 import type { Event, Service } from "../events.ts";
-import { type Cases, confined, EDGE, MERGING, on, RECEIVERS, REPLICA, SINGLE } from "./setups.ts";
+import {
+  type Cases,
+  confined,
+  EDGE,
+  MERGING,
+  on,
+  RECEIVERS,
+  REPLICA,
+  SEPARATE,
+  SINGLE,
+} from "./setups.ts";
 
 const TWO_VERSIONS = { a1: "v1", a2: "v2" };
 const MERGING_SINGLE = { ...SINGLE, merges: true };
@@ -306,6 +316,34 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "b" },
     { do: "edit", site: "b", endpoints: { x5: "v1" }, name: "till-b" },
     { do: "remove", site: "a" },
+  ]),
+  "a member's service takes the name that a refused rename gives up": on(MERGING, [
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "copy", site: "a", from: "b" },
+    {
+      do: "edit",
+      site: "a",
+      service: 2,
+      endpoints: { a11: "v1", a12: "v2" },
+      split: "all",
+      name: "till-a",
+    },
+    { do: "edit", site: "a", service: 2, resolution: "DNS_ROUND_ROBIN", name: "new-a" },
+    { do: "edit", site: "a", name: "till-a", endpoints: { b1: "v1" } },
+  ]),
+  "the owner of a copied entry makes a refused edit and leaves": on(confined(SEPARATE), [
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, name: "pos-b" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "forget", site: "b" },
+    { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" }, split: "all", name: "pos-b" },
+    { do: "edit", site: "a", hosts: ["bank"], endpoints: { a2: "v1" }, wait: 0 },
+    { do: "remove", site: "a" },
+  ]),
+  "the edit that would end a mutual wait is refused": on(RECEIVERS, [
+    { do: "edit", site: "a", hosts: ["cam"] },
+    { do: "edit", site: "b", name: "new-b", port: 8080 },
+    { do: "edit", site: "a", name: "new-b", port: 8080 },
+    { do: "edit", site: "b", endpoints: { x1: "v2" }, hosts: ["cam"] },
   ]),
 };
 

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Json } from "../../comparison/memory_api.ts";
 import type { IstioObject, ServedObject } from "../../comparison/streams.ts";
 import type { Service, SiteName, State } from "../events.ts";
-import { type Moment, type Rest, sentBy, servicesOf, type Violation } from "../moment.ts";
+import { isRest, type Moment, type Rest, sentBy, servicesOf, type Violation } from "../moment.ts";
 import { entryOf, policyOf, rulesOf } from "../objects.ts";
 import { type Host, hostsOf, routedSubsets } from "../served.ts";
 import { exceedsQuota, isGrantedEndpoint, isGrantedHost } from "../validity.ts";
@@ -118,7 +118,11 @@ function mayGain({ setup, recent }: Moment, site: SiteName, { name }: Host): boo
 }
 
 /** Whether another site has the host with a different entry, which takes a site's rules away. */
-function losesHost({ recent, served }: Moment, site: SiteName, host: Host): boolean {
+function losesHost(moment: Moment, site: SiteName, host: Host): boolean {
+  const { recent, served } = moment;
+  // The site writes its rules again only after the entry, so until the rest an earlier loss counts.
+  const entries = (isRest(moment) ? [served] : moment.writes)
+    .flatMap((one) => one.host(host.name).entries);
   const owners = [...host.entries, ...served.host(host.name).entries].map(({ owner }) => owner);
   return owners.some((owner) =>
     recent.some((state) => {
@@ -126,8 +130,8 @@ function losesHost({ recent, served }: Moment, site: SiteName, host: Host): bool
       const [rival] = sentFor(state, owner as SiteName, host.name);
       if (rival !== undefined) return !isDeepStrictEqual(own, rival);
       // The owner's move to other hosts is blocked, and by rule 3 its kept entry gets new endpoints.
-      const kept = served.host(host.name).entries.find((one) => one.owner === owner);
-      return owner !== site && kept !== undefined && !isIdentical(own!, kept);
+      const kept = entries.filter((one) => one.owner === owner);
+      return owner !== site && kept.some((one) => !isIdentical(own!, one));
     })
   ) || (owners.length > 0 && !owners.includes(site) && !isIdenticalEntry(recent[0]!, site, host));
 }
