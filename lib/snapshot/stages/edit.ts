@@ -31,8 +31,11 @@ export interface Edit {
   /** Its endpoints and subsets are in the wanted successors of their objects. */
   readonly served: Layout;
   readonly wanted: Layout;
-  /** The wanted version of each served entry that has one, also under another name. */
-  readonly successors: ReadonlyMap<Entry, Entry>;
+  /**
+   * The wanted versions of each served entry that has one, also under other names. There are several
+   * if the edit divides its hosts.
+   */
+  readonly successors: ReadonlyMap<Entry, readonly Entry[]>;
   /** The wanted routes of new hosts, which replace no route and so do not wait. */
   readonly newRoutes: readonly Route[];
 }
@@ -59,9 +62,13 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
     rules: movedAside(RULE, current.rules, after.rules, ruleHosts),
     routes: movedAside(ROUTE, current.routes, after.routes, entryHosts),
   };
-  const successors = pair(before.entries, after.entries, entryHosts);
+  const pairs = pair(before.entries, after.entries, entryHosts);
   const named = portsNamedBy(before.routes);
-  if (successors.entries().some(([old, next]) => !keepsReach(old, next, named))) return undefined;
+  if (pairs.entries().some(([old, next]) => !keepsReach(old, next, named))) return undefined;
+  const successors = new Map(Array.from(pairs, ([old, next]) => {
+    const further = furtherSuccessors(old, next, before.entries, after.entries);
+    return [old, [next, ...further.filter((one) => keepsReach(old, one, named))]];
+  }));
   const ruleSuccessors = pair(before.rules, after.rules, ruleHosts);
 
   const fixed = others.map((one, at): [string, Endpoint] => [`${at}`, { ...one, isFixed: true }]);
@@ -89,7 +96,9 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
   const retainable = (entry: Entry): [string, Endpoint][] => {
     // If its hosts end and its name passes to others, those must not get its endpoints.
     if (!successors.has(entry) && wantedNames.has(entry.resource.name)) return [];
-    const holder = successors.get(entry) ?? entry;
+    return (successors.get(entry) ?? [entry]).flatMap((holder) => retainableIn(holder, entry));
+  };
+  const retainableIn = (holder: Entry, entry: Entry): [string, Endpoint][] => {
     const siteOf = ({ labels }: WorkloadEntry) =>
       labels[SOURCE_LABEL] ?? ownerOf?.(holder.resource.name);
     // A site that has no endpoint left has lost its tunnel or its rights, or is withdrawn.
@@ -100,7 +109,7 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
   };
   const { staying = [], renamed = [] } = Object.groupBy(
     before.entries,
-    (one) => successors.get(one)?.resource.name === one.resource.name ? "staying" : "renamed",
+    (one) => pairs.get(one)?.resource.name === one.resource.name ? "staying" : "renamed",
   );
   const listed = new Map(after.entries.flatMap((entry) => inlineOf(entry, entry, () => true)));
   // The parts of a host that is new to the group replace nothing, so every stage has them. So do
@@ -200,6 +209,20 @@ function pair<One extends Decoded<object>>(
     taken.add(next.resource.name);
   }
   return successors;
+}
+
+/** Returns the entries that take over the hosts which only `old` has, and which `next` leaves. */
+function furtherSuccessors(
+  old: Entry,
+  next: Entry,
+  before: readonly Entry[],
+  after: readonly Entry[],
+): Entry[] {
+  const left = entryHosts(old).filter((host) => !entryHosts(next).includes(host));
+  if (left.length === 0) return [];
+  const declared = new Set(before.filter((one) => one !== old).flatMap(entryHosts));
+  const passing = left.filter((host) => !declared.has(host));
+  return after.filter((one) => entryHosts(one).some((host) => passing.includes(host)));
 }
 
 /** Whether the old routes find their ports and workloads in the next version of an entry. */

@@ -60,7 +60,9 @@ function entriesOf(
   });
   const declared = new Set(retained.flatMap(entryHosts));
   if (!ending.every((host) => declared.has(host))) return undefined;
-  const predecessors = new Map(successors.entries().map(([old, next]) => [next, old]));
+  const predecessors = new Map(
+    successors.entries().flatMap(([old, all]) => all.map((next) => [next, old])),
+  );
   const objects: StagedObject[] = [];
   const servedNames = new Set(before.entries.map(({ resource }) => resource.name));
   const isNew = (entry: Entry): boolean =>

@@ -455,4 +455,15 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", split: "none", port: 8080, wait: 8000 },
     { do: "restart" },
   ]),
+  "an entry's hosts are divided while its split ends": on(RECEIVERS, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "edit", site: "b", hosts: ["pos", "till"] },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "a", name: "till" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "b" },
+    { do: "edit", site: "a", endpoints: { a2: "v3" } },
+    { do: "edit", site: "b", service: 2 },
+    { do: "copy", site: "a", from: "b" },
+  ]),
 };
