@@ -123,8 +123,10 @@ export class Stager {
     const encoded = stage && safeObjectsOf(stage, edit, group);
     if (stage === undefined || encoded === undefined) return "impossible";
     if (isSame(encoded, group.wanted)) {
-      const last = lingeringBeside(targetsOf(edit.wanted), lingering, routed, options);
-      for (const host of known.length > 0 ? group.hosts : []) {
+      // Proxies may still have a route that has just been replaced without any stage.
+      const last = lingeringBeside(targetsOf(edit.wanted), lingering, routed, options)
+        .filter(({ target }) => known.length > 0 || edit.wanted.hosts.has(target.host));
+      for (const host of last.length > 0 ? group.hosts : []) {
         this.#ended.delete(host);
         this.#ended.set(host, last);
       }

@@ -466,4 +466,9 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", service: 2 },
     { do: "copy", site: "a", from: "b" },
   ]),
+  "a subset goes right after its route": on([...RECEIVERS, EDGE], [
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "edit", site: "b", isRouted: false, wait: 0 },
+    { do: "edit", site: "b", endpoints: { b1: "v1" } },
+  ]),
 };
