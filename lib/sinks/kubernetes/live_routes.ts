@@ -15,7 +15,7 @@ import { ClusterDestination, type ClusterView } from "./cluster_destination.ts";
 import { splitKey } from "./index_keys.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import { type LiveObject, summarizeDesired } from "./objects.ts";
-import type { Progress, Step } from "./step.ts";
+import { deleteStep, type Progress, type Step } from "./step.ts";
 import { entriesSelecting } from "./workloads/selection.ts";
 
 /** It caches what it reads, so it serves for one decision. */
@@ -55,10 +55,14 @@ export class LiveRoutes {
       .some((host) => this.#newNeeds(earlier, all, host).length > 0);
   }
 
-  /** Returns the routes of other owners that a step breaks. */
-  foreignRoutesBrokenBy(step: Step): LiveObject[] {
+  /** Returns the routes of other owners that a step breaks, once the entries that it replaces are gone. */
+  foreignRoutesBrokenBy(step: Step, orphans: readonly LiveObject[]): LiveObject[] {
+    const removalsFor = (host: string): Step[] =>
+      step.kind === SERVICE_ENTRY
+        ? orphans.filter(({ hosts }) => hosts.includes(host)).map((one) => deleteStep(one))
+        : [];
     const names = this.#hostsRoutedByOthers(step)
-      .flatMap((host) => this.#newNeeds([], [step], host))
+      .flatMap((host) => this.#newNeeds([], [step, ...removalsFor(host)], host))
       .map(({ route }) => route.name);
     return [...new Set(names)].flatMap((name) => this.#objects.get(ROUTE, name) ?? [])
       .filter(({ owner }) => owner !== this.#owner);

@@ -70,7 +70,10 @@ export class RouteGuard implements Disposable {
 
     const isFresh = steps.length > 0;
     const chosen = isFresh ? steps : work.repeats().map((step) => this.#retryOf(step, routes));
-    const batch = forfeits ? chosen.map((step) => this.#evicting(step, routes, forfeits)) : chosen;
+    const { orphans } = planned.plan;
+    const batch = forfeits
+      ? chosen.map((step) => this.#evicting(step, orphans, routes, forfeits))
+      : chosen;
     return {
       batch,
       isFresh,
@@ -92,14 +95,21 @@ export class RouteGuard implements Disposable {
   }
 
   /** A write removes the forfeited routes that it would break. It is tested first, as it may fail. */
-  #evicting(step: Step, routes: LiveRoutes, forfeits: NonNullable<GuardInput["forfeits"]>): Step {
+  #evicting(
+    step: Step,
+    orphans: readonly LiveObject[],
+    routes: LiveRoutes,
+    forfeits: NonNullable<GuardInput["forfeits"]>,
+  ): Step {
     const { endpoints, ...whole } = step;
     const resource = endpoints
       ? encodeLive(step.live!, { ...JSON.parse(step.live!.spec), endpoints })
       : step.resource;
     if (resource === undefined || step.parent !== undefined) return step;
     const write = { ...whole, resource };
-    const evicts = routes.foreignRoutesBrokenBy(write).filter((route) => forfeits(route, write));
+    const evicts = routes.foreignRoutesBrokenBy(write, orphans).filter((route) =>
+      forfeits(route, write)
+    );
     if (evicts.length === 0) return step;
     const { retries, tested } = this.#progress;
     // The endpoints of a blocked entry have no dry run, so only their first attempt removes routes.

@@ -58,7 +58,7 @@ export class KeptEntries {
     if (findWidening(served, result, () => violationsOf(served), violationsOf(result))) {
       return false;
     }
-    return !this.#disagrees(served, result) && this.#takeQuota(served, result);
+    return !this.#disagrees(served, result) && this.#takeQuota(served, result, newest);
   }
 
   /** New endpoints were checked with their own ports, but the served entry gives them its own. */
@@ -84,10 +84,14 @@ export class KeptEntries {
   }
 
   /** Endpoints that stay for a route count too. */
-  #takeQuota(served: Claims, result: Claims): boolean {
+  #takeQuota(served: Claims, result: Claims, newest: Claims): boolean {
     if (result.endpoints <= served.endpoints) return true;
     const sizes = this.#sizes ??= this.#countEndpoints();
     const key = keyOf(served);
+    // The new half of a rename waits with the old one, also for a cause that admission does not know.
+    const isNewHalf = (one: Candidate): boolean =>
+      one.served === undefined && one.wanted !== undefined && keyOf(one.wanted) === keyOf(newest);
+    if (keyOf(newest) !== key && this.#judged.changes.some(isNewHalf)) sizes.delete(keyOf(newest));
     const others = sizes.values().reduce((sum, size) => sum + size, 0) - (sizes.get(key) ?? 0);
     if (others + result.endpoints > this.#judged.quota.maxEndpoints) return false;
     sizes.set(key, Math.max(result.endpoints, sizes.get(key) ?? 0));

@@ -1,4 +1,5 @@
 /** Chooses whether a stage has an endpoint, and with which labels. */
+import { SOURCE_LABEL } from "../../model/shared_hosts.ts";
 import {
   type Endpoint,
   type Endpoints,
@@ -57,12 +58,20 @@ function allowedForms(
   const candidates = after === undefined
     ? [undefined, before, withoutLabelsOf(changed, before!)]
     : [after, withLabelsOf([...held, ...kept], after), withLabelsOf(held, after), before];
+  // Another site that has the same endpoint may leave at any time, and nothing of it is then retained.
+  const isNeeded = held.length + kept.length > 0;
+  if (isNeeded && after && isOfOtherSite(before!, after)) candidates.unshift(before);
   const allowed = candidates.filter((form) =>
     unchanged.every((target) => selects(target, form) === selects(target, before)) &&
     changed.every((target) => selects(target, form) === selects(target, after))
   );
   const keeping = allowed.filter((form) => kept.every((target) => selects(target, form)));
   return keeping.length > 0 ? keeping : allowed;
+}
+
+function isOfOtherSite(before: Endpoint, after: Endpoint): boolean {
+  const [from, to] = [before, after].map(({ labels }) => labels[SOURCE_LABEL]);
+  return from !== undefined && to !== undefined && from !== to;
 }
 
 function withLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoint {

@@ -132,11 +132,16 @@ function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
   return !own.flatMap(({ hosts }) => hosts).some((one) => served.hosts.has(one));
 }
 
-/** Returns the served layout, with those changes that stages cannot delay. */
+/**
+ * Returns the served layout, with those changes that stages cannot delay. A host that gets its entry
+ * needs the endpoints for the route that it has already.
+ */
 function unchanged(served: Layout, wanted: Layout): Layout {
   const own = served.endpoints.entries().filter(([, { isFixed }]) => !isFixed);
   const fixed = wanted.endpoints.entries().filter(([, { isFixed }]) => isFixed);
-  return { ...served, endpoints: new Map([...own, ...fixed]), hosts: wanted.hosts };
+  const starting = targetsOf(served).filter(({ host }) => !served.hosts.has(host));
+  const endpoints = refill(new Map([...own, ...fixed]), wanted.endpoints, starting, []);
+  return { ...served, endpoints, hosts: wanted.hosts };
 }
 
 interface Advance {

@@ -107,6 +107,7 @@ export function readSites(
       namespace: target,
       wanted,
       needsNameElsewhere,
+      edits: needsNameElsewhere ? entry.name : undefined,
     };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);

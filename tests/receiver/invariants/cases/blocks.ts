@@ -345,6 +345,13 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "a", name: "new-b", port: 8080 },
     { do: "edit", site: "b", endpoints: { x1: "v2" }, hosts: ["cam"] },
   ]),
+  "a rename that cannot be written gets an endpoint within the quota": on([REPLICA], [
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", name: "new" },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "a", endpoints: { a5: "v3" } },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

@@ -471,4 +471,27 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", isRouted: false, wait: 0 },
     { do: "edit", site: "b", endpoints: { b1: "v1" } },
   ]),
+  "a rename breaks the route of a site that had a copy of the entry": on(SEPARATE, [
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" } },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "c", name: "new" },
+    { do: "forget", site: "a" },
+    { do: "edit", site: "a", endpoints: { a1: "v1", a2: "v2" }, split: "all" },
+    { do: "copy", site: "b", from: "c" },
+  ]),
+  "a host with a route gets its entry while another host of that entry is in stages": on(SEPARATE, [
+    { do: "edit", site: "a", split: "all" },
+    { do: "copy", site: "b", from: "a" },
+    { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" }, split: "all" },
+    { do: "edit", site: "b", hosts: ["pos", "till"] },
+    { do: "edit", site: "b", endpoints: { b2: "v3", b3: "v2" } },
+    { do: "remove", site: "a" },
+    { do: "remove", site: "a", service: 2 },
+  ]),
+  "a member with the same endpoint leaves during the owner's stages": on(MERGING, [
+    { do: "edit", site: "b", endpoints: { b2: "v2" }, split: "all" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "b", endpoints: { b1: "v1" }, wait: 300 },
+    { do: "remove", site: "a" },
+  ]),
 };
