@@ -597,4 +597,14 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "b" },
     { do: "connect", site: "a" },
   ]),
+  "a member leaves before an heir has replaced the inherited split": on(MERGING, [
+    { do: "edit", site: "c", name: "pos-c" },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "b", endpoints: { b2: "v2" } },
+    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all" },
+    { do: "edit", site: "c", hosts: ["bank"], name: "shpo/pos" },
+    { do: "edit", site: "c", split: "all", name: "till-c", hosts: ["pos"] },
+    { do: "remove", site: "a", wait: 300 },
+    { do: "remove", site: "b" },
+  ]),
 };

@@ -4,21 +4,28 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import type { ServedObject } from "../../comparison/streams.ts";
 import { isRest, type Moment, type Rest, servicesOf, type Violation } from "../moment.ts";
-import { qualified } from "../objects.ts";
-import { definitionsOf, type Host, matches, routedSubsets } from "../served.ts";
+import { qualified, rulesOf } from "../objects.ts";
+import { definitionsOf, type Endpoint, type Host, matches, routedSubsets } from "../served.ts";
 import { isBroken } from "../validity.ts";
 
 export class Working {
   /** The hosts and subsets that have failed ever since their source broke them. */
   #broken = new Set<string>();
+  /** By name and content, the first owner of each served route. An heir has not sent it. */
+  #senders = new Map<string, string | undefined>();
 
   /** Must get every moment, in order. Rules 3 and 5 judge whether a source's repair arrives. */
   check(moment: Moment | Rest): Violation[] {
     const title = isRest(moment) ? "working at rest" : "working";
     const broken = new Set<string>();
     const violations: Violation[] = [];
+    this.#senders = new Map(
+      moment.served.hosts.flatMap(({ routes }) => routes)
+        .map((route) => [idOf(route), this.#senders.get(idOf(route)) ?? route.owner]),
+    );
     for (const host of moment.served.hosts.filter(({ entries }) => entries.length > 0)) {
       for (const route of host.routes) {
         // A repair that was blocked replaces a route that its source sent broken.
@@ -34,6 +41,7 @@ export class Working {
             const wasSentBroken = this.#broken.has(key) || isSentBroken(moment, host, route);
             if (wasSentBroken && lackOf(ownPartOf(host, route), subset)) broken.add(key);
           } else if (this.#broken.has(key) || isSourceAtFault(moment, host, route)) broken.add(key);
+          else if (this.#outlivesSource(moment, host, route, subset)) continue;
           else if (!isRepaired && !isLeaving(moment, host, route)) {
             violations.push({ check: `${title}: ${lack}`, host: host.name, subject: subset });
           }
@@ -43,6 +51,30 @@ export class Working {
     this.#broken = broken;
     return violations;
   }
+
+  /**
+   * Whether the source of an inherited route has given up the service, and a third site removed
+   * the subset's last endpoint before the heir has replaced the route. At rest, it must have.
+   */
+  #outlivesSource(moment: Moment, host: Host, route: ServedObject, subset: string): boolean {
+    const sender = this.#senders.get(idOf(route));
+    if (isRest(moment) || sender === route.owner) return false;
+    if (servicesOf(moment.state, sender).some(({ hosts }) => hosts.includes(host.name))) {
+      return false;
+    }
+    const isSentByHeir = servicesOf(moment.state, route.owner).flatMap(rulesOf)
+      .some(({ spec }) => isDeepStrictEqual(spec, route.spec));
+    const isMember = (one: Endpoint) =>
+      definitionsOf(host, subset).some((labels) => matches(one, labels));
+    const members = moment.writes.map((one) => one.host(host.name).endpoints.filter(isMember))
+      .findLast((all) => all.length > 0) ?? [];
+    return !isSentByHeir && members.length > 0 &&
+      members.every(({ site }) => site !== sender && site !== route.owner);
+  }
+}
+
+function idOf({ name, spec }: ServedObject): string {
+  return `${name} ${JSON.stringify(spec)}`;
 }
 
 function lackOf(host: Host, subset: string): string | undefined {
