@@ -9,6 +9,7 @@ import type { SinkStatus } from "../plugin/sink.ts";
 import { CONTESTED_NAME_RULE } from "../publish/merge/conflict_findings.ts";
 import { type Member, shortfallOf } from "../rollout/member.ts";
 import type { Rollout } from "../rollout/rollout.ts";
+import { OUTAGE_TIMEOUT } from "../rollout/stages/istiods.ts";
 import { summarizeNames, type WaveStatus } from "../rollout/rollout_status.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
 import { sameContent } from "../snapshot/difference.ts";
@@ -115,8 +116,8 @@ function* deliveryObstacles(
     }
   }
   if (sources.isStageInterrupted()) {
-    const message = "the latest changes wait for istiod to reconnect, for at most 10 minutes, " +
-      "and then for its proxies to reconnect to it";
+    const message = "the latest changes wait for istiod to reconnect, " +
+      `for at most ${OUTAGE_TIMEOUT / 60_000} minutes, and then for its proxies to reconnect to it`;
     yield { kind: "peer", subject: "istiod", message };
   }
   const running = new Map(sources.sinks().map((one) => [one.name, one]));

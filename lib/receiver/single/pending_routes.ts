@@ -16,6 +16,7 @@ import type { Resource } from "../../model/resource.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { IstiodStages } from "../../rollout/stages/istiod_stages.ts";
+import { OUTAGE_TIMEOUT } from "../../rollout/stages/istiods.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../../snapshot/references.ts";
@@ -30,8 +31,8 @@ const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
 const ISTIOD_AWAY: BlockCause = {
   code: "staged",
   reason: "istiod was not connected to the receiver, so proxies may still have the earlier version",
-  remedy:
-    "it continues when istiod and its proxies have had time to reconnect, or after 10 minutes",
+  remedy: "it continues when istiod and its proxies have had time to reconnect, " +
+    `or after ${OUTAGE_TIMEOUT / 60_000} minutes`,
 };
 
 export interface PendingRoutesOptions {

@@ -134,14 +134,17 @@ function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
 
 /**
  * Returns the served layout, with those changes that stages cannot delay. A host that gets its entry
- * needs the endpoints for the route that it has already.
+ * needs the subsets and endpoints for the route that it has already.
  */
 function unchanged(served: Layout, wanted: Layout): Layout {
   const own = served.endpoints.entries().filter(([, { isFixed }]) => !isFixed);
   const fixed = wanted.endpoints.entries().filter(([, { isFixed }]) => isFixed);
   const starting = targetsOf(served).filter(({ host }) => !served.hosts.has(host));
   const endpoints = refill(new Map([...own, ...fixed]), wanted.endpoints, starting, []);
-  return { ...served, endpoints, hosts: wanted.hosts };
+  const subsets = wanted.subsets.filter(({ host, spec }) =>
+    !served.hosts.has(host) && !definitionIn(served, host, spec.name)
+  );
+  return { ...served, subsets: [...served.subsets, ...subsets], endpoints, hosts: wanted.hosts };
 }
 
 interface Advance {

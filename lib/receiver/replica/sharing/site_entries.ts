@@ -52,7 +52,7 @@ import {
   workloadsByEntry,
 } from "./inherited_entries.ts";
 import { belongsTo, entriesWithHosts, hasMembers, workloadsOf } from "./members.ts";
-import { type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
+import { continues, type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
 import { type Served, SiteWorkloads } from "./site_workloads.ts";
 
 /** The action for the ServiceEntry that a site has sent. */
@@ -386,9 +386,9 @@ export class SiteEntries {
   }
 
   #replacesSharedEntry(wanted: Resource): boolean {
-    const { objects, desired } = this.#input;
+    const { objects } = this.#input;
     return entriesWithHosts(objects, definitionOf(wanted).hosts).some((entry) =>
-      entry.owner === this.#label && !desired.get(SERVICE_ENTRY)!.get(entry.name) &&
+      entry.owner === this.#label && !continues(entry, this.#input) &&
       hasMembers(objects, entry)
     );
   }

@@ -43,7 +43,7 @@ export function decideEntry(
   current: LiveObject | undefined,
   input: SiteInput,
 ): DecidedEntry {
-  const { objects, owner: site, desired, records, mayJoin, mayWrite = () => true } = input;
+  const { objects, owner: site, records, mayJoin, mayWrite = () => true } = input;
   const label = ownerLabel(site);
   let offer: ClusterOffer = {
     site,
@@ -68,9 +68,10 @@ export function decideEntry(
   const owners = read.flatMap(({ owner }) => {
     if (owner.live!.owner !== label) return owner;
     if (owner.entry === offer.entry) return [];
-    const sent = desired.get(SERVICE_ENTRY)!.get(owner.entry);
-    const stays = sent !== undefined && hasHostOf(owner.live!, sent);
-    return { ...owner, wanted: stays ? [liveDefinitionOf(owner.live!)] : [] };
+    return {
+      ...owner,
+      wanted: continues(owner.live!, input) ? [liveDefinitionOf(owner.live!)] : [],
+    };
   });
   // The members vote on the entry that continues with the hosts, and not on the reuse of its name.
   const renamed = renamedOffers(offer, current, input);
@@ -105,6 +106,12 @@ function renamedOffers(
   return entries.map((entry) => {
     return { ...offer, entry: entry.name, wanted: [definitionOf(entry)], canWait: false };
   });
+}
+
+/** Whether the site still has an entry of that name for one of its hosts. */
+export function continues(live: LiveObject, { desired }: SiteInput): boolean {
+  const sent = desired.get(SERVICE_ENTRY)!.get(live.name);
+  return sent !== undefined && hasHostOf(live, sent);
 }
 
 function hasHostOf(live: LiveObject, entry: Resource): boolean {

@@ -607,4 +607,17 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "a", wait: 300 },
     { do: "remove", site: "b" },
   ]),
+  "the name that a shared entry's blocked rename gives up is used again": on([{
+    ...REPLICA,
+    merges: true,
+  }], [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "c", from: "b" },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "c", endpoints: { b2: "v2" }, name: "till" },
+    { do: "refuse", kind: "WorkloadEntry" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "c", name: "pos", endpoints: { b1: "v1" } },
+    { do: "edit", site: "c", service: 2 },
+  ]),
 };

@@ -494,4 +494,13 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "b", endpoints: { b1: "v1" }, wait: 300 },
     { do: "remove", site: "a" },
   ]),
+  "a host gets its rules and then its entry while their names are in stages": on(MERGING, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "edit", site: "b", name: "till" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "b", service: 2, split: "all" },
+    { do: "edit", site: "a", split: "none", endpoints: { a3: "v1" }, wait: 300 },
+    { do: "remove", site: "a" },
+  ]),
 };
