@@ -1,6 +1,7 @@
 /** The findings about hosts that several sites serve through replicas. */
 import { type Problem, problem, RULES } from "../../../sinks/kubernetes/findings.ts";
 import { type LiveObject, OWNER_KEY } from "../../../sinks/kubernetes/objects.ts";
+import type { RuleInfo } from "../../../convert/rules/rule.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { listFirst } from "../../../base/text.ts";
 import type { ObjectName } from "../../../model/blocks.ts";
@@ -71,9 +72,15 @@ export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
   );
 }
 
-export function notMerged(name: string, { message, hint = "" }: Obstacle): Problem {
+/** A cluster that cannot store WorkloadEntries for now is no conflict between sites. */
+function ruleFor(obstacle: Obstacle | undefined): RuleInfo {
+  return obstacle?.rule === RULES.blocked.id ? RULES.blocked : RULES.sharedHost;
+}
+
+export function notMerged(name: string, obstacle: Obstacle): Problem {
+  const { message, hint = "" } = obstacle;
   const text = `not all of its endpoints are merged with those of the other sites: ${message}`;
-  return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
+  return problem(ruleFor(obstacle), { kind: SERVICE_ENTRY, name }, text, hint);
 }
 
 export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): Problem {
@@ -82,7 +89,7 @@ export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): P
     hint = "they are retried, unless the rename waits for another change",
   } = obstacle ?? {};
   const text = `it replaces a shared entry once its WorkloadEntries are written: ${message}`;
-  return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
+  return problem(ruleFor(obstacle), { kind: SERVICE_ENTRY, name }, text, hint);
 }
 
 export function notShareable(name: string, { message, hint = "" }: Obstacle): Problem {

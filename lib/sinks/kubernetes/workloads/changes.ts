@@ -26,6 +26,8 @@ export interface ShapeInput extends PlanInput, Pick<ClusterView, "limitsOf"> {
 }
 
 export interface Obstacle extends Pick<Problem, "message" | "hint"> {
+  /** The rule of a write that has failed. */
+  readonly rule?: Problem["rule"];
   /** Set if the WorkloadEntries would get the traffic of another service. */
   readonly isMisdirected?: true;
 }

@@ -503,4 +503,16 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", split: "none", endpoints: { a3: "v1" }, wait: 300 },
     { do: "remove", site: "a" },
   ]),
+  "a vote ends after WorkloadEntries could not be written": on([{ ...REPLICA, merges: true }], [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "c", from: "b" },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "c", endpoints: { c4: "v3" } },
+    { do: "refuse", kind: "WorkloadEntry" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "c", endpoints: { b2: "v2" } },
+    { do: "edit", site: "c", port: 8080 },
+    { do: "accept" },
+    { do: "edit", site: "a", port: 8080 },
+  ]),
 };
