@@ -72,9 +72,10 @@ export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
   );
 }
 
-/** A cluster that cannot store WorkloadEntries for now is no conflict between sites. */
+/** Writes that are pending or retried are no conflict, which would end the stages of an edit. */
 function ruleFor(obstacle: Obstacle | undefined): RuleInfo {
-  return obstacle?.rule === RULES.blocked.id ? RULES.blocked : RULES.sharedHost;
+  if (obstacle === undefined) return RULES.removalDeferred;
+  return obstacle.rule === RULES.blocked.id ? RULES.blocked : RULES.sharedHost;
 }
 
 export function notMerged(name: string, obstacle: Obstacle): Problem {

@@ -515,4 +515,20 @@ export const STAGE_CASES: Cases = {
     { do: "accept" },
     { do: "edit", site: "a", port: 8080 },
   ]),
+  "the stage of a shared entry's rename needs further WorkloadEntries": on([{
+    ...REPLICA,
+    merges: true,
+  }], [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "c", from: "b" },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "c", endpoints: { c4: "v3" }, name: "till" },
+    { do: "refuse", kind: "WorkloadEntry" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "c", name: "pos", endpoints: { b2: "v2" } },
+    { do: "edit", site: "c", port: 8080 },
+    { do: "edit", site: "c", service: 2 },
+    { do: "accept" },
+    { do: "edit", site: "a", port: 8080 },
+  ]),
 };
