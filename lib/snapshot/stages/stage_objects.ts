@@ -64,10 +64,7 @@ function entriesOf(
     successors.entries().flatMap(([old, all]) => all.map((next) => [next, old])),
   );
   const objects: StagedObject[] = [];
-  const servedNames = new Set(before.entries.map(({ resource }) => resource.name));
-  const isNew = (entry: Entry): boolean =>
-    !servedNames.has(entry.resource.name) && !predecessors.has(entry);
-  const due = awaitsRoutes ? after.entries.filter((entry) => !isNew(entry)) : after.entries;
+  const due = awaitsRoutes ? after.entries.filter((one) => predecessors.has(one)) : after.entries;
   for (const entry of [...due, ...retained]) {
     const endpoints = byEntry.get(entry.resource.name)?.map(({ spec }) => spec) ?? [];
     const spec = withEndpoints(entry, predecessors.get(entry) ?? entry, endpoints);

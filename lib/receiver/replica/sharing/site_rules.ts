@@ -82,21 +82,24 @@ export function planRules(
 }
 
 /**
- * Whether a rule's previous version is for an entry that the site moves to other hosts. It would keep
- * that entry from moving if it stayed.
+ * Whether a rule's previous version is for hosts that the site leaves, or has left. It would keep an
+ * entry from moving if it stayed, and then act on the next owner's.
  */
 function leavesWithEntry(
   { kind, name }: ObjectName,
-  { objects, owner, desired, refused }: PlanInput,
+  { objects, owner, desired, refused, clusterDomain }: PlanInput,
 ): boolean {
   const label = ownerLabel(owner);
   const live = objects.get(kind, name);
   if (live?.owner !== label || !live.isWritten || live.isTerminating) return false;
+  const leaves = (entry: LiveObject, host: string): boolean => {
+    const sent = desired.get(SERVICE_ENTRY)?.get(entry.name);
+    if (entry.owner !== label || sent === undefined || refused?.has(keyOf(entry))) return false;
+    return !summarizeDesired(sent).hosts.includes(host);
+  };
+  // A host of the cluster's own Services has no entry either.
   const isLeft = (host: string): boolean =>
-    objects.find(host).values().some((entry) => {
-      const sent = desired.get(SERVICE_ENTRY)?.get(entry.name);
-      if (entry.owner !== label || sent === undefined || refused?.has(keyOf(entry))) return false;
-      return !summarizeDesired(sent).hosts.includes(host);
-    });
+    objects.find(host).values().some((entry) => leaves(entry, host)) ||
+    (objects.find(host).size === 0 && !host.endsWith(`.${clusterDomain}`));
   return hostsOfRule(live).every(isLeft);
 }

@@ -620,4 +620,10 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "c", name: "pos", endpoints: { b1: "v1" } },
     { do: "edit", site: "c", service: 2 },
   ]),
+  "a member's blocked rule had the host that it has left": on(MERGING, [
+    { do: "edit", site: "c", name: "pos-c", resolution: "DNS", balancing: "priority" },
+    { do: "edit", site: "a", service: 2, hosts: ["cam"], resolution: "DNS" },
+    { do: "edit", site: "c", hosts: ["cam"] },
+    { do: "edit", site: "a", split: "all" },
+  ]),
 };

@@ -531,4 +531,11 @@ export const STAGE_CASES: Cases = {
     { do: "accept" },
     { do: "edit", site: "a", port: 8080 },
   ]),
+  "an entry moves to a host for which a loser's route is served": on(SEPARATE, [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "b", split: "all", hosts: ["cam"] },
+    { do: "edit", site: "a", split: "none" },
+    { do: "edit", site: "a", endpoints: { a2: "v2" } },
+    { do: "edit", site: "a", hosts: ["cam"] },
+  ]),
 };
