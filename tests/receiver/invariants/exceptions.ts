@@ -314,6 +314,7 @@ function hostsInSwapOfNames({ blocks, served }: Rest): string[] {
   return [...blocks.keys()].flatMap((site) => {
     const reached = new Set(awaitedBy(site));
     for (const { owner } of reached) for (const next of awaitedBy(owner)) reached.add(next);
-    return [...reached].filter(({ owner }) => owner === site).map((one) => hostsOf(one)[0] ?? "");
+    return [...reached].filter(({ owner }) => owner === site).map(hostsOf)
+      .flatMap((hosts) => hosts.length > 0 ? hosts : [""]);
   });
 }

@@ -626,4 +626,11 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "c", hosts: ["cam"] },
     { do: "edit", site: "a", split: "all" },
   ]),
+  "two sites swap the names of entries with several hosts": on(SEPARATE, [
+    { do: "edit", site: "a", name: "till" },
+    { do: "edit", site: "b", name: "new", hosts: ["cam", "till"] },
+    { do: "edit", site: "a", name: "new" },
+    { do: "edit", site: "b", port: 8080 },
+    { do: "edit", site: "b", port: 80, name: "till" },
+  ]),
 };
