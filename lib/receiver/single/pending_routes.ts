@@ -6,21 +6,15 @@
  */
 import type { Consumer } from "../../admin/consumer.ts";
 import type { Clock } from "../../base/clock.ts";
-import {
-  type BlockCause,
-  type BlockedObject,
-  type ObjectName,
-  stagedCause,
-} from "../../model/blocks.ts";
+import { type BlockedObject, type ObjectName, stagedCause } from "../../model/blocks.ts";
 import type { Resource } from "../../model/resource.ts";
 import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import type { Collections } from "../../publish/source_states.ts";
 import type { IstiodStages } from "../../rollout/stages/istiod_stages.ts";
-import { OUTAGE_TIMEOUT } from "../../rollout/stages/istiods.ts";
+import { missedChanges } from "../../rollout/stages/missed_changes.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../../snapshot/references.ts";
-import { STAGED_KINDS } from "../../snapshot/stages/objects.ts";
 
 /** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
 const POLL_INTERVAL = 20;
@@ -28,12 +22,6 @@ const OUTAGE_POLL_INTERVAL = 500;
 const SINK_TIMEOUT = 30_000;
 
 const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
-const ISTIOD_AWAY: BlockCause = {
-  code: "staged",
-  reason: "istiod was not connected to the receiver, so proxies may still have the earlier version",
-  remedy: "it continues when istiod and its proxies have had time to reconnect, " +
-    `or after ${OUTAGE_TIMEOUT / 60_000} minutes`,
-};
 
 export interface PendingRoutesOptions {
   readonly clock: Clock;
@@ -71,7 +59,7 @@ export class PendingRoutes {
     if (!hadObjects || collections === undefined || !this.#options.hasStages()) return;
     const { isInOutage } = this.#options.istiods;
     const blocks = isInOutage
-      ? changedObjects(before!, collections).map((one) => ({ ...one, ...ISTIOD_AWAY }))
+      ? missedChanges(before!, collections)
       : mayBeStaged(before!, collections).map((one) => ({ ...one, ...NOT_STARTED }));
     if (blocks.length === 0) return;
     this.#pending.set(source, blocks);
@@ -101,12 +89,6 @@ export class PendingRoutes {
     this.#pending.delete(source);
     onReport(source);
   }
-}
-
-function changedObjects(from: Collections, to: Collections): ObjectName[] {
-  return STAGED_KINDS.flatMap((kind) =>
-    Array.from(changesOf(from.get(kind), to.get(kind)), ({ name }) => ({ kind, name }))
-  );
 }
 
 /** Returns the changed rules, unless they refer to the same as before and no endpoint changes. */

@@ -1,13 +1,14 @@
 /** Runs the stages of each wave that has an istiod as a peer. Other waves cost nothing. */
 import type { Clock } from "../../base/clock.ts";
 import { systemSlices } from "../../base/slices.ts";
-import { type BlockedObject, Blocks } from "../../model/blocks.ts";
+import { type BlockedObject, Blocks, keyOf } from "../../model/blocks.ts";
 import { stagePauseOf } from "../../model/settings.ts";
 import type { Staged } from "../../snapshot/cache.ts";
 import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
 import { ISTIOD_TIMEOUT, Istiods, type IstiodStream } from "./istiods.ts";
+import { missedChanges } from "./missed_changes.ts";
 import { decodeSubstitute, encodeSubstitute, type StoredStages } from "./stored.ts";
 import { type StageInput, WaveStages } from "./wave_stages.ts";
 
@@ -39,6 +40,8 @@ interface Wave {
   blocks: Blocks;
   /** Until when proxies may lack a change that was made without an istiod. Infinity until one is back. */
   missedUntil: number;
+  /** The objects of those changes. Outdated from `missedUntil` on. */
+  missed: Blocks;
 }
 
 export class IstiodStages implements Disposable {
@@ -98,9 +101,15 @@ export class IstiodStages implements Disposable {
     return this.#waves.keys().every((number) => this.#istiods.haveAnswered(number));
   }
 
-  /** Returns the staged objects of each wave that has any. */
+  /** Returns the objects that are staged, or that proxies may have missed, for each wave that has any. */
   blocks(): Blocks[] {
-    return Array.from(this.#waves.values(), ({ blocks }) => blocks).filter(({ size }) => size > 0);
+    const now = this.#options.clock.now();
+    const all = Array.from(this.#waves.values(), ({ blocks, missed, missedUntil }) => {
+      if (now >= missedUntil) return blocks;
+      const unstaged = missed.listed.filter((one) => !blocks.get(keyOf(one)));
+      return new Blocks([...blocks.listed, ...unstaged]);
+    });
+    return all.filter(({ size }) => size > 0);
   }
 
   blocksOf(source: string): readonly BlockedObject[] {
@@ -146,17 +155,31 @@ export class IstiodStages implements Disposable {
 
   #advance(number: number, snapshot: Snapshot): Wave {
     const wave = this.#waves.get(number) ??
-      { snapshot, stages: undefined, blocks: Blocks.NONE, missedUntil: -Infinity };
+      {
+        snapshot,
+        stages: undefined,
+        blocks: Blocks.NONE,
+        missed: Blocks.NONE,
+        missedUntil: -Infinity,
+      };
     this.#waves.set(number, wave);
     const input = this.#inputFor(snapshot);
     const isStaged = input.pause > 0 && this.#istiods.countOf(number, input.now) > 0;
     wave.stages = isStaged ? wave.stages ?? this.#begin(number, wave.snapshot) : undefined;
     wave.stages?.advance(snapshot, input);
+    wave.missed = isStaged ? this.#missed(number, wave, snapshot, input) : Blocks.NONE;
     wave.missedUntil = isStaged ? this.#missedUntil(number, wave, snapshot, input) : -Infinity;
     wave.snapshot = snapshot;
     wave.blocks = wave.blocks.next(wave.stages?.blocks ?? [], input.now);
     this.#resumed.delete(number);
     return wave;
+  }
+
+  #missed(number: number, wave: Wave, next: Snapshot, { now }: StageInput): Blocks {
+    const earlier = now < wave.missedUntil ? wave.missed : Blocks.NONE;
+    if (!this.#istiods.isInOutage(number, now)) return earlier;
+    const changes = missedChanges(wave.snapshot.collections, next.collections);
+    return earlier.next([...earlier.listed, ...changes], now);
   }
 
   #missedUntil(number: number, wave: Wave, next: Snapshot, { now, pause }: StageInput): number {

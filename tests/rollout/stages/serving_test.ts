@@ -237,7 +237,7 @@ fullTest(
     await mesh.start({}, { push: PUSH });
     await mesh.reaches("web", ["other"]);
     await pause(3 * ALL_PAUSES);
-    await shows(edge, "sync", "istiod was not connected to the receiver");
+    await shows(edge, "sync", "istiod was not connected");
     assertEquals((await edge.status()).alerts, []);
 
     await istiod.connect(mesh.receiver.address);

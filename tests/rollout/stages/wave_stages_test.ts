@@ -8,6 +8,20 @@ import { snapshotOf } from "../../view/istio_objects.ts";
 const HOST = "web.example.org";
 const PAUSE = 2000;
 
+function stagesOf(clock, snapshot, options = {}) {
+  const refresh = () => stages.follow(new Map([[1, snapshot()]]));
+  const stages = new IstiodStages({
+    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+    clock,
+    refresh,
+    isWithdrawn: () => false,
+    onUnconfirmed() {},
+    onReport() {},
+    ...options,
+  });
+  return Object.assign(stages, { refresh });
+}
+
 function release(version, address) {
   const labels = { version };
   const ports = [{ name: "http", number: 80, protocol: "HTTP" }];
@@ -33,20 +47,12 @@ Deno.test("stages: an edit stays staged for a while after the only istiod has go
   const clock = new FakeClock();
   let snapshot = release("blue", "192.0.2.1");
   let warnings = 0;
-  const refresh = () => stages.follow(new Map([[1, snapshot]]));
-  using stages = new IstiodStages({
-    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
-    clock,
-    refresh,
-    isWithdrawn: () => false,
-    onUnconfirmed: () => warnings++,
-    onReport() {},
-  });
+  using stages = stagesOf(clock, () => snapshot, { onUnconfirmed: () => warnings++ });
   const istiod = { wave: 1 };
   stages.serves(istiod);
   stages.closed(istiod);
   snapshot = release("green", "192.0.2.2");
-  refresh();
+  stages.refresh();
 
   await clock.advance(OUTAGE_TIMEOUT - 1000);
   assertEquals([stages.isInterrupted, warnings], [true, 0]);
@@ -57,19 +63,11 @@ Deno.test("stages: an edit stays staged for a while after the only istiod has go
 Deno.test("stages: proxies get 30 s for a change that istiod has missed, and none for another", async () => {
   const clock = new FakeClock();
   let snapshot = release("blue", "192.0.2.1");
-  const refresh = () => stages.follow(new Map([[1, snapshot]]));
-  using stages = new IstiodStages({
-    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
-    clock,
-    refresh,
-    isWithdrawn: () => false,
-    onUnconfirmed() {},
-    onReport() {},
-  });
+  using stages = stagesOf(clock, () => snapshot);
   const istiod = { wave: 1, isAnswered: true };
   const edit = (address) => {
     snapshot = release("blue", address);
-    refresh();
+    stages.refresh();
   };
   stages.serves(istiod);
   edit("192.0.2.2");
@@ -81,8 +79,14 @@ Deno.test("stages: proxies get 30 s for a change that istiod has missed, and non
   stages.serves(istiod);
   await clock.advance(29_000);
   assert(stages.isInterrupted);
+  const [{ listed }] = stages.blocks();
+  assertEquals(
+    listed.map(({ kind, name, code }) => ({ kind, name, code })),
+    [{ kind: "ServiceEntry", name: "shop/web", code: "staged" }],
+  );
   await clock.advance(1000);
   assertFalse(stages.isInterrupted);
+  assertEquals(stages.blocks(), []);
 
   stages.closed(istiod);
   edit("192.0.2.4");
@@ -92,17 +96,11 @@ Deno.test("stages: proxies get 30 s for a change that istiod has missed, and non
 
 Deno.test("stages: a burst of istiods is counted once, and not for each that comes or goes", async () => {
   const clock = new FakeClock();
-  const snapshots = new Map([[1, release("blue", "192.0.2.1")]]);
+  const snapshot = release("blue", "192.0.2.1");
   const savedCounts = [];
   const save = (stored) => Promise.resolve(void savedCounts.push(stored[0].istiods));
-  using stages = new IstiodStages({
-    file: { load: () => Promise.resolve(undefined), save },
-    clock,
-    refresh: () => stages.follow(snapshots),
-    isWithdrawn: () => false,
-    onUnconfirmed() {},
-    onReport() {},
-  });
+  const file = { load: () => Promise.resolve(undefined), save };
+  using stages = stagesOf(clock, () => snapshot, { file });
   let reads = 0;
   const istiods = Array.from({ length: 1000 }, () => ({
     isAnswered: true,
