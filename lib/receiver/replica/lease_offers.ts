@@ -59,7 +59,7 @@ export function definitionMark(id: string): string {
   return markOf("definition", id);
 }
 
-/** Stands for such a vote of an entry without endpoints, which no WorkloadEntry can show. */
+/** Stands for a vote, or a membership, of an entry without endpoints, which no WorkloadEntry can show. */
 export function emptyMark(id: string): string {
   return markOf("empty", id);
 }

@@ -34,7 +34,26 @@ const AGREES_AND_DISCONNECTS: readonly Event[] = [
   { do: "edit", site: "a", port: 9900 },
 ];
 
+const EMPTY_OFFLINE_MEMBER: readonly Event[] = [
+  { do: "join", site: "b" },
+  { do: "join", site: "c", rule: 1 },
+  { do: "join", site: "a" },
+  { do: "empty", site: "c" },
+  { do: "disconnect", site: "c" },
+  { do: "edit", site: "b", rule: 1 },
+];
+
 export const CASES: Readonly<Record<string, FixedCase>> = {
+  "an inherited rule does not pass to an offline member without endpoints": {
+    mode: "merge",
+    events: [...EMPTY_OFFLINE_MEMBER, { do: "leave", site: "b" }],
+    expected: { rules: [] },
+  },
+  "the owner's removed rule does not pass to an offline member without endpoints": {
+    mode: "merge",
+    events: [...EMPTY_OFFLINE_MEMBER, { do: "edit", site: "b", rule: 0 }],
+    expected: { rules: [] },
+  },
   "a member that moves to another host by itself has no vote": {
     mode: "merge",
     events: [

@@ -3,7 +3,7 @@ import type { SiteName } from "../../../hosts/offer.ts";
 import { keyOf } from "../../../model/blocks.ts";
 import { namespaceOf } from "../../../model/resource.ts";
 import { RULE_KINDS } from "../../../model/shared_hosts.ts";
-import type { Departure } from "../../../sinks/kubernetes/departure.ts";
+import { type Departure, rulesInHandover } from "../../../sinks/kubernetes/departure.ts";
 import { splitKey } from "../../../sinks/kubernetes/index_keys.ts";
 import type { ObjectIndex } from "../../../sinks/kubernetes/object_index.ts";
 import {
@@ -16,8 +16,9 @@ import {
 import type { PlanInput } from "../../../sinks/kubernetes/plan.ts";
 import { isPolicy } from "../../../snapshot/dependence.ts";
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
-import { ruleMark, waitMark } from "../lease_offers.ts";
+import { emptyMark, ruleMark, waitMark } from "../lease_offers.ts";
 import { generatedEndpointsOf, marksOfHolders } from "./copies.ts";
+import { isShareable, sharedIdOf } from "./definition.ts";
 import { hostsOfRule } from "./handover.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
 import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
@@ -83,16 +84,22 @@ export function offeringOf(site: SiteName, sites: OtherSites): Offering {
   return { site, marks: sites.siteRecord(site)!.offers!.marks };
 }
 
-/** Whether a site is a member of a rule's host, whose owner stays and so decides its rules. */
+/**
+ * Whether a site is a member of a rule's host, whose owner stays and so decides its rules. An inherited
+ * rule passes to nobody, because that would look like a handover that has yet to finish.
+ */
 function followsOwner(
   site: SiteName,
   rule: LiveObject,
-  { objects, keptHosts }: HeirInput,
+  { objects, keptHosts, sites }: HeirInput,
 ): boolean {
   if (!RULE_KINDS.includes(rule.kind)) return false;
+  const isMember = (entry: LiveObject): boolean =>
+    workloadsOf(objects, entry).some(({ owner }) => owner === ownerLabel(site)) ||
+    (isShareable(entry) && offeringOf(site, sites).marks.has(emptyMark(sharedIdOf(entry)!)));
   return entriesWithHosts(objects, hostsOfRule(rule).filter((host) => keptHosts.has(host)))
     .filter(({ owner }) => owner === rule.owner)
-    .some((entry) => workloadsOf(objects, entry).some(({ owner }) => owner === ownerLabel(site)));
+    .some((entry) => isMember(entry) || rulesInHandover(entry).some(({ uid }) => uid === rule.uid));
 }
 
 /** An owner that renames its entry keeps the hosts. */

@@ -170,7 +170,9 @@ export class SiteEntries {
       const evicted = inherited && isDisplaced(inherited, decided) ? inherited : undefined;
       const votes = this.#leavesForOther(decided, joined) ? [] : this.#votesOf(forms, joined);
       // No WorkloadEntry shows that a member without endpoints has the entry too.
-      if (plan.action.is === "member" && isEmpty(sent)) votes.push(...marksOfSent(sent));
+      if (plan.action.is === "member" && isEmpty(sent)) {
+        votes.push(...marksOfSent(sent), emptyMark(definitionOf(sent).id));
+      }
       return { ...plan, ruleOwner, evicted, votes };
     }
     return { action: AS_SENT, steps: this.#keep(served, refusal?.resource), ruleOwner: joined };
