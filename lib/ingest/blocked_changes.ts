@@ -103,7 +103,6 @@ export class BlockedChanges {
           continue;
         }
         waiting.push(change);
-        if (judgement.formerCopies?.has(keyOf(change))) removed.push(change.name);
         const { served } = object;
         const isUpdated = [SERVICE_ENTRY, AUTHORIZATION_POLICY].includes(kindName) &&
           served?.version !== set.collections.get(kindName)?.get(change.name)?.version;

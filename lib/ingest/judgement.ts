@@ -64,8 +64,6 @@ export interface Judgement {
   readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
-  /** The keys in `kept` of the entries whose previous version, a copy, leaves the set. */
-  readonly formerCopies?: ReadonlySet<string>;
 }
 
 /**
@@ -88,7 +86,7 @@ export function judge(
   const losing: string[] = [];
   const dropped = new Set<string>();
   const yields = new Map<string, readonly string[]>();
-  const formerCopies = new Set<string>();
+  const editedCopies = new Set<string>();
   const isRemoved = (name: string): boolean => removes(sent, name);
   // If a shared entry continues under a new name, its old one is free for another service.
   const isRenamed = (entry: Resource): boolean => {
@@ -118,7 +116,7 @@ export function judge(
     if (conflict?.drops && !unyielding.has(key)) {
       dropped.add(keyOf({ kind, name: conflict.drops }));
       if (conflict.yieldedHosts) yields.set(key, conflict.yieldedHosts);
-      if (conflict.dropsCopy) formerCopies.add(key);
+      if (conflict.dropsCopy) editedCopies.add(key);
     }
     const cause = refused?.cause ?? (conflict && causeOf(conflict));
     const hasRefusedEndpoints = refused?.hasRefusedEndpoints;
@@ -158,7 +156,7 @@ export function judge(
     ? undefined
     : restrict?.(stored, [...removedLosers, ...incumbents, ...changes]);
   const refusedYields = [...yields.keys()]
-    .filter((key) => admission?.refused.has(key) && !formerCopies.has(key));
+    .filter((key) => admission?.refused.has(key) && !editedCopies.has(key));
   if (refusedYields.length > 0) {
     return judge(stored, sent, conflicts, unyielding.union(new Set(refusedYields)));
   }
@@ -191,7 +189,7 @@ export function judge(
     closed.has(key) || (outside.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
   const entered = new Set(entering.filter((key) => !waits(key) && !staysOut(key)));
   const yielded = [...entered].flatMap((key) => yields.get(key) ?? []);
-  return { kept, entering: entered, closed, yielded: [...yielded, ...yieldedLater], formerCopies };
+  return { kept, entering: entered, closed, yielded: [...yielded, ...yieldedLater] };
 }
 
 function removesEntry({ kind, desired }: ResourceChange): boolean {
@@ -203,9 +201,18 @@ export function refusedHostsOf(
   stored: Collections,
   predict: Conflicts["predict"],
 ): RefusedHosts {
+  // The copy that a refused edit leaves in the set may take over, but holds no host until then.
+  const entries = stored.get(SERVICE_ENTRY);
+  const copies = changes.filter(({ kind, name, desired, cause }) =>
+    kind === SERVICE_ENTRY && cause?.code === "rejected" && desired && entries?.get(name) &&
+    predict(kind, desired)?.dropsCopy
+  );
+  const holding = copies.length === 0
+    ? stored
+    : new Map(stored).set(SERVICE_ENTRY, entries!.patch([], copies.map(({ name }) => name)));
   return new RefusedHosts(
     changes,
-    stored,
+    holding,
     (kind, rule, hosts) => predict(kind, rule, undefined, hosts),
   );
 }

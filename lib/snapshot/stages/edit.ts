@@ -172,6 +172,11 @@ function movedAside<Kind extends typeof RULE | typeof ROUTE, One extends Decoded
 
 const decoded = cachedByIdentity((_: object): { value?: Decoded<object> } => ({}));
 
+/** Returns none if one is malformed. */
+export function decodeEntries(objects: readonly StagedObject[]): readonly Entry[] {
+  return decodeAll(objects.filter(({ kind }) => kind === SERVICE_ENTRY))?.entries ?? [];
+}
+
 /** Returns undefined if an object is malformed. */
 function decodeAll(objects: readonly StagedObject[]): Objects | undefined {
   const decode = ({ kind, resource }: StagedObject): Decoded<object> =>

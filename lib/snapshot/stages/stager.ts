@@ -9,6 +9,7 @@ import { type History, nextStage, type Stage, type StageName } from "./next_stag
 import { type Group, keyOfObject, RULE, type StagedObject, versionOf } from "./objects.ts";
 import { withoutParts } from "./parts.ts";
 import { objectsOf } from "./stage_objects.ts";
+import { withEntriesApart } from "./joined_entries.ts";
 import { hasPin } from "./temporary_routes.ts";
 
 /** The pauses, as multiples of `push.stagePause`. A temporary route takes three before the switch. */
@@ -69,7 +70,8 @@ export class Stager {
    * Returns undefined if the wanted objects can be served. Otherwise call it again when the served or
    * the wanted objects change, and at `due`. A pause starts with the call that finds a stage served.
    */
-  next(group: Group, options: StageOptions): RunningStage | undefined {
+  next(edited: Group, options: StageOptions): RunningStage | undefined {
+    const group = withEntriesApart(edited);
     const known = [...new Set(group.hosts.flatMap((host) => this.#byHost.get(host) ?? []))];
     this.forget(group.hosts);
     if (options.pause === 0) return undefined;

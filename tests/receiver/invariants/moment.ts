@@ -20,6 +20,8 @@ export interface Moment {
   readonly state: State;
   /** The states from that rest until now. The destination may still work on any of them. */
   readonly recent: readonly State[];
+  /** All states so far. */
+  readonly history: readonly State[];
 }
 
 /** A moment at which nothing changes any more. */

@@ -74,6 +74,7 @@ class Judge {
   #rested = this.#served;
   #sinceRest: readonly Served[] = [];
   #recent = [INITIAL_STATE];
+  readonly #history = [INITIAL_STATE];
   #length = 0;
 
   constructor(one: Case, options: RunOptions) {
@@ -113,6 +114,7 @@ class Judge {
   async #step(deployment: Deployment, event: Event, wait: number | undefined): Promise<void> {
     this.#options.trace?.(JSON.stringify(event));
     this.#recent = [...this.#recent, applyEvent(this.#state, event)];
+    this.#history.push(this.#state);
     const { destination } = deployment;
     const limit = destination.activity + MAX_REQUESTS;
     if (destination instanceof ClusterWriter) destination.maxActivity = limit;
@@ -182,6 +184,7 @@ class Judge {
       writes: [...this.#sinceRest, served],
       state: this.#state,
       recent: this.#recent,
+      history: this.#history,
     };
   }
 }

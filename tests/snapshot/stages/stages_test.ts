@@ -366,3 +366,20 @@ Deno.test("stages: a second edit at any moment keeps every route working", () =>
     runs(1000),
   );
 });
+
+Deno.test("stages: services that an edit joins get no requests for each other's old endpoints", () => {
+  const other = "stock.shop.internal";
+  const stock = objectsOf({ name: "stock", endpoints: { 9: "" }, entry: { hosts: [other] } });
+  for (const name of ["orders", "both"]) {
+    const joined = objectsOf({ ...GREEN, name, entry: { hosts: [HOST, other] } });
+    const { history, served } = new Destination([...objectsOf(BLUE), ...stock]).edit(joined).wait();
+    const addressesOf = (host: string) =>
+      history.flatMap(({ objects }) => specsOf(objects, "ServiceEntry"))
+        .filter(({ hosts }) => hosts.includes(host))
+        .flatMap(({ endpoints }) => endpoints.map(({ address }) => address.split(".")[3]));
+    assertEquals(new Set(addressesOf(HOST)), new Set(["1", "2", "3"]), name);
+    assertEquals(new Set(addressesOf(other)), new Set(["9", "3"]), name);
+    assertWorking(history);
+    assertEquals(served, joined);
+  }
+});

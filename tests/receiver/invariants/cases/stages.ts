@@ -538,4 +538,12 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", endpoints: { a2: "v2" } },
     { do: "edit", site: "a", hosts: ["cam"] },
   ]),
+  "an edit joins two services in one entry": on([...RECEIVERS, EDGE], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", service: 2, split: "all" },
+    { do: "disconnect", site: "a" },
+    { do: "remove", site: "a", service: 2 },
+    { do: "edit", site: "a", hosts: ["pos", "till"], endpoints: { a5: "v2", a6: "v3" } },
+    { do: "connect", site: "a" },
+  ]),
 };

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Moment, type Rest, servicesOf, type Violation } from "../moment.ts";
-import { NAMESPACE } from "../objects.ts";
+import { NAMESPACE, qualified } from "../objects.ts";
 import type { Host, Served } from "../served.ts";
 import { isGrantedEndpoint, isGrantedHost } from "../validity.ts";
 
@@ -35,13 +35,26 @@ export function* checkQuota(rest: Rest): Generator<Violation, void> {
       new Set(servicesOf(one, site).flatMap(({ endpoints }) => Object.keys(endpoints)));
     const ids = idsOf(served, site).intersection(sentIn(state));
     // An endpoint that two sites have sent is served once, under the name of either.
-    const earlier = idsOf(rested, site).union(idsOf(rested).intersection(sentIn(recent[0]!)));
+    const earlier = idsOf(rested, site).union(idsOf(rested).intersection(sentIn(recent[0]!)))
+      .union(idsOfKeptCopies(rest, site));
     // An endpoint that passes from one site to another is no gain.
     const gained = ids.difference(idsOf(rested));
     // A lower quota removes nothing, and lets a site replace what it has.
     if (ids.size <= Math.max(quota, earlier.size) || gained.size === 0) continue;
     yield { check: "allowed: quota", host: "", subject: `${[...gained]} of ${site}` };
   }
+}
+
+/** Returns the endpoints of the identical entries that a site has kept for its refused edits. */
+function idsOfKeptCopies({ served, rested, history }: Rest, site: string): Set<string> {
+  const copies = rested.hosts.filter(({ name, entries: [entry], endpoints }) => {
+    if (entry === undefined || served.host(name).entries[0]?.owner !== site) return false;
+    const ids = endpoints.map(({ id }) => id).sort().join();
+    return history.flatMap((state) => servicesOf(state, site)).some((one) =>
+      qualified(one.name) === entry.name && Object.keys(one.endpoints).sort().join() === ids
+    );
+  });
+  return new Set(copies.flatMap(({ endpoints }) => endpoints).map(({ id }) => id));
 }
 
 function idsOf({ hosts }: Served, site?: string): Set<string> {
