@@ -394,3 +394,15 @@ test("an object passes to a site that had the edit before its owner", SEPARATE, 
   await sites.send("a", []);
   assertEquals(await sites.served(), ["ServiceEntry of b: 1,2"]);
 });
+
+Deno.test("single receiver: a copy whose edit is refused stays when its first site removes it", async () => {
+  await using sites = new Sites("single", "separate", {
+    from: [{ source: "*", quota: { endpoints: 5 } }],
+  });
+  await sites.receiver.start();
+  for (const site of ["a", "b"]) await sites.send(site, [V1]);
+  await sites.send("b", [entry({ 1: "v1", 2: "v1" })]);
+  await sites.send("a", []);
+  assertEquals(await sites.served(), ["ServiceEntry of b: 1"]);
+  assertEquals(sites.blocked("b"), ["ServiceEntry"]);
+});

@@ -352,6 +352,12 @@ export const BLOCK_CASES: Cases = {
     { do: "grant", quota: 3 },
     { do: "edit", site: "a", endpoints: { a5: "v3" } },
   ]),
+  "a site above its quota replaces an address that two of its services have": on(SEPARATE, [
+    { do: "edit", site: "a", service: 2, endpoints: { a6: "v3", a11: "v1" } },
+    { do: "edit", site: "a", endpoints: { a1: "v3", a6: "v2" } },
+    { do: "grant", quota: 3 },
+    { do: "edit", site: "a", service: 2, endpoints: { a2: "v2", a11: "v1" } },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

@@ -40,7 +40,9 @@ export function* checkQuota(rest: Rest): Generator<Violation, void> {
     // An endpoint that passes from one site to another is no gain.
     const gained = ids.difference(idsOf(rested));
     // A lower quota removes nothing, and lets a site replace what it has.
-    if (ids.size <= Math.max(quota, earlier.size) || gained.size === 0) continue;
+    if (ids.size <= Math.max(quota, earlier.size, countOf(rested, site)) || gained.size === 0) {
+      continue;
+    }
     yield { check: "allowed: quota", host: "", subject: `${[...gained]} of ${site}` };
   }
 }
@@ -55,6 +57,14 @@ function idsOfKeptCopies({ served, rested, history }: Rest, site: string): Set<s
     );
   });
   return new Set(copies.flatMap(({ endpoints }) => endpoints).map(({ id }) => id));
+}
+
+/** An address that two services of a site have counts twice. */
+function countOf({ hosts }: Served, site: string): number {
+  const all = hosts.flatMap(({ entries, endpoints }) =>
+    endpoints.filter((one) => one.site === site).map(({ id }) => `${entries[0]?.name} ${id}`)
+  );
+  return new Set(all).size;
 }
 
 function idsOf({ hosts }: Served, site?: string): Set<string> {
