@@ -66,7 +66,8 @@ export function planRules(
       );
       if (verdict.is === "own") continue;
       if (verdict.is === "equal") equal.push(resource);
-      if (verdict.is === "equal" || leavesWithEntry(rule, input)) satisfied.add(keyOf(rule));
+      const isOutdated = () => leavesWithEntry(rule, input) || isReplaced(rule, input);
+      if (verdict.is === "equal" || isOutdated()) satisfied.add(keyOf(rule));
       else refusals.push(differentRule(rule, verdict.owner));
     }
   }
@@ -102,4 +103,15 @@ function leavesWithEntry(
     objects.find(host).values().some((entry) => leaves(entry, host)) ||
     (objects.find(host).size === 0 && !host.endsWith(`.${clusterDomain}`));
   return hostsOfRule(live).every(isLeft);
+}
+
+/** Whether the site has written other rules for all hosts of a rule's previous version. */
+function isReplaced({ kind, name }: ObjectName, { objects, owner, desired }: PlanInput): boolean {
+  const live = objects.get(kind, name);
+  if (live?.owner !== ownerLabel(owner) || !live.isWritten || live.isTerminating) return false;
+  const others = [...desired.get(kind) ?? []].filter((rule) => rule.name !== name)
+    .flatMap((rule) => objects.get(kind, rule.name) ?? [])
+    .filter((rule) => rule.owner === live.owner && rule.isWritten);
+  const covered = new Set(others.flatMap(hostsOfRule));
+  return hostsOfRule(live).every((host) => covered.has(host));
 }

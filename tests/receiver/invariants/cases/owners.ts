@@ -633,4 +633,10 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "b", port: 8080 },
     { do: "edit", site: "b", port: 80, name: "till" },
   ]),
+  "an inherited rule has the name of the heir's blocked rule for another host": on(MERGING, [
+    { do: "edit", site: "b", split: "all", hosts: ["till"], resolution: "DNS" },
+    { do: "edit", site: "a", resolution: "DNS", balancing: "priority" },
+    { do: "edit", site: "a", service: 2, split: "all", resolution: "DNS" },
+    { do: "edit", site: "b", hosts: ["pos"], name: "new" },
+  ]),
 };
