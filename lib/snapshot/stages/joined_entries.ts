@@ -38,7 +38,7 @@ function partsOf(
   const others = joined.filter((old) => old !== first);
   const nameFor = (old: Entry): string => {
     const own = old.resource.name;
-    const mayKeep = !taken.has(own) && namespaceOf(own) === namespaceOf(name);
+    const mayKeep = (own === name || !taken.has(own)) && namespaceOf(own) === namespaceOf(name);
     return mayKeep ? own : temporaryName(name, commonWith(old));
   };
   const part = (name: string, fields: Pick<Entry["spec"], "hosts" | "addresses">): StagedObject =>
@@ -46,7 +46,10 @@ function partsOf(
   const elsewhere = new Set(others.flatMap((old) => [...commonWith(old), ...old.spec.addresses]));
   const isFree = (one: string): boolean => !elsewhere.has(one);
   return [
-    part(name, { hosts: hosts.filter(isFree), addresses: entry.spec.addresses.filter(isFree) }),
+    part(nameFor(first), {
+      hosts: hosts.filter(isFree),
+      addresses: entry.spec.addresses.filter(isFree),
+    }),
     ...others.map((old) =>
       part(nameFor(old), { hosts: commonWith(old), addresses: old.spec.addresses })
     ),

@@ -546,4 +546,18 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", hosts: ["pos", "till"], endpoints: { a5: "v2", a6: "v3" } },
     { do: "connect", site: "a" },
   ]),
+  "an edit joins two services in an entry with a new name": on([...RECEIVERS, EDGE], [
+    { do: "edit", site: "a", split: "all" },
+    { do: "edit", site: "a", service: 2, split: "all" },
+    { do: "disconnect", site: "a" },
+    { do: "remove", site: "a", service: 2 },
+    {
+      do: "edit",
+      site: "a",
+      hosts: ["pos", "till"],
+      name: "both",
+      endpoints: { a5: "v2", a6: "v3" },
+    },
+    { do: "connect", site: "a" },
+  ]),
 };
