@@ -48,7 +48,7 @@ export interface Conflicts extends Pick<Surroundings, "othersFor"> {
     isRemoved?: (name: string) => boolean,
     refusedHosts?: readonly string[],
   ): PredictedConflict | undefined;
-  /** Whether an equal object is served already, for any source. */
+  /** Whether an equal object is served already. A traffic rule must be of another source. */
   readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;

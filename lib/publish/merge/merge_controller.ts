@@ -1,4 +1,5 @@
 /** Connects the union of local and remote resources to the publisher, the settings and the log. */
+import { RULE_KINDS } from "../../model/shared_hosts.ts";
 import type { Log } from "../../log/log.ts";
 import type { Finding } from "../../model/finding.ts";
 import { mergeModeOf, type Settings } from "../../model/settings.ts";
@@ -141,7 +142,9 @@ export class MergeController implements Disposable {
     return this.#union?.predict(source, kind, resource, pending);
   }
 
-  isServed(kind: string, { name, version }: Resource): boolean {
+  /** A source's own traffic rule does not count, because it may be a placeholder that has just won. */
+  isServed(source: string, kind: string, { name, version }: Resource): boolean {
+    if (RULE_KINDS.includes(kind) && this.#union?.owner(kind, name) === source) return false;
     return this.#union?.collections.get(kind)?.get(name)?.version === version;
   }
 

@@ -41,7 +41,7 @@ export class UnionConflicts {
       notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
-      isServed: (kind, resource) => merge.isServed(kind, resource),
+      isServed: (kind, resource) => merge.isServed(source, kind, resource),
       existingHosts: (domain, reads) => {
         reads.add(NETWORK_KEY);
         return { ...merge.existingHostsOf(source, domain, reads), network: network?.() };

@@ -639,4 +639,12 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "a", service: 2, split: "all", resolution: "DNS" },
     { do: "edit", site: "b", hosts: ["pos"], name: "new" },
   ]),
+  "the rule names that a blocked rename waits for become free before its entry's": on(RECEIVERS, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "edit", site: "c", split: "all", hosts: ["cam"] },
+    { do: "edit", site: "b", name: "new" },
+    { do: "edit", site: "c", name: "new" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "remove", site: "b" },
+  ]),
 };
