@@ -40,7 +40,7 @@ interface Wave {
   blocks: Blocks;
   /** Until when proxies may lack a change that was made without an istiod. Infinity until one is back. */
   missedUntil: number;
-  /** The objects of those changes. Outdated from `missedUntil` on. */
+  /** The objects that were changed without an istiod. Outdated from `missedUntil` on. */
   missed: Blocks;
 }
 

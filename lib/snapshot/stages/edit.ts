@@ -172,7 +172,7 @@ function movedAside<Kind extends typeof RULE | typeof ROUTE, One extends Decoded
 
 const decoded = cachedByIdentity((_: object): { value?: Decoded<object> } => ({}));
 
-/** Returns none if one is malformed. */
+/** Returns the ServiceEntries among `objects`, or none if one of them is malformed. */
 export function decodeEntries(objects: readonly StagedObject[]): readonly Entry[] {
   return decodeAll(objects.filter(({ kind }) => kind === SERVICE_ENTRY))?.entries ?? [];
 }

@@ -70,7 +70,8 @@ function allowedForms(
 }
 
 function isOfOtherSite(before: Endpoint, after: Endpoint): boolean {
-  const [from, to] = [before, after].map(({ labels }) => labels[SOURCE_LABEL]);
+  const from = before.labels[SOURCE_LABEL];
+  const to = after.labels[SOURCE_LABEL];
   return from !== undefined && to !== undefined && from !== to;
 }
 

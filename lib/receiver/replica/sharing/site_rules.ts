@@ -25,9 +25,9 @@ import { offersNow } from "./other_sites.ts";
 export interface RulePlan {
   /** The keys of the rules that are in force already, or whose previous version must go first. */
   readonly satisfied: ReadonlySet<string>;
-  /** Those among them that are in force, perhaps under another name. */
+  /** The site's rules that the host's owner has too, perhaps under another name. */
   readonly equal: readonly Resource[];
-  /** The site's earlier versions of those rules, which are for other hosts. */
+  /** The site's earlier versions of the satisfied rules, which are for other hosts. */
   readonly outdated: readonly LiveObject[];
   readonly refusals: readonly Problem[];
   /** Maps each rule that the site wrote before it joined to the other owner's entry. */
@@ -66,8 +66,7 @@ export function planRules(
       );
       if (verdict.is === "own") continue;
       if (verdict.is === "equal") equal.push(resource);
-      const isOutdated = () => leavesWithEntry(rule, input) || isReplaced(rule, input);
-      if (verdict.is === "equal" || isOutdated()) satisfied.add(keyOf(rule));
+      if (verdict.is === "equal" || hasOutdatedVersion(rule, input)) satisfied.add(keyOf(rule));
       else refusals.push(differentRule(rule, verdict.owner));
     }
   }
@@ -82,20 +81,28 @@ export function planRules(
   return { satisfied, equal, outdated, refusals, evictedBy };
 }
 
+/** Whether the site has written a previous version of a rule, which must not stay. */
+function hasOutdatedVersion({ kind, name }: ObjectName, input: PlanInput): boolean {
+  const live = input.objects.get(kind, name);
+  if (live?.owner !== ownerLabel(input.owner) || !live.isWritten || live.isTerminating) {
+    return false;
+  }
+  return leavesWithEntry(live, input) || isReplaced(live, input);
+}
+
 /**
  * Whether a rule's previous version is for hosts that the site leaves, or has left. It would keep an
  * entry from moving if it stayed, and then act on the next owner's.
  */
 function leavesWithEntry(
-  { kind, name }: ObjectName,
-  { objects, owner, desired, refused, clusterDomain }: PlanInput,
+  live: LiveObject,
+  { objects, desired, refused, clusterDomain }: PlanInput,
 ): boolean {
-  const label = ownerLabel(owner);
-  const live = objects.get(kind, name);
-  if (live?.owner !== label || !live.isWritten || live.isTerminating) return false;
   const leaves = (entry: LiveObject, host: string): boolean => {
     const sent = desired.get(SERVICE_ENTRY)?.get(entry.name);
-    if (entry.owner !== label || sent === undefined || refused?.has(keyOf(entry))) return false;
+    if (entry.owner !== live.owner || sent === undefined || refused?.has(keyOf(entry))) {
+      return false;
+    }
     return !summarizeDesired(sent).hosts.includes(host);
   };
   // A host of the cluster's own Services has no entry either.
@@ -106,9 +113,8 @@ function leavesWithEntry(
 }
 
 /** Whether the site has written other rules for all hosts of a rule's previous version. */
-function isReplaced({ kind, name }: ObjectName, { objects, owner, desired }: PlanInput): boolean {
-  const live = objects.get(kind, name);
-  if (live?.owner !== ownerLabel(owner) || !live.isWritten || live.isTerminating) return false;
+function isReplaced(live: LiveObject, { objects, desired }: PlanInput): boolean {
+  const { kind, name } = live;
   const others = [...desired.get(kind) ?? []].filter((rule) => rule.name !== name)
     .flatMap((rule) => objects.get(kind, rule.name) ?? [])
     .filter((rule) => rule.owner === live.owner && rule.isWritten);
