@@ -28,6 +28,8 @@ export interface Moment {
 export interface Rest extends Moment {
   /** What each connected site has been told. */
   readonly blocks: ReadonlyMap<SiteName, readonly BlockedObject[]>;
+  /** What they had been told at the rest before this one. */
+  readonly earlierBlocks: Rest["blocks"];
   /** Whether a guard holds a change. */
   readonly isHeld: boolean;
 }

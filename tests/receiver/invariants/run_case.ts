@@ -72,6 +72,7 @@ class Judge {
   readonly #working = new Working();
   #served = new Served([]);
   #rested = this.#served;
+  #blocks: Rest["blocks"] = new Map();
   #sinceRest: readonly Served[] = [];
   #recent = [INITIAL_STATE];
   readonly #history = [INITIAL_STATE];
@@ -161,7 +162,8 @@ class Judge {
   async #judgeRest(deployment: Deployment): Promise<Rest> {
     const { blocks, holds } = await deployment.report();
     const served = new Served(await deployment.objects());
-    const rest = { ...this.#moment(served), blocks, isHeld: holds.length > 0 };
+    const earlierBlocks = this.#blocks;
+    const rest = { ...this.#moment(served), blocks, earlierBlocks, isHeld: holds.length > 0 };
     this.#options.trace?.(["  rest", ...describe(rest)].join("\n      "));
     this.record(this.#working.check(rest), rest, "rest");
     for (
@@ -170,6 +172,7 @@ class Judge {
       this.record(check(rest), rest, "rest");
     }
     this.#served = this.#rested = served;
+    this.#blocks = blocks;
     this.#sinceRest = [];
     this.#recent = [this.#state];
     return rest;

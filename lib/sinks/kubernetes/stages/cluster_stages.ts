@@ -121,6 +121,8 @@ export class ClusterStages {
   ): boolean {
     const writes = writesOf(planned);
     const blocks = lastingBlocks(blocked);
+    // An entry that joins a shared one needs no write, but a live one with its name is not that entry.
+    const orphans = new Set(planned.plan.orphans.map(keyOf));
     let isOutdated = false;
     for (const { group, stage } of staged) {
       if (group.free.keys().some((key) => REFUSALS.includes(blocks.get(key)?.code))) {
@@ -132,7 +134,7 @@ export class ClusterStages {
       for (const object of stage.objects.filter((one) => !served.has(versionOf(one)))) {
         const key = keyOfObject(object);
         const state = group.free.get(key)?.state;
-        if (state === undefined || writes.has(key) || blocks.has(key)) continue;
+        if (state === undefined || writes.has(key) || blocks.has(key) || orphans.has(key)) continue;
         isOutdated ||= this.#confirmed.get(key)?.state !== state;
         this.#confirmed.set(key, { object, state });
       }

@@ -358,6 +358,16 @@ export const BLOCK_CASES: Cases = {
     { do: "grant", quota: 3 },
     { do: "edit", site: "a", service: 2, endpoints: { a2: "v2", a11: "v1" } },
   ]),
+  "a service takes a held name, without the host of its held route": on([EDGE], [
+    { do: "edit", site: "a", resolution: "DNS" },
+    { do: "grow", site: "a" },
+    { do: "edit", site: "a", name: "till" },
+    { do: "shrink", site: "a" },
+    { do: "edit", site: "a", hosts: ["pos", "till"], split: { v2: 80 } },
+    { do: "edit", site: "a", hosts: ["bank"] },
+    { do: "edit", site: "a", name: "pos" },
+    { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" }, resolution: "DNS" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

@@ -560,4 +560,13 @@ export const STAGE_CASES: Cases = {
     },
     { do: "connect", site: "a" },
   ]),
+  "a blocked rename ends, and its old name passes to a member's entry": on(MERGING, [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "c", service: 2, split: "all", name: "till-c" },
+    { do: "edit", site: "c", split: "all" },
+    { do: "edit", site: "c", service: 2, name: "shpo/pos", endpoints: { c5: "v2" } },
+    { do: "edit", site: "c", name: "till-c" },
+    { do: "edit", site: "a", service: 2 },
+    { do: "edit", site: "c", service: 2, name: "fixed-c2" },
+  ]),
 };

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { SiteName } from "../events.ts";
 import { type Moment, type Rest, servicesOf, type Violation } from "../moment.ts";
 import { NAMESPACE, qualified } from "../objects.ts";
 import type { Host, Served } from "../served.ts";
@@ -48,9 +49,13 @@ export function* checkQuota(rest: Rest): Generator<Violation, void> {
 }
 
 /** Returns the endpoints of the identical entries that a site has kept for its refused edits. */
-function idsOfKeptCopies({ served, rested, history }: Rest, site: string): Set<string> {
+function idsOfKeptCopies(rest: Rest, site: SiteName): Set<string> {
+  const { served, rested, history, blocks, earlierBlocks } = rest;
+  const refused = [...earlierBlocks.get(site) ?? [], ...blocks.get(site) ?? []]
+    .filter(({ kind, code }) => kind === "ServiceEntry" && code === "rejected");
   const copies = rested.hosts.filter(({ name, entries: [entry], endpoints }) => {
     if (entry === undefined || served.host(name).entries[0]?.owner !== site) return false;
+    if (!refused.some((one) => one.name === entry.name)) return false;
     const ids = endpoints.map(({ id }) => id).sort().join();
     return history.flatMap((state) => servicesOf(state, site)).some((one) =>
       qualified(one.name) === entry.name && Object.keys(one.endpoints).sort().join() === ids

@@ -124,7 +124,8 @@ function refusesEndpoints({ state }: Rest): boolean {
 
 /**
  * Rule 3 lets a hold delay changes. An edge holds a rename, or the loss of all hosts, as a removal.
- * It also delays the whole edit of an entry that would empty a subset of a route that it holds.
+ * It also delays the whole edit of an entry that takes a host or a subset's last endpoint from a route
+ * that it holds: "a removal waits while a kept object uses what it removes".
  */
 function isHeldAsRemoval(rest: Rest, site: SiteName, host: Host): boolean {
   const keptHosts = host.entries.flatMap(hostsOf);
@@ -132,9 +133,11 @@ function isHeldAsRemoval(rest: Rest, site: SiteName, host: Host): boolean {
     host.entries.every((entry) => entry.name === qualified(name)) &&
     keptHosts.some((one) => hosts.includes(one));
   const routed = keptHosts.flatMap((one) => rest.served.host(one).routes).flatMap(routedSubsets);
+  const routedHosts = keptHosts.filter((one) => rest.served.host(one).routes.length > 0);
   const emptiesHeldRoute = (service: Service) =>
     !rulesOf(service).some(({ kind }) => kind === "VirtualService") &&
-    routed.some((subset) => !Object.values(service.endpoints).includes(subset));
+    (routed.some((subset) => !Object.values(service.endpoints).includes(subset)) ||
+      routedHosts.some((one) => !service.hosts.includes(one)));
   // If the cluster has refused a rename, the edge holds the way back as another one.
   const names = servicesOf(rest.state, site).map(({ name }) => qualified(name));
   const holdsRefusedName = rest.blocks.get(site)!
