@@ -2,6 +2,7 @@
  * All hosts of an entry have the same endpoints. If an edit joins several services in one entry, what
  * a stage retains of one would get the requests for the others. So they stay apart until the end.
  */
+import { Multimap } from "../../base/indexes/multimap.ts";
 import { namespaceOf } from "../../model/resource.ts";
 import { SERVICE_ENTRY } from "../instances.ts";
 import { decodeEntries, type Entry, entryHosts } from "./edit.ts";
@@ -14,21 +15,30 @@ export function withEntriesApart(group: Group): Group {
   if (served.length < 2) return group;
   const wanted = decodeEntries(group.wanted);
   const names = new Set(wanted.map(({ resource }) => resource.name));
-  const parts = new Map(wanted.map((entry) => [entry.resource, partsOf(entry, served, names)]));
+  const positions = new Map(served.map((old, at) => [old, at]));
+  const byHost = new Multimap<Entry>();
+  for (const old of served) for (const host of entryHosts(old)) byHost.add(host, old);
+  const joinedBy = (entry: Entry): Entry[] => {
+    const found = new Set(entryHosts(entry).flatMap((host) => [...byHost.get(host)]));
+    return [...found].sort((a, b) => positions.get(a)! - positions.get(b)!);
+  };
+  const parts = new Map(wanted.map((one) => [one.resource, partsOf(one, joinedBy(one), names)]));
   if (parts.values().every((all) => all === undefined)) return group;
   return { ...group, wanted: group.wanted.flatMap((one) => parts.get(one.resource) ?? one) };
 }
 
-/** Returns undefined if the entry joins nothing. `taken` are the names of the wanted entries. */
+/**
+ * Returns undefined if the entry joins nothing. `joined` are the served entries that have one of its
+ * hosts, and `taken` the names of the wanted entries.
+ */
 function partsOf(
   entry: Entry,
-  served: readonly Entry[],
+  joined: readonly Entry[],
   taken: ReadonlySet<string>,
 ): StagedObject[] | undefined {
   const { name } = entry.resource;
   const hosts = entryHosts(entry);
   const commonWith = (old: Entry): string[] => entryHosts(old).filter((one) => hosts.includes(one));
-  const joined = served.filter((old) => commonWith(old).length > 0);
   const common = joined.flatMap(commonWith);
   // Entries with a host in common are the halves of a rename, or one service with several ports.
   const areApart = new Set(common).size === common.length;
