@@ -11,6 +11,7 @@ import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { AUTHORIZATION_POLICY, MCP_RESOURCE_TYPE_URL } from "../model/kind.ts";
 import { Collection } from "../snapshot/collection.ts";
 import { isPolicy } from "../snapshot/dependence.ts";
+import { hostsOfEntry } from "../snapshot/entry_hosts.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import type { KeptObject } from "../snapshot/resolve/resolve_set.ts";
@@ -113,6 +114,7 @@ export class BlockedChanges {
     let held: SentChange[] = [];
     if (conflicts !== undefined) {
       next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
+      next = withoutReplacedLosers(next, waiting, conflicts);
       const added = [...entering].map((key) => sent.get(key)!)
         .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
       held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
@@ -286,6 +288,32 @@ function withoutStrandedRules(
     return left.length > 0 && left.every(wasLost);
   };
   return without(set, waiting.filter(isStranded));
+}
+
+/**
+ * Drops the unserved version of a waiting entry whose edit leaves its hosts to other entries of the
+ * set. Both would be served as soon as the rival goes.
+ */
+function withoutReplacedLosers(
+  set: SourceSet,
+  waiting: readonly SentChange[],
+  { lost }: Conflicts,
+): SourceSet {
+  const entries = set.collections.get(SERVICE_ENTRY);
+  if (entries === undefined || lost.length === 0) return set;
+  const lostKeys = new Set(lost.map(keyOf));
+  const edits = waiting.filter(({ kind }) => kind === SERVICE_ENTRY);
+  const waitingNames = new Set(edits.map(({ name }) => name));
+  const hasOtherEntry = (host: string): boolean =>
+    findByHost(SERVICE_ENTRY, entries, host).some(({ name }) => !waitingNames.has(name));
+  const isReplaced = (change: SentChange): boolean => {
+    const stored = entries.get(change.name);
+    const wanted = resourceOf(change);
+    if (!stored || !wanted || !lostKeys.has(keyOf(change))) return false;
+    return hostsOfEntry(stored)
+      .every((host) => !hostsOfEntry(wanted).includes(host) && hasOtherEntry(host));
+  };
+  return without(set, edits.filter(isReplaced));
 }
 
 /** Returns the change that has brought an object to its state in the set. */

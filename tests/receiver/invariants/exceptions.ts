@@ -115,7 +115,10 @@ export const EXCEPTIONS: readonly Exception[] = [
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     checks: /^history/,
-    applies: ({ host }, moment) => isRest(moment) && hostsInSwapOfNames(moment).includes(host),
+    applies: ({ host }, moment) =>
+      isRest(moment) &&
+      [host, ...entriesBefore(moment, host).flatMap(hostsOf)]
+        .some((one) => hostsInSwapOfNames(moment).includes(one)),
   },
 ];
 

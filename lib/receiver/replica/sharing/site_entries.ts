@@ -153,7 +153,8 @@ export class SiteEntries {
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const sent = desired.get(SERVICE_ENTRY)!.get(name);
     if (!isWatched({ kind: SERVICE_ENTRY, namespace: namespaceOf(name) })) {
-      const steps = inherited ? this.#keep(served, refusal?.resource ?? sent) : [];
+      const mayChange = inherited !== undefined || (!sent && !refusal && isLeftElsewhere(served));
+      const steps = mayChange ? this.#keep(served, refusal?.resource ?? sent) : [];
       return { action: AS_SENT, steps, ruleOwner: joined };
     }
     if (refusal === undefined && sent !== undefined) {
@@ -399,6 +400,11 @@ export class SiteEntries {
     if (entry === undefined) return false;
     return entry.owner !== this.#label || hasMembers(this.#input.objects, entry);
   }
+}
+
+/** Whether all WorkloadEntries were written for an inherited entry in another namespace. */
+function isLeftElsewhere({ name, current, workloads }: Served): boolean {
+  return !current && workloads.every((one) => namespaceOf(one.name) !== namespaceOf(name));
 }
 
 function isEmpty(entry: Resource): boolean {

@@ -5,6 +5,7 @@ import { type TrafficSpec, withTraffic } from "../../../snapshot/resolve/needs.t
 import { SERVICE_ENTRY } from "../../../snapshot/instances.ts";
 import { ROUTE, RULE, STAGED_KINDS } from "../../../snapshot/stages/objects.ts";
 import type { ClusterChange } from "../blocked_objects.ts";
+import type { LiveObject } from "../objects.ts";
 import type { OwnerPlan } from "../planner.ts";
 import { type Step, writeStep } from "../step.ts";
 import type { Review } from "../steps_input.ts";
@@ -18,9 +19,20 @@ export function writesOf({ plan, workloads }: OwnerPlan): Map<string, Step[]> {
   );
 }
 
-/** Returns the objects that a plan would delete. Those that pass to another site do not count. */
+/**
+ * Returns the objects that a plan would delete. Those that pass to another site do not count, except
+ * a route that the owner replaces: the heir could change it before the switch.
+ */
 export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectName[] {
-  return removable.filter((live) => !plan.departures?.has(live));
+  if (!plan.departures?.size) return [...removable];
+  const hostsOf = ({ hosts = [] }: TrafficSpec): readonly string[] => hosts;
+  const newRoutes = plan.writes.filter(({ kind, live }) => kind === ROUTE && !live);
+  const rerouted = new Set(
+    newRoutes.flatMap(({ resource }) => hostsOf(decodeObject(ROUTE, resource).spec)),
+  );
+  const isReplaced = ({ kind, spec }: LiveObject): boolean =>
+    kind === ROUTE && hostsOf(JSON.parse(spec)).some((host) => rerouted.has(host));
+  return removable.filter((live) => !plan.departures!.has(live) || isReplaced(live));
 }
 
 /**

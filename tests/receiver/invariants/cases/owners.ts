@@ -647,4 +647,32 @@ export const OWNER_CASES: Cases = {
     { do: "copy", site: "a", from: "b" },
     { do: "remove", site: "b" },
   ]),
+  "a copy takes the host that a loser's refused edit leaves": on(confined([SINGLE]), [
+    { do: "edit", site: "a" },
+    { do: "edit", site: "b", service: 2, hosts: ["pos"] },
+    { do: "edit", site: "b", service: 2, hosts: ["bank"] },
+    { do: "edit", site: "b" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "edit", site: "a", name: "till-a", hosts: ["till"] },
+  ]),
+  "an heir renames an entry whose namespace it may not write to": on(MERGING, [
+    { do: "edit", site: "b", name: "new" },
+    { do: "edit", site: "a" },
+    { do: "edit", site: "a", hosts: ["pos", "cam"], name: "shpo/pos" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "a", name: "fixed-a1" },
+  ]),
+  "two sites wait for each other's names, and one edit has a new host": on([SINGLE], [
+    {
+      do: "edit",
+      site: "c",
+      endpoints: { c1: "v1", c2: "v2" },
+      name: "pos-c",
+      rulesName: "rules-1",
+      hosts: ["till"],
+    },
+    { do: "edit", site: "a", split: "all", rulesName: "rules-1" },
+    { do: "edit", site: "c", hosts: ["cam"], split: { v2: 20, v1: 80 } },
+    { do: "copy", site: "a", from: "c" },
+  ]),
 };

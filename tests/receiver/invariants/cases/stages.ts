@@ -569,4 +569,10 @@ export const STAGE_CASES: Cases = {
     { do: "edit", site: "a", service: 2 },
     { do: "edit", site: "c", service: 2, name: "fixed-c2" },
   ]),
+  "a renamed service's old route passes to a site that has edited its copy": on(SEPARATE, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "c", from: "b" },
+    { do: "edit", site: "c", hosts: ["cam"] },
+    { do: "edit", site: "b", name: "till", endpoints: { "b6:9001": "v3" } },
+  ]),
 };
