@@ -51,7 +51,12 @@ export function findEarlyEndpoints<Own>(
   const present = [...[...unchanged, ...served].flatMap(endpointsIn), ...stayingIn(changes)];
   const versions = new Set(present.map(versionOf));
   const includes = (one: Labelled): boolean => !isMain(one) && !versions.has(versionOf(one));
-  const adding = changes.filter((one) => endpointsIn(one.wanted).some(includes));
+  // A generated WorkloadEntry lacks the labels that only a blocked rule uses, so its entry must agree.
+  const inline = wanted.filter(({ kind }) => kind === SERVICE_ENTRY).flatMap(endpointsIn);
+  const byAddress = Map.groupBy(inline, ({ address }) => address);
+  const isEarly = (one: Instance): boolean =>
+    includes(one) && (byAddress.get(one.address)?.some(includes) ?? true);
+  const adding = changes.filter((one) => endpointsIn(one.wanted).some(isEarly));
   if (adding.length === 0) return undefined;
   return { route: route.change, includes, changes: adding.map(({ change }) => change) };
 }

@@ -28,7 +28,11 @@ export function trafficObjectOf(kind: string, resource: Resource): TrafficObject
   const { name } = resource;
   const { spec, labels }: { spec: TrafficSpec; labels: object } = decodeObject(kind, resource);
   if (kind !== WORKLOAD_ENTRY) return { kind, name, spec };
-  return { kind, name, spec: { labels: { ...spec.labels, ...labels } } };
+  return {
+    kind,
+    name,
+    spec: { address: spec.address ?? "", labels: { ...spec.labels, ...labels } },
+  };
 }
 
 export class ChangesByHost<Own extends Change> {

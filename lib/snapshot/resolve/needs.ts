@@ -22,7 +22,7 @@ interface Route {
 }
 
 /** The fields that lead a request to an endpoint. They are alike in a message and in Istio's JSON. */
-export interface TrafficSpec extends Labelled {
+export interface TrafficSpec extends Labelled, Pick<Instance, "address"> {
   readonly host?: string;
   readonly hosts?: readonly string[];
   readonly gateways?: readonly string[];

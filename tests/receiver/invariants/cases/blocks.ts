@@ -368,6 +368,19 @@ export const BLOCK_CASES: Cases = {
     { do: "edit", site: "a", name: "pos" },
     { do: "edit", site: "a", service: 2, endpoints: { a12: "v2" }, resolution: "DNS" },
   ]),
+  "a refused first split sends as much to a version that no served rule has": on(
+    confined(RECEIVERS),
+    [
+      { do: "edit", site: "a", split: "all", isRouted: false },
+      {
+        do: "edit",
+        site: "a",
+        isRouted: true,
+        endpoints: { a1: "v1", a2: "v2" },
+        name: "shpo/pos",
+      },
+    ],
+  ),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {
