@@ -23,7 +23,10 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
   if (!isShareable(entry)) return undefined;
   const { objects, records } = input;
   const { state, owner, others } = readSites(objects, entry, records);
-  const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...others], REPLICA_POLICY).entries;
+  // A site whose own handover is unfinished still has endpoints, but would pass the entry back.
+  const leftBehind = rulesLeftBehind(entry, input);
+  const heirs = others.filter(({ site }) => !leftBehind.some((rule) => ownerNameOf(rule) === site));
+  const [next] = decideHost([state], [{ ...owner, wanted: [] }, ...heirs], REPLICA_POLICY).entries;
   if (next === undefined) return undefined;
   const { leaving = [], remaining = [] } = Object.groupBy(
     workloadsOf(objects, entry),
@@ -34,7 +37,7 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
   return {
     successor: next.owner.site,
     // The entry goes first, because a site deletes its rules for another's entry.
-    handedOver: [entry, ...working, ...rulesLeftBehind(entry, input)],
+    handedOver: [entry, ...working, ...leftBehind],
     workloads: leaving,
   };
 }

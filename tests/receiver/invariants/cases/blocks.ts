@@ -381,6 +381,13 @@ export const BLOCK_CASES: Cases = {
       },
     ],
   ),
+  "a service whose removal is held returns with other names for its rules": on([EDGE], [
+    { do: "edit", site: "a", split: "all", name: "pos-a", rulesName: "rules-1" },
+    { do: "grow", site: "a" },
+    { do: "shrink", site: "a" },
+    { do: "remove", site: "a" },
+    { do: "edit", site: "a", endpoints: { a2: "v2" }, split: "all", name: "pos-a" },
+  ]),
 };
 
 function passingOfHost(fields: Partial<Service>): Event[] {

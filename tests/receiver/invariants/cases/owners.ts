@@ -675,4 +675,11 @@ export const OWNER_CASES: Cases = {
     { do: "edit", site: "c", hosts: ["cam"], split: { v2: 20, v1: 80 } },
     { do: "copy", site: "a", from: "c" },
   ]),
+  "an heir leaves before a refused rule has passed to it": on(MERGING, [
+    { do: "edit", site: "b", split: "all" },
+    { do: "copy", site: "a", from: "b" },
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "remove", site: "b", wait: 300 },
+    { do: "remove", site: "a" },
+  ]),
 };

@@ -132,12 +132,17 @@ function isHeldAsRemoval(rest: Rest, site: SiteName, host: Host): boolean {
   const continues = ({ name, hosts }: Service) =>
     host.entries.every((entry) => entry.name === qualified(name)) &&
     keptHosts.some((one) => hosts.includes(one));
-  const routed = keptHosts.flatMap((one) => rest.served.host(one).routes).flatMap(routedSubsets);
-  const routedHosts = keptHosts.filter((one) => rest.served.host(one).routes.length > 0);
+  const routes = keptHosts.flatMap((one) => rest.served.host(one).routes);
+  // A route that is sent under another name is held like one that is not sent.
+  const heldRoutesOf = (service: Service) =>
+    routes.filter(({ kind, name }) =>
+      !rulesOf(service).some((one) => one.kind === kind && one.name === name)
+    );
   const emptiesHeldRoute = (service: Service) =>
-    !rulesOf(service).some(({ kind }) => kind === "VirtualService") &&
-    (routed.some((subset) => !Object.values(service.endpoints).includes(subset)) ||
-      routedHosts.some((one) => !service.hosts.includes(one)));
+    heldRoutesOf(service).some((route) =>
+      routedSubsets(route).some((subset) => !Object.values(service.endpoints).includes(subset)) ||
+      hostsOf(route).some((one) => !service.hosts.includes(one))
+    );
   // If the cluster has refused a rename, the edge holds the way back as another one.
   const names = servicesOf(rest.state, site).map(({ name }) => qualified(name));
   const holdsRefusedName = rest.blocks.get(site)!
