@@ -8,7 +8,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as tls from "node:tls";
 import * as grpc from "@grpc/grpc-js";
-import { forEachDelimited } from "../lib/wire/field_reader.ts";
+import { forEachDelimited } from "../lib/base/wire/field_reader.ts";
 
 /** Returns a function that answers a request with the endpoints that it names, out of `all`. */
 export function selectByName(all: Buffer): (request: Buffer) => Buffer {

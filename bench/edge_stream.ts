@@ -6,28 +6,28 @@
  */
 import { Buffer } from "node:buffer";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { REPORT_COLLECTION } from "../lib/fleet/report.ts";
-import type { SiteReport } from "../lib/model/fleet.ts";
-import { FEATURES_OFFER, FEATURES_WITH_TUNNEL } from "../lib/model/stream_headers.ts";
-import { TimeoutError } from "../lib/net/connect_error.ts";
-import { MIN_COMPRESSED_SIZE } from "../lib/net/grpc/compressed_write.ts";
-import { GRPC_PREFIX_LENGTH, grpcPrefix } from "../lib/net/grpc/pieces.ts";
-import { DEFAULT_MAX_FRAME_SIZE } from "../lib/net/http2/frames.ts";
-import { McpSourceMachine } from "../lib/protocol/mcp/source.ts";
-import { collectionResolver } from "../lib/protocol/resolve.ts";
-import { ResumingMachine } from "../lib/protocol/resume/resuming_machine.ts";
-import { RESOURCE_SINK_PATH } from "../lib/server/services/method_paths.ts";
-import { mcpCodec, triggerMessage } from "../lib/server/session/codecs.ts";
+import { REPORT_COLLECTION } from "../lib/sites/fleet/report.ts";
+import type { SiteReport } from "../lib/base/model/fleet.ts";
+import { FEATURES_OFFER, FEATURES_WITH_TUNNEL } from "../lib/base/model/stream_headers.ts";
+import { TimeoutError } from "../lib/core/net/connect_error.ts";
+import { MIN_COMPRESSED_SIZE } from "../lib/core/net/grpc/compressed_write.ts";
+import { GRPC_PREFIX_LENGTH, grpcPrefix } from "../lib/core/net/grpc/pieces.ts";
+import { DEFAULT_MAX_FRAME_SIZE } from "../lib/core/net/http2/frames.ts";
+import { McpSourceMachine } from "../lib/core/protocol/mcp/source.ts";
+import { collectionResolver } from "../lib/core/protocol/resolve.ts";
+import { ResumingMachine } from "../lib/core/protocol/resume/resuming_machine.ts";
+import { RESOURCE_SINK_PATH } from "../lib/core/server/services/method_paths.ts";
+import { mcpCodec, triggerMessage } from "../lib/core/server/session/codecs.ts";
 import {
   formatLabel,
   STREAM_HEADER,
   type StreamLabel,
-} from "../lib/server/session/duplicate_streams.ts";
-import { ANSWER_DEADLINE } from "../lib/sinks/mcp/heartbeat.ts";
-import { sinkHeaders } from "../lib/sinks/mcp/link.ts";
-import type { Snapshot } from "../lib/snapshot/snapshot.ts";
-import { composeMcp, flatten, type Message } from "../lib/wire/compose.ts";
-import * as h2 from "../tests/net/http2/frames.ts";
+} from "../lib/core/server/session/duplicate_streams.ts";
+import { ANSWER_DEADLINE } from "../lib/core/dialout/heartbeat.ts";
+import { sinkHeaders } from "../lib/core/dialout/link.ts";
+import type { Snapshot } from "../lib/core/snapshot/snapshot.ts";
+import { composeMcp, flatten, type Message } from "../lib/base/wire/compose.ts";
+import * as h2 from "../tests/core/net/http2/frames.ts";
 
 const CODEC = mcpCodec("mcp-sink");
 const RESOLVER = collectionResolver({ unknownCollection: "empty" });

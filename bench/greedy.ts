@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ChangeEvent } from "../lib/admin/event_schema.ts";
+import type { ChangeEvent } from "../lib/app/admin/event_schema.ts";
 import { freePort } from "../tests/interop/lib/ports.ts";
 import { type Figures, median } from "./figures.ts";
 import { densePush, fullPush, GreedySource } from "./greedy_source.ts";

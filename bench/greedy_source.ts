@@ -8,14 +8,14 @@ import { Buffer } from "node:buffer";
 import { on } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { gzipSync } from "node:zlib";
-import { GRPC_PREFIX_LENGTH, grpcPrefix } from "../lib/net/grpc/pieces.ts";
-import { RESOURCE_SINK_PATH } from "../lib/server/services/method_paths.ts";
+import { GRPC_PREFIX_LENGTH, grpcPrefix } from "../lib/core/net/grpc/pieces.ts";
+import { RESOURCE_SINK_PATH } from "../lib/core/server/services/method_paths.ts";
 import {
   type RequestResources,
   requestResourcesCodec,
   serviceEntryCodec,
-} from "../lib/wire/messages.ts";
-import { COLLECTION, mcpPush, mcpResource } from "../tests/ingest/pushes.ts";
+} from "../lib/base/wire/messages.ts";
+import { COLLECTION, mcpPush, mcpResource } from "../tests/sources/ingest/pushes.ts";
 
 /** Returns eight entries of 990,000 empty endpoints each, which the receiver must refuse. */
 export function densePush(revision: number): Uint8Array {

@@ -4,16 +4,16 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import type { Status } from "../lib/admin/status_schema.ts";
+import type { Status } from "../lib/app/admin/status_schema.ts";
 import { Kube } from "../tests/interop/lib/kube.ts";
 import { pathOf, SERVICE_ENTRIES } from "../tests/interop/lib/kube_resources.ts";
 import { type Figures, median } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, usageAtRest, waitUntilIdle } from "./programs.ts";
 import { loadAll } from "js-yaml";
-import { MAX_IN_FLIGHT } from "../lib/sinks/kubernetes/api/client.ts";
-import type { RenderedObject } from "../lib/convert/render.ts";
-import { forEachConcurrently } from "../lib/base/semaphore.ts";
+import { MAX_IN_FLIGHT } from "../lib/kubernetes/api/client.ts";
+import type { RenderedObject } from "../lib/core/convert/render.ts";
+import { forEachConcurrently } from "../lib/base/util/semaphore.ts";
 
 const OBJECTS = 1000;
 const EDITS = 5;

@@ -6,8 +6,8 @@
  * @module
  */
 import net from "node:net";
-import { DEFAULT_BOUNDS } from "../lib/model/bounds.ts";
-import * as frames from "../tests/net/http2/frames.ts";
+import { DEFAULT_BOUNDS } from "../lib/base/model/bounds.ts";
+import * as frames from "../tests/core/net/http2/frames.ts";
 
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
 const TYPE = "\x12\x23networking.istio.io/v1/ServiceEntry";

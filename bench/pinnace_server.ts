@@ -5,8 +5,8 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import type { ChangeEvent } from "../lib/admin/event_schema.ts";
-import type { Status } from "../lib/admin/status_schema.ts";
+import type { ChangeEvent } from "../lib/app/admin/event_schema.ts";
+import type { Status } from "../lib/app/admin/status_schema.ts";
 import { PERMISSIONS } from "../packaging/runtime_flags.js";
 import type { Kube } from "../tests/interop/lib/kube.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { dialStream } from "../lib/net/dial/dial.ts";
+import { dialStream } from "../lib/core/net/dial/dial.ts";
 import {
   clusterLoadAssignmentCodec,
   deltaDiscoveryRequestCodec,
   deltaDiscoveryResponseCodec,
-} from "../lib/wire/messages.ts";
-import { PEER_PROTOCOLS, send } from "../tests/daemon/peer.ts";
+} from "../lib/base/wire/messages.ts";
+import { PEER_PROTOCOLS, send } from "../tests/app/daemon/peer.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, pause, waitUntilIdle } from "./programs.ts";

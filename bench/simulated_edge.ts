@@ -4,16 +4,16 @@
  *
  * @module
  */
-import { backoffDelay, DIAL_BACKOFF } from "../lib/base/backoff.ts";
-import { VERSION } from "../lib/base/version.ts";
-import { convertService } from "../lib/convert/convert.ts";
-import type { SiteReport } from "../lib/model/fleet.ts";
-import type { Service } from "../lib/model/service.ts";
-import { TimeoutError } from "../lib/net/connect_error.ts";
-import { emptySnapshot } from "../lib/snapshot/snapshot.ts";
-import { endpoint, service } from "../tests/convert/service.ts";
+import { backoffDelay, DIAL_BACKOFF } from "../lib/base/util/backoff.ts";
+import { VERSION } from "../lib/base/util/version.ts";
+import { convertService } from "../lib/core/convert/convert.ts";
+import type { SiteReport } from "../lib/base/model/fleet.ts";
+import type { Service } from "../lib/base/model/service.ts";
+import { TimeoutError } from "../lib/core/net/connect_error.ts";
+import { emptySnapshot } from "../lib/core/snapshot/snapshot.ts";
+import { endpoint, service } from "../tests/core/convert/service.ts";
 import type { Release } from "../tests/interop/lib/releases.ts";
-import { SETTINGS } from "../tests/snapshot/snapshots.ts";
+import { SETTINGS } from "../tests/core/snapshot/snapshots.ts";
 import { type Connect, EdgeStream, EndedError } from "./edge_stream.ts";
 import { NAMESPACE } from "./pinnace_server.ts";
 

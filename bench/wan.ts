@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { KINDS } from "../lib/model/kind.ts";
+import { KINDS } from "../lib/base/model/kind.ts";
 import { freePorts } from "../tests/interop/lib/ports.ts";
-import { Relay } from "../tests/net/dial/relay.ts";
+import { Relay } from "../tests/core/net/dial/relay.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, type GeneratedConfig, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT } from "./programs.ts";

@@ -21,7 +21,7 @@ const PACKAGES = [
   ["istio.type.v1beta1", "Type"],
 ] as const;
 
-/** Maps well-known types to their TypeScript types in `lib/wire/messages/common.ts`. */
+/** Maps well-known types to their TypeScript types in `lib/base/wire/messages/common.ts`. */
 const GOOGLE: Readonly<Record<string, string>> = {
   "google.protobuf.Any": "Any",
   "google.protobuf.Duration": "Duration",
@@ -62,7 +62,7 @@ export function buildInterfaces(root: protobuf.Root): string {
     " *",
     " * @module",
     " */",
-    `import type { ${used.join(", ")} } from "../lib/wire/messages/common.ts";`,
+    `import type { ${used.join(", ")} } from "../lib/base/wire/messages/common.ts";`,
     "",
     body,
   ].join("\n");

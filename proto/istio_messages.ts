@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Duration, Int64, StringMap, Struct, Wrapped } from "../lib/wire/messages/common.ts";
+import type { Duration, Int64, StringMap, Struct, Wrapped } from "../lib/base/wire/messages/common.ts";
 
 /** `istio.networking.v1alpha3.DestinationRule`. */
 export interface DestinationRule {

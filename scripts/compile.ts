@@ -12,8 +12,8 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { errorMessage } from "../lib/base/error_message.ts";
-import { VERSION } from "../lib/base/version.ts";
+import { errorMessage } from "../lib/base/util/error_message.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import { PERMISSIONS, RUNTIME_FLAGS } from "../packaging/runtime_flags.js";
 import { compact, deferImports, namePackages, requireOnlyBuiltins } from "./chunks.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";

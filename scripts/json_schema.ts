@@ -4,11 +4,20 @@
  * @module
  */
 import * as z from "zod";
-import { registerKinds } from "../lib/daemon/config/kinds.ts";
-import { wholeFileSchema } from "../lib/config/settings/schema.ts";
-import { anyCasePattern, COMMA_SEPARATED, mayBeBlank } from "../lib/config/settings/spellings.ts";
-import { EXTENSION_KEY, formsOf, type Schema, traitsOf } from "../lib/config/settings/traits.ts";
-import { SERVICE_FIELDS, SETTING_FIELDS } from "../lib/config/settings/expand_names.ts";
+import { registerKinds } from "../lib/app/daemon/config/kinds.ts";
+import { wholeFileSchema } from "../lib/core/config/settings/schema.ts";
+import {
+  anyCasePattern,
+  COMMA_SEPARATED,
+  mayBeBlank,
+} from "../lib/core/config/settings/spellings.ts";
+import {
+  EXTENSION_KEY,
+  formsOf,
+  type Schema,
+  traitsOf,
+} from "../lib/core/config/settings/traits.ts";
+import { SERVICE_FIELDS, SETTING_FIELDS } from "../lib/core/config/settings/expand_names.ts";
 
 type Json = Record<string, unknown>;
 

@@ -8,7 +8,7 @@
 import { execSync } from "node:child_process";
 import { copyFile, cp, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { VERSION } from "../lib/base/version.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import manifest from "../package.json" with { type: "json" };
 import { bundle } from "./compile.ts";
 import { NOTICES, thirdPartyNotices } from "./notices.ts";

@@ -7,7 +7,7 @@
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { VERSION } from "../lib/base/version.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import { binaryName } from "./compile.ts";
 import { NOTICES } from "./notices.ts";
 import { TARBALL } from "./package.ts";

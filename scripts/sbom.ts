@@ -7,7 +7,7 @@
  * @module
  */
 import { Contrib, Enums, Models, Serialize, Spec } from "@cyclonedx/cyclonedx-library";
-import { VERSION } from "../lib/base/version.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import { type LockedPackage, lockedPackages, programRoots } from "./locked_packages.ts";
 
 type NodePackageJson = Contrib.FromNodePackageJson.Types.NodePackageJson;

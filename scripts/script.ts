@@ -5,7 +5,7 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { errorMessage } from "../lib/base/error_message.ts";
+import { errorMessage } from "../lib/base/util/error_message.ts";
 
 export const ROOT = fileURLToPath(new URL("../", import.meta.url));
 export const DIST = join(ROOT, "dist");

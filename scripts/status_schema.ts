@@ -1,17 +1,17 @@
 /**
- * Generates docs/api/*.schema.json from the zod schemas in lib/admin and lib/cli.
+ * Generates docs/api/*.schema.json from the zod schemas in lib/app/admin and lib/app/cli.
  *
  * @module
  */
 import { z } from "zod";
-import { eventsSchema } from "../lib/admin/event_schema.ts";
-import { diffSchema } from "../lib/cli/diff/report.ts";
-import { explanationSchema } from "../lib/cli/explain/schema.ts";
-import { findingsReportSchema } from "../lib/cli/validate/findings_report.ts";
-import { pingSchema } from "../lib/daemon/ping/report.ts";
-import { resourceLineSchema } from "../lib/admin/resource_schema.ts";
-import { statusSchema } from "../lib/admin/status_schema.ts";
-import { syncSchema } from "../lib/admin/sync_schema.ts";
+import { eventsSchema } from "../lib/app/admin/event_schema.ts";
+import { diffSchema } from "../lib/app/cli/diff/report.ts";
+import { explanationSchema } from "../lib/app/cli/explain/schema.ts";
+import { findingsReportSchema } from "../lib/app/cli/validate/findings_report.ts";
+import { pingSchema } from "../lib/app/daemon/ping/report.ts";
+import { resourceLineSchema } from "../lib/app/admin/resource_schema.ts";
+import { statusSchema } from "../lib/app/admin/status_schema.ts";
+import { syncSchema } from "../lib/app/admin/sync_schema.ts";
 
 /** Returns the JSON Schema of `/api/v1/status`. */
 export function statusJsonSchema(): string {

@@ -1,12 +1,12 @@
 /**
- * Copies the version in `lib/base/version.ts` to the files that npm, Deno and Helm read as they are,
+ * Copies the version in `lib/base/util/version.ts` to the files that npm, Deno and Helm read as they are,
  * and to the install commands.
  *
  * Usage: deno task version
  *
  * @module
  */
-import { VERSION } from "../lib/base/version.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import { type Copies, updatesOf, writeUpdates } from "./copies.ts";
 import { print, runScript } from "./script.ts";
 
@@ -34,7 +34,7 @@ export function versionUpdates(version: string): Map<string, string> {
 
 async function main(): Promise<void> {
   if (Deno.args.length > 0) {
-    throw new Error("this task takes no arguments; set the version in lib/base/version.ts");
+    throw new Error("this task takes no arguments; set the version in lib/base/util/version.ts");
   }
   await writeUpdates(versionUpdates(VERSION));
   print(`the version is ${VERSION}`);

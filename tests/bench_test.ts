@@ -9,8 +9,8 @@ import { PinnaceServer } from "../bench/pinnace_server.ts";
 import { waitForEvent } from "../bench/programs.ts";
 import { bundle, ENTRY } from "../scripts/compile.ts";
 import { Process } from "./interop/lib/process.ts";
-import { until } from "./net/sockets.ts";
-import { TempFolder } from "./net/tls/certificates.ts";
+import { until } from "./core/net/sockets.ts";
+import { TempFolder } from "./core/net/tls/certificates.ts";
 import { fullTest } from "./scale.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, import.meta.url));

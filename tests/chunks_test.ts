@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { pathToFileURL } from "node:url";
 import { compact, deferImports, requireOnlyBuiltins } from "../scripts/chunks.ts";
-import { TempFolder } from "./net/tls/certificates.ts";
+import { TempFolder } from "./core/net/tls/certificates.ts";
 
 Deno.test("chunks: compacting removes indentation, blank lines and comments", () => {
   const text = [

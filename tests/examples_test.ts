@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
-import { readConfig } from "../lib/cli/read_config.ts";
-import { formatFinding } from "../lib/model/finding.ts";
+import { readConfig } from "../lib/app/cli/read_config.ts";
+import { formatFinding } from "../lib/base/model/finding.ts";
 import { ROOT } from "./source_files.ts";
 
 const FOLDER = `${ROOT}/docs/examples`;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { until } from "./net/sockets.ts";
+import { until } from "./core/net/sockets.ts";
 
 type Timer = ReturnType<typeof setTimeout>;
 

@@ -28,16 +28,16 @@ const FOR_TESTS = [
 
 const all: readonly Import[] = [...sources("lib"), ...sources("main.ts")].flatMap(imports);
 
-/** `lib/wire/hash.ts` → `wire`. */
+/** `lib/base/wire/hash.ts` → `wire`. */
 const folderOf = (path: string) => path.split("/")[path.startsWith("lib/") ? 1 : 0]!;
 const layerOf = (path: string) => LAYERS.findIndex((layer) => layer.includes(folderOf(path)));
 
 const PURE_MODULES = [
-  "lib/base/text.ts",
-  "lib/snapshot/collection.ts",
-  "lib/snapshot/instances.ts",
-  "lib/snapshot/resolve/resolve_set.ts",
-  "lib/wire/utf8.ts",
+  "lib/base/util/text.ts",
+  "lib/core/snapshot/collection.ts",
+  "lib/core/snapshot/instances.ts",
+  "lib/core/safety/resolve/resolve_set.ts",
+  "lib/base/wire/utf8.ts",
 ];
 
 function allowed({ from, to, typesOnly }: Import): boolean {
@@ -130,15 +130,15 @@ Deno.test("imports: the scan recognises every import form", () => {
 
 Deno.test("imports: the layer check rejects forbidden imports", () => {
   const one = (from: string, to: string, typesOnly = false) => allowed({ from, to, typesOnly });
-  assert(!one("lib/model/kind.ts", "lib/wire/hash.ts"));
-  assert(!one("lib/config/load.ts", "lib/convert/convert.ts", true));
-  assert(!one("lib/protocol/xds/sotw.ts", "lib/base/clock.ts"));
-  assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/collection.ts"));
-  assert(one("lib/protocol/xds/sotw.ts", "lib/snapshot/snapshot.ts", true));
-  assert(!one("lib/sources/xds/link.ts", "lib/sources/consul/mod.ts", true));
-  assert(!one("lib/sinks/kubernetes/run.ts", "lib/receiver/replica/replica.ts"));
-  assert(one("lib/sinks/mod.ts", "lib/sinks/mcp/mod.ts"));
-  assert(one("lib/cli/run/run.ts", "lib/daemon/daemon.ts"));
+  assert(!one("lib/base/model/kind.ts", "lib/base/wire/hash.ts"));
+  assert(!one("lib/core/config/load.ts", "lib/core/convert/convert.ts", true));
+  assert(!one("lib/core/protocol/xds/sotw.ts", "lib/base/util/clock.ts"));
+  assert(one("lib/core/protocol/xds/sotw.ts", "lib/core/snapshot/collection.ts"));
+  assert(one("lib/core/protocol/xds/sotw.ts", "lib/core/snapshot/snapshot.ts", true));
+  assert(!one("lib/sources/xds/link.ts", "lib/sources/registries/consul/mod.ts", true));
+  assert(!one("lib/kubernetes/sink/run.ts", "lib/kubernetes/replica/replica.ts"));
+  assert(one("lib/app/kinds/sinks.ts", "lib/app/kinds/mcp/mod.ts"));
+  assert(one("lib/app/cli/run/run.ts", "lib/app/daemon/daemon.ts"));
 });
 
 Deno.test("imports: tests use fast-check only with the fixed seed", () => {

@@ -28,7 +28,7 @@ Deno.test("docs: every relative link and anchor exists", () => {
 });
 
 Deno.test("docs: every source file that a page names exists", () => {
-  const folders = ["", "lib", "lib/config/settings", "tests/interop"];
+  const folders = ["", "lib", "lib/core/config/settings", "tests/interop"];
   const missing = PAGES.flatMap((page) =>
     [...withoutCode(read(page)).matchAll(/`([\w/]+(?:\/\w+|_test)\.ts)`/g)]
       .filter(([, path]) => !folders.some((folder) => existsSync(join(ROOT, folder, path!))))

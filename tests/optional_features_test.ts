@@ -4,20 +4,20 @@ import { imports, type SourceFile, sources } from "./source_files.ts";
 
 /** Every thread that reads a configuration needs the keys of the registries. */
 const KEYS =
-  /^lib\/(sources\/\w+\/(mod|keys|config|servers)|plugin\/registry\/(keys|host_template|mistakes))\.ts$/;
+  /^lib\/sources\/registries\/(\w+\/(mod|keys|config|servers)|common\/(host_template|mistakes))\.ts$/;
 
 /** Tells whether a snapshot has a health check. */
-const MARKER = "lib/health/check_marker.ts";
+const MARKER = "lib/app/health/check_marker.ts";
 
 /** Commands other than `run` are themselves imported on use. */
-const COMMANDS = /^lib\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
+const COMMANDS = /^lib\/app\/cli\/(?!run\/)\w+\/(?!flags\.ts)/;
 
 /** The admin action of `ping`, and the search for a service that it shares with `explain`. */
-const PING = /^lib\/daemon\/(ping\/|find_service\.ts)/;
+const PING = /^lib\/app\/daemon\/(ping\/|find_service\.ts)/;
 
 function isOptional(path: string): boolean {
   if (PING.test(path)) return true;
-  return /^lib\/(health|plugin\/registry|sources\/(nacos|consul))\//.test(path) &&
+  return /^lib\/(app\/health|sources\/registries)\//.test(path) &&
     !KEYS.test(path) && path !== MARKER;
 }
 
@@ -36,7 +36,7 @@ Deno.test("optional features: no other code loads health checks or registries wi
 });
 
 Deno.test("optional features: their keys do not load zod into the main thread", () => {
-  const loaded = new Set(["lib/sources/mod.ts", "lib/sinks/mod.ts"]);
+  const loaded = new Set(["lib/app/kinds/sources.ts", "lib/app/kinds/sinks.ts"]);
   for (const path of loaded) {
     for (const to of loadedWith(sources(path)[0]!)) {
       assert(to !== "zod", `${path} imports zod`);
@@ -47,15 +47,15 @@ Deno.test("optional features: their keys do not load zod into the main thread", 
 
 Deno.test("optional features: a sink, `check` and `validate` load the edge's tunnel only on use", () => {
   const loaded = new Set([
-    "lib/daemon/daemon.ts",
-    "lib/daemon/worker.ts",
-    "lib/sinks/mcp/dialer.ts",
-    "lib/sinks/mcp/diagnose.ts",
-    "lib/cli/validate/validate.ts",
+    "lib/app/daemon/daemon.ts",
+    "lib/app/daemon/worker.ts",
+    "lib/core/dialout/dialer.ts",
+    "lib/app/kinds/mcp/diagnose.ts",
+    "lib/app/cli/validate/validate.ts",
   ]);
   for (const path of loaded) {
     for (const to of loadedWith(sources(path)[0]!)) {
-      assert(!/^lib\/tunnel\/(edge|transport)\//.test(to), `${path} imports ${to}`);
+      assert(!/^lib\/sites\/tunnel\/(edge|transport)\//.test(to), `${path} imports ${to}`);
       if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
     }
   }
@@ -63,24 +63,26 @@ Deno.test("optional features: a sink, `check` and `validate` load the edge's tun
 
 Deno.test("optional features: an edge loads no inbound stream, contact book or cluster client", () => {
   const optional =
-    /^lib\/(receiver\/(stream\/receiver_stream|single\/contact|replica\/replica)|sinks\/kubernetes\/api\/)/;
-  const loaded = new Set(["lib/daemon/daemon.ts"]);
+    /^lib\/(sources\/receiver\/(stream\/receiver_stream|single\/contact)|kubernetes\/(replica\/replica|api\/))/;
+  const loaded = new Set(["lib/app/daemon/daemon.ts"]);
   for (const path of loaded) {
     for (const to of loadedWith(sources(path)[0]!)) {
       assert(!optional.test(to), `${path} imports ${to}`);
       if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
     }
   }
-  assert(loaded.has("lib/receiver/backends.ts"));
+  assert(loaded.has("lib/app/daemon/backends.ts"));
 });
 
 Deno.test("optional features: only the commands that handle certificates load the X.509 library", () => {
-  const handling = /^lib\/cli\/(certs\/|init\/|service\/|sites\/|(fleet|ping)\/cluster)/;
-  const others = sources("lib/cli").map(({ path }) => path).filter((path) => !handling.test(path));
+  const handling = /^lib\/app\/cli\/(certs\/|init\/|service\/|sites\/|(fleet|ping)\/cluster)/;
+  const others = sources("lib/app/cli").map(({ path }) => path).filter((path) =>
+    !handling.test(path)
+  );
   const loaded = new Set(["main.ts", ...others]);
   for (const path of loaded) {
     for (const to of loadedWith(sources(path)[0]!)) {
-      assert(to !== "lib/net/tls/sign.ts", `${path} imports ${to}`);
+      assert(to !== "lib/core/net/tls/sign.ts", `${path} imports ${to}`);
       if (/^lib\/.*\.ts$/.test(to)) loaded.add(to);
     }
   }

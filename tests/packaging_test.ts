@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { VERSION } from "../lib/base/version.ts";
+import { VERSION } from "../lib/base/util/version.ts";
 import manifest from "../package.json" with { type: "json" };
 import { PERMISSIONS, V8_FLAGS } from "../packaging/runtime_flags.js";
 import { ROOT, sources } from "./source_files.ts";

@@ -25,7 +25,7 @@ export function sharedBundle(): string | undefined {
   return Deno.env.get("TEST_BUNDLE");
 }
 
-/** Returns the chunk of `lib/daemon/worker.ts` in the shared bundle, if there is a bundle. */
+/** Returns the chunk of `lib/app/daemon/worker.ts` in the shared bundle, if there is a bundle. */
 export function bundledWorkerUrl(): string | undefined {
   const bundle = sharedBundle();
   if (bundle === undefined) return undefined;

@@ -1,8 +1,8 @@
 /** A Kubernetes API for one fleet, with the sites' records and Services that are not theirs. */
-import { forEachConcurrently } from "../../lib/base/semaphore.ts";
-import { ClusterSiteStore } from "../../lib/receiver/replica/site_store.ts";
-import { ApiClient } from "../../lib/sinks/kubernetes/api/client.ts";
-import { readAccess } from "../../lib/sinks/kubernetes/api/kubeconfig.ts";
+import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
+import { ClusterSiteStore } from "../../lib/kubernetes/replica/site_store.ts";
+import { ApiClient } from "../../lib/kubernetes/api/client.ts";
+import { readAccess } from "../../lib/kubernetes/api/kubeconfig.ts";
 import {
   CONFIG_MAP_RULE,
   ISTIO_RULE,

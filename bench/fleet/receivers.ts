@@ -1,8 +1,8 @@
 /** The processes that a fleet dials: a single receiver, or replicas. */
-import { FileSiteStore } from "../../lib/enrol/file_store.ts";
-import type { Fleet } from "../../lib/model/fleet.ts";
+import { FileSiteStore } from "../../lib/sites/enrol/file_store.ts";
+import type { Fleet } from "../../lib/base/model/fleet.ts";
 import { freePort } from "../../tests/interop/lib/ports.ts";
-import { Authority, TempFolder } from "../../tests/net/tls/certificates.ts";
+import { Authority, TempFolder } from "../../tests/core/net/tls/certificates.ts";
 import { type BenchContext, PinnaceServer } from "../pinnace_server.ts";
 import { LONG_WAIT, usageOf } from "../programs.ts";
 import { type Site, storeRecords } from "./sites.ts";

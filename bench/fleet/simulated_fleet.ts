@@ -1,9 +1,9 @@
 /** The simulated edges of some sites, with real tunnels, and the receivers that they dial. */
-import { forEachConcurrently } from "../../lib/base/semaphore.ts";
-import type { TunnelStatus } from "../../lib/model/tunnel.ts";
-import { TunnelClient } from "../../lib/tunnel/transport/client.ts";
+import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
+import type { TunnelStatus } from "../../lib/base/model/tunnel.ts";
+import { TunnelClient } from "../../lib/sites/tunnel/transport/client.ts";
 import type { Release } from "../../tests/interop/lib/releases.ts";
-import { TempFolder } from "../../tests/net/tls/certificates.ts";
+import { TempFolder } from "../../tests/core/net/tls/certificates.ts";
 import { LONG_WAIT } from "../programs.ts";
 import { SimulatedEdge } from "../simulated_edge.ts";
 import type { Receivers } from "./receivers.ts";

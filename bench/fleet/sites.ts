@@ -1,13 +1,19 @@
 /** The sites of the fleet: their services, and the records that inviting and joining leave. */
-import { createEnrolmentCa, issue } from "../../lib/enrol/issuer.ts";
-import { grantsOf } from "../../lib/cli/sites/grants.ts";
-import { editRecord, recordId, sha256, type SiteStore, sourceOf } from "../../lib/enrol/record.ts";
-import { forEachConcurrently } from "../../lib/base/semaphore.ts";
-import type { Service } from "../../lib/model/service.ts";
-import { TUNNEL_ANNOTATION } from "../../lib/model/tunnel.ts";
-import { keyToPem } from "../../lib/net/tls/pem.ts";
-import { createRequest, generateKey } from "../../lib/net/tls/sign.ts";
-import type { Pair } from "../../tests/net/tls/certificates.ts";
+import { createEnrolmentCa, issue } from "../../lib/sites/enrol/issuer.ts";
+import { grantsOf } from "../../lib/app/cli/sites/grants.ts";
+import {
+  editRecord,
+  recordId,
+  sha256,
+  type SiteStore,
+  sourceOf,
+} from "../../lib/sites/enrol/record.ts";
+import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
+import type { Service } from "../../lib/base/model/service.ts";
+import { TUNNEL_ANNOTATION } from "../../lib/base/model/tunnel.ts";
+import { keyToPem } from "../../lib/core/net/tls/pem.ts";
+import { createRequest, generateKey } from "../../lib/core/net/tls/sign.ts";
+import type { Pair } from "../../tests/core/net/tls/certificates.ts";
 import { NAMESPACE } from "../pinnace_server.ts";
 import { plainService, SERVICES_PER_EDGE } from "../simulated_edge.ts";
 

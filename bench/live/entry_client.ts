@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { dialStream } from "../../lib/net/dial/dial.ts";
+import { dialStream } from "../../lib/core/net/dial/dial.ts";
 import {
   deltaDiscoveryResponseCodec,
   discoveryRequestCodec,
@@ -11,8 +11,8 @@ import {
   mcpResourceCodec,
   type ServiceEntry,
   serviceEntryCodec,
-} from "../../lib/wire/messages.ts";
-import { PEER_PROTOCOLS, send } from "../../tests/daemon/peer.ts";
+} from "../../lib/base/wire/messages.ts";
+import { PEER_PROTOCOLS, send } from "../../tests/app/daemon/peer.ts";
 import { pause } from "../programs.ts";
 
 interface Protocol {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { forEachConcurrently } from "../../lib/base/semaphore.ts";
+import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
 import { Consul, type ConsulInstance } from "../../tests/interop/lib/consul.ts";
 import { Nacos } from "../../tests/interop/lib/nacos.ts";
 import { NacosClient, type NacosInstance } from "../../tests/interop/lib/nacos_client.ts";

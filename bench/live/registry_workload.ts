@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ServiceEntry } from "../../lib/wire/messages.ts";
+import type { ServiceEntry } from "../../lib/base/wire/messages.ts";
 import { type Figure, type Figures, median } from "../figures.ts";
 import { type BenchContext, PinnaceServer } from "../pinnace_server.ts";
 import { LONG_WAIT, pause, usageAtRest, usageOf, waitUntilIdle } from "../programs.ts";

@@ -5,8 +5,12 @@
  */
 import net from "node:net";
 import tls from "node:tls";
-import { propagateBackpressure, rawSocketOf } from "../../lib/net/tls/runtime_handle.ts";
-import { READ_SIZE, readDirectly, writeDirectly } from "../../lib/tunnel/transport/socket_io.ts";
+import { propagateBackpressure, rawSocketOf } from "../../lib/core/net/tls/runtime_handle.ts";
+import {
+  READ_SIZE,
+  readDirectly,
+  writeDirectly,
+} from "../../lib/sites/tunnel/transport/socket_io.ts";
 
 /** Reading pauses when this many bytes wait for a write. */
 const MAX_WAITING = 2 * READ_SIZE;

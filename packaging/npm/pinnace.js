@@ -68,7 +68,7 @@ function descriptors(args) {
 function launch(args) {
   const deno = findDeno();
   // The child stays in this process group, so that it has the terminal and obeys job control. A
-  // Ctrl-C thus reaches it directly and from here; lib/cli/interrupt.ts acts only on the first.
+  // Ctrl-C thus reaches it directly and from here; lib/app/cli/interrupt.ts acts only on the first.
   const signals = IS_WINDOWS ? CONSOLE_SIGNALS : FORWARDED_SIGNALS;
   for (const signal of signals) process.on(signal, () => IS_WINDOWS || child.kill(signal));
   // Unhandled, it would open Node's debugger, and forwarded, Deno's.

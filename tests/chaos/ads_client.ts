@@ -11,7 +11,7 @@ import {
   discoveryResponseCodec,
   mcpResourceCodec,
   serviceEntryCodec,
-} from "../../lib/wire/messages.ts";
+} from "../../lib/base/wire/messages.ts";
 import { pause } from "../interop/lib/wait.ts";
 
 /** Maps each pushed resource to the `revision` label of its first endpoint. */

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { REST } from "../../lib/cli/run/reclaim.ts";
+import { REST } from "../../lib/app/cli/run/reclaim.ts";
 import { fileURLToPath } from "node:url";
-import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/backoff.ts";
+import { backoffDelay, DIAL_BACKOFF } from "../../lib/base/util/backoff.ts";
 import { Pinnace, type PinnaceOptions } from "../interop/lib/pinnace.ts";
 import { freePorts } from "../interop/lib/ports.ts";
 import { type JsonLine, Process } from "../interop/lib/process.ts";

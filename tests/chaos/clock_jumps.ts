@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Status } from "../../lib/admin/status_schema.ts";
+import type { Status } from "../../lib/app/admin/status_schema.ts";
 import { pause, until } from "../interop/lib/wait.ts";
 import { type CheckResult, honestPeers, type PartOptions, portOf } from "./bench.ts";
 import { type ProxiedBench, startProxiedBench } from "./proxied_bench.ts";

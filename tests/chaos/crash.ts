@@ -9,8 +9,8 @@
  */
 import { parseArgs } from "node:util";
 import { dump } from "js-yaml";
-import { decodeHead } from "../../lib/store/snapshot_file.ts";
-import { storedFiles } from "../../lib/store/stored_file.ts";
+import { decodeHead } from "../../lib/core/store/snapshot_file.ts";
+import { storedFiles } from "../../lib/core/store/stored_file.ts";
 import { freePort } from "../interop/lib/ports.ts";
 import { Process } from "../interop/lib/process.ts";
 import { pause } from "../interop/lib/wait.ts";
@@ -19,7 +19,7 @@ import type { CheckResult } from "./bench.ts";
 import { History, servicesOf } from "./crash_history.ts";
 import { preloadedLaunch } from "../program.ts";
 import { SEED } from "../seed.ts";
-import { SAVE_TIMEOUT } from "../../lib/publish/publisher_status.ts";
+import { SAVE_TIMEOUT } from "../../lib/core/publish/publisher_status.ts";
 
 export interface CrashOptions {
   readonly kills: number;

@@ -11,7 +11,7 @@ import {
   requestResourcesCodec,
   resourcesCodec,
   serviceEntryCodec,
-} from "../../lib/wire/messages.ts";
+} from "../../lib/base/wire/messages.ts";
 import { pause } from "../interop/lib/wait.ts";
 
 const METHOD = "/istio.mcp.v1alpha1.ResourceSink/EstablishResourceStream";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 
 /** The holders of certificates from the trusted CA, with their SANs in OpenSSL syntax. */
 const SUBJECTS = {

@@ -6,10 +6,10 @@
  *
  * @module
  */
-import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
-import { FileStore } from "../../lib/store/file_store.ts";
-import { contentOf } from "../ingest/sets.ts";
-import { type Fault, SimulatedDisk } from "../store/simulated_disk.ts";
+import { FileSourceStore } from "../../lib/sources/ingest/store/source_store.ts";
+import { FileStore } from "../../lib/core/store/file_store.ts";
+import { contentOf } from "../sources/ingest/sets.ts";
+import { type Fault, SimulatedDisk } from "../core/store/simulated_disk.ts";
 import type { CheckResult } from "./bench.ts";
 import {
   SimulatedProcess,

@@ -7,22 +7,22 @@
 import {
   type OpenedSourceStore,
   openSourceStore,
-} from "../../lib/ingest/store/open_source_store.ts";
-import type { SourceSet, StoredSource } from "../../lib/ingest/received.ts";
-import { SetSaver } from "../../lib/ingest/store/set_saver.ts";
-import { Publisher } from "../../lib/publish/publisher.ts";
-import { SnapshotCache } from "../../lib/snapshot/cache.ts";
-import { type OpenedStore, openStore } from "../../lib/store/open_store.ts";
-import type { Snapshot } from "../../lib/snapshot/snapshot.ts";
-import type { StoreTrouble } from "../../lib/store/store.ts";
-import type { lockStore } from "../../lib/store/store_lock.ts";
-import { CHECK_INTERVAL, StoreWatch } from "../../lib/store/store_watch.ts";
-import { TimeoutFileSystem } from "../../lib/store/timeout_file_system.ts";
-import { stored } from "../ingest/sets.ts";
-import { FakeClock, settle } from "../base/fake_clock.ts";
-import { loadOf } from "../publish/loads.ts";
-import type { SimulatedDisk } from "../store/simulated_disk.ts";
-import { snapshotOf } from "../snapshot/snapshots.ts";
+} from "../../lib/sources/ingest/store/open_source_store.ts";
+import type { SourceSet, StoredSource } from "../../lib/sources/ingest/received.ts";
+import { SetSaver } from "../../lib/sources/ingest/store/set_saver.ts";
+import { Publisher } from "../../lib/core/publish/publisher.ts";
+import { SnapshotCache } from "../../lib/core/snapshot/cache.ts";
+import { type OpenedStore, openStore } from "../../lib/core/store/open_store.ts";
+import type { Snapshot } from "../../lib/core/snapshot/snapshot.ts";
+import type { StoreTrouble } from "../../lib/core/store/store.ts";
+import type { lockStore } from "../../lib/core/store/store_lock.ts";
+import { CHECK_INTERVAL, StoreWatch } from "../../lib/core/store/store_watch.ts";
+import { TimeoutFileSystem } from "../../lib/core/store/timeout_file_system.ts";
+import { stored } from "../sources/ingest/sets.ts";
+import { FakeClock, settle } from "../base/util/fake_clock.ts";
+import { loadOf } from "../core/publish/loads.ts";
+import type { SimulatedDisk } from "../core/store/simulated_disk.ts";
+import { snapshotOf } from "../core/snapshot/snapshots.ts";
 
 /** The store directory. */
 export const STORE_DIR = "/var/store";

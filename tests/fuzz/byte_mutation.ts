@@ -4,7 +4,7 @@
  * @module
  */
 import type { Chance } from "../interop/validation/chance.ts";
-import { concat } from "../net/http2/frames.ts";
+import { concat } from "../core/net/http2/frames.ts";
 
 export function randomBytes(chance: Chance, length: number): Uint8Array {
   return Uint8Array.from({ length }, () => chance.below(256));

@@ -5,9 +5,9 @@
  * @module
  */
 import { dump, loadAll } from "js-yaml";
-import { KINDS } from "../../lib/model/kind.ts";
-import { type KindName, specCodec } from "../../lib/wire/istio.ts";
-import { messageJson } from "../../lib/wire/proto_json.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
+import { type KindName, specCodec } from "../../lib/base/wire/istio.ts";
+import { messageJson } from "../../lib/base/wire/proto_json.ts";
 import type { Chance } from "../interop/validation/chance.ts";
 import type { KindObject } from "../interop/validation/samples.ts";
 import { ROOT } from "../source_files.ts";

@@ -5,12 +5,12 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { istioConverter } from "../../lib/daemon/config/converter.ts";
-import { ConfigReader } from "../../lib/config/load.ts";
-import type { LoadResult } from "../../lib/config/worker/messages.ts";
-import { renderResource } from "../../lib/convert/render.ts";
-import type { Finding } from "../../lib/model/finding.ts";
-import { TempFolder } from "../config/testdata/temp_folder.ts";
+import { istioConverter } from "../../lib/app/daemon/config/converter.ts";
+import { ConfigReader } from "../../lib/core/config/load.ts";
+import type { LoadResult } from "../../lib/core/config/worker/messages.ts";
+import { renderResource } from "../../lib/core/convert/render.ts";
+import type { Finding } from "../../lib/base/model/finding.ts";
+import { TempFolder } from "../core/config/testdata/temp_folder.ts";
 import { cpuTime } from "./cpu_time.ts";
 
 /** The outcome category of a trial and the CPU time of its load. */

@@ -5,7 +5,7 @@
  */
 import { assert } from "@std/assert";
 import type { Chance } from "../interop/validation/chance.ts";
-import { withChecksum } from "../store/snapshot_files.ts";
+import { withChecksum } from "../core/store/snapshot_files.ts";
 import { DAMAGE_NAMES, damaged } from "./byte_mutation.ts";
 
 /** A store file before it is damaged. */

@@ -6,9 +6,9 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { FRAME_LIMITS } from "../../lib/net/http2/frame_rules.ts";
-import type { Side } from "../../lib/net/http2/frame_rules.ts";
-import { concat, FrameFlag, FrameType, PREFACE } from "../net/http2/frames.ts";
+import { FRAME_LIMITS } from "../../lib/core/net/http2/frame_rules.ts";
+import type { Side } from "../../lib/core/net/http2/frame_rules.ts";
+import { concat, FrameFlag, FrameType, PREFACE } from "../core/net/http2/frames.ts";
 import type { Connection, Step } from "./frame_strings.ts";
 
 /** An inbound frame. The last one may be truncated. */

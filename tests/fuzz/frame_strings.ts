@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Side } from "../../lib/net/http2/frame_rules.ts";
+import type { Side } from "../../lib/core/net/http2/frame_rules.ts";
 import type { Chance } from "../interop/validation/chance.ts";
 import {
   concat,
@@ -21,7 +21,7 @@ import {
   reset,
   settings,
   settingsAck,
-} from "../net/http2/frames.ts";
+} from "../core/net/http2/frames.ts";
 import { DAMAGE_NAMES, damaged, randomBytes } from "./byte_mutation.ts";
 
 /** Inbound bytes that arrive after a delay, or outbound bytes. */

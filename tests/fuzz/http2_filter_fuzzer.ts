@@ -9,10 +9,10 @@ import { assert, assertEquals } from "@std/assert";
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
-import { FrameScanner, type ScanResult } from "../../lib/net/http2/frame_scanner.ts";
-import { Http2Filter } from "../../lib/net/http2/filter.ts";
+import { FrameScanner, type ScanResult } from "../../lib/core/net/http2/frame_scanner.ts";
+import { Http2Filter } from "../../lib/core/net/http2/filter.ts";
 import { Chance } from "../interop/validation/chance.ts";
-import { concat, FrameType } from "../net/http2/frames.ts";
+import { concat, FrameType } from "../core/net/http2/frames.ts";
 import { shrinkBytes } from "./byte_mutation.ts";
 import {
   checkFloods,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { specCodec } from "../../lib/wire/istio.ts";
+import { specCodec } from "../../lib/base/wire/istio.ts";
 import type { Chance } from "../interop/validation/chance.ts";
 import { KIND_NAMES, sampleObjects } from "../interop/validation/kind_verdicts.ts";
 import { Mutator } from "../interop/validation/mutation.ts";

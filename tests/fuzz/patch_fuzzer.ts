@@ -5,10 +5,10 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileStore } from "../../lib/store/file_store.ts";
-import { decodeHead } from "../../lib/store/snapshot_file.ts";
-import { SimulatedDisk } from "../store/simulated_disk.ts";
-import { contentOf, patchable } from "../snapshot/snapshots.ts";
+import { FileStore } from "../../lib/core/store/file_store.ts";
+import { decodeHead } from "../../lib/core/store/snapshot_file.ts";
+import { SimulatedDisk } from "../core/store/simulated_disk.ts";
+import { contentOf, patchable } from "../core/snapshot/snapshots.ts";
 import { type Damage, damageOf, isForged, sameFiles, showDamage, shrinkDamage } from "./damage.ts";
 import type { CaseFuzzer } from "./fuzzer.ts";
 

@@ -6,14 +6,14 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { renderResource } from "../../lib/convert/render.ts";
-import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
-import type { Finding } from "../../lib/model/finding.ts";
-import type { Resource } from "../../lib/model/resource.ts";
-import { validatePush } from "../../lib/ingest/validate/validate_push.ts";
-import type { ValidationOptions, ValidationResult } from "../../lib/ingest/received.ts";
-import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/ingest/validate/finding_collector.ts";
-import { specCodec } from "../../lib/wire/istio.ts";
+import { renderResource } from "../../lib/core/convert/render.ts";
+import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../lib/base/model/kind.ts";
+import type { Finding } from "../../lib/base/model/finding.ts";
+import type { Resource } from "../../lib/base/model/resource.ts";
+import { validatePush } from "../../lib/sources/ingest/validate/validate_push.ts";
+import type { ValidationOptions, ValidationResult } from "../../lib/sources/ingest/received.ts";
+import { MAX_FINDINGS, MAX_MESSAGE } from "../../lib/sources/ingest/validate/finding_collector.ts";
+import { specCodec } from "../../lib/base/wire/istio.ts";
 import {
   deltaDiscoveryResponseCodec,
   discoveryResponseCodec,
@@ -21,7 +21,7 @@ import {
   mcpResourceCodec,
   type Partially,
   resourcesCodec,
-} from "../../lib/wire/messages.ts";
+} from "../../lib/base/wire/messages.ts";
 import type { Chance } from "../interop/validation/chance.ts";
 import type { KindObject } from "../interop/validation/samples.ts";
 import { cpuTime } from "./cpu_time.ts";

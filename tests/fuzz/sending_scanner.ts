@@ -6,11 +6,11 @@
  */
 import { Buffer } from "node:buffer";
 import { assert } from "@std/assert";
-import { DataFrames } from "../../lib/net/http2/data_frames.ts";
-import { FRAME_LIMITS, type Violation } from "../../lib/net/http2/frame_rules.ts";
-import { FrameScanner } from "../../lib/net/http2/frame_scanner.ts";
-import { ConnectionTraffic } from "../../lib/net/http2/traffic.ts";
-import { concat, FrameFlag, FrameType, PREFACE } from "../net/http2/frames.ts";
+import { DataFrames } from "../../lib/core/net/http2/data_frames.ts";
+import { FRAME_LIMITS, type Violation } from "../../lib/core/net/http2/frame_rules.ts";
+import { FrameScanner } from "../../lib/core/net/http2/frame_scanner.ts";
+import { ConnectionTraffic } from "../../lib/core/net/http2/traffic.ts";
+import { concat, FrameFlag, FrameType, PREFACE } from "../core/net/http2/frames.ts";
 import type { Frame, Log } from "./frame_log.ts";
 
 /** A response larger than the initial flow-control window. */

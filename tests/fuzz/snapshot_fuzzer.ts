@@ -5,18 +5,18 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileStore } from "../../lib/store/file_store.ts";
-import { Collection } from "../../lib/snapshot/collection.ts";
+import { FileStore } from "../../lib/core/store/file_store.ts";
+import { Collection } from "../../lib/core/snapshot/collection.ts";
 import {
   makeSnapshot,
   MANIFESTS_ANY_TYPE,
   ORIGINS_ANY_TYPE,
   type Snapshot,
-} from "../../lib/snapshot/snapshot.ts";
-import { decodeSnapshot } from "../../lib/store/snapshot_file.ts";
-import { SimulatedDisk } from "../store/simulated_disk.ts";
-import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2 } from "../store/snapshot_files.ts";
-import { contentOf, largeSnapshot, resource, snapshotOf } from "../snapshot/snapshots.ts";
+} from "../../lib/core/snapshot/snapshot.ts";
+import { decodeSnapshot } from "../../lib/core/store/snapshot_file.ts";
+import { SimulatedDisk } from "../core/store/simulated_disk.ts";
+import { fileOf, fileOfFormat, SETTINGS_1, SETTINGS_2 } from "../core/store/snapshot_files.ts";
+import { contentOf, largeSnapshot, resource, snapshotOf } from "../core/snapshot/snapshots.ts";
 import {
   assertOneOf,
   type Damage,

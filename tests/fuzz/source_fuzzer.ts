@@ -5,12 +5,12 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { FileSourceStore } from "../../lib/ingest/store/source_store.ts";
-import { sourceFileName } from "../../lib/ingest/store/source_file_name.ts";
-import { decodeSource } from "../../lib/ingest/store/source_file.ts";
-import { changed, contentOf, large, stored } from "../ingest/sets.ts";
-import { fileOf, FORMAT_1 } from "../ingest/store/source_files.ts";
-import { SimulatedDisk } from "../store/simulated_disk.ts";
+import { FileSourceStore } from "../../lib/sources/ingest/store/source_store.ts";
+import { sourceFileName } from "../../lib/sources/ingest/store/source_file_name.ts";
+import { decodeSource } from "../../lib/sources/ingest/store/source_file.ts";
+import { changed, contentOf, large, stored } from "../sources/ingest/sets.ts";
+import { fileOf, FORMAT_1 } from "../sources/ingest/store/source_files.ts";
+import { SimulatedDisk } from "../core/store/simulated_disk.ts";
 import {
   assertOneOf,
   type Damage,

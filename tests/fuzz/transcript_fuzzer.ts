@@ -5,7 +5,7 @@
  * @module
  */
 import fc from "../fast_check.ts";
-import { ALL_SCHEDULES } from "../protocol/models/all_schedules.ts";
+import { ALL_SCHEDULES } from "../core/protocol/models/all_schedules.ts";
 import { type Fuzzer, MAX_FAILURES } from "./fuzzer.ts";
 
 /**

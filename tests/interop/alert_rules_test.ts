@@ -1,9 +1,9 @@
 /** Unit tests of packaging/monitoring/alerts.yaml, run by promtool. */
 import { assertEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
-import { TempFolder } from "../net/tls/certificates.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
 import { promtool, RULES_FILE } from "./lib/monitoring.ts";
-import { ALERT_KINDS, ALERTS } from "../../lib/model/alerts.ts";
+import { ALERT_KINDS, ALERTS } from "../../lib/base/model/alerts.ts";
 
 /** Series in promtool's notation, with one value a minute. */
 type Series = Readonly<Record<string, string>>;

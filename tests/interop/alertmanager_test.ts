@@ -1,14 +1,14 @@
 /** Sends alerts to Debian's Alertmanager, and checks its API and what its receiver gets. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Alertmanager, REPEAT } from "../../lib/daemon/alertmanager.ts";
-import { postJson } from "../../lib/net/http/json_call.ts";
-import { FakeClock } from "../base/fake_clock.ts";
-import { TempFolder } from "../net/tls/certificates.ts";
+import { Alertmanager, REPEAT } from "../../lib/app/daemon/alertmanager.ts";
+import { postJson } from "../../lib/core/net/http/json_call.ts";
+import { FakeClock } from "../base/util/fake_clock.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
 import { startAlertmanager } from "./lib/monitoring.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { until } from "./lib/wait.ts";
-import { ALERT_KINDS, ALERTS } from "../../lib/model/alerts.ts";
+import { ALERT_KINDS, ALERTS } from "../../lib/base/model/alerts.ts";
 
 interface Received {
   readonly status: unknown;

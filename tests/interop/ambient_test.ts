@@ -3,9 +3,9 @@
  * sidecar. With a ztunnel binary in ZTUNNEL, it also sends requests.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { readPolicy } from "../../lib/receiver/replica/tunnel/mesh/policy.ts";
-import { tunnelLeaseName } from "../../lib/receiver/replica/tunnel/records.ts";
-import { pinnace } from "../cli/command.ts";
+import { readPolicy } from "../../lib/kubernetes/replica/tunnel/mesh/policy.ts";
+import { tunnelLeaseName } from "../../lib/kubernetes/replica/tunnel/records.ts";
+import { pinnace } from "../app/cli/command.ts";
 import { clusterOf, Sidecar } from "./ambient/sidecar.ts";
 import {
   hostOf,

@@ -1,7 +1,7 @@
 /** Checks `pinnace certs` against OpenSSL and Go, and with CAs that OpenSSL has made. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { fails, succeeds } from "../cli/certs/support.ts";
-import { TempFolder } from "../net/tls/certificates.ts";
+import { fails, succeeds } from "../app/cli/certs/support.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { blocks, section } from "./lib/guide.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -9,7 +9,7 @@ import { freePorts } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
 import { Sink } from "./lib/sink.ts";
 import { installPinnace } from "./lib/terminals.ts";
-import { openssl } from "../net/tls/openssl.ts";
+import { openssl } from "../core/net/tls/openssl.ts";
 
 const CA_EXTENSIONS = [
   ...["-addext", "basicConstraints=critical,CA:TRUE"],

@@ -1,8 +1,8 @@
 /** Tests `pinnace check` against real proxies and sinks, and beside a running edge. */
 import { assert, assertEquals } from "@std/assert";
-import { assertCases, type Case, service } from "../cli/check/checking.ts";
-import { pinnace } from "../cli/command.ts";
-import { Authority, LONG_AGO, TempFolder } from "../net/tls/certificates.ts";
+import { assertCases, type Case, service } from "../app/cli/check/checking.ts";
+import { pinnace } from "../app/cli/command.ts";
+import { Authority, LONG_AGO, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";

@@ -1,10 +1,10 @@
 /** Tests the Consul source against a real Consul. */
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { getJson } from "../../lib/net/http/json_call.ts";
-import { instancesOf, stampOf, STAMPS } from "../../lib/sources/consul/queries.ts";
-import { InProcess } from "../cli/in_process.ts";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import { type Edge, startEdge } from "../plugin/registry/harness.ts";
+import { getJson } from "../../lib/core/net/http/json_call.ts";
+import { instancesOf, stampOf, STAMPS } from "../../lib/sources/registries/consul/queries.ts";
+import { InProcess } from "../app/cli/in_process.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
+import { type Edge, startEdge } from "../sources/registries/common/harness.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { CONSUL, Consul, type ConsulInstance } from "./lib/consul.ts";
 import { followThroughMesh, MESH_PEERS, type MeshInstance, SERVICE } from "./lib/registry_mesh.ts";

@@ -1,6 +1,6 @@
 /** Tests proxyless Dubbo 3.2.8 with Pinnace as its `xds://` registry. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import {
   Dubbo,

@@ -1,9 +1,9 @@
 /** Sites join, renew and are revoked, at a single receiver and at the chart's replicas. */
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { formatToken, parseToken } from "../../lib/enrol/token.ts";
-import { pinnace } from "../cli/command.ts";
-import { InProcess } from "../cli/in_process.ts";
-import { TempFolder } from "../net/tls/certificates.ts";
+import { formatToken, parseToken } from "../../lib/sites/enrol/token.ts";
+import { pinnace } from "../app/cli/command.ts";
+import { InProcess } from "../app/cli/in_process.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
 import type { Launch } from "../program.ts";
 import { scaled } from "../scale.ts";
 import {

@@ -1,6 +1,6 @@
 /** Tests that requests through Envoy succeed while endpoints and clusters change. */
 import { assertEquals } from "@std/assert";
-import { TempFolder } from "../config/testdata/temp_folder.ts";
+import { TempFolder } from "../core/config/testdata/temp_folder.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";

@@ -1,6 +1,6 @@
 /** Tests Envoy listeners whose port is shared by several services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { Authority } from "../net/tls/certificates.ts";
+import { Authority } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { sendOne } from "./lib/load.ts";

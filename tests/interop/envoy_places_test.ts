@@ -3,7 +3,7 @@
  * service.
  */
 import { assertEquals } from "@std/assert";
-import type { JsonObject } from "../../lib/wire/proto_json.ts";
+import type { JsonObject } from "../../lib/base/wire/proto_json.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { type Manifest, withManifests } from "./lib/manifests.ts";

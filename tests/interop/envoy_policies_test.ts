@@ -3,8 +3,8 @@
  * them.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import type { World } from "../view/world.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
+import type { World } from "../core/view/world.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { type Manifest, withManifests, writeManifests } from "./lib/manifests.ts";

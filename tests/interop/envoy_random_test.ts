@@ -1,8 +1,8 @@
 /** Changes services at random and checks that Envoy accepts each change and matches the view. */
 import { assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
-import type { JsonObject } from "../../lib/wire/proto_json.ts";
-import { resourcesOf, viewOfText } from "../view/envoy/envoy_world.ts";
+import type { JsonObject } from "../../lib/base/wire/proto_json.ts";
+import { resourcesOf, viewOfText } from "../core/view/envoy/envoy_world.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { freePorts } from "./lib/ports.ts";

@@ -3,7 +3,7 @@
  * owns that address.
  */
 import { assertEquals, assertRejects } from "@std/assert";
-import { resourcesOf, viewOfText } from "../view/envoy/envoy_world.ts";
+import { resourcesOf, viewOfText } from "../core/view/envoy/envoy_world.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { sendOne } from "./lib/load.ts";

@@ -1,7 +1,7 @@
 /** Sends a real Envoy the kinds of request and connection that manifests must route as in Istio. */
 import { assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { freePorts } from "./lib/ports.ts";

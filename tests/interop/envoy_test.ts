@@ -1,6 +1,6 @@
 /** Tests that an Envoy configured with only Pinnace's address reaches the configured services. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";

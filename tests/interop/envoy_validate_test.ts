@@ -4,13 +4,13 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "../fast_check.ts";
-import type { Json, JsonObject } from "../../lib/wire/proto_json.ts";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import type { RegexMatcher } from "../../lib/wire/messages/matcher.ts";
-import { regexMatcher } from "../../lib/view/envoy/regex_matchers.ts";
-import { envoyPattern } from "../../lib/view/shared/pattern.ts";
-import { readCases, resourcesOf, viewOf } from "../view/envoy/envoy_world.ts";
-import { catalogues } from "../view/envoy/random_catalogue.ts";
+import type { Json, JsonObject } from "../../lib/base/wire/proto_json.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
+import type { RegexMatcher } from "../../lib/base/wire/messages/matcher.ts";
+import { regexMatcher } from "../../lib/core/view/envoy/regex_matchers.ts";
+import { envoyPattern } from "../../lib/core/view/shared/pattern.ts";
+import { readCases, resourcesOf, viewOf } from "../core/view/envoy/envoy_world.ts";
+import { catalogues } from "../core/view/envoy/random_catalogue.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, validate, type Verdict } from "./lib/envoy.ts";
 import { asServed, inline, type Resources, withClusters } from "./lib/static_envoy.ts";

@@ -5,9 +5,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { fileURLToPath } from "node:url";
-import { readConfig } from "../../lib/cli/read_config.ts";
-import { mcpResourceCodec } from "../../lib/wire/messages.ts";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { readConfig } from "../../lib/app/cli/read_config.ts";
+import { mcpResourceCodec } from "../../lib/base/wire/messages.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY, Envoy } from "./lib/envoy.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";

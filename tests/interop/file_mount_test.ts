@@ -1,6 +1,6 @@
 /** Runs Pinnace on real bind mounts, as Docker and the kubelet make them. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { folder } from "../cli/command.ts";
+import { folder } from "../app/cli/command.ts";
 import { Process } from "./lib/process.ts";
 import { Sandbox } from "./lib/sandbox.ts";
 import { processLaunch } from "../program.ts";

@@ -1,9 +1,9 @@
 /** The view of the fleet, with real edges, on replicas and on a single receiver. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { VERSION } from "../../lib/base/version.ts";
-import type { Fleet } from "../../lib/model/fleet.ts";
-import { pinnace, spawnWith } from "../cli/command.ts";
-import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
+import { VERSION } from "../../lib/base/util/version.ts";
+import type { Fleet } from "../../lib/base/model/fleet.ts";
+import { pinnace, spawnWith } from "../app/cli/command.ts";
+import { Authority, DAY, stamp, TempFolder } from "../core/net/tls/certificates.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
 import type { Config, Instance } from "./kubernetes/instance.ts";
 import { startPair } from "./kubernetes/replicas.ts";

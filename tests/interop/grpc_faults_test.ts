@@ -2,7 +2,7 @@
  * Tests proxyless gRPC clients with Pinnace crashes, NACKs, deleted services and TLS to Pinnace.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient, type GrpcClientName } from "./lib/grpc_client.ts";
 import { eachClient, HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";

@@ -1,22 +1,22 @@
 /** Tests that every proxyless gRPC client accepts and follows VirtualService routes. */
 import { assert, assertEquals } from "@std/assert";
-import { MCP_RESOURCE_TYPE_URL } from "../../lib/model/kind.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../lib/base/model/kind.ts";
 import {
   type Partially,
   type VirtualService,
   virtualServiceCodec,
-} from "../../lib/wire/messages.ts";
-import { Collection } from "../../lib/snapshot/collection.ts";
-import { emptySnapshot, makeSnapshot } from "../../lib/snapshot/snapshot.ts";
-import { ProbedServer } from "../cli/probe/probed_server.ts";
-import { TempFolder } from "../config/testdata/temp_folder.ts";
-import { SETTINGS } from "../snapshot/snapshots.ts";
-import { anEntry, type Objects, SUBSETS } from "../view/istio_objects.ts";
+} from "../../lib/base/wire/messages.ts";
+import { Collection } from "../../lib/core/snapshot/collection.ts";
+import { emptySnapshot, makeSnapshot } from "../../lib/core/snapshot/snapshot.ts";
+import { ProbedServer } from "../app/cli/probe/probed_server.ts";
+import { TempFolder } from "../core/config/testdata/temp_folder.ts";
+import { SETTINGS } from "../core/snapshot/snapshots.ts";
+import { anEntry, type Objects, SUBSETS } from "../core/view/istio_objects.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
 import { HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Pinnace } from "./lib/pinnace.ts";
-import { encodeResource } from "../../lib/wire/encode_resource.ts";
+import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
 
 /** Replaces the source's resources with one VirtualService that has these routes. */
 function publish(source: ProbedServer, http: Partially<VirtualService>["http"]): void {

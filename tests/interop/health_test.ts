@@ -1,6 +1,6 @@
 /** Tests health checks under traffic: through a receiver, istiod and Envoy, and to direct clients. */
 import { assert, assertEquals } from "@std/assert";
-import { statusSchema } from "../../lib/admin/status_schema.ts";
+import { statusSchema } from "../../lib/app/admin/status_schema.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { edge, receiving } from "./lib/edges.ts";
 import { Envoy } from "./lib/envoy.ts";

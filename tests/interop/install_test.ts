@@ -3,11 +3,11 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { VERSION } from "../../lib/base/version.ts";
+import { VERSION } from "../../lib/base/util/version.ts";
 import { lockedPackages, programRoots } from "../../scripts/locked_packages.ts";
 import { buildPackage } from "../../scripts/package.ts";
-import { FAILING_PLUGIN } from "../cli/cluster/failing_plugin.ts";
-import { folder } from "../cli/command.ts";
+import { FAILING_PLUGIN } from "../app/cli/cluster/failing_plugin.ts";
+import { folder } from "../app/cli/command.ts";
 import { ROOT } from "../source_files.ts";
 import { step } from "./lib/installs.ts";
 import { NpmInstall, type RunOptions } from "./lib/npm_install.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { X509Certificate } from "node:crypto";
 import { globSync, statSync } from "node:fs";
-import { recordId, sourceOf } from "../../lib/enrol/record.ts";
+import { recordId, sourceOf } from "../../lib/sites/enrol/record.ts";
 import { FULL } from "../scale.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
 import { type Receiver, startReplicas, startSingle } from "./invited/receivers.ts";

@@ -7,7 +7,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { SEED } from "../seed.ts";
 import { scaled } from "../scale.ts";
-import { Relay } from "../net/dial/relay.ts";
+import { Relay } from "../core/net/dial/relay.ts";
 
 async function runRoute(s, name, index) {
   const route = await Route.start(s, name);

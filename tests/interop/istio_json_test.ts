@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import protobuf from "protobufjs/light.js";
-import { KINDS } from "../../lib/model/kind.ts";
-import { encode } from "../../lib/wire/codec.ts";
-import { type IstioJson, type JsonPath, readIstioJson } from "../../lib/wire/istio_json.ts";
-import { nameOf, root } from "../wire/arbitrary.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
+import { encode } from "../../lib/base/wire/codec.ts";
+import { type IstioJson, type JsonPath, readIstioJson } from "../../lib/base/wire/istio_json.ts";
+import { nameOf, root } from "../base/wire/arbitrary.ts";
 import { CURRENT_PROTOS, GoProgram } from "./protos/go_program.ts";
 import { IstioValues, jsonOf } from "./protos/istio_values.ts";
 import { SEED } from "../seed.ts";

@@ -3,13 +3,18 @@
  * parsing of the files. `SEED` selects the objects and is printed.
  */
 import { assert, assertEquals } from "@std/assert";
-import { dumpYaml } from "../../lib/cli/output/dump_yaml.ts";
-import { renderResource } from "../../lib/convert/render.ts";
-import { runRules } from "../../lib/convert/rules/rule.ts";
-import { rulesOf } from "../../lib/convert/rules/kind_rules.ts";
-import { kindByName } from "../../lib/model/kind.ts";
-import { isKindName, type KindName, type SpecByKind, specCodec } from "../../lib/wire/istio.ts";
-import type { Finding } from "../../lib/model/finding.ts";
+import { dumpYaml } from "../../lib/app/cli/output/dump_yaml.ts";
+import { renderResource } from "../../lib/core/convert/render.ts";
+import { runRules } from "../../lib/core/convert/rules/rule.ts";
+import { rulesOf } from "../../lib/core/convert/rules/kind_rules.ts";
+import { kindByName } from "../../lib/base/model/kind.ts";
+import {
+  isKindName,
+  type KindName,
+  type SpecByKind,
+  specCodec,
+} from "../../lib/base/wire/istio.ts";
+import type { Finding } from "../../lib/base/model/finding.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod, type IstioObject } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
@@ -20,7 +25,7 @@ import { restyled } from "./validation/restyled.ts";
 import type { KindObject } from "./validation/samples.ts";
 import { SEED } from "../seed.ts";
 import { scaled } from "../scale.ts";
-import { encodeResource } from "../../lib/wire/encode_resource.ts";
+import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
 
 /** Set `KINDS` to test only some kinds. */
 const kinds = Deno.env.get("KINDS")?.split(",").filter(isKindName) ?? KIND_NAMES;

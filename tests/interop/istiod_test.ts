@@ -1,6 +1,6 @@
 /** Tests Pinnace as the only config source of a current, unmodified istiod. */
 import { assert, assertEquals } from "@std/assert";
-import { pinnace as command } from "../cli/command.ts";
+import { pinnace as command } from "../app/cli/command.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { type ActivityCounts, Istiod, type IstioObject } from "./lib/istiod.ts";
 import { Pinnace, type Rendered, type ServiceConfig } from "./lib/pinnace.ts";

@@ -4,10 +4,10 @@
  * istiod.
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { renderResource } from "../../lib/convert/render.ts";
-import { completeShortHosts } from "../../lib/convert/short_hosts.ts";
-import { KINDS } from "../../lib/model/kind.ts";
-import { isKindName, specCodec } from "../../lib/wire/istio.ts";
+import { renderResource } from "../../lib/core/convert/render.ts";
+import { completeShortHosts } from "../../lib/core/convert/short_hosts.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
+import { isKindName, specCodec } from "../../lib/base/wire/istio.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { receiving } from "./lib/edges.ts";
 import { Istiod } from "./lib/istiod.ts";
@@ -18,7 +18,7 @@ import { Sink } from "./lib/sink.ts";
 import { XdsClient } from "./lib/xds_client.ts";
 import { askIstio, VALIDATION } from "./validation/program.ts";
 import { objectsOf } from "./validation/samples.ts";
-import { encodeResource } from "../../lib/wire/encode_resource.ts";
+import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
 
 /** The largest sample of each kind, each in its own namespace, with full hosts. */
 const MANIFESTS: readonly Manifest[] = KINDS.map(({ kind }): Manifest => {

@@ -1,8 +1,8 @@
 /** Runs `pinnace diff` and `pinnace cluster` against what real sinks wrote to a Kubernetes API. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { Status } from "../../lib/admin/status.ts";
-import { type DiffReport, diffSchema } from "../../lib/cli/diff/report.ts";
-import { pinnace } from "../cli/command.ts";
+import type { Status } from "../../lib/app/admin/status.ts";
+import { type DiffReport, diffSchema } from "../../lib/app/cli/diff/report.ts";
+import { pinnace } from "../app/cli/command.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Kube, KUBE_PEERS } from "./lib/kube.ts";
 import { LEASES, pathOf, SERVICE_ENTRIES } from "./lib/kube_resources.ts";

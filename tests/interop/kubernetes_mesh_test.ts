@@ -13,8 +13,8 @@ import {
 } from "@std/assert";
 import { cpSync } from "node:fs";
 import { dump, load, loadAll } from "js-yaml";
-import { KINDS } from "../../lib/model/kind.ts";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { initAndInvite } from "./enrolment/init_cluster.ts";
 import { followHelmManual } from "./kubernetes/documented_helm.ts";
 import { interopTest } from "./lib/binaries.ts";

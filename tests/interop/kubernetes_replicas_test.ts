@@ -3,7 +3,7 @@
  * change that reaches a real Kubernetes API. See docs/contributing/chaos.md.
  */
 import { assert, assertEquals } from "@std/assert";
-import type { Status } from "../../lib/admin/status_schema.ts";
+import type { Status } from "../../lib/app/admin/status_schema.ts";
 import { SEED } from "../seed.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ownerOf, SHARED } from "./lib/edit_history.ts";

@@ -1,5 +1,5 @@
 /** Tests the Kubernetes sink of an edge against a real API server. */
-import { KINDS } from "../../lib/model/kind.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
 import { ACCESS } from "./kubernetes/access.ts";
 import { CREDENTIAL_PLUGINS } from "./kubernetes/credential_plugins.ts";
 import { LATE_KIND, OBJECTS } from "./kubernetes/objects.ts";

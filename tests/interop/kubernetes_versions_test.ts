@@ -1,7 +1,7 @@
 /** Runs earlier releases beside this checkout in a cluster, and takes over what they wrote. */
 import { assertEquals, assertNotEquals, assertObjectMatch } from "@std/assert";
-import { profileSchema } from "../../lib/enrol/profile.ts";
-import { readPort, readTunnel } from "../../lib/receiver/replica/tunnel/records.ts";
+import { profileSchema } from "../../lib/sites/enrol/profile.ts";
+import { readPort, readTunnel } from "../../lib/kubernetes/replica/tunnel/records.ts";
 import { assertRecordsAreWhole, Sites } from "./fixtures/sites.ts";
 import {
   clusterFixtureUrl,

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { BOUND_NAMES, type LimitName } from "../../lib/model/bounds.ts";
+import { BOUND_NAMES, type LimitName } from "../../lib/base/model/bounds.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { receiving } from "./lib/edges.ts";
 import { Pinnace } from "./lib/pinnace.ts";

@@ -1,7 +1,7 @@
 /** Tests up to 100,000 services in one file: too much time and memory for the unit tests. */
 import { assert, assertEquals } from "@std/assert";
-import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
-import { Running } from "../daemon/running.ts";
+import { Peer, PEER_PROTOCOLS } from "../app/daemon/peer.ts";
+import { Running } from "../app/daemon/running.ts";
 import { processLaunch } from "../program.ts";
 import { scaled } from "../scale.ts";
 

@@ -2,9 +2,9 @@
 import { assert, assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { buffer } from "node:stream/consumers";
-import { VERSION } from "../../lib/base/version.ts";
-import { pinnace as command } from "../cli/command.ts";
-import { quickLaunch } from "../daemon/running.ts";
+import { VERSION } from "../../lib/base/util/version.ts";
+import { pinnace as command } from "../app/cli/command.ts";
+import { quickLaunch } from "../app/daemon/running.ts";
 import { processLaunch } from "../program.ts";
 import { servedEndpoints, Sites } from "./fixtures/sites.ts";
 import { interopTest } from "./lib/binaries.ts";

@@ -6,9 +6,9 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { createHash } from "node:crypto";
-import type { Status } from "../../lib/admin/status.ts";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
-import { type LinkShape, SlowLink } from "../net/http2/slow_link.ts";
+import type { Status } from "../../lib/app/admin/status.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
+import { type LinkShape, SlowLink } from "../core/net/http2/slow_link.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { type ProxyOptions, startProxy } from "./lib/reverse_proxies.ts";

@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { cpSync } from "node:fs";
-import { SlowLink } from "../net/http2/slow_link.ts";
+import { SlowLink } from "../core/net/http2/slow_link.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { edge as edgeConfig, receiving } from "./lib/edges.ts";
 import { Istiod } from "./lib/istiod.ts";

@@ -1,9 +1,9 @@
 /** Tests `pinnace probe` against go-control-plane and istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { probeUntil } from "../../lib/cli/probe/probe.ts";
-import type { ProbeFlags } from "../../lib/cli/probe/flags.ts";
-import { readProbeOptions } from "../../lib/cli/probe/options.ts";
-import { xdsType, type XdsTypeName } from "../../lib/model/xds_type.ts";
+import { probeUntil } from "../../lib/app/cli/probe/probe.ts";
+import type { ProbeFlags } from "../../lib/app/cli/probe/flags.ts";
+import { readProbeOptions } from "../../lib/app/cli/probe/options.ts";
+import { xdsType, type XdsTypeName } from "../../lib/base/model/xds_type.ts";
 import {
   clusterCodec,
   clusterLoadAssignmentCodec,
@@ -11,11 +11,11 @@ import {
   listenerCodec,
   routeConfigurationCodec,
   routerCodec,
-} from "../../lib/wire/messages.ts";
-import type { Any } from "../../lib/wire/messages.ts";
-import { contentHash } from "../../lib/wire/hash.ts";
-import { RecordingScreen } from "../cli/probe/probed_server.ts";
-import { ViewServer } from "../cli/probe/view_server.ts";
+} from "../../lib/base/wire/messages.ts";
+import type { Any } from "../../lib/base/wire/messages.ts";
+import { contentHash } from "../../lib/base/wire/hash.ts";
+import { RecordingScreen } from "../app/cli/probe/probed_server.ts";
+import { ViewServer } from "../app/cli/probe/view_server.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { until } from "./lib/wait.ts";

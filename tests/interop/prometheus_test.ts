@@ -1,7 +1,7 @@
 /** Runs the alert rules and the dashboard's queries in a Prometheus that scrapes real instances. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { load } from "js-yaml";
-import { Authority, DAY, stamp, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, DAY, stamp, TempFolder } from "../core/net/tls/certificates.ts";
 import { edge as edgeConfig, receiving } from "./lib/edges.ts";
 import { DASHBOARD_FILE, promtool, RULES_FILE, startPrometheus } from "./lib/monitoring.ts";
 import { Pinnace } from "./lib/pinnace.ts";

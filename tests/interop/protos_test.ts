@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "../fast_check.ts";
-import { KINDS } from "../../lib/model/kind.ts";
-import { decode, encode, WireError } from "../../lib/wire/codec.ts";
-import { arbitraryMessage, root } from "../wire/arbitrary.ts";
+import { KINDS } from "../../lib/base/model/kind.ts";
+import { decode, encode, WireError } from "../../lib/base/wire/codec.ts";
+import { arbitraryMessage, root } from "../base/wire/arbitrary.ts";
 import { describeOurs, parseTheirs } from "./protos/describe.ts";
 import { differences } from "./protos/differences.ts";
 import { CURRENT_PROTOS, GoProgram, LEGACY_PROTOS } from "./protos/go_program.ts";

@@ -3,7 +3,7 @@
  * name.
  */
 import { assert, assertEquals } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

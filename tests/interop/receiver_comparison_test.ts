@@ -1,14 +1,14 @@
 /**
- * Runs the comparison of `tests/receiver/comparison/` in real time, against a real API server.
+ * Runs the comparison of `tests/comparison/` in real time, against a real API server.
  */
 import { fail } from "@std/assert";
-import { assertExpected, CASES } from "../receiver/comparison/cases.ts";
-import { describeFailure, type Outcome, runCase } from "../receiver/comparison/comparison.ts";
-import { type Case, KINDS } from "../receiver/comparison/events.ts";
-import { prepareThread } from "../receiver/comparison/process.ts";
-import { randomCase } from "../receiver/comparison/random_case.ts";
-import type { Cluster } from "../receiver/comparison/replica.ts";
-import type { Time } from "../receiver/comparison/simulation.ts";
+import { assertExpected, CASES } from "../comparison/cases.ts";
+import { describeFailure, type Outcome, runCase } from "../comparison/comparison.ts";
+import { type Case, KINDS } from "../comparison/events.ts";
+import { prepareThread } from "../comparison/process.ts";
+import { randomCase } from "../comparison/random_case.ts";
+import type { Cluster } from "../comparison/replica.ts";
+import type { Time } from "../comparison/simulation.ts";
 import { FULL, scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import {

@@ -1,6 +1,6 @@
 /** Tests a three-wave rollout with Envoy in the first wave and dialled sinks in the other two. */
 import { assert, assertEquals } from "@std/assert";
-import { statusSchema } from "../../lib/admin/status_schema.ts";
+import { statusSchema } from "../../lib/app/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { freePorts } from "./lib/ports.ts";

@@ -1,6 +1,6 @@
 /** Tests waves, pins, rollbacks and verification with grpc-go clients and istiod. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { statusSchema } from "../../lib/admin/status_schema.ts";
+import { statusSchema } from "../../lib/app/admin/status_schema.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";

@@ -3,9 +3,9 @@ import { assert, assertEquals } from "@std/assert";
 import { Ajv } from "ajv";
 import formats from "ajv-formats";
 import { createHash } from "node:crypto";
-import { RULE_DOCS } from "../../lib/cli/rules/catalog.ts";
-import { sarifLog } from "../../lib/cli/validate/sarif.ts";
-import { TempFolder } from "../net/tls/certificates.ts";
+import { RULE_DOCS } from "../../lib/app/cli/rules/catalog.ts";
+import { sarifLog } from "../../lib/app/cli/validate/sarif.ts";
+import { TempFolder } from "../core/net/tls/certificates.ts";
 import { processLaunch } from "../program.ts";
 
 const PACKAGE = "@microsoft/jest-sarif@1.0.0-beta.0";

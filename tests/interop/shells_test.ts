@@ -1,8 +1,8 @@
 /** The command line in real bash, zsh and fish: completion on a terminal, and pipes. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "node:path";
-import { shellWords } from "../../lib/base/shell.ts";
-import { folder, pinnace } from "../cli/command.ts";
+import { shellWords } from "../../lib/base/util/shell.ts";
+import { folder, pinnace } from "../app/cli/command.ts";
 import { until } from "./lib/wait.ts";
 import { processLaunch } from "../program.ts";
 

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { XDS_TYPES } from "../../lib/model/xds_type.ts";
+import { XDS_TYPES } from "../../lib/base/model/xds_type.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

@@ -3,7 +3,7 @@
  * the rest.
  */
 import { assert, assertEquals } from "@std/assert";
-import { SPARSE_MIN_SIZE } from "../../lib/protocol/subscription.ts";
+import { SPARSE_MIN_SIZE } from "../../lib/core/protocol/subscription.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { Fleet } from "./lib/fleet.ts";

@@ -2,12 +2,12 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
-import { connectPeer, MARKUP, service, shows, Site } from "../admin/ui/site.ts";
-import { Running } from "../daemon/running.ts";
+import { connectPeer, MARKUP, service, shows, Site } from "../app/admin/ui/site.ts";
+import { Running } from "../app/daemon/running.ts";
 import { launchChromium } from "./lib/chromium.ts";
 import { DEADLINE } from "./lib/wait.ts";
 import { processLaunch } from "../program.ts";
-import { contact, HOSTILE, serveFleet, thousandSites } from "../admin/ui/fleet.ts";
+import { contact, HOSTILE, serveFleet, thousandSites } from "../app/admin/ui/fleet.ts";
 
 /** Opens a page, and collects errors, dialogs and requests to other origins in `faults`. */
 async function open(

@@ -3,9 +3,9 @@
  * unmounted.
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { readSnapshotFile, storedFiles } from "../../lib/store/stored_file.ts";
-import { Peer, PEER_PROTOCOLS } from "../daemon/peer.ts";
-import { Running } from "../daemon/running.ts";
+import { readSnapshotFile, storedFiles } from "../../lib/core/store/stored_file.ts";
+import { Peer, PEER_PROTOCOLS } from "../app/daemon/peer.ts";
+import { Running } from "../app/daemon/running.ts";
 import { until } from "./lib/wait.ts";
 import { processLaunch } from "../program.ts";
 

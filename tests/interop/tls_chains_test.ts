@@ -1,6 +1,6 @@
 /**
  * The chain matrix over real connections to `openssl s_server` and from `openssl s_client`.
- * `tests/net/tls/x509/verify_chain_test.ts` compares the same expectations with `openssl verify`.
+ * `tests/core/net/tls/x509/verify_chain_test.ts` compares the same expectations with `openssl verify`.
  *
  * @module
  */
@@ -8,15 +8,15 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import net from "node:net";
-import { secureClient } from "../../lib/net/tls/client_tls.ts";
-import { loadX509 } from "../../lib/net/tls/load_x509.ts";
-import { secureServer } from "../../lib/net/tls/server_handshake.ts";
-import { connectTcp } from "../../lib/net/dial/tcp.ts";
-import type { TempFolder } from "../net/tls/certificates.ts";
-import { buildChain, materialOf } from "../net/tls/chain_builder.ts";
-import { CHAINS } from "../net/tls/chain_cases.ts";
-import { server as ownPair } from "../net/tls/tls_bench.ts";
-import { ApiClient } from "../../lib/sinks/kubernetes/api/client.ts";
+import { secureClient } from "../../lib/core/net/tls/client_tls.ts";
+import { loadX509 } from "../../lib/core/net/tls/load_x509.ts";
+import { secureServer } from "../../lib/core/net/tls/server_handshake.ts";
+import { connectTcp } from "../../lib/core/net/dial/tcp.ts";
+import type { TempFolder } from "../core/net/tls/certificates.ts";
+import { buildChain, materialOf } from "../core/net/tls/chain_builder.ts";
+import { CHAINS } from "../core/net/tls/chain_cases.ts";
+import { server as ownPair } from "../core/net/tls/tls_bench.ts";
+import { ApiClient } from "../../lib/kubernetes/api/client.ts";
 
 await loadX509();
 

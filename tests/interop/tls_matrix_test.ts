@@ -1,9 +1,9 @@
 /** Tests invalid and changing certificates and tokens, with grpc-go and Envoy as clients. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { Status } from "../../lib/admin/status_schema.ts";
-import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
-import { Issuer, jwks, TRUST } from "../net/tls/issuer.ts";
-import { authority, otherAuthority } from "../net/tls/tls_bench.ts";
+import type { Status } from "../../lib/app/admin/status_schema.ts";
+import { type Authority, DAY, LONG_AGO, stamp, TempFolder } from "../core/net/tls/certificates.ts";
+import { Issuer, jwks, TRUST } from "../core/net/tls/issuer.ts";
+import { authority, otherAuthority } from "../core/net/tls/tls_bench.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

@@ -1,6 +1,6 @@
 /** Tests a mutual TLS listener against grpc-go's handshakes and reconnects. */
 import { assert, assertEquals } from "@std/assert";
-import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePorts } from "./lib/ports.ts";

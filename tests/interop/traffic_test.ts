@@ -7,7 +7,7 @@ import {
   clusterCodec,
   clusterLoadAssignmentCodec,
   routeConfigurationCodec,
-} from "../../lib/wire/messages.ts";
+} from "../../lib/base/wire/messages.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod, type IstioObject } from "./lib/istiod.ts";
 import { fetchAsSidecar } from "./lib/sidecar.ts";

@@ -1,6 +1,6 @@
 /** Sends traffic from a sidecar to sites behind NAT, through the chart's replicas. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Authority, TempFolder } from "../net/tls/certificates.ts";
+import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { Pinnace } from "./lib/pinnace.ts";

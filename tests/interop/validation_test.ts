@@ -7,9 +7,9 @@
  * `UPDATE_GOLDEN=1` rewrites them.
  */
 import { assert, assertEquals } from "@std/assert";
-import { renderResource } from "../../lib/convert/render.ts";
-import { serviceEntryCodec, workloadEntryCodec } from "../../lib/wire/messages.ts";
-import { GENERATED_KINDS } from "../../lib/model/generated_names.ts";
+import { renderResource } from "../../lib/core/convert/render.ts";
+import { serviceEntryCodec, workloadEntryCodec } from "../../lib/base/wire/messages.ts";
+import { GENERATED_KINDS } from "../../lib/base/model/generated_names.ts";
 import { randomSubjects } from "./validation/chance.ts";
 import { askIstio, VALIDATION, type Verdict } from "./validation/program.ts";
 import { type GeneratedObject, randomServiceObjects } from "./validation/services.ts";
@@ -25,7 +25,7 @@ import {
 import { SEED } from "../seed.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { scaled } from "../scale.ts";
-import { encodeResource } from "../../lib/wire/encode_resource.ts";
+import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
 
 const GOLDEN = new URL("../testdata/convert/istio_verdicts.txt", import.meta.url);
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { forEachConcurrently } from "../../lib/base/semaphore.ts";
+import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
 import { print } from "./report.ts";
 
 export interface Job {

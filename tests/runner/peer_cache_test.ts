@@ -1,6 +1,6 @@
 import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { existsSync } from "node:fs";
-import { folder } from "../cli/command.ts";
+import { folder } from "../app/cli/command.ts";
 import { cached, hashFolder, prune } from "../interop/lib/peer_cache.ts";
 
 const DAY = 24 * 3_600_000;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { interruptSignal } from "../../lib/cli/interrupt.ts";
+import { interruptSignal } from "../../lib/app/cli/interrupt.ts";
 import { bundleInto } from "./bundle.ts";
 import { type Job, type JobResult, runJobs } from "./jobs.ts";
 import { printSlowest } from "./report.ts";

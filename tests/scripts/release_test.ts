@@ -1,9 +1,9 @@
 import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { load } from "js-yaml";
-import { VERSION } from "../../lib/base/version.ts";
+import { VERSION } from "../../lib/base/util/version.ts";
 import { NOTICES } from "../../scripts/notices.ts";
 import { ASSETS, checkTag, finish, stage, TARGETS } from "../../scripts/release.ts";
-import { folder } from "../cli/command.ts";
+import { folder } from "../app/cli/command.ts";
 import { ROOT } from "../source_files.ts";
 
 interface Job {

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { load } from "js-yaml";
-import { VERSION } from "../../lib/base/version.ts";
+import { VERSION } from "../../lib/base/util/version.ts";
 import { versionUpdates } from "../../scripts/version.ts";
 import { ROOT } from "../source_files.ts";
 

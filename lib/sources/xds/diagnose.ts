@@ -1,17 +1,17 @@
 /** Tests a pulled server with an ADS stream that sends no request, and so subscribes to nothing. */
-import type { XdsSourceSettings } from "../../model/settings.ts";
-import { INSTANCE_HEADER } from "../../model/stream_headers.ts";
-import { DIAL_DEADLINE } from "../../net/dial/dial_timeout.ts";
-import { connectionSteps, diagnoseDial } from "../../plugin/diagnosis/dial_steps.ts";
-import type { Endpoint } from "../../plugin/diagnosis/endpoint.ts";
+import type { XdsSourceSettings } from "../../base/model/settings.ts";
+import { INSTANCE_HEADER } from "../../base/model/stream_headers.ts";
+import { DIAL_DEADLINE } from "../../core/net/dial/dial_timeout.ts";
+import { connectionSteps, diagnoseDial } from "../../core/plugin/diagnosis/dial_steps.ts";
+import type { Endpoint } from "../../core/plugin/diagnosis/endpoint.ts";
 import {
   type DiagnosisContext,
   failed,
   ok,
   type Step,
   untilFailure,
-} from "../../plugin/diagnosis/step.ts";
-import { ADS_PATHS } from "../../server/services/method_paths.ts";
+} from "../../core/plugin/diagnosis/step.ts";
+import { ADS_PATHS } from "../../core/server/services/method_paths.ts";
 
 /** Implements `Source.diagnose`. */
 export function diagnose(

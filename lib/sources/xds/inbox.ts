@@ -2,8 +2,8 @@
  * A bounded queue of responses awaiting validation. A state-of-the-world response replaces any
  * queued response of the same type.
  */
-import type { AdsVariant } from "../../protocol/xds/ads_client.ts";
-import type { DiscoveryHead } from "../../wire/discovery_head.ts";
+import type { AdsVariant } from "../../core/protocol/xds/ads_client.ts";
+import type { DiscoveryHead } from "../../base/wire/discovery_head.ts";
 
 /** A response with only its head decoded. */
 export interface QueuedResponse {

@@ -2,22 +2,22 @@
  * Keeps one stream open to an MCP-over-xDS server, reconnecting indefinitely. After a failure, it
  * tries the next address that the server's name resolves to.
  */
-import { FEATURES_OFFER, INSTANCE_HEADER } from "../../model/stream_headers.ts";
-import { errorMessage } from "../../base/error_message.ts";
-import { formatHostPort } from "../../base/host_port.ts";
-import type { AdsTypeStatus, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import { DIAL_DEADLINE, dialWithTimeout } from "../../net/dial/dial_timeout.ts";
-import { ADS_PATHS } from "../../server/services/method_paths.ts";
-import { NameLookup } from "../../net/dns/lookup.ts";
-import { explainTooLarge } from "../../net/grpc/too_large.ts";
+import { FEATURES_OFFER, INSTANCE_HEADER } from "../../base/model/stream_headers.ts";
+import { errorMessage } from "../../base/util/error_message.ts";
+import { formatHostPort } from "../../base/util/host_port.ts";
+import type { AdsTypeStatus, AdsVariant } from "../../core/protocol/xds/ads_client.ts";
+import { DIAL_DEADLINE, dialWithTimeout } from "../../core/net/dial/dial_timeout.ts";
+import { ADS_PATHS } from "../../core/server/services/method_paths.ts";
+import { NameLookup } from "../../core/net/dns/lookup.ts";
+import { explainTooLarge } from "../../core/net/grpc/too_large.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
-import { whenAborted } from "../../base/until_aborted.ts";
-import type { SourceConnection } from "../../ingest/registry.ts";
-import type { XdsSourceSettings } from "../../model/settings.ts";
-import type { DialTarget } from "../../net/dial/dial_target.ts";
-import { targetOf } from "../../net/dial/targets.ts";
-import { type Disconnect, ReconnectLoop, type Timing } from "../../plugin/reconnect_loop.ts";
-import type { PullStatus, SourceContext, SourceStreams } from "../../plugin/source.ts";
+import { whenAborted } from "../../base/util/until_aborted.ts";
+import type { SourceConnection } from "../ingest/registry.ts";
+import type { XdsSourceSettings } from "../../base/model/settings.ts";
+import type { DialTarget } from "../../core/net/dial/dial_target.ts";
+import { targetOf } from "../../core/net/dial/targets.ts";
+import { type Disconnect, ReconnectLoop, type Timing } from "../../core/plugin/reconnect_loop.ts";
+import type { PullStatus, SourceContext, SourceStreams } from "../plugin/source.ts";
 import { PullStream, type PullStreamOptions } from "./stream.ts";
 
 /** The fully expanded settings of a server to pull from. */

@@ -1,6 +1,6 @@
 /** xDS pull: subscribes to the Istio resources of an MCP-over-xDS server. */
-import type { XdsSourceSettings } from "../../model/settings.ts";
-import type { Source } from "../../plugin/source.ts";
+import type { XdsSourceSettings } from "../../base/model/settings.ts";
+import type { Source } from "../plugin/source.ts";
 
 const source: Source<XdsSourceSettings> = {
   run: async (...args) => await (await import("./link.ts")).run(...args),

@@ -1,7 +1,7 @@
 /** The xDS node that Pinnace presents to an upstream server, and the detection of pull loops. */
-import type { Node } from "../../wire/messages.ts";
-import type { SessionInfo } from "../../server/session/session_info.ts";
-import { unmapAddress } from "../../base/host_port.ts";
+import type { Node } from "../../base/wire/messages.ts";
+import type { SessionInfo } from "../../core/server/session/session_info.ts";
+import { unmapAddress } from "../../base/util/host_port.ts";
 
 /** Returns a node like istiod's, so that any MCP-over-xDS server recognizes the request. */
 export function pullNode(instance: string): Partial<Node> {

@@ -11,9 +11,9 @@
  * All of this is reset when the server is unreachable, because a different server may come back. A
  * rejected type is requested again on the first stream that opens an hour or more later.
  */
-import { type Kind, kindByTypeUrl, KINDS } from "../../model/kind.ts";
-import type { AdsType, AdsVariant } from "../../protocol/xds/ads_client.ts";
-import type { StatusName } from "../../net/grpc/push_stream.ts";
+import { type Kind, kindByTypeUrl, KINDS } from "../../base/model/kind.ts";
+import type { AdsType, AdsVariant } from "../../core/protocol/xds/ads_client.ts";
+import type { StatusName } from "../../core/net/grpc/push_stream.ts";
 
 /** The cause of a stream's end. */
 export type StreamEnd =

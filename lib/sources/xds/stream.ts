@@ -2,33 +2,33 @@
  * Runs one ADS stream to an upstream server. Each response is validated, stored and then ACKed or
  * NACKed, one at a time and in order of arrival.
  */
-import { hasFeature, WITHHELD_HEADER } from "../../model/stream_headers.ts";
-import { errorMessage } from "../../base/error_message.ts";
-import { kindByTypeUrl } from "../../model/kind.ts";
+import { hasFeature, WITHHELD_HEADER } from "../../base/model/stream_headers.ts";
+import { errorMessage } from "../../base/util/error_message.ts";
+import { kindByTypeUrl } from "../../base/model/kind.ts";
 import {
   AdsClientMachine,
   type AdsRequest,
   type AdsType,
   type AdsTypeStatus,
-} from "../../protocol/xds/ads_client.ts";
-import type { AcceptedPush, PushValidator, RejectedPush } from "../../ingest/received.ts";
-import type { SourceConnection } from "../../ingest/registry.ts";
-import type { Clock } from "../../base/clock.ts";
-import type { Message } from "../../wire/compose.ts";
-import { type DiscoveryHead, readDiscoveryHead } from "../../wire/discovery_head.ts";
-import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../../wire/messages.ts";
-import { TokenBucket } from "../../base/token_bucket.ts";
-import { answerDeadline } from "../../net/grpc/answer_deadline.ts";
+} from "../../core/protocol/xds/ads_client.ts";
+import type { AcceptedPush, PushValidator, RejectedPush } from "../ingest/received.ts";
+import type { SourceConnection } from "../ingest/registry.ts";
+import type { Clock } from "../../base/util/clock.ts";
+import type { Message } from "../../base/wire/compose.ts";
+import { type DiscoveryHead, readDiscoveryHead } from "../../base/wire/discovery_head.ts";
+import { deltaDiscoveryRequestCodec, discoveryRequestCodec } from "../../base/wire/messages.ts";
+import { TokenBucket } from "../../base/util/token_bucket.ts";
+import { answerDeadline } from "../../core/net/grpc/answer_deadline.ts";
 import { PullInbox, type QueuedResponse } from "./inbox.ts";
 import { type AdsClientCheck, detectLoop, pullNode } from "./node.ts";
 import { PullResume } from "./resume.ts";
 import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
-import { type PushStream, STATUS_CODES, type StatusName } from "../../net/grpc/push_stream.ts";
-import type { Attachment, Sender } from "../../net/grpc/sender.ts";
-import { VerdictReports } from "../../ingest/verdict_reports.ts";
-import { PushGroups } from "../../ingest/push_groups.ts";
-import { VERDICTS_TYPE } from "../../protocol/verdicts.ts";
+import { type PushStream, STATUS_CODES, type StatusName } from "../../core/net/grpc/push_stream.ts";
+import type { Attachment, Sender } from "../../core/net/grpc/sender.ts";
+import { VerdictReports } from "../ingest/verdict_reports.ts";
+import { PushGroups } from "../ingest/push_groups.ts";
+import { VERDICTS_TYPE } from "../../core/protocol/verdicts.ts";
 
 export interface PullStreamOptions {
   readonly stream: PushStream;

@@ -5,7 +5,7 @@
  * empty response is therefore deferred until the older versions have been requested. If several
  * versions have resources, only the first is used, because they hold the same objects.
  */
-import type { AcceptedPush } from "../../ingest/received.ts";
+import type { AcceptedPush } from "../ingest/received.ts";
 import type { ServerCapabilities } from "./server_capabilities.ts";
 
 /** The actions to take for a valid response. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { SlowLink } from "../../net/http2/slow_link.ts";
-import { Authority, TempFolder } from "../../net/tls/certificates.ts";
+import { SlowLink } from "../../core/net/http2/slow_link.ts";
+import { Authority, TempFolder } from "../../core/net/tls/certificates.ts";
 import { Bench, start, succeeds } from "../enrolment/bench.ts";
 import { helm, type Values } from "../lib/chart.ts";
 import { Istiod } from "../lib/istiod.ts";

@@ -1,8 +1,8 @@
 /** Services in meshes that have IPv6, ambient mode, or settings of their own. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { writeConfig } from "../../cli/check/checking.ts";
-import { pinnace } from "../../cli/command.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { writeConfig } from "../../app/cli/check/checking.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { A, B, ISTIO_RULE, type Scenario } from "../kubernetes/scenario.ts";
 import type { Istiod } from "../lib/istiod.ts";
 import { MeshProxy } from "../lib/mesh_proxy.ts";

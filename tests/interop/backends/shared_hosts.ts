@@ -1,7 +1,7 @@
 /** Hosts that several sites serve through replicas, as sidecars and ztunnel get them from istiod. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
-import { pinnace } from "../../cli/command.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { readConfig, valuesOf } from "../behind_istiod/proxy_config.ts";
 import { A, B, C, LEASE_RULE, many } from "../kubernetes/scenario.ts";
 import { ownerOf } from "../lib/edit_history.ts";

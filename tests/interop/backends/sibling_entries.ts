@@ -1,6 +1,6 @@
 /** Hosts with one entry for each port, of which istiod may give sidecars only one. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { pinnace } from "../../cli/command.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { readConfig } from "../behind_istiod/proxy_config.ts";
 import { A, B } from "../kubernetes/scenario.ts";
 import { SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "../lib/kube_resources.ts";

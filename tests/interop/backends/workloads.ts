@@ -1,6 +1,6 @@
 /** The WorkloadEntries that the Kubernetes sink generates for instances on one address. */
 import { assertEquals, assertMatch } from "@std/assert";
-import { pinnace } from "../../cli/command.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { A, entryRule, ISTIO_RULE } from "../kubernetes/scenario.ts";
 import { SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "../lib/kube_resources.ts";
 import { until } from "../lib/wait.ts";

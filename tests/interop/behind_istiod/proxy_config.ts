@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { canonicalJson } from "../../../lib/base/canonical_json.ts";
+import { canonicalJson } from "../../../lib/base/util/canonical_json.ts";
 import type { Istiod } from "../lib/istiod.ts";
 import { MeshProxy } from "../lib/mesh_proxy.ts";
 import { until } from "../lib/wait.ts";

@@ -1,6 +1,6 @@
 /** 0.3.0 admits a site with grants that it does not know, and keeps them when it writes the record. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { Bench, logged, start, succeeds } from "../enrolment/bench.ts";
 import { freePort } from "../lib/ports.ts";
 import { releaseLaunch } from "../lib/releases.ts";

@@ -5,14 +5,14 @@
  *
  * @module
  */
-import { respond } from "../../../lib/net/grpc/one_request.ts";
-import type { PushServer } from "../../../lib/net/grpc/server.ts";
+import { respond } from "../../../lib/core/net/grpc/one_request.ts";
+import type { PushServer } from "../../../lib/core/net/grpc/server.ts";
 import {
   type EndStatus,
   type PushStream,
   STATUS_CODES,
   type StatusName,
-} from "../../../lib/net/grpc/push_stream.ts";
+} from "../../../lib/core/net/grpc/push_stream.ts";
 import {
   type Any,
   decode,

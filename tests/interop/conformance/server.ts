@@ -6,8 +6,8 @@
  *
  * @module
  */
-import { listen } from "../../../lib/net/listen/listener.ts";
-import { PushServer } from "../../../lib/net/grpc/server.ts";
+import { listen } from "../../../lib/core/net/listen/listener.ts";
+import { PushServer } from "../../../lib/core/net/grpc/server.ts";
 import { definition, implementation } from "./grpc_service.ts";
 import { decode, encode, type ServerCompatRequest } from "./messages.ts";
 import { addPushService } from "./push_service.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { pinnace } from "../../cli/command.ts";
-import type { TempFolder } from "../../net/tls/certificates.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import type { TempFolder } from "../../core/net/tls/certificates.ts";
 import { type Launch, preloadedLaunch, processLaunch } from "../../program.ts";
 import { libfaketime } from "../lib/faketime.ts";
 import { freePort } from "../lib/ports.ts";

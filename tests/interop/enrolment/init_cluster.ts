@@ -6,8 +6,8 @@
 import { assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
 import { globSync } from "node:fs";
 import { load } from "js-yaml";
-import { pinnace } from "../../cli/command.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { helm, type Values } from "../lib/chart.ts";
 import type { Kube } from "../lib/kube.ts";
 import { Pod } from "../lib/kube_pod.ts";

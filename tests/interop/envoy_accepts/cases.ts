@@ -1,9 +1,9 @@
 /** Builds cases: the objects of one service, with one extreme value or with several. */
-import { rulesOf } from "../../../lib/convert/rules/kind_rules.ts";
-import { runRules } from "../../../lib/convert/rules/rule.ts";
-import { allocateAddress, AUTO_RANGE } from "../../../lib/model/auto_address.ts";
-import type { Finding } from "../../../lib/model/finding.ts";
-import { specCodec } from "../../../lib/wire/istio.ts";
+import { rulesOf } from "../../../lib/core/convert/rules/kind_rules.ts";
+import { runRules } from "../../../lib/core/convert/rules/rule.ts";
+import { allocateAddress, AUTO_RANGE } from "../../../lib/base/model/auto_address.ts";
+import type { Finding } from "../../../lib/base/model/finding.ts";
+import { specCodec } from "../../../lib/base/wire/istio.ts";
 import type { Dice } from "../envoy_meaning/dice.ts";
 import { type Edit, edited, editsOf, type ListMode, nameOf } from "./edits.ts";
 import {

@@ -1,7 +1,7 @@
 /** Derives from the proto descriptors every change of one field to an extreme value. */
 import protobuf from "protobufjs/light.js";
-import { messageType } from "../../../lib/wire/descriptor_root.ts";
-import { specCodec } from "../../../lib/wire/istio.ts";
+import { messageType } from "../../../lib/base/wire/descriptor_root.ts";
+import { specCodec } from "../../../lib/base/wire/istio.ts";
 import { COMMAND_FORMATS, extremesOf, MAP_KEYS } from "./extremes.ts";
 import { EXCLUDED, HOST, type Kind, type Message, REQUIRED, SECOND_HOST } from "./ordinary.ts";
 

@@ -1,6 +1,6 @@
 /** Extreme values for a field: by its type, and for text also by what its name suggests. */
 import protobuf from "protobufjs/light.js";
-import { FORMAT_COMMANDS } from "../../../lib/wire/envoy_limits/header_format.ts";
+import { FORMAT_COMMANDS } from "../../../lib/core/convert/envoy_limits/header_format.ts";
 import { HOST, PORTS, SECOND_HOST, VIRTUAL_IP } from "./ordinary.ts";
 
 const TEXTS = [

@@ -1,5 +1,5 @@
 /** The ordinary objects that cases start from. Each case later gets its own hosts and ports. */
-import { allocateAddress, AUTO_RANGE } from "../../../lib/model/auto_address.ts";
+import { allocateAddress, AUTO_RANGE } from "../../../lib/base/model/auto_address.ts";
 
 export const KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
 export type Kind = typeof KINDS[number];

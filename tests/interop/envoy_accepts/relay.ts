@@ -10,7 +10,7 @@ import {
   deltaDiscoveryRequestCodec,
   type DeltaDiscoveryResponse,
   deltaDiscoveryResponseCodec,
-} from "../../../lib/wire/messages.ts";
+} from "../../../lib/base/wire/messages.ts";
 
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/DeltaAggregatedResources";
 const UNLIMITED = { "grpc.max_receive_message_length": -1 };

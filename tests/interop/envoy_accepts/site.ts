@@ -2,15 +2,15 @@
 import { Buffer } from "node:buffer";
 import * as grpc from "@grpc/grpc-js";
 import { assertEquals } from "@std/assert";
-import { kindByCollection } from "../../../lib/model/kind.ts";
-import { specCodec } from "../../../lib/wire/istio.ts";
+import { kindByCollection } from "../../../lib/base/model/kind.ts";
+import { specCodec } from "../../../lib/base/wire/istio.ts";
 import {
   type Partially,
   type RequestResources,
   requestResourcesCodec,
   type Resources,
   resourcesCodec,
-} from "../../../lib/wire/messages.ts";
+} from "../../../lib/base/wire/messages.ts";
 import { AbortWaitError, until } from "../lib/wait.ts";
 import { KINDS, type SiteObject } from "./ordinary.ts";
 

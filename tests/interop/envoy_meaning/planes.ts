@@ -4,7 +4,7 @@
  * @module
  */
 import { dump } from "js-yaml";
-import type { Status } from "../../../lib/admin/status_schema.ts";
+import type { Status } from "../../../lib/app/admin/status_schema.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 import { load, loadAll } from "js-yaml";
-import { InProcess } from "../../cli/in_process.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { InProcess } from "../../app/cli/in_process.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { Bench, succeeds } from "../enrolment/bench.ts";
 import { Balancer } from "../kubernetes/balancer.ts";
 import { RECORDED } from "../kubernetes/released_cluster.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { InProcess } from "../../cli/in_process.ts";
+import { InProcess } from "../../app/cli/in_process.ts";
 import { succeeds } from "../enrolment/bench.ts";
 import { addressesOf, type Entries } from "../kubernetes/scenario.ts";
 import { until } from "../lib/wait.ts";

@@ -1,6 +1,6 @@
 /** Scenarios with credentials, permissions and HTTP proxies. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Authority } from "../../net/tls/certificates.ts";
+import { Authority } from "../../core/net/tls/certificates.ts";
 import { tinyproxy } from "../lib/tinyproxy.ts";
 import type { Instance } from "./instance.ts";
 import { A, B, entryRule, ISTIO_RULE, type Scenarios } from "./scenario.ts";

@@ -1,9 +1,9 @@
 /** Scenarios in which admission is slow, warns or changes an object. */
 import { assertEquals } from "@std/assert";
 import { A, B, entryRule, type Scenarios } from "./scenario.ts";
-import { Authority } from "../../net/tls/certificates.ts";
+import { Authority } from "../../core/net/tls/certificates.ts";
 import { pause, until } from "../lib/wait.ts";
-import { TIMEOUT } from "../../../lib/sinks/kubernetes/api/client.ts";
+import { TIMEOUT } from "../../../lib/kubernetes/api/client.ts";
 import { assertNoOutage } from "./transport.ts";
 
 const API = "/apis/admissionregistration.k8s.io/v1";

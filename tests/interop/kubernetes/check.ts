@@ -1,8 +1,8 @@
 /** Scenarios of `pinnace check`. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { assertCases, type Config } from "../../cli/check/checking.ts";
-import { pinnace } from "../../cli/command.ts";
-import { Authority } from "../../net/tls/certificates.ts";
+import { assertCases, type Config } from "../../app/cli/check/checking.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import { Authority } from "../../core/net/tls/certificates.ts";
 import { freePort } from "../lib/ports.ts";
 import { until } from "../lib/wait.ts";
 import { tinyproxy } from "../lib/tinyproxy.ts";

@@ -1,8 +1,8 @@
 /** Scenarios in which commands and kubectl run the same credential plugins. */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { targetOf, withCluster } from "../../../lib/cli/cluster/connection.ts";
-import { pinnace, spawnPinnace } from "../../cli/command.ts";
+import { targetOf, withCluster } from "../../../lib/app/cli/cluster/connection.ts";
+import { pinnace, spawnPinnace } from "../../app/cli/command.ts";
 import { binary } from "../lib/binaries.ts";
 import type { Scenario, Scenarios } from "./scenario.ts";
 

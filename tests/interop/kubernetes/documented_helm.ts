@@ -5,9 +5,9 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { dump, load } from "js-yaml";
-import { isMapping } from "../../../lib/base/is_mapping.ts";
+import { isMapping } from "../../../lib/base/util/is_mapping.ts";
 import { documentedValues, helmCommands } from "../../helm_manual.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { succeeds } from "../enrolment/bench.ts";
 import { inCheckout, type Values } from "../lib/chart.ts";
 import type { Kube } from "../lib/kube.ts";

@@ -1,8 +1,8 @@
 /** Scenarios in which a source moves between replicas. */
 import { assertEquals } from "@std/assert";
-import { leaseName } from "../../../lib/receiver/replica/lease_rules.ts";
-import { ANSWER_DEADLINE } from "../../../lib/sinks/mcp/heartbeat.ts";
-import type { Launcher } from "../../daemon/running.ts";
+import { leaseName } from "../../../lib/kubernetes/replica/lease_rules.ts";
+import { ANSWER_DEADLINE } from "../../../lib/core/dialout/heartbeat.ts";
+import type { Launcher } from "../../app/daemon/running.ts";
 import { pause } from "../lib/wait.ts";
 import type { KubeEvent } from "../lib/kube_recorder.ts";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";

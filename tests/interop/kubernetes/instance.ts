@@ -5,9 +5,9 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { dump } from "js-yaml";
-import type { Status } from "../../../lib/admin/status_schema.ts";
-import type { Sync } from "../../../lib/admin/sync_schema.ts";
-import { type Launcher, Running } from "../../daemon/running.ts";
+import type { Status } from "../../../lib/app/admin/status_schema.ts";
+import type { Sync } from "../../../lib/app/admin/sync_schema.ts";
+import { type Launcher, Running } from "../../app/daemon/running.ts";
 import { Metrics } from "../lib/metrics.ts";
 
 export type Config = Readonly<Record<string, unknown>>;

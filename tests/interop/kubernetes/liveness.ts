@@ -1,7 +1,7 @@
 /** Scenarios for `kubernetes.liveness: replica`, beside the default and beside an earlier release. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import type { Fleet } from "../../../lib/model/fleet.ts";
-import { pinnace } from "../../cli/command.ts";
+import type { Fleet } from "../../../lib/base/model/fleet.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { processLaunch } from "../../program.ts";
 import { type KubeObject, LEASES, pathOf } from "../lib/kube_resources.ts";
 import { orLastRelease, releaseLaunch } from "../lib/releases.ts";

@@ -7,17 +7,17 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { dump, loadAll } from "js-yaml";
-import { completeShortHosts } from "../../../lib/convert/short_hosts.ts";
-import { renderResource } from "../../../lib/convert/render.ts";
-import { type Kind, kindByName, KINDS } from "../../../lib/model/kind.ts";
-import { isKindName, specCodec } from "../../../lib/wire/istio.ts";
+import { completeShortHosts } from "../../../lib/core/convert/short_hosts.ts";
+import { renderResource } from "../../../lib/core/convert/render.ts";
+import { type Kind, kindByName, KINDS } from "../../../lib/base/model/kind.ts";
+import { isKindName, specCodec } from "../../../lib/base/wire/istio.ts";
 import { fakeNacos } from "../lib/fake_nacos.ts";
 import { type KubeObject, pathOf, type Resource, SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { until } from "../lib/wait.ts";
 import { objectsOf } from "../validation/samples.ts";
 import type { Config, Instance } from "./instance.ts";
 import { A, B, C, entryRule, type Scenario, type Scenarios } from "./scenario.ts";
-import { encodeResource } from "../../../lib/wire/encode_resource.ts";
+import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
 
 /** The kind whose CRD the API server starts without. */
 export const LATE_KIND = "Telemetry";

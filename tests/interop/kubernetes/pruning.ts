@@ -3,7 +3,7 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dump } from "js-yaml";
 import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { A, B, entryRule, ISTIO_RULE, many, type Scenarios } from "./scenario.ts";
-import { pinnace } from "../../cli/command.ts";
+import { pinnace } from "../../app/cli/command.ts";
 
 export const PRUNING: Scenarios = {
   async "what was removed during a stop is pruned, with the store kept or lost"(s) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Launcher } from "../../daemon/running.ts";
+import type { Launcher } from "../../app/daemon/running.ts";
 import type { Sites } from "../fixtures/sites.ts";
 import {
   type KubeObject,

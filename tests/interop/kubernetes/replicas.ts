@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Launcher } from "../../daemon/running.ts";
+import type { Launcher } from "../../app/daemon/running.ts";
 import { type KubeObject, LEASES } from "../lib/kube_resources.ts";
 import type { Config, Instance } from "./instance.ts";
 import type { Entries, Receiver, Scenario } from "./scenario.ts";

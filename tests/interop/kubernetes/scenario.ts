@@ -5,9 +5,9 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { KINDS } from "../../../lib/model/kind.ts";
-import type { Launcher } from "../../daemon/running.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
+import type { Launcher } from "../../app/daemon/running.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { Kube, type KubeOptions, type PolicyRule } from "../lib/kube.ts";
 import type { KubeWrite } from "../lib/kube_audit.ts";
 import { type KubeObject, pathOf, SERVICE_ENTRIES } from "../lib/kube_resources.ts";

@@ -1,7 +1,7 @@
 /** Tunnels to a single receiver, which delivers through its waves. */
 import { assertEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
-import { pinnace } from "../../cli/command.ts";
-import { eventually, greeting, Mesh } from "../../receiver/single/tunnel/mesh.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import { eventually, greeting, Mesh } from "../../sources/receiver/single/tunnel/mesh.ts";
 import { Istiod } from "../lib/istiod.ts";
 import { WORKLOAD_ENTRIES } from "../lib/kube_resources.ts";
 import type { Scenarios } from "./scenario.ts";

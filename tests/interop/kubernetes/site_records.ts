@@ -1,7 +1,12 @@
 /** Site records outlast the loss of all Leases, and `revoke --wait` covers every replica. */
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
-import { parseRecord, recordId, type SiteRecord, sourceOf } from "../../../lib/enrol/record.ts";
-import { pinnace } from "../../cli/command.ts";
+import {
+  parseRecord,
+  recordId,
+  type SiteRecord,
+  sourceOf,
+} from "../../../lib/sites/enrol/record.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { Bench, fails, succeeds } from "../enrolment/bench.ts";
 import { Sites } from "../fixtures/sites.ts";
 import { LEASES, SERVICE_ENTRIES } from "../lib/kube_resources.ts";

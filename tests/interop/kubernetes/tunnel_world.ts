@@ -7,12 +7,12 @@ import { assertEquals } from "@std/assert";
 import { once } from "node:events";
 import net from "node:net";
 import { text } from "node:stream/consumers";
-import { pinnace } from "../../cli/command.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "../lib/kube_resources.ts";
 import type { Config, Instance } from "./instance.ts";
 import { startEdge, startReplica } from "./replicas.ts";
 import type { Receiver, Scenario } from "./scenario.ts";
-import type { Launcher } from "../../daemon/running.ts";
+import type { Launcher } from "../../app/daemon/running.ts";
 
 export const FIRST_PORT = 21_000;
 

@@ -1,7 +1,7 @@
 /** Scenarios for tunnels on replicas, with real connections to the published endpoints. */
 import { assertEquals, assertFalse, assertMatch, assertObjectMatch } from "@std/assert";
-import type { Fleet } from "../../../lib/model/fleet.ts";
-import { pinnace } from "../../cli/command.ts";
+import type { Fleet } from "../../../lib/base/model/fleet.ts";
+import { pinnace } from "../../app/cli/command.ts";
 import { processLaunch } from "../../program.ts";
 import { FULL } from "../../scale.ts";
 import { LEASES } from "../lib/kube_resources.ts";

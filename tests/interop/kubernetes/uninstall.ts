@@ -1,6 +1,6 @@
 /** Scenarios for the chart's uninstall hook. They stand in for the Job's controller and kubelet. */
 import { assertEquals, assertFalse, assertMatch } from "@std/assert";
-import { type CommandResult, pinnace } from "../../cli/command.ts";
+import { type CommandResult, pinnace } from "../../app/cli/command.ts";
 import { helm, helmUninstall, type Values } from "../lib/chart.ts";
 import { type KubeObject, pathOf } from "../lib/kube_resources.ts";
 import { until } from "../lib/wait.ts";

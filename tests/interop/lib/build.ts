@@ -5,7 +5,7 @@
  */
 import { rm } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { errorMessage } from "../../../lib/base/error_message.ts";
+import { errorMessage } from "../../../lib/base/util/error_message.ts";
 import { BIN, binary } from "./binaries.ts";
 import { CONDA_PEERS, type CondaPeer, CONSUL_PEER, fetchConda, RELEASE_TOOLS } from "./conda.ts";
 import { type DebianPeer, fetchDebian } from "./debian.ts";

@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { binary } from "./binaries.ts";
 
 export const CHART = fileURLToPath(

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Status } from "../../../lib/admin/status_schema.ts";
+import type { Status } from "../../../lib/app/admin/status_schema.ts";
 import { Dubbo, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
 import { LocalAddresses } from "./local_addresses.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
-import { rawMethod } from "../../../lib/net/grpc/grpc_bytes.ts";
-import { STATUS_CODES } from "../../../lib/net/grpc/push_stream.ts";
-import type { Call } from "../../../lib/net/grpc/server_wire.ts";
-import { PushServer } from "../../../lib/net/grpc/server.ts";
-import { listen } from "../../../lib/net/listen/listener.ts";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
+import { rawMethod } from "../../../lib/core/net/grpc/grpc_bytes.ts";
+import { STATUS_CODES } from "../../../lib/core/net/grpc/push_stream.ts";
+import type { Call } from "../../../lib/core/net/grpc/server_wire.ts";
+import { PushServer } from "../../../lib/core/net/grpc/server.ts";
+import { listen } from "../../../lib/core/net/listen/listener.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import {
   deltaDiscoveryRequestCodec,
   deltaDiscoveryResponseCodec,
@@ -18,7 +18,7 @@ import {
   discoveryResponseCodec,
   mcpResourceCodec,
   serviceEntryCodec,
-} from "../../../lib/wire/messages.ts";
+} from "../../../lib/base/wire/messages.ts";
 
 const SERVED_TYPE = "networking.istio.io/v1alpha3/ServiceEntry";
 

@@ -9,7 +9,7 @@ import { dump, load } from "js-yaml";
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { connect } from "node:tls";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { blocks, section } from "./guide.ts";
 import { Istiod } from "./istiod.ts";
 import { Process } from "./process.ts";

@@ -8,7 +8,7 @@
 import { cp } from "node:fs/promises";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { shellWords } from "../../../lib/base/shell.ts";
+import { shellWords } from "../../../lib/base/util/shell.ts";
 import type { Peer } from "./peers.ts";
 
 /** A peer that is installed with a package manager. */

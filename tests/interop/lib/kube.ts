@@ -8,7 +8,7 @@
  * @module
  */
 import { loadAll } from "js-yaml";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { binary } from "./binaries.ts";
 import { AUDIT_POLICY, type KubeWrite, readWrites } from "./kube_audit.ts";
 import { ADMIN, KubeCredentials } from "./kube_credentials.ts";

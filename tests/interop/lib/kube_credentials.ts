@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Pair, TempFolder } from "../../net/tls/certificates.ts";
-import { openssl } from "../../net/tls/openssl.ts";
+import type { Pair, TempFolder } from "../../core/net/tls/certificates.ts";
+import { openssl } from "../../core/net/tls/openssl.ts";
 
 /** The user who may do everything. */
 export const ADMIN = "admin";

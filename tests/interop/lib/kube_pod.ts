@@ -10,7 +10,7 @@
  */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import type { Kube } from "./kube.ts";
 import { Process } from "./process.ts";
 import { processLaunch, sharedBundle } from "../../program.ts";

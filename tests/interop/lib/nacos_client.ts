@@ -5,8 +5,8 @@
  * @module
  */
 import * as grpc from "@grpc/grpc-js";
-import { filteredCredentials } from "../../../lib/net/dial/credentials.ts";
-import { type Envelope, pack, unpack } from "../../sources/nacos/envelope.ts";
+import { filteredCredentials } from "../../../lib/core/net/dial/credentials.ts";
+import { type Envelope, pack, unpack } from "../../sources/registries/nacos/envelope.ts";
 import type { Nacos } from "./nacos.ts";
 import { until } from "./wait.ts";
 

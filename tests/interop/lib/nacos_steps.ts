@@ -5,10 +5,10 @@
  * @module
  */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { summary, writeConfig } from "../../cli/check/checking.ts";
-import { pinnace } from "../../cli/command.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
-import { type Edge, startEdge } from "../../plugin/registry/harness.ts";
+import { summary, writeConfig } from "../../app/cli/check/checking.ts";
+import { pinnace } from "../../app/cli/command.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
+import { type Edge, startEdge } from "../../sources/registries/common/harness.ts";
 import { Nacos } from "./nacos.ts";
 import { NacosClient } from "./nacos_client.ts";
 import { followThroughMesh, SERVICE } from "./registry_mesh.ts";

@@ -6,7 +6,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 
 /** Runs a Deno script that must succeed. `hosts` maps each name to an IPv4 address of its machine. */
 export async function runInOwnNetwork(

@@ -6,7 +6,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
-import type { Status } from "../../../lib/admin/status_schema.ts";
+import type { Status } from "../../../lib/app/admin/status_schema.ts";
 import { edge, receiving } from "./edges.ts";
 import { ENVOY, Envoy } from "./envoy.ts";
 import { bootstrapFor } from "./envoy_bootstrap.ts";

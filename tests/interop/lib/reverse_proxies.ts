@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { Process } from "./process.ts";
 
 /** The proxy to run, with its loopback listen and backend ports. */

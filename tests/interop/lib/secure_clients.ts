@@ -5,7 +5,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { type Pair, TempFolder } from "../../net/tls/certificates.ts";
+import { type Pair, TempFolder } from "../../core/net/tls/certificates.ts";
 import { ENVOY, Envoy } from "./envoy.ts";
 import { bootstrapFor } from "./envoy_bootstrap.ts";
 import { Fleet } from "./fleet.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import type { Status } from "../../../lib/admin/status_schema.ts";
+import type { Status } from "../../../lib/app/admin/status_schema.ts";
 import { Envoy, type EnvoyHost, type EnvoyOptions } from "./envoy.ts";
 import { sendOne, type Target } from "./load.ts";
 import { Pinnace, type PinnaceConfig } from "./pinnace.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { forEachConcurrently } from "../../../lib/base/semaphore.ts";
+import { forEachConcurrently } from "../../../lib/base/util/semaphore.ts";
 import { pause } from "./wait.ts";
 
 /** A probe is long enough to include the start of the previous task. Times are in milliseconds. */

@@ -11,7 +11,7 @@ import {
   discoveryResponseCodec,
   type Node,
   type Partially,
-} from "../../../lib/wire/messages.ts";
+} from "../../../lib/base/wire/messages.ts";
 
 const METHOD = "/envoy.service.discovery.v3.AggregatedDiscoveryService/StreamAggregatedResources";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Json, JsonObject } from "../../../lib/wire/proto_json.ts";
+import type { Json, JsonObject } from "../../../lib/base/wire/proto_json.ts";
 
 /** Resources by type (CDS, EDS, LDS, RDS) and name. */
 export type Resources = Readonly<Record<string, Readonly<Record<string, JsonObject>>>>;

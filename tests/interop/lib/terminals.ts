@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { shellWords } from "../../../lib/base/shell.ts";
+import { shellWords } from "../../../lib/base/util/shell.ts";
 import { Process } from "./process.ts";
 import type { Commands } from "./tour.ts";
 import { until } from "./wait.ts";

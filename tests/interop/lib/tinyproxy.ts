@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { TempFolder } from "../../net/tls/certificates.ts";
+import type { TempFolder } from "../../core/net/tls/certificates.ts";
 import { freePort } from "./ports.ts";
 import { Process } from "./process.ts";
 

@@ -5,12 +5,12 @@
  * @module
  */
 import { request } from "node:http";
-import type { JsonObject } from "../../../lib/wire/proto_json.ts";
-import { envoyTranslator } from "../../../lib/view/envoy/translator.ts";
-import { NO_ADDRESSES } from "../../../lib/view/translator.ts";
-import { createViewBuilder } from "../../../lib/view/view_builder.ts";
-import { resourcesOf } from "../../view/envoy/envoy_world.ts";
-import { catalogueOf, type World } from "../../view/world.ts";
+import type { JsonObject } from "../../../lib/base/wire/proto_json.ts";
+import { envoyTranslator } from "../../../lib/core/view/envoy/translator.ts";
+import { NO_ADDRESSES } from "../../../lib/core/view/translator.ts";
+import { createViewBuilder } from "../../../lib/core/view/view_builder.ts";
+import { resourcesOf } from "../../core/view/envoy/envoy_world.ts";
+import { catalogueOf, type World } from "../../core/view/world.ts";
 import { Envoy } from "./envoy.ts";
 import { inline } from "./static_envoy.ts";
 

@@ -5,8 +5,8 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
-import { isMapping } from "../../../lib/base/is_mapping.ts";
-import { type JsonPath, MAX_PROBLEMS } from "../../../lib/wire/istio_json.ts";
+import { isMapping } from "../../../lib/base/util/is_mapping.ts";
+import { type JsonPath, MAX_PROBLEMS } from "../../../lib/base/wire/istio_json.ts";
 import { Chance } from "../validation/chance.ts";
 import * as pools from "./value_pools.ts";
 

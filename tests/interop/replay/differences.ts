@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { xdsTypeByUrl } from "../../../lib/model/xds_type.ts";
+import { xdsTypeByUrl } from "../../../lib/base/model/xds_type.ts";
 import type { WireResource, WireResponse } from "./control_planes.ts";
 import type { Phase } from "./player.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { XDS_TYPES } from "../../../lib/model/xds_type.ts";
+import { XDS_TYPES } from "../../../lib/base/model/xds_type.ts";
 import type { Pinnace } from "../lib/pinnace.ts";
 import { RawClient, type WireResponse, type World } from "./control_planes.ts";
 import type { Ask, Transcript } from "./transcript.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { XDS_TYPES, type XdsTypeName } from "../../../lib/model/xds_type.ts";
+import { XDS_TYPES, type XdsTypeName } from "../../../lib/base/model/xds_type.ts";
 import type { Difference } from "./differences.ts";
 
 /** An intended difference. */

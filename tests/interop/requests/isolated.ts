@@ -5,7 +5,7 @@
  */
 import { assert } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { sharedBundle } from "../../program.ts";
 import { bundleInto } from "../../runner/bundle.ts";
 import { missingForNode } from "../lib/node_peers.ts";

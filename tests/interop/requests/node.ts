@@ -5,7 +5,7 @@
  */
 import { assert } from "@std/assert";
 import { dump } from "js-yaml";
-import { SlowLink } from "../../net/http2/slow_link.ts";
+import { SlowLink } from "../../core/net/http2/slow_link.ts";
 import { unpacked } from "../lib/debian.ts";
 import { CONTAINERD, NODE_VERSION } from "../lib/node_peers.ts";
 import type { Process } from "../lib/process.ts";

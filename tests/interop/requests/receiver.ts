@@ -5,7 +5,7 @@
  */
 import { assert } from "@std/assert";
 import { existsSync, globSync } from "node:fs";
-import { shellWords } from "../../../lib/base/shell.ts";
+import { shellWords } from "../../../lib/base/util/shell.ts";
 import { processLaunch } from "../../program.ts";
 import { ROOT } from "../../source_files.ts";
 import { CHART } from "../lib/chart.ts";

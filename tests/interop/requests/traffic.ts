@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { errorMessage } from "../../../lib/base/error_message.ts";
+import { errorMessage } from "../../../lib/base/util/error_message.ts";
 import { pause } from "../lib/wait.ts";
 import { PORTS } from "../tunnel/backends.ts";
 import { hostOf } from "../tunnel/site.ts";

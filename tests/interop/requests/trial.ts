@@ -4,7 +4,7 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { errorMessage } from "../../../lib/base/error_message.ts";
+import { errorMessage } from "../../../lib/base/util/error_message.ts";
 import { print } from "../../../scripts/script.ts";
 import { until } from "../lib/wait.ts";
 import { Echo, viaSidecar } from "../tunnel/clients.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { Bench, succeeds } from "../enrolment/bench.ts";
-import { TempFolder } from "../../net/tls/certificates.ts";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { helm } from "../lib/chart.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";

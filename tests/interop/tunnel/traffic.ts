@@ -18,7 +18,7 @@ import { PRIVATE, PUBLIC } from "./network.ts";
 import { hostOf } from "./site.ts";
 import { fraServices, servedBy, type World } from "./world.ts";
 import { readFile } from "node:fs/promises";
-import type { TunnelStatus } from "../../../lib/model/tunnel.ts";
+import type { TunnelStatus } from "../../../lib/base/model/tunnel.ts";
 
 export async function chartObjects({ cluster: { kube, notes } }: World): Promise<void> {
   assertMatch(notes, /pinnace invite .* --tunnel\n[^]*without mesh mutual TLS/);

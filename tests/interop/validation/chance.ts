@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/wire/messages.ts";
+import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/base/wire/messages.ts";
 import * as pools from "./pools.ts";
 import type { Subject } from "./subjects.ts";
 

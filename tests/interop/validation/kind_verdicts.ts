@@ -3,11 +3,16 @@
  *
  * @module
  */
-import type { Finding } from "../../../lib/model/finding.ts";
-import { rulesOf } from "../../../lib/convert/rules/kind_rules.ts";
-import { runRules } from "../../../lib/convert/rules/rule.ts";
-import { KINDS } from "../../../lib/model/kind.ts";
-import { isKindName, type KindName, type SpecByKind, specCodec } from "../../../lib/wire/istio.ts";
+import type { Finding } from "../../../lib/base/model/finding.ts";
+import { rulesOf } from "../../../lib/core/convert/rules/kind_rules.ts";
+import { runRules } from "../../../lib/core/convert/rules/rule.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
+import {
+  isKindName,
+  type KindName,
+  type SpecByKind,
+  specCodec,
+} from "../../../lib/base/wire/istio.ts";
 import { Chance } from "./chance.ts";
 import { Mutator } from "./mutation.ts";
 import { ANNOTATIONS, NAMESPACES, OBJECT_LABELS } from "./pools.ts";

@@ -5,10 +5,10 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
-import { decode } from "../../../lib/wire/codec.ts";
-import { nameOf, root } from "../../wire/arbitrary.ts";
+import { decode } from "../../../lib/base/wire/codec.ts";
+import { nameOf, root } from "../../base/wire/arbitrary.ts";
 import { type Chance, mutated } from "./chance.ts";
-import type { Struct } from "../../../lib/wire/messages/common.ts";
+import type { Struct } from "../../../lib/base/wire/messages/common.ts";
 import { NUMBER_POOL, TEXT_POOL } from "./mutation_pools.ts";
 import { StructMutator } from "./struct_mutation.ts";
 

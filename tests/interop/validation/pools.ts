@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ServiceEntry } from "../../../lib/wire/messages.ts";
+import type { ServiceEntry } from "../../../lib/base/wire/messages.ts";
 
 export const HOSTS: readonly string[] = [
   "api.example.com",

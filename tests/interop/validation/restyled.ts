@@ -5,7 +5,7 @@
  * @module
  */
 import protobuf from "protobufjs/light.js";
-import { root } from "../../wire/arbitrary.ts";
+import { root } from "../../base/wire/arbitrary.ts";
 import type { Chance } from "./chance.ts";
 
 type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };

@@ -5,10 +5,10 @@
  * @module
  */
 import { loadAll } from "js-yaml";
-import { decode, encode } from "../../../lib/wire/codec.ts";
-import { type KindName, specCodec } from "../../../lib/wire/istio.ts";
-import { readIstioJson } from "../../../lib/wire/istio_json.ts";
-import type { Metadata } from "../../../lib/wire/encode_resource.ts";
+import { decode, encode } from "../../../lib/base/wire/codec.ts";
+import { type KindName, specCodec } from "../../../lib/base/wire/istio.ts";
+import { readIstioJson } from "../../../lib/base/wire/istio_json.ts";
+import type { Metadata } from "../../../lib/base/wire/encode_resource.ts";
 
 /** An object with its decoded spec. */
 export interface KindObject {

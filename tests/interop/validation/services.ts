@@ -4,13 +4,13 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { check } from "../../../lib/config/check.ts";
-import { normaliseService } from "../../../lib/config/services/normalise.ts";
-import { serviceSchema } from "../../../lib/config/services/schema.ts";
-import { convertService } from "../../../lib/convert/convert.ts";
-import { renderResource } from "../../../lib/convert/render.ts";
-import type { GeneratedKind } from "../../../lib/model/generated_names.ts";
-import { mcpResourceCodec } from "../../../lib/wire/messages.ts";
+import { check } from "../../../lib/core/config/check.ts";
+import { normaliseService } from "../../../lib/core/config/services/normalise.ts";
+import { serviceSchema } from "../../../lib/core/config/services/schema.ts";
+import { convertService } from "../../../lib/core/convert/convert.ts";
+import { renderResource } from "../../../lib/core/convert/render.ts";
+import type { GeneratedKind } from "../../../lib/base/model/generated_names.ts";
+import { mcpResourceCodec } from "../../../lib/base/wire/messages.ts";
 import { Chance } from "./chance.ts";
 
 /** An object generated from a service, in both encoded and rendered form. */

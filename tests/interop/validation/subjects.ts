@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/wire/messages.ts";
+import type { Partially, ServiceEntry, WorkloadEntry } from "../../../lib/base/wire/messages.ts";
 import {
   ADDRESSES,
   ANNOTATIONS,
@@ -19,7 +19,7 @@ import {
   PROTOCOLS,
   RESOLUTIONS,
 } from "./pools.ts";
-import type { Metadata } from "../../../lib/wire/encode_resource.ts";
+import type { Metadata } from "../../../lib/base/wire/encode_resource.ts";
 
 /** An object to validate. */
 export type Subject =

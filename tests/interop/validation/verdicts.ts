@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { Finding } from "../../../lib/model/finding.ts";
-import { completeServiceEntry, completeWorkloadEntry } from "../../../lib/convert/messages.ts";
-import { runRules } from "../../../lib/convert/rules/rule.ts";
-import { SERVICE_ENTRY_RULES } from "../../../lib/convert/rules/service_entry_rules.ts";
-import { WORKLOAD_ENTRY_RULES } from "../../../lib/convert/rules/workload_entry_rules.ts";
+import type { Finding } from "../../../lib/base/model/finding.ts";
+import { completeServiceEntry, completeWorkloadEntry } from "../../../lib/core/convert/messages.ts";
+import { runRules } from "../../../lib/core/convert/rules/rule.ts";
+import { SERVICE_ENTRY_RULES } from "../../../lib/core/convert/rules/service_entry_rules.ts";
+import { WORKLOAD_ENTRY_RULES } from "../../../lib/core/convert/rules/workload_entry_rules.ts";
 import type { Subject } from "./subjects.ts";
 
 /** Istio stops validating after these errors, so the counts are not comparable. */

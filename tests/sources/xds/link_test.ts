@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertExists, assertMatch } from "@std/assert";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import { PullBench, sotwBench, TARGET } from "./pull_bench.ts";
 
 const DELTA = ADS_PATHS.delta;

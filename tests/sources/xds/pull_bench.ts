@@ -4,20 +4,20 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { TaskSet } from "../../plugin/task_set.ts";
-import { MCP_RESOURCE_TYPE_URL } from "../../../lib/model/kind.ts";
-import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
-import type { ValidationResult } from "../../../lib/ingest/received.ts";
+import { TaskSet } from "../../core/plugin/task_set.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
+import { validatePush } from "../../../lib/sources/ingest/validate/validate_push.ts";
+import type { ValidationResult } from "../../../lib/sources/ingest/received.ts";
 import type {
   SourceConnection,
   SourceRegistry,
   SourceStreamInfo,
   TakeResult,
-} from "../../../lib/ingest/registry.ts";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+} from "../../../lib/sources/ingest/registry.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import { type PullContext, PullLink, type PullTarget } from "../../../lib/sources/xds/link.ts";
-import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
-import { Sender } from "../../../lib/net/grpc/sender.ts";
+import type { PushStream } from "../../../lib/core/net/grpc/push_stream.ts";
+import { Sender } from "../../../lib/core/net/grpc/sender.ts";
 import {
   type DeltaDiscoveryRequest,
   deltaDiscoveryRequestCodec,
@@ -26,10 +26,10 @@ import {
   discoveryRequestCodec,
   discoveryResponseCodec,
   mcpResourceCodec,
-} from "../../../lib/wire/messages.ts";
-import { mcpResource } from "../../ingest/pushes.ts";
-import { FakeClock, FakeStream, settle } from "../../net/fakes.ts";
-import { Blocks } from "../../../lib/model/blocks.ts";
+} from "../../../lib/base/wire/messages.ts";
+import { mcpResource } from "../ingest/pushes.ts";
+import { FakeClock, FakeStream, settle } from "../../core/net/fakes.ts";
+import { Blocks } from "../../../lib/base/model/blocks.ts";
 
 /** The default type URL of responses. */
 export const SERVICE_ENTRY = "networking.istio.io/v1/ServiceEntry";

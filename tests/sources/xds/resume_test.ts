@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { FEATURES_HEADER } from "../../../lib/model/stream_headers.ts";
-import { digestOf } from "../../../lib/protocol/resume/digest.ts";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import { FEATURES_HEADER } from "../../../lib/base/model/stream_headers.ts";
+import { digestOf } from "../../../lib/core/protocol/resume/digest.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import { PullBench, SERVICE_ENTRY, TARGET } from "./pull_bench.ts";
 
 const FROM_PINNACE = { "shop/a": "0123456789abcdef" };

@@ -1,10 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
-import { KINDS } from "../../../lib/model/kind.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
 import {
   ServerCapabilities,
   type StreamEnd,
 } from "../../../lib/sources/xds/server_capabilities.ts";
-import type { StatusName } from "../../../lib/net/grpc/push_stream.ts";
+import type { StatusName } from "../../../lib/core/net/grpc/push_stream.ts";
 
 const NEWEST = "networking.istio.io/v1/ServiceEntry";
 const OLDER = "networking.istio.io/v1beta1/ServiceEntry";

@@ -2,20 +2,20 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Buffer } from "node:buffer";
 import net from "node:net";
-import { KINDS } from "../../../lib/model/kind.ts";
-import type { Resource } from "../../../lib/model/resource.ts";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
+import type { Resource } from "../../../lib/base/model/resource.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import type { PullTarget } from "../../../lib/sources/xds/link.ts";
 import { hasAdsClient } from "../../../lib/sources/xds/node.ts";
-import type { PushStream } from "../../../lib/net/grpc/push_stream.ts";
-import { discoveryResponseCodec } from "../../../lib/wire/messages.ts";
-import { converted } from "../../ingest/pushes.ts";
-import { frame, FrameType, goaway, settings } from "../../net/http2/frames.ts";
+import type { PushStream } from "../../../lib/core/net/grpc/push_stream.ts";
+import { discoveryResponseCodec } from "../../../lib/base/wire/messages.ts";
+import { converted } from "../ingest/pushes.ts";
+import { frame, FrameType, goaway, settings } from "../../core/net/http2/frames.ts";
 import { SERVICE_ENTRY } from "./pull_bench.ts";
-import { messageOf, Serving } from "../../server/serving.ts";
-import { Relay } from "../../net/dial/relay.ts";
-import { at, Downstream, namesOf, Upstream } from "../../server/tiers.ts";
-import { until } from "../../net/sockets.ts";
+import { messageOf, Serving } from "../../core/server/serving.ts";
+import { Relay } from "../../core/net/dial/relay.ts";
+import { at, Downstream, namesOf, Upstream } from "../../core/server/tiers.ts";
+import { until } from "../../core/net/sockets.ts";
 import { fullTest } from "../../scale.ts";
 
 /** Number of responses from a Pinnace, which is asked for one version of each kind. */

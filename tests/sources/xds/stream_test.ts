@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { KINDS } from "../../../lib/model/kind.ts";
-import { validatePush } from "../../../lib/ingest/validate/validate_push.ts";
-import type { ValidationResult } from "../../../lib/ingest/received.ts";
-import { ADS_PATHS } from "../../../lib/server/services/method_paths.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
+import { validatePush } from "../../../lib/sources/ingest/validate/validate_push.ts";
+import type { ValidationResult } from "../../../lib/sources/ingest/received.ts";
+import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import { hasAdsClient, pullNodeId } from "../../../lib/sources/xds/node.ts";
-import type { ProtocolName } from "../../../lib/server/session/session_info.ts";
+import type { ProtocolName } from "../../../lib/core/server/session/session_info.ts";
 import { PullBench, SERVICE_ENTRY, sotwBench } from "./pull_bench.ts";
 
 const DELTA = ADS_PATHS.delta;

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { KINDS } from "../../../lib/model/kind.ts";
+import { KINDS } from "../../../lib/base/model/kind.ts";
 import { PullBench, SERVICE_ENTRY, sotwBench, TARGET } from "./pull_bench.ts";
 
 Deno.test("pull versions: requests the next older version of a type named in an error", async () => {

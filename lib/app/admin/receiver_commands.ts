@@ -1,0 +1,31 @@
+/**
+ * Completes the command of a remedy for the receiver's own operator. The remedy itself has
+ * no flags that find the receiver, because it also goes to the site, which must not learn its paths.
+ */
+import { shellWords } from "../../base/util/shell.ts";
+import type { FleetSite } from "../../base/model/fleet.ts";
+import type { Status } from "./status_schema.ts";
+
+const GRANT = /(?<=`)pinnace grant \w[\w.-]* --[^`]*(?=`)/g;
+const CONFIRM = /pinnace snapshots confirm \w+$/;
+
+/** Returns the quoted flags that find this receiver. Replicas are found through the kubeconfig. */
+export function receiverFlagsOf({ replica, config, store }: Status): string {
+  if (replica || config === undefined) return "";
+  return shellWords(["--config", config, "--store", store.place]);
+}
+
+export function completeRemedy(remedy: string, flags: string): string {
+  if (flags === "") return remedy;
+  const complete = (command: string): string => `${command} ${flags}`;
+  const granting = remedy.replace(GRANT, complete);
+  // A confirmation goes to an admin API, which the flags of a cluster do not find.
+  return flags.startsWith("--config ") ? granting.replace(CONFIRM, complete) : granting;
+}
+
+/** Completes the remedies of a site's problems. */
+export function withReceiverFlags(site: FleetSite, flags: string): FleetSite {
+  const problems = site.problems
+    .map((one) => ({ ...one, remedy: one.remedy && completeRemedy(one.remedy, flags) }));
+  return { ...site, problems };
+}

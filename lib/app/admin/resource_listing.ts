@@ -1,0 +1,110 @@
+/**
+ * Streams the resources of a snapshot as NDJSON for `/api/v1/resources`. The response is built one
+ * chunk at a time, which bounds memory use and event loop delay.
+ */
+import type { AccessScope } from "../../base/model/access.ts";
+import { matchesAny } from "../../base/util/pattern.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { Collection } from "../../core/snapshot/collection.ts";
+import { splitRuns } from "../../core/store/sections.ts";
+import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
+import type { ResourceLine } from "./resource_schema.ts";
+
+/** Selects the resources to list. */
+export interface ListingRequest {
+  readonly snapshot: Snapshot;
+  readonly instance: string;
+  /** Lists only this kind. Default: all kinds. */
+  readonly kind?: string;
+  /** Lists only the resources that these permissions cover. Default: all resources. */
+  readonly rights?: AccessScope;
+}
+
+/** Maximum concurrent listings. Each one keeps a snapshot in memory. */
+const MAX_CONCURRENT = 4;
+
+/** Time limit for a listing, in milliseconds, so that a stalled reader cannot retain a snapshot. */
+const LISTING_TIMEOUT = 60_000;
+
+/** Streams resource listings and limits their concurrency. */
+export class ResourceListings {
+  readonly #timeout: number;
+  #active = 0;
+
+  /** `timeout` is the time limit for each listing, in milliseconds. */
+  constructor(timeout = LISTING_TIMEOUT) {
+    this.#timeout = timeout;
+  }
+
+  /** Returns an NDJSON stream, or undefined if too many listings are in progress. */
+  open(request: ListingRequest): ReadableStream<Uint8Array> | undefined {
+    if (this.#active >= MAX_CONCURRENT) return undefined;
+    this.#active++;
+    const chunks = chunksOf(request);
+    let ended = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const end = () => {
+      if (!ended) this.#active--;
+      ended = true;
+      clearTimeout(timer);
+    };
+    return new ReadableStream({
+      start: (controller) => {
+        timer = setTimeout(() => {
+          end();
+          controller.error(new Error("timed out waiting for the client to read the listing"));
+        }, this.#timeout);
+      },
+      pull: async (controller) => {
+        // Yield to other tasks, because a local reader can consume chunks as fast as they are
+        // built.
+        await new Promise((next) => setTimeout(next, 0));
+        if (ended) return;
+        const chunk = chunks.next();
+        if (chunk.done !== true) return controller.enqueue(chunk.value);
+        end();
+        controller.close();
+      },
+      cancel: end,
+    }, { highWaterMark: 1 });
+  }
+}
+
+function* chunksOf(
+  { snapshot, instance, kind, rights }: ListingRequest,
+): Generator<Uint8Array, void, void> {
+  const collections = [...snapshot.collections].filter(([one]) =>
+    (kind === undefined || one === kind) && rights?.kinds?.includes(one) !== false
+  ).map(([one, all]) => [one, filterNamespaces(all, rights?.namespaces)] as const);
+  const resources = collections.reduce((sum, [, { size }]) => sum + size, 0);
+  yield encodeLines([{ snapshot: snapshot.id, instance, resources }]);
+  for (const [kind, collection] of collections) {
+    for (const run of splitRuns(collection)) {
+      yield encodeLines(
+        run.map((one) => lineOf(kind, one, sourceOf(snapshot.origins, kind, one.name))),
+      );
+    }
+  }
+  yield encodeLines([{ end: true }]);
+}
+
+function filterNamespaces(all: Collection, namespaces: readonly string[] | undefined): Collection {
+  if (namespaces === undefined) return all;
+  const names = Array.from(all, ({ name }) => name);
+  return all.patch([], names.filter((name) => !matchesAny(namespaces, name.split("/")[0]!)));
+}
+
+function lineOf(
+  kind: string,
+  { name, version, bytes }: Resource,
+  source: string | undefined,
+): ResourceLine {
+  const from = source === undefined ? {} : { source };
+  return { kind, name, version, ...from, bytes: bytes.toBase64() };
+}
+
+const encoder = new TextEncoder();
+
+function encodeLines(lines: readonly ResourceLine[]): Uint8Array {
+  return encoder.encode(lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+}

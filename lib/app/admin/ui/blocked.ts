@@ -1,0 +1,43 @@
+/** The table of blocked objects, for the overview and the page of a service. */
+import { PAGE_SIZE, type PageInput } from "./page.ts";
+import { age, type Content, note, prose, section, table } from "./markup.ts";
+import { listBlocked, placeOfBlock } from "../blocked.ts";
+import type { BlockedList } from "../blocked_schema.ts";
+import { Mentions } from "../mentions.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+
+export const BLOCKED_TITLE = "Blocked objects";
+
+/** The blocked objects that a page lists, and the problems that it has explained so far. */
+export interface PageProblems {
+  readonly blocked: BlockedList;
+  readonly mentions: Mentions;
+}
+
+/** `name` selects the objects of one service. `section` tells a reader where they are listed. */
+export function pageProblems(
+  { status, sources }: PageInput,
+  { name, section = BLOCKED_TITLE }: { readonly name?: string; readonly section?: string } = {},
+): PageProblems {
+  const blocked = listBlocked(sources.blocked?.() ?? [], PAGE_SIZE, name);
+  return { blocked, mentions: new Mentions(status, blocked.objects, section) };
+}
+
+export function blockedSection(
+  { blocked: { count, objects }, mentions }: PageProblems,
+  now: number,
+): Content {
+  const details = mentions.blockDetails("the alert of the hold on the overview");
+  const rows = objects.map((one, at) => [
+    keyOf(one),
+    placeOfBlock(one),
+    one.code,
+    age(one.since, now),
+    prose(details[at]),
+  ]);
+  return count > 0 && section(
+    BLOCKED_TITLE,
+    table("Causes of blocked objects", ["Object", "At", "Cause", "For", "Detail"], rows),
+    count > objects.length && note(`${count - objects.length} more are not listed.`),
+  );
+}

@@ -1,0 +1,79 @@
+/** The errors and warnings, with their file and line. */
+import { dirname, sep } from "node:path";
+import { withoutPrefix } from "../../../base/util/text.ts";
+import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
+import { Mentions } from "../mentions.ts";
+import type { Status } from "../status.ts";
+import {
+  type Action,
+  action,
+  badge,
+  code,
+  type Content,
+  count,
+  detail,
+  html,
+  type Markup,
+  note,
+  prose,
+  table,
+} from "./markup.ts";
+import { configCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+
+type Finding = Status["findings"][number];
+
+export function findingsPage({ status, query }: PageInput): Page {
+  const matches = searchFor(query);
+  const { error = [], warning = [] } = Object.groupBy(status.findings, ({ severity }) => severity);
+  const found = [...error, ...warning].filter((one) =>
+    matches(() =>
+      [one.severity, one.rule, locationOf(one, status), one.subject, one.message].join(" ")
+    )
+  );
+  const { items, pager } = paged(found, "findings", query);
+  const totals = `${count(error.length, "error")}, ${count(warning.length, "warning")}`;
+  const form = searchForm("findings", "File, rule, service or text", query);
+  const [first] = items;
+  const list: Content = first === undefined
+    ? note(query["q"] ? "No finding matches." : "There are no errors or warnings.")
+    : [
+      findingTable(items, status),
+      pager,
+      action({ purpose: "Explain a rule", command: `pinnace rules ${first.rule}` }),
+      items.some(({ runtime, rule }) => !runtime && rule !== FILE_MOUNT_RULE) &&
+      action(checkFix(status)),
+    ];
+  return {
+    title: "Findings",
+    content: [html`<div class="heading"><h1>Findings</h1><p>${totals}</p>${form}</div>`, list],
+  };
+}
+
+export function findingTable(
+  findings: readonly Finding[],
+  status: Status,
+  mentions = new Mentions(status, [], ""),
+): Markup {
+  const problemOf = ({ message, hint, subject }: Finding): Content => {
+    const text = mentions.once(message, "Findings", subject ?? "the row above");
+    return [prose(text), text === message && detail(prose(hint))];
+  };
+  const rows = findings.map((one) => [
+    badge({ tone: one.severity === "error" ? "bad" : "warn", label: one.severity }),
+    [one.file === undefined ? "at run time" : code(locationOf(one, status)), detail(one.subject)],
+    problemOf(mentions.finding(one)),
+    code(one.rule),
+  ]);
+  return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);
+}
+
+export function checkFix(status: Status): Action {
+  return { purpose: "Check your fix", command: configCommand(status, "validate") };
+}
+
+/** Returns `file:line:column` as far as it is known, without the configuration's folder. */
+export function locationOf({ file, line, column }: Finding, { config }: Status): string {
+  const folder = config === undefined ? "" : dirname(config) + sep;
+  const path = file && withoutPrefix(file, folder);
+  return [path, line, column].filter((part) => part !== undefined).join(":");
+}

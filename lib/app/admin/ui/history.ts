@@ -1,0 +1,95 @@
+/** The list of published changes, and of the stored snapshots from before this process started. */
+import { duration } from "../../../base/util/display.ts";
+import { formatCauses } from "../../../base/model/cause.ts";
+import type { ChangeEvent } from "../events.ts";
+import type { ListedSnapshot } from "../sources.ts";
+import {
+  age,
+  badge,
+  code,
+  commas,
+  type Content,
+  count,
+  detail,
+  href,
+  html,
+  link,
+  note,
+  section,
+  table,
+} from "./markup.ts";
+import { type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
+
+export async function historyPage(input: PageInput): Promise<Page> {
+  const { items, pager } = paged(input.sources.events({}), "history", input.query);
+  const stored = await input.sources.snapshots();
+  return {
+    title: "History",
+    content: [
+      html`<h1>History</h1>`,
+      section("Changes since the start", changeTable(items, input), pager),
+      stored.length > 0 && section("Stored snapshots", snapshotTable(stored, input)),
+    ],
+  };
+}
+
+export function changeTable(events: readonly ChangeEvent[], { now }: PageInput): Content {
+  if (events.length === 0) return note("Nothing has been published yet.");
+  const rows = events.map((event) => [
+    [age(event.at, now), " ago"],
+    changedNames(event),
+    formatCauses(event.causes),
+    responses(event.answers),
+    link(href("change", { seq: event.seq, to: event.id }), ["Diff ", code(event.id.slice(0, 8))]),
+  ]);
+  return table("Changes", ["When", "What changed", "Cause", "Responses", "Snapshot"], rows);
+}
+
+/** Lists the first few changed resources by verb. ServiceEntries go without their kind. */
+export function changedNames({ seq, resources }: ChangeEvent, limit = 3): Content {
+  // The first event is relative to nothing, although peers may have had all of it before a restart.
+  if (seq === 1) return `started with ${count(resources.added.count, "resource")}`;
+  const parts = (["removed", "changed", "added"] as const)
+    .filter((verb) => resources[verb].count > 0).map((verb) => {
+      const names = resources[verb].names.map((name) =>
+        name.replace(/^ServiceEntry\//, "").replace(/^(\w+)\/(?=.*\/)/, "$1 ")
+      );
+      const list = commas(names, limit, resources[verb].count);
+      return [
+        html`
+          <b class="verb ${verb}">${verb}</b>
+        `,
+        list,
+      ];
+    });
+  return parts.length === 0 ? "no resources" : parts.map((part, at) => [at > 0 && "; ", part]);
+}
+
+export function responses(answers: ChangeEvent["answers"]): Content {
+  const { acks, nacks, lost, pending, slowestMs } = answers;
+  return [
+    nacks > 0 && [badge({ tone: "bad", label: count(nacks, "NACK") }), " "],
+    pending > 0 && [badge({ tone: "warn", label: `${pending} pending` }), " "],
+    lost > 0 && [badge({ tone: "warn", label: `${lost} lost` }), " "],
+    acks > 0 && count(acks, "ACK"),
+    acks + nacks + lost + pending === 0 && "none",
+    detail(slowestMs !== undefined && `within ${duration(slowestMs)}`),
+  ];
+}
+
+function snapshotTable(stored: readonly ListedSnapshot[], { status, now }: PageInput): Content {
+  const rows = stored.slice(0, PAGE_SIZE).map(({ id, savedAt, resources, published }, at) => {
+    const from = stored[at + 1]?.id;
+    return [
+      [age(savedAt, now), " ago"],
+      [
+        code(id),
+        published && [" ", badge({ tone: "good", label: "Published" })],
+        id === status.rollout.pin?.snapshot && [" ", badge({ tone: "warn", label: "Pinned" })],
+      ],
+      resources.toLocaleString("en-US"),
+      from && link(href("change", { from, to: id }), "Diff to the previous"),
+    ];
+  });
+  return table("Snapshots", ["Saved", "Snapshot", "Resources", "Changes"], rows);
+}

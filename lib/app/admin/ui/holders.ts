@@ -1,0 +1,129 @@
+/** Works out which sinks and peers have a service, from the resources that they acknowledged. */
+import type { Collection } from "../../../core/snapshot/collection.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import { BLOCKED_TITLE } from "./blocked.ts";
+import { changedServices, type Resources, type Service } from "./changed_services.ts";
+import type { State } from "./markup.ts";
+import type { PageInput } from "./page.ts";
+import { Blocks, keyOf } from "../../../base/model/blocks.ts";
+import { GENERATED_KINDS } from "../../../base/model/generated_names.ts";
+
+export interface Holding extends State {
+  readonly reason: string;
+  /** False if the service is not meant for this consumer. */
+  readonly wanted: boolean;
+}
+
+/** A sink that is down has no consumer. */
+export interface Holder {
+  readonly name: string;
+  readonly consumer: Consumer | undefined;
+  readonly hasAll?: true;
+}
+
+const holding = (tone: State["tone"], label: string, reason: string, wanted = true): Holding => (
+  { tone, label, reason, wanted }
+);
+
+export const HAS_IT: Holding = holding("good", "Has it", "It acknowledged this version");
+const UNKNOWN = holding("warn", "Unknown", "It is not connected");
+const OLDER = holding("idle", "Awaiting rollout", "A wave or a pin keeps this version from it");
+const PENDING = holding("warn", "Unconfirmed", "It has not acknowledged this version");
+const REJECTED = holding("bad", "Rejected", "It rejected a push");
+const STAGED = holding("idle", "Syncing", `See ${BLOCKED_TITLE}`);
+const BLOCKED = holding("bad", "Blocked", `See ${BLOCKED_TITLE}`);
+const REFUSED = holding("bad", "Rejected", `See ${BLOCKED_TITLE}`);
+const UNUSED = holding("idle", "Not sent", "It did not request it, or may not see it", false);
+
+/** Lists the sinks first, then the peers that connected to Pinnace. */
+export function holdersOf({ status, consumers }: PageInput): Holder[] {
+  // A replica lists only what its cluster has.
+  if (status.replica) {
+    return status.sinks.map(({ name }) => ({ name, consumer: undefined, hasAll: true }));
+  }
+  const bySink = Map.groupBy(consumers, ({ sink }) => sink);
+  const sinks = status.sinks.flatMap(({ name, links }): Holder[] => {
+    const streams = links.some(({ state }) => state === "up") ? bySink.get(name) : undefined;
+    return (streams ?? [undefined]).map((consumer) => ({ name, consumer }));
+  });
+  const peers = (bySink.get(undefined) ?? []).flatMap((consumer) => {
+    const name = consumer.member?.()?.name;
+    return name === undefined ? [] : [{ name, consumer }];
+  });
+  return [...sinks, ...peers];
+}
+
+/** Returns a function that says whether the holder has a service as the page's snapshot has it. */
+export function* holdingOf(
+  { consumer, hasAll }: Holder,
+  { snapshot, waveSnapshots }: PageInput,
+): Generator<void, (service: Service) => Holding> {
+  if (hasAll) return () => HAS_IT;
+  if (consumer?.desired === undefined) return () => consumer ? PENDING : UNKNOWN;
+  const { kind, desired } = consumer;
+  const member = consumer.member?.();
+  const isSettled = member?.refusal === undefined && (member?.answered ?? 0) >= desired.step;
+  const isUnreleased = yield* changedServices(
+    resourcesOf(waveSnapshots.get(desired.id) ?? desired.view),
+    resourcesOf(snapshot),
+  );
+  const isUnconfirmed = isSettled
+    ? () => false
+    : yield* changedServices(acceptedBy(consumer), resourcesOf(desired.view));
+  const { blocks = Blocks.NONE } = consumer;
+  const accepted = consumer.accepted?.(kind === "istio" ? "ServiceEntry" : "Cluster");
+  const offered = desired.view.collections.get("ServiceEntry");
+  return (service) => {
+    const { entry: { name }, spec } = service;
+    const block = GENERATED_KINDS.map((kind) => blocks.get(keyOf({ kind, name }))).find(Boolean);
+    if (block?.code === "staged") return STAGED;
+    if (block !== undefined) return block.code === "rejected" ? REFUSED : BLOCKED;
+    if (isUnreleased(service)) return OLDER;
+    if (offered?.get(name) === undefined) return UNUSED;
+    if (blocks.omitted > 0) {
+      return holding("warn", "Unknown", "It blocks more objects than it can list");
+    }
+    if (isUnconfirmed(service)) return member?.refusal === undefined ? PENDING : REJECTED;
+    // A direct client has clusters instead of ServiceEntries.
+    const hasIt = kind === "istio"
+      ? accepted?.get(name) !== undefined
+      : accepted !== undefined && spec?.hosts?.some((host) => hostsOf(accepted).has(host));
+    return hasIt ? HAS_IT : UNUSED;
+  };
+}
+
+function resourcesOf(snapshot: Snapshot | undefined): Resources {
+  return (kind) => snapshot?.collections.get(kind);
+}
+
+/** A direct client's xDS resources do not map to Istio's, so only a complete state counts for it. */
+function acceptedBy(consumer: Consumer): Resources {
+  const complete = resourcesOf(consumer.acknowledged?.view);
+  return consumer.kind === "istio"
+    ? (kind) => consumer.accepted?.(kind) ?? complete(kind)
+    : complete;
+}
+
+const clusterHosts = new WeakMap<Collection, ReadonlySet<string>>();
+
+/** Returns the hosts in cluster names of the form `outbound|PORT|SUBSET|HOST`. */
+function hostsOf(clusters: Collection): ReadonlySet<string> {
+  const hosts = clusterHosts.get(clusters) ??
+    new Set(Array.from(clusters, ({ name }) => name.slice(name.lastIndexOf("|") + 1)));
+  clusterHosts.set(clusters, hosts);
+  return hosts;
+}
+
+/** Returns the services whose latest addition, change or removal a consumer has not accepted. */
+export function lackingServices(consumer: Consumer): readonly string[] {
+  const accepted = acceptedBy(consumer)("ServiceEntry");
+  const diff = accepted && consumer.desired?.view.collections.get("ServiceEntry")?.diff(accepted);
+  const blocked = consumer.blocks?.ofKind("ServiceEntry").listed ?? [];
+  return [
+    ...new Set([
+      ...[...blocked, ...diff?.changed ?? []].map(({ name }) => name),
+      ...diff?.removed ?? [],
+    ]),
+  ];
+}

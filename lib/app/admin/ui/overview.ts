@@ -1,0 +1,157 @@
+/** The overview: alerts, the diagram, the rollout and the latest changes. */
+import { duration } from "../../../base/util/display.ts";
+import { formatCauses } from "../../../base/model/cause.ts";
+import { MAX_NAMED } from "../../../core/safety/guard.ts";
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import type { Mentions } from "../mentions.ts";
+import type { Status } from "../status.ts";
+import { diagram } from "./diagram.ts";
+import { healthOverview } from "./health.ts";
+import { changedNames, changeTable } from "./history.ts";
+import { lackingServices } from "./holders.ts";
+import {
+  action,
+  age,
+  badge,
+  brief,
+  code,
+  commas,
+  type Content,
+  count,
+  facts,
+  href,
+  html,
+  link,
+  type Markup,
+  note,
+  prose,
+  section,
+  table,
+  type Tone,
+} from "./markup.ts";
+import { type Page, type PageInput, replicaNote } from "./page.ts";
+import { type Problem, problemsOf } from "./problems.ts";
+import { serviceLink } from "./service_summary.ts";
+import { blockedSection, pageProblems } from "./blocked.ts";
+import { fleetOverview } from "./fleet.ts";
+import { siteLink } from "./site_summary.ts";
+
+/** Further problems are collapsed, so that the diagram stays in reach. */
+const MAX_DETAILED = 5;
+const MAX_LISTED = 50;
+
+/** A lag that begins this soon after the start is taken to predate it. In milliseconds. */
+const STARTUP_MS = 10_000;
+
+export function overviewPage(input: PageInput): Page {
+  const problems = problemsOf(input);
+  const listed = pageProblems(input);
+  const cards = problems.slice(0, MAX_DETAILED + MAX_LISTED)
+    .map((one) => alertCard(one, listed.mentions, input));
+  const rest = problems.slice(MAX_DETAILED);
+  const others = [
+    html`<summary>${count(rest.length, "more alert")}</summary>`,
+    cards.slice(MAX_DETAILED),
+    rest.length > MAX_LISTED && note(link("peers", "All sinks and sources")),
+  ];
+  return {
+    title: "Overview",
+    content: [
+      html`<h1 class="unseen">Overview</h1>`,
+      section(
+        "Alerts",
+        problems.length === 0 && html`<p class="alert good"><b>No alert is firing.</b></p>`,
+        cards.slice(0, MAX_DETAILED),
+        rest.length > 0 && html`<details>${others}</details>`,
+      ),
+      blockedSection(listed, input.now),
+      fleetOverview(input),
+      section("Delivery", diagram(input), replicaNote(input.status)),
+      healthOverview(input),
+      rolloutSection(input.status.rollout),
+      section(
+        "Latest changes",
+        changeTable(input.status.events, input),
+        note(link("history", "All changes")),
+      ),
+    ],
+  };
+}
+
+function alertCard(problem: Problem, mentions: Mentions, input: PageInput): Markup {
+  const { kind = "", tone, title, reason, since, consumers, removes, sites, more } = problem;
+  const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
+  const details = facts({
+    Sites: sites && commas(sites.slice(0, 5).map(siteLink), 5, sites.length),
+    Why: prose(brief(mentions.alert({ kind, message: reason }, `the alert “${title}”`))),
+    "Out of date": consumers && lacking(consumers),
+    ...(consumers && relatedChange(consumers, since, input)),
+    Next: problem.advice,
+    "Would remove": removes &&
+      [commas(removes, removes.length), removes.length >= MAX_NAMED && ", …"],
+  });
+  return html`
+    <article class="alert ${tone}">
+      <div class="title"><h3>${title}</h3>${lasting}${more && link(more, "Details")}</div>
+      ${details}${problem.action && action(problem.action)}
+    </article>
+  `;
+}
+
+function lacking(consumers: readonly Consumer[]): Content {
+  const names = consumers.map(lackingServices).find((one) => one.length > 0);
+  return names && commas(names.slice(0, 5).map(serviceLink), 5, names.length);
+}
+
+/** Describes the first change that the consumers missed, or else the latest one. */
+function relatedChange(
+  consumers: readonly Consumer[],
+  since: string | undefined,
+  { status, sources, now }: PageInput,
+): Record<string, Content> {
+  const events = sources.events({});
+  const had = consumers.map(({ acknowledged }) =>
+    events.findIndex(({ id }) => id === acknowledged?.id)
+  );
+  const after = Math.max(-1, ...had);
+  // A sink that has been behind since the start may also have missed changes before it.
+  const isKnown = since !== undefined &&
+    Date.parse(since) > Date.parse(status.startedAt) + STARTUP_MS;
+  const newer = after >= 0
+    ? events.slice(0, after)
+    : events.filter(({ at }) => isKnown && at >= since);
+  const missed = newer.filter(({ seq, resources }) =>
+    seq > 1 && Object.values(resources).some((some) => some.count)
+  );
+  const event = missed.at(-1) ?? events[0];
+  if (event === undefined || event.seq === 1) return {};
+  const diff = link(href("change", { seq: event.seq, to: event.id }), "Show the diff");
+  const later = missed.length > 1 &&
+    [", or ", link("history", count(missed.length - 1, "later change"))];
+  const cause = ` ago, by ${formatCauses(event.causes)}. `;
+  const text = [changedNames(event), ", ", age(event.at, now), cause, diff, later];
+  return { [missed.length > 0 ? "Missed" : "Last change"]: text };
+}
+
+const PHASE_TONES: Readonly<Record<string, Tone>> = {
+  settled: "good",
+  stopped: "bad",
+  manual: "warn",
+};
+
+function rolloutSection({ waves }: Status["rollout"]): Content {
+  if (waves.length < 2) return false;
+  const rows = waves.map(({ wave, phase, snapshot, streams, waitingFor, holdLeftMs, parked }) => [
+    wave,
+    badge({ tone: PHASE_TONES[phase] ?? "idle", label: phase }),
+    code(snapshot.slice(0, 8)),
+    streams,
+    [
+      holdLeftMs !== undefined && `${duration(holdLeftMs)} left. `,
+      waitingFor.length > 0 && ["Waiting for ", commas(waitingFor, 3), ". "],
+      parked && ["Parked: ", commas(parked.resources, 3, parked.count), "."],
+    ],
+  ]);
+  const columns = ["Wave", "Phase", "Snapshot", "Streams", "Detail"];
+  return section("Rollout", table("Waves", columns, rows));
+}

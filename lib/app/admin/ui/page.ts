@@ -1,0 +1,134 @@
+/** The inputs and the result of rendering a page, and the searching and paging of lists. */
+import { commandsWith, plainCommand } from "../../../base/util/shell.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import type { AdminSources } from "../sources.ts";
+import type { Status } from "../status.ts";
+import { code, type Content, href, html, link, type Markup, note } from "./markup.ts";
+import type { Fleet } from "../../../base/model/fleet.ts";
+
+export interface PageInput {
+  readonly status: Status;
+  /** The pinned snapshot, or else the published one. */
+  readonly snapshot: Snapshot | undefined;
+  /** The snapshots that the waves are served, by ID. */
+  readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
+  /** Undefined unless this is a receiver. */
+  readonly fleet: Fleet | undefined;
+  readonly consumers: readonly Consumer[];
+  readonly sources: Pick<
+    AdminSources,
+    "blocked" | "events" | "snapshots" | "rollout" | "checks"
+  >;
+  readonly query: Readonly<Record<string, string>>;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  /** Runs a long computation in time slices, so that pushes continue. */
+  readonly sliced: <Result>(work: Generator<void, Result>) => Promise<Result>;
+}
+
+export interface Page {
+  readonly title: string;
+  readonly content: Content;
+  /** Default: 200. */
+  readonly status?: 404;
+  /** Set if the content never changes, so that the browser need not poll. */
+  readonly fixed?: true;
+}
+
+export const PAGE_SIZE = 50;
+
+/** Longer searches are truncated. In UTF-16 code units. */
+const MAX_SEARCH = 256;
+
+/** Returns a command that calls this instance's admin API. */
+export function adminCommand({ commandFlags }: Status, ...args: readonly string[]): string {
+  return commandsWith(commandFlags)(...args);
+}
+
+/** Returns a command that reads this instance's configuration. */
+export function configCommand({ config = "FILE" }: Status, ...args: readonly string[]): string {
+  return plainCommand(...args, "--config", config);
+}
+
+/** Returns a predicate that accepts a text with every word of the search, in any letter case. */
+export function searchFor({ q = "" }: PageInput["query"]): (text: () => string) => boolean {
+  const words = q.slice(0, MAX_SEARCH).toLowerCase().split(/\s+/).filter(Boolean);
+  if (words.length === 0) return () => true;
+  return (text) => {
+    const lower = text().toLowerCase();
+    return words.every((word) => lower.includes(word));
+  };
+}
+
+/** `filters` are the query parameters that a search keeps. */
+export function searchForm(
+  page: string,
+  label: string,
+  { q = "" }: PageInput["query"],
+  filters: Readonly<Record<string, string | undefined>> = {},
+): Markup {
+  const hidden = Object.entries(filters)
+    .map(([name, value]) => value && html`<input type="hidden" name="${name}" value="${value}">`);
+  return html`
+    <form action="${page}" role="search">
+      <input type="search" name="q" value="${q.slice(0, MAX_SEARCH)}" maxlength="${MAX_SEARCH}"
+        aria-label="${label}" placeholder="${label}" autocomplete="off">
+      <button>Search</button>${hidden}
+    </form>
+  `;
+}
+
+/** Explains, during a pin, that a page does not show the published snapshot. */
+export function pinNote({ rollout: { pin } }: Status): Content {
+  return pin &&
+    note([
+      "This is the pinned snapshot ",
+      code(pin.snapshot),
+      ". Later changes are not served, apart from health and registry instances.",
+    ]);
+}
+
+/** Explains, on a replica, that the cluster has more than a page shows. */
+export function replicaNote({ replica }: Status): Content {
+  return replica && note([
+    "This replica lists only what its own sources sent. The cluster also has the services of ",
+    link("fleet", "sites"),
+    " that are disconnected or on other replicas.",
+  ]);
+}
+
+export interface PagedList<Item> {
+  readonly items: readonly Item[];
+  /** Links to the other pages. Empty if there is only one. */
+  readonly pager: Content;
+}
+
+/** Selects the page that the query parameter `key` names. A number out of range is clamped. */
+export function paged<Item>(
+  all: readonly Item[],
+  page: string,
+  query: PageInput["query"],
+  key = "page",
+): PagedList<Item> {
+  const last = Math.max(1, Math.ceil(all.length / PAGE_SIZE));
+  const number = Math.min(last, Math.max(1, Math.floor(Number(query[key])) || 1));
+  const from = (number - 1) * PAGE_SIZE;
+  const items = all.slice(from, from + PAGE_SIZE);
+  if (last === 1) return { items, pager: false };
+  const to = (label: string, target: number) =>
+    target !== number && target >= 1 && target <= last &&
+    link(href(page, { ...query, [key]: target }), label);
+  const [first, end, total] = [from + 1, from + items.length, all.length]
+    .map((one) => one.toLocaleString("en-US"));
+  const links = [
+    to("First", 1),
+    to("Previous", number - 1),
+    to("Next", number + 1),
+    to("Last", last),
+  ];
+  return {
+    items,
+    pager: html`<p class="pager"><span>${first}–${end} of ${total}</span>${links}</p>`,
+  };
+}

@@ -1,0 +1,291 @@
+/**
+ * Collects everything that needs attention: the firing alerts, and conditions that have not raised
+ * one. Commands are built from fields and never taken from a message, which can quote a peer.
+ */
+import { duration } from "../../../base/util/display.ts";
+import { forgetArguments } from "../../../base/util/shell.ts";
+import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import type { Status } from "../status.ts";
+import { EXPIRY_WARNING_MS } from "../thresholds.ts";
+import { checkFix, locationOf } from "./findings.ts";
+import { type Action, byUrgency, count, href } from "./markup.ts";
+import { adminCommand, configCommand, type PageInput } from "./page.ts";
+import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
+import { type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
+import type { FleetSite } from "../../../base/model/fleet.ts";
+import { summarizeProblems } from "../../../sites/fleet/query.ts";
+import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
+
+export interface Problem {
+  /** Set if the problem is a firing alert. */
+  readonly kind?: string;
+  readonly tone: "bad" | "warn";
+  readonly title: string;
+  readonly reason: string;
+  /** An RFC 3339 timestamp. */
+  readonly since?: string | undefined;
+  /** Set if a sink or peer lacks data. Empty for a sink that has no connection. */
+  readonly consumers?: readonly Consumer[];
+  /** Set if several sites have the problem. */
+  readonly sites?: readonly FleetSite[];
+  /** Advice that needs no command. */
+  readonly advice?: string;
+  /** The first resources that a held change would remove. */
+  readonly removes?: readonly string[] | undefined;
+  readonly action?: Action | undefined;
+  /** The URL of a page with details. */
+  readonly more?: string;
+}
+
+const known = new WeakMap<PageInput, readonly Problem[]>();
+
+/** Returns the problems, worst first. */
+export function problemsOf(input: PageInput): readonly Problem[] {
+  const problems = known.get(input) ?? [...collect(input)].sort(byUrgency);
+  known.set(input, problems);
+  return problems;
+}
+
+function* collect(input: PageInput): Iterable<Problem> {
+  const { status } = input;
+  const states = new States(input);
+  // Alerts about the instance come first, because they may be the cause of the others.
+  for (const alert of status.alerts) {
+    if (!REPLACED_ALERTS.includes(alert.kind)) yield alertProblem(alert, status);
+  }
+  yield* findingProblems(status);
+  yield* sinkProblems(status, states);
+  yield* peerProblems(status, states);
+  yield* siteProblems(input);
+  yield* sourceProblems(status, states);
+  for (const { message } of status.withheld ?? []) {
+    if (status.alerts.some((alert) => alert.message === message)) continue;
+    yield { tone: "warn", title: "Peers are not being served", reason: message };
+  }
+  for (const { address, alive, problem = "Pinnace is reopening it" } of status.listen) {
+    if (!alive) yield { tone: "bad", title: `Port ${address} is not open`, reason: problem };
+  }
+  yield* certificateProblems(input);
+}
+
+/** Sinks and peers are reported from their state, which is sooner and names them. */
+const REPLACED_ALERTS = ["sinkBehind", "tunnelDown", "refused"];
+
+const RETRY = {
+  advice: "Change or revert what it rejected. If the fault was its own, make it reconnect: " +
+    "rejected content is not sent twice on a stream.",
+};
+
+const VERBS: Readonly<Record<string, string>> = {
+  Connecting: "has not connected",
+  Blocking: "does not serve some objects",
+  Rejecting: "rejected a push",
+  Rejected: "sent a push that was rejected",
+  "Tunnel down": "cannot reach this site: its tunnel is down",
+  Waiting: "has not synced",
+};
+
+function verbOf(label: string): string {
+  return VERBS[label] ?? `is ${label.toLowerCase()}`;
+}
+
+function* sinkProblems(status: Status, states: States): Iterable<Problem> {
+  for (const sink of status.sinks) {
+    const { tone, label, reason = "", since } = states.ofSink(sink);
+    if (tone !== "bad" && tone !== "warn") continue;
+    const { name } = sink;
+    const action = {
+      purpose: "Test the connection and permissions",
+      command: configCommand(status, "check", "--sink", name),
+    };
+    const [title, more] = [`Sink ${name} ${verbOf(label)}`, href("peers", { q: name })];
+    yield {
+      tone,
+      title,
+      reason,
+      since,
+      consumers: states.streamsOf(name),
+      more,
+      ...(label === "Rejecting" ? RETRY : label !== "Blocking" && { action }),
+    };
+  }
+}
+
+/** Reports one problem per state, because many clients tend to fail in the same way. */
+function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
+  const inbound = peers.filter(({ sink }) => sink === undefined)
+    .map((peer) => ({ name: peerName(peer), key: peer.key, ...states.ofPeer(peer) }));
+  for (const [label, [first, ...others]] of Map.groupBy(inbound, ({ label }) => label)) {
+    const { name, key, tone, reason = "", since } = first!;
+    if (tone !== "bad" && tone !== "warn") continue;
+    const more = others.length === 0 ? "" : `, like ${count(others.length, "other")}`;
+    const title = `Peer ${name} ${verbOf(label)}${more}`;
+    const consumers = [states.streamOf(key) ?? []].flat();
+    yield {
+      tone,
+      title,
+      reason,
+      since,
+      consumers,
+      more: "peers",
+      ...(label === "Rejecting" && RETRY),
+    };
+  }
+}
+
+/** Reports one problem per state, because a network outage disconnects many sites at once. */
+function* siteProblems({ fleet, status }: PageInput): Iterable<Problem> {
+  if (fleet === undefined) return;
+  if (fleet.incomplete !== undefined) {
+    yield { tone: "warn", title: INCOMPLETE, reason: fleet.incomplete, more: "fleet" };
+  }
+  const { error, disconnected } = Object.groupBy(fleet.sites, ({ state }) => state);
+  if (error !== undefined) {
+    const first = error[0]!;
+    const reason = (error.length > 1 ? `${siteName(first)}: ` : "") + summarizeProblems(first);
+    yield { tone: "bad", reason, ...aboutSites(error, "has an error", "have errors") };
+  }
+  // A replica with an incomplete list cannot tell a site that is down from one that has moved.
+  if (disconnected !== undefined && !(status.replica && fleet.incomplete)) {
+    yield {
+      tone: "warn",
+      reason: status.replica ? "no connection to any replica" : "no connection",
+      since: disconnected.length === 1 ? disconnected[0]!.lastContact : undefined,
+      ...aboutSites(disconnected, "is disconnected", "are disconnected"),
+    };
+  }
+}
+
+/** `sites` has at least one site, and all have the same state. */
+function aboutSites(
+  sites: readonly FleetSite[],
+  singular: string,
+  plural: string,
+): Pick<Problem, "title" | "sites" | "more"> {
+  const first = sites[0]!;
+  if (sites.length === 1) {
+    return { title: `Site ${siteName(first)} ${singular}`, more: siteUrl(first) };
+  }
+  const more = href("fleet", { state: first.state });
+  return { title: `${count(sites.length, "site")} ${plural}`, sites, more };
+}
+
+function* sourceProblems({ sources, alerts, replica }: Status, states: States): Iterable<Problem> {
+  const alerted = new Set(alerts.map(({ subject }) => subject));
+  for (const source of sources) {
+    const { tone, label, reason = "", since } = sourceState(source);
+    // The fleet reports absent sites, because it knows of revocations and of other replicas.
+    if (replica && source.state !== "connected") continue;
+    if (label === "Rejected" && hasRefusedObjects(states.siteOf(source))) continue;
+    if (label === "Disconnected" && states.siteOf(source) && !source.lastError) continue;
+    if (tone === "good" || tone === "idle" || (tone === "warn" && alerted.has(source.name))) {
+      continue;
+    }
+    const more = href("peers", { q: source.name });
+    yield { tone, title: `Source ${source.name} ${verbOf(label)}`, reason, since, more };
+  }
+}
+
+/** Whether the problem of the site stands for that of its source. */
+function hasRefusedObjects(site: FleetSite | undefined): boolean {
+  return site?.state === "error" && site.problems[0]?.kind === "blocked";
+}
+
+function* findingProblems(status: Status): Iterable<Problem> {
+  const errors = status.findings.filter(({ severity }) => severity === "error");
+  const describe = (one: Status["findings"][number] | undefined) =>
+    [one && locationOf(one, status), one?.subject, one?.message].filter(Boolean).join(": ");
+  const inFiles = errors.filter(({ runtime }) => !runtime);
+  if (filesState(status).tone === "bad") {
+    yield {
+      tone: "bad",
+      title: `The configuration has ${count(Math.max(1, inFiles.length), "error")}`,
+      reason: describe(inFiles[0]),
+      action: checkFix(status),
+      more: "findings",
+    };
+  }
+  for (const { message, hint } of status.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE)) {
+    yield { tone: "warn", title: "Edits may go unseen", reason: `${message}; ${hint}` };
+  }
+  const others = errors.filter(({ runtime }) => runtime);
+  if (others.length === 0) return;
+  const title = `${count(others.length, "error")} in sinks, sources or the store`;
+  yield { tone: "bad", title, reason: describe(others[0]), more: "findings" };
+}
+
+function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
+  for (const { use, subject = "", notAfter, warnAt, unsaved, problem } of status.certificates) {
+    const left = notAfter === undefined ? Infinity : Date.parse(notAfter) - now;
+    const name = `The certificate for ${use}`;
+    const action = { purpose: "See how to renew it", command: "pinnace help certs renew" };
+    if (unsaved) yield { tone: "warn", title: `${name} is not saved`, reason: unsaved };
+    if (problem !== undefined) yield { tone: "bad", title: `${name} is unusable`, reason: problem };
+    else if (left <= 0) {
+      yield { tone: "bad", title: `${name} has expired`, reason: subject, since: notAfter, action };
+    } else if (warnAt === undefined ? left < EXPIRY_WARNING_MS : now >= Date.parse(warnAt)) {
+      yield {
+        tone: "warn",
+        title: `${name} expires in ${duration(left)}`,
+        reason: subject,
+        action,
+      };
+    }
+  }
+}
+
+function alertProblem(alert: Status["alerts"][number], status: Status): Problem {
+  const { severity, title } = ALERTS[alert.kind as AlertKind];
+  const tone = severity === "critical" ? "bad" : "warn";
+  const action = actionFor(alert, status);
+  const reason = action === undefined
+    ? alert.message
+    : alert.message.replaceAll(`\`${action.command}\``, () => action.command)
+      .replaceAll(`run: ${action.command}`, () => `run ${action.command}`)
+      .replaceAll(action.command, "the command below");
+  const { kind, subject: name, since, resources: removes } = alert;
+  const link = kind === "failingOpen" && name !== undefined && { more: href("service", { name }) };
+  return { kind, tone, title, reason, since, removes, action, ...link };
+}
+
+function actionFor(
+  { kind, subject }: Status["alerts"][number],
+  status: Status,
+): Action | undefined {
+  const run = (purpose: string, ...args: string[]) => ({
+    purpose,
+    command: adminCommand(status, ...args),
+  });
+  const promote = ["snapshots", "promote", "--wave", subject?.replace("wave ", "") ?? ""];
+  switch (kind) {
+    case "held": {
+      // The subject is a source's name, the ID of a sink's hold, or absent for the files.
+      const source = status.sources.find(({ name }) => name === subject);
+      const id = source?.held?.id ?? subject ?? status.held?.id;
+      return id === undefined
+        ? undefined
+        : run("Undo the cause, or confirm the removal", "snapshots", "confirm", id);
+    }
+    case "sourceDown":
+      return {
+        purpose: "Test the connection and credentials",
+        command: configCommand(status, "check", "--source", subject!),
+      };
+    case "staleSource":
+      return status.sources.some((one) => one.name === subject && canForget(one))
+        ? run("If it is gone for good", ...forgetArguments(subject!))
+        : undefined;
+    case "pinned":
+      return run("Resume changes", "snapshots", "unpin");
+    case "waveWaiting":
+      return run("Promote the change", ...promote);
+    case "waveStopped":
+    case "waveStalled":
+      return run("Promote it anyway", ...promote, "--force");
+    case "configIncomplete":
+      return checkFix(status);
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,178 @@
+/** The page of one service: its definition, its endpoints and who has it. */
+import { namespaceOf } from "../../../base/model/resource.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
+import { selects, type Service } from "./changed_services.ts";
+import { findingTable } from "./findings.ts";
+import { healthSection } from "./health.ts";
+import { changeTable } from "./history.ts";
+import { holdersOf, type Holding, holdingOf } from "./holders.ts";
+import {
+  action,
+  badge,
+  byUrgency,
+  commas,
+  type Content,
+  facts,
+  href,
+  html,
+  link,
+  note,
+  prose,
+  section,
+  table,
+} from "./markup.ts";
+import {
+  configCommand,
+  type Page,
+  PAGE_SIZE,
+  paged,
+  type PageInput,
+  pinNote,
+  replicaNote,
+} from "./page.ts";
+import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
+import { originOf, parseRecord } from "./service_summary.ts";
+import { blockedSection, pageProblems } from "./blocked.ts";
+
+export async function servicePage(input: PageInput): Promise<Page> {
+  const { snapshot, status, query, sliced } = input;
+  const name = query["name"] ?? "";
+  const entry = snapshot?.collections.get("ServiceEntry")?.get(name);
+  const listed = pageProblems(input, { name });
+  const heading = html`<h1>${name || "Service"}</h1>`;
+  if (snapshot === undefined || entry === undefined) {
+    const missing = replicaNote(status) ||
+      note(["This service is not published. ", link("services", "All services")]);
+    return {
+      title: "Unknown service",
+      status: 404,
+      content: [
+        heading,
+        pinNote(status),
+        missing,
+        blockedSection(listed, input.now),
+        changesOf([name], input),
+      ],
+    };
+  }
+  const spec = specOf(entry);
+  const findings = status.findings.filter(({ subject }) => subject === name).slice(0, PAGE_SIZE);
+  const endpoints = await sliced(endpointsOf(name, spec ?? {}, snapshot));
+  const checks = input.sources.checks?.(name) ?? [];
+  const isLive = checks.length > 0 ||
+    snapshot.origins?.get("ServiceEntry")?.get(name) !== undefined;
+  return {
+    title: name,
+    content: [
+      heading,
+      pinNote(status),
+      spec === undefined && note("This release cannot decode the service."),
+      definition(spec ?? {}, originOf(snapshot, name)),
+      action({
+        purpose: "See what each client type receives",
+        command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
+      }),
+      findings.length > 0 && section("Findings", findingTable(findings, status, listed.mentions)),
+      blockedSection(listed, input.now),
+      section("Who has it", await sliced(holders({ entry, spec }, input))),
+      healthSection(checks, input),
+      section("Endpoints", endpointList(endpoints, query)),
+      changesOf([name, ...endpoints.flatMap(({ workload }) => workload ?? [])], input),
+    ],
+  };
+}
+
+function definition(spec: ServiceSpec, origin: string): Content {
+  return facts({
+    Hosts: commas(spec.hosts ?? [], PAGE_SIZE),
+    Addresses: spec.addresses && commas(spec.addresses, PAGE_SIZE),
+    Ports: commas(portsOf(spec), PAGE_SIZE),
+    Resolution: spec.resolution,
+    Location: spec.location,
+    Selector: pairs(spec.workloadSelector?.labels),
+    "Exported to": spec.exportTo && commas(spec.exportTo, PAGE_SIZE),
+    Origin: origin,
+  });
+}
+
+function pairs(map: Readonly<Record<string, string | number>> | undefined): Content {
+  return map && commas(Object.entries(map).map(([key, value]) => `${key}=${value}`), 20);
+}
+
+function* holders(
+  service: Service,
+  input: PageInput,
+): Generator<void, Content> {
+  const all: (Holding & { readonly name: string; readonly kind: string })[] = [];
+  for (const holder of holdersOf(input)) {
+    const { name, consumer } = holder;
+    const kind = consumer === undefined || consumer.sink !== undefined ? "sink" : consumer.kind;
+    all.push({ ...(yield* holdingOf(holder, input))(service), name, kind });
+    yield;
+  }
+  if (all.length === 0) return note("No sink is configured and no peer is connected.");
+  all.sort((a, b) => Number(b.wanted) - Number(a.wanted) || byUrgency(a, b));
+  const { items, pager } = paged(all, "service", input.query, "peers");
+  const rows = items.map((one) => [
+    link(href("peers", { q: one.name }), one.name),
+    one.kind,
+    badge(one),
+    prose(one.reason),
+  ]);
+  return [table("Sinks and peers", ["Name", "Type", "State", "Detail"], rows), pager];
+}
+
+type Endpoint = EndpointSpec & { readonly drain?: true; readonly workload?: string };
+
+/** Adds the draining endpoints and the selected WorkloadEntries, which the ServiceEntry lacks. */
+function* endpointsOf(
+  name: string,
+  service: ServiceSpec,
+  { services, collections }: Snapshot,
+): Generator<void, Endpoint[]> {
+  const { endpoints = [], workloadSelector } = service;
+  const record = services.get(name);
+  const served = new Set(endpoints.map(({ address }) => address));
+  const draining = (record && parseRecord(record).service?.endpoints || [])
+    .filter(({ drain, address }) => drain && !served.has(address));
+  const all: Endpoint[] = [
+    ...endpoints,
+    ...draining,
+  ];
+  if (workloadSelector === undefined) return all;
+  for (const workload of collections.get("WorkloadEntry")!) {
+    yield;
+    if (namespaceOf(workload.name) !== namespaceOf(name)) continue;
+    const labels = readWorkloadLabels(workload.bytes);
+    if (!selects(service, labels)) continue;
+    const spec = specOf<EndpointSpec>(workload);
+    all.push({ ...spec, labels: Object.fromEntries(labels), workload: workload.name });
+  }
+  return all;
+}
+
+function endpointList(all: readonly Endpoint[], query: PageInput["query"]): Content {
+  if (all.length === 0) return note("The service has no endpoints here.");
+  const { items, pager } = paged(all, "service", query);
+  const rows = items.map(({ address, ports, locality, weight, labels, drain, workload }) => [
+    address,
+    pairs(ports),
+    locality,
+    weight,
+    pairs(labels),
+    drain ? "draining" : workload && `WorkloadEntry ${workload}`,
+  ]);
+  const columns = ["Address", "Ports", "Locality", "Weight", "Labels", "Note"];
+  return [table("Endpoints", columns, rows), pager];
+}
+
+/** Lists the latest changes to resources of any kind with one of these names. */
+function changesOf(names: readonly string[], input: PageInput): Content {
+  const wanted = new Set(names);
+  const isWanted = (resource: string) => wanted.has(resource.slice(resource.indexOf("/") + 1));
+  const events = input.sources.events({}).filter(({ resources }) =>
+    Object.values(resources).some((some) => some.names.some(isWanted))
+  );
+  return events.length > 0 && section("Recent changes", changeTable(events.slice(0, 5), input));
+}

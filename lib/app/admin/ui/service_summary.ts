@@ -1,0 +1,48 @@
+/** The link, the origin and the searchable text of a service. */
+import type { Resource } from "../../../base/model/resource.ts";
+import type { ServiceRecord } from "../../../base/model/service.ts";
+import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
+import { portsOf, specOf } from "../service_spec.ts";
+import { href, link, type Markup } from "./markup.ts";
+
+export function serviceLink(name: string): Markup {
+  return link(href("service", { name }), name);
+}
+
+/** Parses a service or manifest record, which the store has verified. */
+export function parseRecord(
+  { bytes }: Resource,
+): Pick<ServiceRecord, "file"> & Partial<ServiceRecord> {
+  return JSON.parse(new TextDecoder().decode(bytes));
+}
+
+/** Caches a string for as long as its resource is in a snapshot. */
+function cached(compute: (resource: Resource) => string): (resource: Resource) => string {
+  const known = new WeakMap<Resource, string>();
+  return (resource) => {
+    if (!known.has(resource)) known.set(resource, compute(resource));
+    return known.get(resource)!;
+  };
+}
+
+const fileOf = cached((record) => parseRecord(record).file);
+
+/** Returns the name of the source that supplies a service, or else the file that defines it. */
+export function originOf({ origins, services, manifests }: Snapshot, name: string): string {
+  const record = services.get(name) ?? manifests?.get(`ServiceEntry ${name}`);
+  return sourceOf(origins, "ServiceEntry", name) ?? (record ? fileOf(record) : "unknown");
+}
+
+/** Returns the text that a search looks at, apart from the origin. */
+export const searchText: (resource: Resource) => string = cached((resource) => {
+  const spec = specOf(resource) ?? {};
+  const { hosts = [], addresses = [], endpoints = [] } = spec;
+  const words = [
+    resource.name,
+    hosts,
+    addresses,
+    portsOf(spec),
+    endpoints.map((one) => one.address),
+  ];
+  return words.flat().join(" ");
+});

@@ -1,0 +1,72 @@
+/** The parts of the pages that show a tunnel. */
+import { lastTunnelError, tunnelStateOf } from "../../../sites/fleet/query.ts";
+import type { FleetSite } from "../../../base/model/fleet.ts";
+import type { TunnelStatus } from "../../../base/model/tunnel.ts";
+import type { Mentions } from "../mentions.ts";
+import {
+  describeConnections,
+  describeDeadBackends,
+  describeTraffic,
+  type ListedTunnel,
+} from "../tunnel_text.ts";
+import {
+  age,
+  badge,
+  brief,
+  type Content,
+  detail,
+  facts,
+  html,
+  prose,
+  section,
+  type State,
+} from "./markup.ts";
+
+export const TUNNEL_BADGES: Readonly<Record<TunnelStatus["state"], State>> = {
+  up: { tone: "good", label: "Up" },
+  down: { tone: "bad", label: "Down" },
+};
+
+export const TUNNEL_COLUMNS = ["Tunnel", "State", "Connections", "Traffic", "Last error"];
+
+export function tunnelRow(tunnel: ListedTunnel, mentions: Mentions, now: number): Content[] {
+  const error = mentions.once(tunnel.lastError?.message ?? "", "Tunnels", tunnel.name);
+  return [
+    [html`<b>${tunnel.name}</b>`, detail(tunnel.address)],
+    stateOf(tunnel, now),
+    [describeConnections(tunnel), detail(describeDeadBackends(tunnel))],
+    describeTraffic(tunnel),
+    lastErrorOf(tunnel, error, now),
+  ];
+}
+
+/** Returns the line below a site's state in the list of sites. */
+export function tunnelDetail(site: FleetSite): Content {
+  if (site.tunnel?.state === "up") return detail(`tunnel up, ${site.tunnel.connections} open`);
+  return detail(tunnelStateOf(site) && "tunnel down");
+}
+
+export function tunnelSection(site: FleetSite, now: number): Content {
+  const { tunnel } = site;
+  return tunnelStateOf(site) && section(
+    "Tunnel",
+    facts({
+      State: tunnel ? stateOf(tunnel, now) : badge(TUNNEL_BADGES.down),
+      Connections: tunnel && describeConnections(tunnel),
+      Traffic: tunnel && describeTraffic(tunnel),
+      "Last error": tunnel && lastErrorOf(tunnel, lastTunnelError(site), now),
+    }),
+  );
+}
+
+function stateOf({ state, since }: TunnelStatus, now: number): Content {
+  return [badge(TUNNEL_BADGES[state]), detail(["for ", age(since, now)])];
+}
+
+function lastErrorOf(
+  { lastError }: TunnelStatus,
+  message: string | undefined,
+  now: number,
+): Content {
+  return lastError && [prose(brief(message)), detail([age(lastError.at, now), " ago"])];
+}

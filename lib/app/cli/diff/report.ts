@@ -1,0 +1,191 @@
+/**
+ * Computes the differences between the resources of two sides. docs/api/diff.schema.json is
+ * generated from the schema in this file.
+ */
+import * as z from "zod";
+import { errorMessage } from "../../../base/util/error_message.ts";
+import { type FieldChange, fieldChanges } from "../../../core/convert/field_changes.ts";
+import { renderResource } from "../../../core/convert/render.ts";
+import { KINDS } from "../../../base/model/kind.ts";
+import type { JsonObject } from "../../../base/wire/proto_json.ts";
+import type { DiffSide, SideObject } from "./side.ts";
+
+const side = z.object({
+  label: z.string().describe("The path or address that was compared."),
+  snapshot: z.string().optional().describe("The snapshot ID. Absent for a configuration."),
+  owner: z.string().optional().describe("For a cluster: the owner whose objects were compared."),
+});
+
+const totals = z.object({ objects: z.int(), bytes: z.int() });
+
+const objectSize = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
+
+const changed = z.object({
+  name: z.string(),
+  oldBytes: z.int(),
+  newBytes: z.int(),
+  fields: z.array(z.object({
+    path: z.string(),
+    old: z.json().optional().describe("Absent if the field was added."),
+    new: z.json().optional().describe("Absent if the field was removed."),
+  })),
+  problem: z.string().optional().describe("The reason that the fields cannot be compared."),
+});
+
+const collection = z.object({
+  kind: z.string(),
+  collection: z.string().optional().describe("The MCP collection name."),
+  old: totals,
+  new: totals,
+  added: z.array(objectSize),
+  removed: z.array(objectSize),
+  changed: z.array(changed),
+});
+
+const skipped = z.object({ kind: z.string(), name: z.string(), reason: z.string() });
+
+/** Schema of `pinnace diff --format json`. */
+export const diffSchema = z.object({
+  old: side,
+  new: side,
+  equal: z.boolean(),
+  leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
+  collections: z.array(collection).describe("The collections that have objects on either side."),
+  total: z.object({ old: totals, new: totals }),
+  skipped: z.array(skipped).optional().describe(
+    "For a cluster: the objects that a conflict keeps from being written or deleted.",
+  ),
+});
+
+/** The result of a comparison. */
+export type DiffReport = z.infer<typeof diffSchema>;
+
+/** The differences within one collection. */
+export type CollectionDiff = DiffReport["collections"][number];
+
+/** An object on one side of a comparison. */
+export interface ComparedObject {
+  readonly kind: string;
+  readonly name: string;
+  /** Objects with the same version are considered equal. */
+  readonly version: string;
+  readonly bytes: number;
+  /** Returns the fields to compare. May throw. */
+  readonly toJson: () => JsonObject;
+}
+
+type ByName = ReadonlyMap<string, ComparedObject>;
+
+/** Compares two sides. */
+export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
+  const localOnly = before.localOnly || after.localOnly;
+  const isCompared = ({ source }: SideObject) => !localOnly || source === undefined;
+  const compared = ({ objects }: DiffSide) => objects.filter(isCompared).map(toCompared);
+  const { equal, ...changes } = diffObjects(compared(before), compared(after));
+  const leftOut = [...before.objects, ...after.objects].filter((one) => !isCompared(one)).length;
+  return { old: sideOf(before), new: sideOf(after), equal, leftOut, ...changes };
+}
+
+/** Compares two sets of objects, kind by kind. */
+export function diffObjects(
+  before: readonly ComparedObject[],
+  after: readonly ComparedObject[],
+): Pick<DiffReport, "equal" | "collections" | "total"> {
+  const [oldObjects, newObjects] = [byKind(before), byKind(after)];
+  const kinds = new Set([
+    ...KINDS.map(({ kind }) => kind),
+    ...oldObjects.keys(),
+    ...newObjects.keys(),
+  ]);
+  const collections = [...kinds].filter((kind) => oldObjects.has(kind) || newObjects.has(kind))
+    .map((kind) =>
+      diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE)
+    );
+  return {
+    equal: collections.every(isEqual),
+    collections,
+    total: {
+      old: sum(collections.map((one) => one.old)),
+      new: sum(collections.map((one) => one.new)),
+    },
+  };
+}
+
+/** Whether a collection is the same on both sides. */
+export function isEqual({ added, removed, changed }: CollectionDiff): boolean {
+  return added.length + removed.length + changed.length === 0;
+}
+
+const NONE: ByName = new Map();
+
+function sideOf({ label, snapshot }: DiffSide): DiffReport["old"] {
+  return { label, ...(snapshot === undefined ? {} : { snapshot }) };
+}
+
+function toCompared({ kind, resource }: SideObject): ComparedObject {
+  const { name, version, bytes } = resource;
+  const toJson = () => renderResource(resource) as unknown as JsonObject;
+  return { kind, name, version, bytes: bytes.length, toJson };
+}
+
+function byKind(objects: readonly ComparedObject[]): ReadonlyMap<string, ByName> {
+  const kinds = new Map<string, Map<string, ComparedObject>>();
+  for (const object of objects) {
+    const named = kinds.get(object.kind) ?? new Map();
+    kinds.set(object.kind, named.set(object.name, object));
+  }
+  return kinds;
+}
+
+function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): CollectionDiff {
+  const name = KINDS.find((one) => one.kind === kind)?.collection;
+  const both = [...newObjects.keys()].filter((name) => oldObjects.has(name));
+  return {
+    kind,
+    ...(name === undefined ? {} : { collection: name }),
+    old: totalsOf(oldObjects),
+    new: totalsOf(newObjects),
+    added: objectSizes([...newObjects.values()].filter(({ name }) => !oldObjects.has(name))),
+    removed: objectSizes([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
+    changed: both.filter((name) => oldObjects.get(name)!.version !== newObjects.get(name)!.version)
+      .sort()
+      .map((name) => diffResource(oldObjects.get(name)!, newObjects.get(name)!)),
+  };
+}
+
+function objectSizes(objects: readonly ComparedObject[]) {
+  return objects.map(({ name, bytes }) => ({ name, bytes }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function totalsOf(resources: ByName) {
+  const bytes = [...resources.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+  return { objects: resources.size, bytes };
+}
+
+function sum(amounts: readonly z.infer<typeof totals>[]) {
+  return amounts.reduce(
+    (all, one) => ({ objects: all.objects + one.objects, bytes: all.bytes + one.bytes }),
+    { objects: 0, bytes: 0 },
+  );
+}
+
+function diffResource(
+  before: ComparedObject,
+  after: ComparedObject,
+): CollectionDiff["changed"][number] {
+  const head = { name: after.name, oldBytes: before.bytes, newBytes: after.bytes };
+  try {
+    const fields = fieldChanges(before.toJson(), after.toJson()).map(toSchemaChange);
+    return { ...head, fields };
+  } catch (error) {
+    // An object from a newer release may not decode. It is still reported as changed.
+    const problem = errorMessage(error);
+    return { ...head, fields: [], problem };
+  }
+}
+
+/** Casts to the schema's type, whose arrays are mutable. They are never modified. */
+function toSchemaChange(change: FieldChange): CollectionDiff["changed"][number]["fields"][number] {
+  return change as CollectionDiff["changed"][number]["fields"][number];
+}

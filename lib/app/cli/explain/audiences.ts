@@ -1,0 +1,87 @@
+/** Determines which `peers` rules and sinks receive a service. */
+import { kindByName } from "../../../base/model/kind.ts";
+import type { PeerMatch, PeerRule, SinkSettings } from "../../../base/model/settings.ts";
+import { Collection } from "../../../core/snapshot/collection.ts";
+import { makeSnapshot, type Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { type Select, SnapshotViews } from "../../../core/view/select.ts";
+import type { Explanation } from "./schema.ts";
+
+type Audience = Explanation["audiences"][number];
+
+const ENTRIES = "ServiceEntry";
+
+/**
+ * Returns, for each `peers` rule and each sink with a `collections` filter, whether it receives the
+ * ServiceEntry with this name and revision.
+ */
+export function audiencesOf(key: string, snapshot: Snapshot, revision?: string): Audience[] {
+  const { peers, sinks } = snapshot.settings;
+  const filtered = filterSnapshot(key, snapshot);
+  return [
+    ...peers.map((rule, index) => ruleAudience(rule, index, { key, revision }, filtered)),
+    ...sinks.flatMap((sink) => sinkAudience(sink)),
+  ];
+}
+
+/** Returns a snapshot that contains only this service. */
+function filterSnapshot(key: string, snapshot: Snapshot): Snapshot {
+  const one = (collection: Collection) => {
+    const resource = collection.get(key);
+    return Collection.of(collection.anyType, resource === undefined ? [] : [resource]);
+  };
+  const { collections, services, settings } = snapshot;
+  const entries = one(collections.get(ENTRIES)!);
+  return makeSnapshot({
+    collections: new Map(
+      [...collections].map(([kind, { anyType }]) =>
+        [kind, kind === ENTRIES ? entries : Collection.empty(anyType)] as const
+      ),
+    ),
+    services: one(services),
+    settings,
+  });
+}
+
+function ruleAudience(
+  rule: PeerRule,
+  index: number,
+  { key, revision }: { readonly key: string; readonly revision: string | undefined },
+  snapshot: Snapshot,
+): Audience {
+  const { match, as, namespaces, labels } = rule;
+  const who = `peers[${index}] (${describeMatch(match)}${as === undefined ? "" : `, as ${as}`})`;
+  // If the rule sets no client type, the peer may be an istiod, which reports its own revision.
+  const peerRevision = rule.revision ?? ((as ?? "istio") === "istio" ? revision : undefined);
+  if (revision !== undefined && peerRevision !== revision) {
+    return { who, gets: false, why: `the service is only for revision ${revision}` };
+  }
+  const has = (select: Select) =>
+    new SnapshotViews().of(select, snapshot).collections.get(ENTRIES)!.get(key) !== undefined;
+  if (has({ namespaces, labels })) return { who, gets: true };
+  const why = has({ namespaces, labels: {} })
+    ? `the service does not have all of the labels ${pairs(labels)}`
+    : `the service's namespace does not match ${namespaces.join(", ")}`;
+  return { who, gets: false, why };
+}
+
+function sinkAudience({ name, collections = [] }: SinkSettings): Audience[] {
+  if (collections.length === 0) return [];
+  const gets = collections.includes(kindByName(ENTRIES)!.collection);
+  const who = `sink ${name}`;
+  return [
+    gets ? { who, gets } : { who, gets, why: "its `collections` do not include ServiceEntries" },
+  ];
+}
+
+function describeMatch({ annotations, metadata, ...texts }: PeerMatch): string {
+  const given = [
+    ...Object.entries(texts),
+    ...Object.entries(annotations ?? {}),
+    ...Object.entries(metadata ?? {}),
+  ];
+  return given.length === 0 ? "all peers" : given.map(([key, text]) => `${key} ${text}`).join(", ");
+}
+
+function pairs(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels).map(([key, value]) => `${key}=${value}`).join(", ");
+}

@@ -1,0 +1,114 @@
+/** Reads the fleet from the Leases of a receiver's replicas, none of which has to be running. */
+import { shellWords } from "../../../base/util/shell.ts";
+import { DAMAGED_HINT, parseRecord } from "../../../sites/enrol/record.ts";
+import { ServedCertificate } from "../../../sites/enrol/served_certificate.ts";
+import { buildFleet } from "../../../sites/fleet/fleet.ts";
+import type { Fleet } from "../../../base/model/fleet.ts";
+import { leaseScope, listLeases } from "../../../kubernetes/replica/directory.ts";
+import { contactsOf, type LeaseRecords } from "../../../kubernetes/replica/lease_records.ts";
+import {
+  ClusterSiteStore,
+  listedProfile,
+  receiverNamespaces,
+} from "../../../kubernetes/replica/site_store.ts";
+import { ApiError, hasStatus, OutageError } from "../../../kubernetes/api/errors.ts";
+import {
+  ClusterError,
+  type Connection,
+  NoClusterError,
+  targetOf,
+  warn,
+  withCluster,
+} from "../cluster/connection.ts";
+import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
+import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
+import type { Screens } from "../output/terminal.ts";
+import { readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
+import type { ShowFleet } from "./services.ts";
+
+/** Passes the fleet to `use`, and returns the exit code. */
+export function withClusterFleet(
+  flags: ReceiverFlags,
+  use: ShowFleet,
+): Promise<number> {
+  return reportErrors(async (screens) => {
+    const read = async (connection: Connection): Promise<void> => {
+      const namespace = flags.receiverNamespace ??
+        await chooseNamespace(connection, searchNamespaces(connection));
+      const leases = await listLeases(connection.resources.client, namespace, connection.signal);
+      const fleet = await readFleet(connection, namespace, leases, screens);
+      if (fleet.sites.length === 0) {
+        await warn(screens, [
+          `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
+        ]);
+      }
+      await use(fleet, async (site) => ({
+        entries: await readSiteEntries(connection, site, leases),
+        receiverFlags: flagsFor(flags, connection),
+      }));
+    };
+    try {
+      await withCluster(targetOf(flags), read);
+    } catch (error) {
+      if (error instanceof NoClusterError) {
+        throw new ArgumentError(error.message, "for a single receiver, pass its --admin address");
+      }
+      if (!(error instanceof ClusterError)) throw error;
+      if (!hasStatus(error.cause, 403)) throw new SetupError(error.message, []);
+      throw new SetupError(
+        error.message,
+        "the kubeconfig must allow listing the Leases in the replicas' namespace",
+      );
+    }
+  });
+}
+
+/** Returns the flags that select the same replicas, whichever context is the current one. */
+function flagsFor(flags: ReceiverFlags, { resources }: Connection): string {
+  const selection = {
+    "--kubeconfig": flags.kubeconfig,
+    "--context": resources.client.access.context,
+    "--receiver-namespace": flags.receiverNamespace,
+  };
+  return shellWords(
+    Object.entries(selection).flatMap(([flag, value]) => value ? [flag, value] : []),
+  );
+}
+
+/** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */
+export async function searchNamespaces({ resources, signal }: Connection): Promise<string[]> {
+  const { objects } = await resources.list(
+    leaseScope(""),
+    {},
+    ({ metadata }) => metadata.namespace,
+    signal,
+  );
+  return [...new Set([...objects, ...await receiverNamespaces(resources, signal)])];
+}
+
+async function readFleet(
+  connection: Connection,
+  namespace: string,
+  leases: LeaseRecords,
+  screens: Screens,
+): Promise<Fleet> {
+  const { resources: { client }, signal } = connection;
+  // Later requests advance the server's time, in which these Leases would seem to expire.
+  const contacts = contactsOf(leases, client.serverTime);
+  const texts = await new ClusterSiteStore(client, namespace, signal).list();
+  const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
+  const incomplete = records.length < texts.size
+    ? `a site record is unreadable (see \`pinnace sites list\`); ${DAMAGED_HINT}`
+    : undefined;
+  const shared = await readSharedHosts(connection, leases).catch(async (error) => {
+    if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
+    await warn(screens, [
+      `cannot read the shared hosts, which needs list on ServiceEntries and WorkloadEntries: ${error.message}`,
+    ]);
+    return [];
+  });
+  const profile = await listedProfile(connection.resources, namespace, signal);
+  const served = profile && await ServedCertificate.verify(profile, records, client.serverTime);
+  const sites = served?.assess(records) ?? records;
+  return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
+}

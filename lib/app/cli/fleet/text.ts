@@ -1,0 +1,185 @@
+/** The text output of `pinnace fleet`. */
+import { duration } from "../../../base/util/display.ts";
+import { plural } from "../../../base/util/text.ts";
+import {
+  countFleet,
+  grantLines,
+  lastTunnelError,
+  mergeProblems,
+  problemText,
+  summarizeProblems,
+  tunnelStateOf,
+} from "../../../sites/fleet/query.ts";
+import type {
+  Fleet,
+  FleetSite,
+  SiteProblem,
+  SiteReport,
+  SiteState,
+} from "../../../base/model/fleet.ts";
+import type { Style } from "../output/terminal.ts";
+import {
+  type Cell,
+  cell,
+  type Column,
+  type Layout,
+  tableLines,
+  textLine,
+} from "../output/text_table.ts";
+import { describeConnections, describeTraffic } from "../../admin/tunnel_text.ts";
+import { SERVICE_COLUMNS, serviceRows, type SiteService } from "./services.ts";
+import { PART_COLUMNS, partRows, SUMMARY_COLUMNS, summaryRows } from "./shared_hosts.ts";
+
+export interface FleetLayout extends Layout {
+  /** In milliseconds since the epoch. */
+  readonly now: number;
+}
+
+const STYLES: Readonly<Record<SiteState, Style>> = {
+  error: "bad",
+  disconnected: "warn",
+  invited: "dim",
+  revoked: "bold",
+  ok: "good",
+};
+
+const COLUMNS: readonly Column[] = [
+  { title: "SITE", minWidth: 20 },
+  { title: "MEMBER OF", minWidth: 9 },
+  { title: "VERSION", minWidth: 9 },
+  { title: "STATE" },
+  { title: "TUNNEL" },
+  { title: "LAST CONTACT" },
+  { title: "PROBLEM", minWidth: 20 },
+];
+
+const LABEL_WIDTH = 21;
+
+/** `total` is the number of sites before filtering. */
+export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): string[] {
+  const { sites } = fleet;
+  if (total === 0) return ["No site has connected or been invited."];
+  if (sites.length === 0) return [`No site matches, of ${total}.`];
+  const rows = sites.map((site) => [
+    site.name,
+    site.memberOf ?? "",
+    versionCell(site),
+    stateCell(site),
+    tunnelCell(site),
+    site.lastContact
+      ? relativeTime(Math.min(Date.parse(site.lastContact), layout.now), layout.now)
+      : "-",
+    summarizeProblems(site),
+  ]);
+  const counts = Object.entries(countFleet(fleet).states)
+    .filter(([, count]) => count > 0).map(([state, count]) => `${count} ${state}`);
+  const share = sites.length < total ? `${sites.length} of ` : "";
+  return [
+    ...tableLines(COLUMNS, rows, layout),
+    "",
+    `${share}${plural(total, "site")}: ${counts.join(", ")}`,
+    ...sectionLines("SHARED HOSTS", SUMMARY_COLUMNS, summaryRows(fleet.sharedHosts), layout),
+  ];
+}
+
+/** Lines are not cut to the terminal's width, because no other output has the whole text. */
+export function siteLines(
+  site: FleetSite,
+  { colours, now }: FleetLayout,
+  services: readonly SiteService[] = [],
+): string[] {
+  const { report, tunnel } = site;
+  const problems = mergeProblems(site.problems);
+  const time = (at: string | undefined): string | undefined =>
+    at && `${at} (${relativeTime(Date.parse(at), now)})`;
+  const facts: Record<string, Cell | undefined> = {
+    "Site": site.name,
+    "Source": site.source === site.name ? undefined : site.source,
+    "Member of": site.memberOf,
+    "State": stateCell(site),
+    "Version": versionCell(site),
+    "Address": site.address,
+    "Replica": site.replica,
+    "Connected": time(site.connectedAt),
+    "Last contact": time(site.lastContact) ?? "none recorded",
+    "Certificate expires": time(site.certificateExpires),
+    "Grants": grantLines(site.grants).join("; "),
+    "Invitation expires": time(site.invitation?.expires),
+    "Invitation grants": grantLines(site.invitation?.grants).join("; "),
+    "Last report": report && describeCounts(report),
+    "Tunnel": tunnel ? `${tunnel.state} since ${time(tunnel.since)}` : tunnelStateOf(site),
+    "Tunnel connections": tunnel && describeConnections(tunnel),
+    "Tunnel traffic": tunnel && describeTraffic(tunnel),
+    "Last tunnel error": tunnel?.lastError &&
+      `${time(tunnel.lastError.at)}: ${lastTunnelError(site)}`,
+  };
+  const lines: Cell[][] = Object.entries(facts)
+    .flatMap(([label, value]) =>
+      value ? [[cell(`${label}:`.padEnd(LABEL_WIDTH), "dim"), value]] : []
+    );
+  if (problems.length > 0) lines.push([], ...problems.flatMap(problemLines));
+  if (problems.length > 0 && report?.omitted) {
+    lines.push([`and ${report.omitted} more that did not fit into the report`]);
+  }
+  return [
+    ...lines.map((line) => textLine(line, { colours })),
+    ...sectionLines("SERVICES", SERVICE_COLUMNS, serviceRows(services), { colours }),
+    ...sectionLines("SHARED HOSTS", PART_COLUMNS, partRows(site.sharedHosts), { colours }),
+  ];
+}
+
+function sectionLines(
+  title: string,
+  columns: readonly Column[],
+  rows: Cell[][],
+  layout: Layout,
+): string[] {
+  if (rows.length === 0) return [];
+  return [
+    "",
+    textLine([cell(title, "bold")], layout),
+    ...tableLines(columns, rows, layout),
+  ];
+}
+
+function problemLines(problem: SiteProblem): Cell[][] {
+  const { severity, remedy } = problem;
+  const first = [
+    cell(`${severity}: `, severity === "error" ? "bad" : "warn"),
+    problemText(problem),
+    cell(problem.isReported ? " (reported by the site)" : "", "dim"),
+  ];
+  return remedy === undefined ? [first] : [first, [`  ${remedy}`]];
+}
+
+function describeCounts({ services, counts }: SiteReport): string {
+  const nouns = {
+    "configuration error": counts.configErrors,
+    "blocked object": counts.blockedObjects,
+    "unhealthy endpoint": counts.unhealthyEndpoints,
+    "registry outage": counts.registryOutages,
+    "alert": counts.alerts,
+  };
+  const found = Object.entries(nouns).filter(([, count]) => count > 0).map(([noun, count]) =>
+    plural(count, noun)
+  );
+  return [plural(services, "service"), ...found].join(", ");
+}
+
+function stateCell({ state }: FleetSite): Cell {
+  return cell(state, STYLES[state] ?? "plain");
+}
+
+function tunnelCell(site: FleetSite): Cell {
+  if (site.tunnel?.state === "up") return cell(`up, ${site.tunnel.connections} open`, "good");
+  return cell(tunnelStateOf(site) ?? "", "bad");
+}
+
+function versionCell({ report }: FleetSite): Cell {
+  return report?.version ?? cell("no report", "dim");
+}
+
+function relativeTime(at: number, now: number): string {
+  if (Math.abs(at - now) < 1000) return "now";
+  return at < now ? `${duration(now - at)} ago` : `in ${duration(at - now)}`;
+}

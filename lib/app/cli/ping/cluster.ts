@@ -1,0 +1,101 @@
+/** Follows a request from a workstation: it reads the cluster, and dials from the replicas' pods. */
+import type { PingRequest } from "../../admin/ping_route.ts";
+import { errorMessage } from "../../../base/util/error_message.ts";
+import { shellWords } from "../../../base/util/shell.ts";
+import { ClusterDestination } from "../../daemon/ping/cluster.ts";
+import { followRequest } from "../../daemon/ping/follow.ts";
+import { meshSteps } from "../../daemon/ping/mesh.ts";
+import { type PingReport, pingReport, withCompleteRemedies } from "../../daemon/ping/report.ts";
+import type { FleetSite } from "../../../base/model/fleet.ts";
+import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
+import type { Settings } from "../../../base/model/settings.ts";
+import { failed, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { ArgumentError } from "../certs/setup_error.ts";
+import {
+  ClusterError,
+  type Connection,
+  kubectlCommand,
+  NoClusterError,
+  targetOf,
+  withCluster,
+} from "../cluster/connection.ts";
+import { searchNamespaces } from "../fleet/cluster.ts";
+import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
+import { Pods } from "./pods.ts";
+
+const ACCESS = "check the kubeconfig; it must allow listing ServiceEntries, WorkloadEntries, and " +
+  "the Leases in the replicas' namespace";
+
+/** `config` is that of a replica. */
+export async function pingCluster(
+  request: PingRequest,
+  flags: ReceiverFlags,
+  config?: { readonly folder: string; readonly settings: Settings },
+): Promise<PingReport> {
+  const sink = config && replicaSink(config.settings);
+  const namespace = flags.receiverNamespace ?? sink?.kubernetes.leaseNamespace;
+  try {
+    const target = targetOf({ ...flags, ...(sink && { sink: sink.name }) }, config);
+    const report = await withCluster(target, (opened) => follow(request, opened, namespace));
+    return withCompleteRemedies(report, clusterFlags(flags));
+  } catch (error) {
+    if (error instanceof NoClusterError) {
+      throw new ArgumentError(error.message, "for a single receiver or an edge, pass its --config");
+    }
+    const isLate = error instanceof DOMException && error.name === "TimeoutError";
+    if (!isLate && !(error instanceof ClusterError)) throw error;
+    const step = isLate
+      ? failed("receiver", "the API server did not answer in time", "check it, or raise --timeout")
+      : failed("receiver", errorMessage(error), ACCESS);
+    return pingReport({ service: request.service, steps: [step] });
+  }
+}
+
+/** Returns the flags that were given to find the replicas, quoted. */
+function clusterFlags({ config, kubeconfig, context, receiverNamespace }: ReceiverFlags): string {
+  const given = { kubeconfig, context, "receiver-namespace": receiverNamespace, config };
+  return shellWords(Object.entries(given).flatMap(([name, one]) => one ? [`--${name}`, one] : []));
+}
+
+/** The time starts here, after any login that the kubeconfig needs. */
+async function follow(
+  request: PingRequest,
+  opened: Connection,
+  given: string | undefined,
+): Promise<PingReport> {
+  const endsAt = performance.now() + request.timeout;
+  const left = (): number => Math.max(1, endsAt - performance.now());
+  const signal = AbortSignal.any([opened.signal, AbortSignal.timeout(Math.ceil(request.timeout))]);
+  const connection = { ...opened, signal };
+  const { resources } = connection;
+  const namespace = given ?? await chooseNamespace(connection, searchNamespaces(connection));
+  const fallback = /^([a-z0-9-]+)\//.exec(request.service)?.slice(1) ?? [];
+  const cluster = await ClusterDestination.read({ resources, namespace, fallback, signal });
+  const pods = new Pods(connection, request, left);
+  const report = await followRequest(request, cluster, {
+    mesh: (delivered) => meshSteps(resources.client, delivered, left() / 2),
+    dial: (service, endpoints) => pods.dial(service, endpoints, namespace),
+  });
+  if (report.steps[0]!.status !== "failed") return report;
+  if (!cluster.showsReplica) {
+    return { ...report, steps: [...report.steps, noReplica(connection, namespace)] };
+  }
+  if (report.hosts.length > 0) return report;
+  const replicas = cluster.sites.filter(hasUnnamedBlocks).flatMap(({ replica }) => replica ?? []);
+  return await pods.findBlock([...new Set(replicas)].map((name) => ({ name, namespace }))) ??
+    report;
+}
+
+/** Without a replica, every site is disconnected through no fault of its own. */
+function noReplica(connection: Connection, namespace: string): Step {
+  const detail = "a possible cause: the receiver is down, since no replica holds a Lease in the " +
+    `namespace ${namespace}`;
+  const command = kubectlCommand(connection, "--namespace", namespace, "get", "pods");
+  return warning("receiver", detail, `check that its replicas run: ${command}`);
+}
+
+/** A Lease names only the first blocked objects of its site. The site's replica knows all. */
+function hasUnnamedBlocks({ problems, report }: FleetSite): boolean {
+  const named = problems.filter(({ kind }) => kind === "blocked").length;
+  return named < (report?.counts.blockedObjects ?? 0);
+}

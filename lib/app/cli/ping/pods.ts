@@ -1,0 +1,135 @@
+/** Runs `pinnace ping` in the pods of replicas, with `kubectl exec`. */
+import { execFile } from "node:child_process";
+import { delimiter } from "node:path";
+import type { PingRequest } from "../../admin/ping_route.ts";
+import { truncate } from "../../../base/util/text.ts";
+import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
+import type { Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
+import { type PingReport, pingSchema, type Verdict } from "../../daemon/ping/report.ts";
+import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
+import { parseJson } from "../../../sites/enrol/record.ts";
+import type { Service } from "../../../base/model/service.ts";
+import { expandKubeconfig, listedFiles } from "../../../kubernetes/api/kubeconfig.ts";
+import { type Connection, kubectlCommand } from "../cluster/connection.ts";
+
+/** The container of a replica, and its paths, as the chart has them. */
+const CONTAINER = "pinnace";
+const INSTANCE = ["--config", `${SERVICE_FOLDER}/pinnace.yaml`, "--store", SERVICE_STORE];
+
+/** The part of the remaining time that a pod gets. The rest is for starting kubectl and Pinnace. */
+const TIME_SHARE = 0.75;
+
+const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
+
+/** In UTF-16 code units. */
+const MAX_ERROR = 400;
+
+/** A Lease names the pod, and must not be able to pass a flag to kubectl. */
+const POD_NAME = /^[a-z0-9][a-z0-9.-]*$/;
+
+const NO_REPLICA = notTested(
+  "no replica has this site, so there is no pod to dial from",
+  "run ping with the --config of the instance that writes to the cluster",
+);
+
+export class Pods {
+  readonly #connection: Connection;
+  readonly #request: PingRequest;
+  readonly #left: () => number;
+
+  /** `left` returns the milliseconds until the connection's signal aborts. */
+  constructor(connection: Connection, request: PingRequest, left: () => number) {
+    this.#connection = connection;
+    this.#request = request;
+    this.#left = left;
+  }
+
+  /** Only the replica that holds a tunnel can ask its edge. Any replica can dial the others. */
+  async dial(
+    service: Service,
+    endpoints: readonly ServedEndpoint[],
+    namespace: string,
+  ): Promise<Verdict[]> {
+    const key = `${service.namespace}/${service.name}`;
+    const name = endpoints.values().flatMap(({ origin }) => origin.members)
+      .find(({ replica }) => replica !== undefined)?.replica;
+    const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel?.replica ??
+      (name === undefined ? undefined : { name, namespace });
+    const asked = new Map<string, Promise<(endpoint: ServedEndpoint) => Verdict>>();
+    return await Promise.all(endpoints.map(async (endpoint) => {
+      const replica = endpoint.tunnel?.replica ?? any;
+      if (replica === undefined) return NO_REPLICA;
+      if (!asked.has(replica.name)) asked.set(replica.name, this.#verdictsOf(replica, key));
+      return (await asked.get(replica.name)!)(endpoint);
+    }));
+  }
+
+  /** Returns the report of a replica that knows why the service is blocked, if there is one. */
+  async findBlock(replicas: readonly Replica[]): Promise<PingReport | undefined> {
+    const answers = await Promise.all(replicas.map((one) => this.#run(one, this.#request.service)));
+    return answers.filter((one) => typeof one !== "string")
+      .find(({ steps }) => steps.some(({ step }) => step === "delivery"));
+  }
+
+  async #verdictsOf(replica: Replica, key: string): Promise<(endpoint: ServedEndpoint) => Verdict> {
+    const answer = await this.#run(replica, key);
+    const found = typeof answer === "string" ? [] : answer.endpoints;
+    const verdicts = new Map(found.map((one) => {
+      const { site: _site, backend: _backend, servicePort, address, port, ...verdict } = one;
+      return [`${servicePort} ${address} ${port}`, verdict];
+    }));
+    const reason = typeof answer === "string" ? answer : whyMissing(answer, replica);
+    const command = kubectlCommand(this.#connection, ...this.#arguments(replica, key));
+    const missing = notTested(reason, `as a user who may exec in that pod, run: ${command}`);
+    return ({ servicePort, address, port, tunnel }) =>
+      verdicts.get(`${servicePort.number} ${address} ${port}`) ??
+        (tunnel && recordedDeath(tunnel)) ?? missing;
+  }
+
+  /** Returns the pod's report, or the reason for which there is none. */
+  async #run(replica: Replica, service: string): Promise<PingReport | string> {
+    if (!POD_NAME.test(replica.name)) return `the replica ${replica.name} is not a pod`;
+    const timeout = `${Math.ceil(TIME_SHARE * this.#left())}ms`;
+    const args = [...this.#arguments(replica, service), "--timeout", timeout, "--format", "json"];
+    const { stdout, stderr } = await runKubectl(this.#connection, args);
+    const report = parseJson(pingSchema, stdout);
+    if (report !== undefined) return report;
+    if (this.#connection.signal.aborted) return `the pod ${replica.name} did not answer in time`;
+    if (/^error: unknown (?:command|option) /m.test(stderr)) {
+      return `the pod ${replica.name} runs a release without ping; upgrade the chart first`;
+    }
+    return `cannot run in the pod ${replica.name}: ${truncate(stderr.trim(), MAX_ERROR)}`;
+  }
+
+  #arguments({ name, namespace }: Replica, service: string): string[] {
+    const { port, path } = this.#request;
+    return [
+      ...["--namespace", namespace, "exec", name, "--container", CONTAINER, "--"],
+      ...["pinnace", "ping", service, ...port ? [port] : [], ...path ? ["--path", path] : []],
+      ...INSTANCE,
+    ];
+  }
+}
+
+/** Never rejects. If kubectl cannot start, the reason is in `stderr`. */
+function runKubectl(
+  { target: { kubeconfig, folder }, resources, signal }: Connection,
+  args: readonly string[],
+): Promise<{ readonly stdout: string; readonly stderr: string }> {
+  const { context } = resources.client.access;
+  const files = kubeconfig && listedFiles(expandKubeconfig(kubeconfig), folder).found;
+  const env = { ...Deno.env.toObject(), ...(files && { KUBECONFIG: files.join(delimiter) }) };
+  const options = { env, signal, killSignal: "SIGKILL", maxBuffer: MAX_OUTPUT_BYTES } as const;
+  const words = context ? ["--context", context, ...args] : args;
+  return new Promise((resolve) => {
+    execFile("kubectl", words, options, (error, stdout, stderr) => {
+      const reason = error?.code === "ENOENT" ? "kubectl is not on the PATH" : error?.message;
+      resolve({ stdout, stderr: stderr || reason || "it printed no report" });
+    });
+  });
+}
+
+function whyMissing({ steps }: PingReport, { name }: Replica): string {
+  const failure = steps.find(({ status }) => status === "failed");
+  return `the pod ${name} says: ${failure?.detail ?? "the endpoints have just changed"}`;
+}

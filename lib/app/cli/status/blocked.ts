@@ -1,0 +1,44 @@
+/** Fetches and formats the blocked objects of a running instance. */
+import { type Cell, cell, type Column } from "../output/text_table.ts";
+import { type BlockedList, blockedSchema } from "../../admin/blocked_schema.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+import { placeOfBlock } from "../../admin/blocked.ts";
+import { explainBlocks } from "../../admin/mentions.ts";
+import { duration } from "../../../base/util/display.ts";
+import type { AdminOptions } from "../admin/locate.ts";
+import { requestOptional } from "../admin/client.ts";
+
+export const BLOCKED_COLUMNS: readonly Column[] = [
+  { title: "OBJECT", minWidth: 20 },
+  { title: "AT", minWidth: 8 },
+  { title: "CAUSE" },
+  { title: "FOR" },
+  { title: "DETAIL", minWidth: 20 },
+];
+
+/** `now` is in milliseconds since the epoch. */
+export function blockedRows(
+  { count, objects }: BlockedList,
+  now: number,
+  details: readonly string[] = explainBlocks(objects),
+): Cell[][] {
+  const detailOf = (text: string): Cell => /^(?:as for|see) /.test(text) ? cell(text, "dim") : text;
+  const rows = objects.map((one, at) => [
+    keyOf(one),
+    placeOfBlock(one),
+    cell(one.code, one.code === "staged" ? "dim" : one.waitsFor === undefined ? "bad" : "warn"),
+    duration(now - Date.parse(one.since)),
+    detailOf(details[at]!),
+  ]);
+  if (count > rows.length) {
+    rows.push([`and ${count - rows.length} more`, "", "", "", "see /api/v1/blocked"]);
+  }
+  return rows;
+}
+
+/** Returns those with one `namespace/name`, or all. Rejects with an AdminError. */
+export async function fetchBlocked(options: AdminOptions, name?: string): Promise<BlockedList> {
+  const query = name === undefined ? "" : `?${new URLSearchParams({ name })}`;
+  return await requestOptional(options, `/api/v1/blocked${query}`, blockedSchema) ??
+    { count: 0, objects: [] };
+}

@@ -1,0 +1,43 @@
+/** Decides which directly served clients `validate` checks a configuration for. */
+import type { ClientKind, Settings } from "../../../base/model/settings.ts";
+import type { ViewKind } from "../../../core/view/client_views.ts";
+import { NO_REVISION } from "../../../core/view/revisions.ts";
+import type { Select } from "../../../core/view/select.ts";
+import type { WrittenSettings } from "../../../core/config/load.ts";
+
+/** A value of `--as`. */
+export type CheckedKind = ClientKind | "sidecar" | "ambient";
+
+export const VIEW_KINDS: readonly ViewKind[] = ["envoy", "grpc", "dubbo"];
+
+/** Clients of one kind with the same filter. */
+export interface Audience {
+  readonly kind: ViewKind;
+  readonly select: Select;
+  /** Whether the user has said that such clients exist. Otherwise they merely could connect. */
+  readonly declared: boolean;
+}
+
+const EVERYTHING: Select = { namespaces: [], labels: {}, revision: NO_REVISION };
+
+/**
+ * Returns the audiences for the kinds in `chosen`, or by default for every kind if Pinnace listens.
+ * A kind that `peers` rules name is checked with their filters only.
+ */
+export function audiencesOf(
+  { listen, peers }: Settings,
+  written: readonly WrittenSettings[],
+  chosen: readonly CheckedKind[] | undefined,
+): Audience[] {
+  const kinds = VIEW_KINDS.filter((kind) => chosen?.includes(kind) ?? listen.length > 0);
+  return kinds.flatMap((kind): Audience[] => {
+    const rules = peers.filter(({ as }) => as === kind);
+    if (rules.length > 0) {
+      return rules.map(({ namespaces, labels, revision = NO_REVISION }) => (
+        { kind, select: { namespaces, labels, revision }, declared: true }
+      ));
+    }
+    const hasSection = kind === "envoy" && written.some(({ settings }) => settings.envoy);
+    return [{ kind, select: EVERYTHING, declared: chosen !== undefined || hasSection }];
+  });
+}

@@ -1,0 +1,140 @@
+/** Builds the views of directly served clients, without DNS lookups, and collects their findings. */
+import { isDeepStrictEqual } from "node:util";
+import { shortHostDomain } from "../../../base/model/full_host.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { CatalogueBuilder } from "../../../core/view/catalogue.ts";
+import { ClientRestrictions } from "../../../core/view/client_restrictions.ts";
+import type { ViewKind } from "../../../core/view/client_views.ts";
+import type { ClientWorkload } from "../../../core/view/client_workload.ts";
+import { SidecarScopes } from "../../../core/view/rules/sidecar_scopes.ts";
+import { keyOf, SnapshotViews } from "../../../core/view/select.ts";
+import type { Catalogue, ServedService } from "../../../core/view/served_service.ts";
+import { NO_ADDRESSES } from "../../../core/view/translator.ts";
+import { CLIENT_NAMES, VIEW_BUILDERS } from "../../../core/view/view_builders.ts";
+import type { Audience } from "./audiences.ts";
+import { type IgnoredObject, ignoredObjects } from "./ignored_objects.ts";
+
+/** Something in the configuration that some kinds of client do not get. */
+export interface Loss {
+  readonly rule: string;
+  /** The service's key, or the object's kind and name. */
+  readonly key: string;
+  /** If it starts with {@link NOT_SERVED}, the names of the clients complete it. */
+  readonly message: string;
+  readonly kinds: Set<ViewKind>;
+  readonly served?: ServedService;
+  readonly ignored?: IgnoredObject;
+  /** One of the affected clients, if the loss depends on their namespace or labels. */
+  readonly client?: ClientWorkload;
+}
+
+export interface Losses {
+  readonly losses: readonly Loss[];
+  /** The number of views for a namespace or labels that were left unchecked to save time. */
+  readonly unchecked: number;
+  /** The kinds that were checked for only some services, to save time. */
+  readonly sampled: readonly ViewKind[];
+}
+
+export const NOT_SERVED = "do not get ";
+
+const CLIENTS_FIRST = new RegExp(
+  `^(?:xDS clients|${Object.values(CLIENT_NAMES).join("|")}) (?=${NOT_SERVED})`,
+);
+
+/** The number of objects that the views for namespaces and labels may read in total. */
+const SCOPE_BUDGET = 30_000;
+
+/** The number of services checked for gRPC and Dubbo clients that may not exist. */
+const SAMPLE_SIZE = 1000;
+
+/** Returns the losses of the audiences, each once. Undeclared ones are checked with `sample`. */
+export function lossesOf(
+  snapshot: Snapshot,
+  sample: Snapshot,
+  audiences: readonly Audience[],
+): Losses {
+  const found = new Map<string, Loss>();
+  const add = (kind: ViewKind, loss: Omit<Loss, "kinds">) => {
+    const message = loss.message.replace(CLIENTS_FIRST, "");
+    const id = `${loss.key}\n${loss.rule}\n${message}`;
+    const known = found.get(id) ?? { ...loss, message, kinds: new Set() };
+    found.set(id, known);
+    known.kinds.add(kind);
+  };
+  const sampled = new Set<ViewKind>();
+  const budget = { objects: SCOPE_BUDGET, unchecked: 0 };
+  const isSampled = ({ declared }: Audience) => !declared && sample !== snapshot;
+  const groups = Map.groupBy(audiences, (one) => `${isSampled(one)} ${keyOf(one.select)}`);
+  for (const group of groups.values()) {
+    const isPart = isSampled(group[0]!);
+    const selected = new SnapshotViews().of(group[0]!.select, isPart ? sample : snapshot);
+    const kinds = new Set(group.map(({ kind }) => kind));
+    for (const { catalogue, ...scope } of cataloguesOf(selected, budget)) {
+      for (const kind of kinds) {
+        const isWhole = kind === "envoy" || catalogue.services.size <= SAMPLE_SIZE ||
+          group.some((one) => one.kind === kind && one.declared);
+        if (isPart || !isWhole) sampled.add(kind);
+        const checked = isWhole ? catalogue : firstOf(catalogue);
+        for (const finding of VIEW_BUILDERS[kind]().build(checked, NO_ADDRESSES).findings) {
+          const served = catalogue.services.get(finding.key);
+          add(kind, { ...finding, ...scope, ...(served && { served }) });
+        }
+      }
+    }
+    for (const ignored of ignoredObjects(selected)) {
+      const loss = { rule: "view/ignored-object", key: `${ignored.kind} ${ignored.name}`, ignored };
+      for (const kind of kinds) add(kind, { ...loss, message: NOT_SERVED + ignored.what });
+    }
+  }
+  return { losses: [...found.values()], unchecked: budget.unchecked, sampled: [...sampled] };
+}
+
+/** Prefers services with routes or policies, which have most to lose. */
+function firstOf({ services, context }: Catalogue): Catalogue {
+  const { ruled = [], plain = [] } = Object.groupBy(
+    services,
+    ([, { traffic }]) => traffic.virtualService ?? traffic.policies ? "ruled" : "plain",
+  );
+  const sample = [...ruled, ...plain].slice(0, SAMPLE_SIZE).sort(([a], [b]) => (a < b ? -1 : 1));
+  return { services: new Map(sample), context };
+}
+
+/**
+ * Yields the catalogue of clients that report no namespace or labels. Then, for each other view,
+ * yields the services whose rules differ from that one.
+ */
+function* cataloguesOf(
+  snapshot: Snapshot,
+  budget: { objects: number; unchecked: number },
+): Iterable<{ readonly catalogue: Catalogue; readonly client?: ClientWorkload }> {
+  const common = new CatalogueBuilder().build(snapshot);
+  yield { catalogue: common };
+  const sizeOf = (kind: string) => snapshot.collections.get(kind)?.size ?? 0;
+  const rules = sizeOf("VirtualService") + sizeOf("DestinationRule");
+  if (rules === 0) return;
+  const cost = rules + sizeOf("ServiceEntry") + sizeOf("WorkloadEntry");
+  const restrictions = new ClientRestrictions();
+  restrictions.update(snapshot.collections, shortHostDomain(snapshot.settings.defaults));
+  const scopes = new SidecarScopes();
+  scopes.update(snapshot);
+  const seen = new Set<string>();
+  for (const client of restrictions.sampleClients()) {
+    // Without budget, only count: finding a scope takes time for each label selector.
+    const scope = budget.objects > 0 ? scopes.scopeOf(client) : undefined;
+    const key = scope?.key ?? JSON.stringify(client);
+    if (seen.has(key)) continue;
+    seen.add(key);
+    if (budget.objects <= 0) budget.unchecked++;
+    if (scope === undefined) continue;
+    budget.objects -= cost;
+    const { services, context } = new CatalogueBuilder(scope).build(snapshot);
+    const own = [...services].filter(([key, one]) => !hasSameRules(one, common.services.get(key)));
+    yield { catalogue: { services: new Map(own), context }, client };
+  }
+}
+
+function hasSameRules(one: ServedService, other: ServedService | undefined): boolean {
+  return other !== undefined && isDeepStrictEqual(one.traffic, other.traffic) &&
+    isDeepStrictEqual(one.otherGroups, other.otherGroups);
+}

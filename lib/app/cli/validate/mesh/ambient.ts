@@ -1,0 +1,108 @@
+/** Reports what clients in ambient mode lose. */
+import { Multimap } from "../../../../base/util/indexes/multimap.ts";
+import { matchesPattern } from "../../../../base/util/pattern.ts";
+import { type Problem, warning } from "../../../../core/config/problem.ts";
+import { suppliedHosts } from "../../../../core/config/supplied_hosts.ts";
+import { factsOf } from "../../../../core/convert/analysis/read_facts.ts";
+import { audienceOf } from "../../../../base/model/audience.ts";
+import type { Finding } from "../../../../base/model/finding.ts";
+import { shortHostDomain } from "../../../../base/model/full_host.ts";
+import { supplierOf } from "../../../../base/model/supplied_hosts.ts";
+import type { ReadConfig } from "../../read_config.ts";
+import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
+
+const WAYPOINT_RULE = "ambient/waypoint";
+const WAYPOINT_LABEL = "istio.io/use-waypoint";
+const ADD_WAYPOINT = `deploy a waypoint, and put the label ${WAYPOINT_LABEL} on the namespace; ` +
+  `to label the service instead, an invited site needs the grant --metadata ${WAYPOINT_LABEL}`;
+
+export function ambientFindings(read: ReadConfig, entries: readonly Entry[]): Finding[] {
+  const { defaults } = read.result.settings!;
+  const local = entries.flatMap((entry) =>
+    [...checkTraffic(entry), ...checkExport(entry.exportTo), ...checkEndpoints(entry)]
+      .map((one) => place(read, entry.owner, one))
+  );
+  const supplied = checkRegistries(
+    read,
+    (source) =>
+      checkExport(
+        "exportTo" in source && Array.isArray(source.exportTo)
+          ? source.exportTo
+          : defaults.exportTo,
+      ),
+  );
+  return [...local, ...supplied, ...checkRules(read, entries)];
+}
+
+function hasWaypoint({ labels }: Entry): boolean {
+  return (labels[WAYPOINT_LABEL] || "none") !== "none";
+}
+
+function* checkTraffic(entry: Entry): Iterable<Problem> {
+  if (isManifest(entry.owner) || hasWaypoint(entry)) return;
+  const { service } = entry.owner;
+  // A split implies subsets, which need no finding of their own.
+  for (const key of [service.split ? "split" : "subsets", "failover"] as const) {
+    if (service[key] === undefined) continue;
+    const message = `without a waypoint, ambient mode ignores \`${key}\` and uses all endpoints`;
+    yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
+  }
+}
+
+function* checkExport(exportTo: readonly string[]): Iterable<Problem> {
+  if (audienceOf({ namespace: "", exportTo }) === "*") return;
+  const message = "ambient mode ignores `exportTo`, so every namespace can call these hosts";
+  const hint = "restrict access with a waypoint and an AuthorizationPolicy";
+  yield warning("ambient/export-to", ["exportTo"], message, hint);
+}
+
+/** The Kubernetes sink avoids both problems for `services`, but never reshapes a manifest. */
+function* checkEndpoints({ owner, endpoints }: Entry): Iterable<Problem> {
+  if (!isManifest(owner)) return;
+  const seen = new Set<string>();
+  let lastNetwork = "";
+  for (const [index, { address, network }] of endpoints.entries()) {
+    const path = ["endpoints", index];
+    if (address !== "" && seen.has(address)) {
+      const message = `ambient mode keeps only one of the endpoints at ${address}`;
+      const hint = "write each as a WorkloadEntry, and select them with `workloadSelector`";
+      yield warning("ambient/same-address", path, message, hint);
+    }
+    if (network === "" && lastNetwork !== "") {
+      const message =
+        `ambient mode gives this endpoint the network ${lastNetwork} of an earlier one`;
+      yield warning("ambient/network", path, message, "list endpoints without `network` first");
+    }
+    seen.add(address);
+    lastNetwork = network || lastNetwork;
+  }
+}
+
+/** A rule for an unknown host gets a note: it may be for a Kubernetes Service with a waypoint. */
+function* checkRules(read: ReadConfig, entries: readonly Entry[]): Iterable<Finding> {
+  const settings = read.result.settings!;
+  const supplied = suppliedHosts(settings);
+  const context = { domain: shortHostDomain(settings.defaults) };
+  const byHost = new Multimap<Entry>();
+  for (const entry of entries) {
+    for (const host of entry.hosts) byHost.add(host.toLowerCase(), entry);
+  }
+  for (const manifest of read.manifests) {
+    const { route, policy } = factsOf(manifest.kind, manifest.resource, context);
+    if (route?.gateways.length && route.gateways.every(({ text }) => text !== "mesh")) continue;
+    for (const { text, path } of route?.hosts ?? (policy ? [policy.host] : [])) {
+      const services = text.startsWith("*")
+        ? entries.filter(({ hosts }) => hosts.some((host) => matchesPattern(text, host)))
+        : [...byHost.get(text)];
+      if (services.length > 0 && services.every(hasWaypoint)) continue;
+      const isOurs = services.length > 0 || supplierOf(text, supplied) !== undefined;
+      yield place(read, manifest, {
+        severity: isOurs ? "warning" : "note",
+        rule: WAYPOINT_RULE,
+        path,
+        message: `without a waypoint for ${text}, ambient mode ignores this ${manifest.kind}`,
+        hint: ADD_WAYPOINT,
+      });
+    }
+  }
+}

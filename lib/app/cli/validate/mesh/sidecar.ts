@@ -1,0 +1,65 @@
+/** Reports what goes wrong in sidecars at Istio's defaults, which have no DNS capture. */
+import { type Problem, warning } from "../../../../core/config/problem.ts";
+import { audienceOf } from "../../../../base/model/audience.ts";
+import {
+  canHaveVirtualIp,
+  hasAllocatedAddress,
+  isPlainTcp,
+} from "../../../../base/model/auto_address.ts";
+import type { Finding } from "../../../../base/model/finding.ts";
+import type { DefaultSettings } from "../../../../base/model/settings.ts";
+import type { ReadConfig } from "../../read_config.ts";
+import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
+
+export const SIDECAR_PORT_RULE = "sidecar/captured-port";
+const DNS_RULE = "sidecar/dns-capture";
+const CAPTURE = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata';
+
+/** Names that a cluster's DNS is unlikely to serve. */
+const MESH_ONLY_HOST =
+  /\.svc\.|\.(?:local|consul|nacos|global|mesh|test|example|invalid)$|^[^.]*$/i;
+
+export function sidecarFindings(read: ReadConfig, entries: readonly Entry[]): Finding[] {
+  const { defaults } = read.result.settings!;
+  const local = entries.filter((entry) => audienceOf(entry).length > 0).flatMap((entry) =>
+    [...checkNames(entry, defaults), ...checkPorts(entry)].map((one) =>
+      place(read, entry.owner, one)
+    )
+  );
+  const supplied = checkRegistries(read, ({ url }, patterns) => {
+    const message = `sidecars do not resolve the hosts of ${url} (${patterns.join(", ")})`;
+    return [warning(DNS_RULE, [], message, `${CAPTURE}, unless the cluster's DNS serves them`)];
+  });
+  return [...local, ...supplied];
+}
+
+function* checkNames(entry: Entry, defaults: DefaultSettings): Iterable<Problem> {
+  const { hosts, addresses, resolution, endpoints, workloadSelector } = entry;
+  const isAllocated = hasAllocatedAddress(entry, defaults.addresses);
+  // The proxy itself looks up such a host, so DNS has it.
+  const isInDns = resolution !== "STATIC" && endpoints.length === 0 && !workloadSelector;
+  if (resolution === "NONE" || (isInDns && !isAllocated)) return;
+  const names = hosts.filter((host) => !host.startsWith("*"));
+  const meshOnly = names.find((host) => MESH_ONLY_HOST.test(host));
+  const host = meshOnly ?? names[0];
+  if (host === undefined) return;
+  const to = addresses.length === 0 ? "" : ` to ${addresses[0]}`;
+  const message = `sidecars do not resolve ${host}${to}`;
+  const hint = isInDns ? CAPTURE : `${CAPTURE}, unless the cluster's DNS does`;
+  const severity = isAllocated || meshOnly !== undefined ? "warning" : "note";
+  yield { severity, rule: DNS_RULE, path: ["hosts", hosts.indexOf(host)], message, hint };
+}
+
+function* checkPorts(entry: Entry): Iterable<Problem> {
+  // With resolution NONE, a captured connection still goes where it was meant to.
+  if (entry.addresses.length > 0 || entry.resolution === "NONE") return;
+  const setting = isManifest(entry.owner) ? "`addresses`" : "`defaults.addresses: auto`";
+  const hint = canHaveVirtualIp(entry) ? `set ${setting}, or ${CAPTURE}` : "set `addresses`";
+  for (const [index, port] of entry.ports.entries()) {
+    if (!isPlainTcp(port)) continue;
+    const message =
+      `TCP port ${port.number} has no address, so sidecars without DNS capture also ` +
+      "send this service the connections to that port of other hosts";
+    yield warning(SIDECAR_PORT_RULE, ["ports", index], message, hint);
+  }
+}

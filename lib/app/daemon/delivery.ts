@@ -1,0 +1,165 @@
+/** Wires the parts that take published snapshots to peers and sinks. */
+import { monotonicClock } from "../../base/util/clock.ts";
+import { programId } from "../../base/util/program_id.ts";
+import { systemSlices } from "../../base/util/slices.ts";
+import { resolveHost } from "../../core/net/dial/dial_target.ts";
+import type { NamespaceRecord, StatefulSinkServices } from "../../core/plugin/sink_host.ts";
+import type { RolloutStore } from "../../core/rollout/rollout_store.ts";
+import { IstiodStages, type IstiodStagesOptions } from "../../core/rollout/stages/istiod_stages.ts";
+import type { StoredStages } from "../../core/rollout/stages/stored.ts";
+import { collectionsFor } from "../../core/server/collections.ts";
+import { DiscoveryServer } from "../../core/server/discovery_server.ts";
+import {
+  combineObservers,
+  isIstiod,
+  type SessionObserver,
+} from "../../core/server/session/session_info.ts";
+import type { CacheFolder } from "../../core/store/cache_folder.ts";
+import type { SnapshotStore } from "../../core/store/store.ts";
+import { LiveEndpoints } from "./live_endpoints.ts";
+import { RolloutController } from "./rollout_controller.ts";
+import { portOptions, type SharedParts } from "./shared_parts.ts";
+import { SinkManager } from "./sink_manager.ts";
+import { logUnresolved } from "./telemetry/peer_log.ts";
+import { StoredViews } from "./views/stored_views.ts";
+import { type HealthFile, StateFile } from "../../core/store/state_file.ts";
+import type { Consumer } from "../../core/plugin/consumer.ts";
+import { lackingWithdrawals } from "../admin/blocked.ts";
+import type { ReportAudience, SiteReport } from "../../base/model/fleet.ts";
+import type { UsedView } from "../../core/server/session/wave_assignments.ts";
+import { RetainedTargets, type StoredTargets } from "../../sites/tunnel/retained_targets.ts";
+import type { Backend } from "../../sources/receiver/backend.ts";
+
+export interface DeliveryOptions {
+  readonly store: SnapshotStore;
+  readonly storeFolder: string;
+  /** Stores the snapshot that each wave is served. */
+  readonly rollouts: RolloutStore;
+  readonly health: HealthFile;
+  readonly views: StateFile<UsedView>;
+  readonly viewFiles: CacheFolder;
+  readonly stages: StateFile<StoredStages>;
+  readonly retained: StateFile<StoredTargets>;
+}
+
+interface DeliveryHooks
+  extends Pick<StatefulSinkServices, "incomplete" | "onServiceRanges">, Pick<Backend, "sinkFor"> {
+  /** A function, because the record is created after the delivery. */
+  readonly namespaces: () => NamespaceRecord;
+  readonly onBlocked: () => void;
+  readonly onStaged: IstiodStagesOptions["onReport"];
+  readonly isWithdrawn: IstiodStagesOptions["isWithdrawn"];
+  readonly report: (audience: ReportAudience) => SiteReport;
+  readonly pulledFrom: (server: string) => readonly string[];
+}
+
+/** Holds the rollout, its overlay, the discovery server and the sinks. The daemon runs them. */
+export class Delivery {
+  readonly rollouts: RolloutController;
+  readonly stages: IstiodStages;
+  readonly retainedTargets: RetainedTargets;
+  readonly live: LiveEndpoints;
+  readonly discovery: DiscoveryServer;
+  readonly storedViews: StoredViews;
+  readonly sinks: SinkManager;
+  readonly consumers =
+    (): Consumer[] => [...this.discovery.sessions.list(), ...this.sinks.consumers()];
+
+  constructor(shared: SharedParts, options: DeliveryOptions, hooks: DeliveryHooks) {
+    const { log, folder, commands, telemetry } = shared;
+    const collections = () => collectionsFor(shared.settings().unknownCollection);
+    const { rollout, observer } = this.rollouts = new RolloutController({
+      log,
+      suggest: commands.admin,
+      store: options.rollouts,
+      history: options.store,
+      sessions: () => this.discovery.sessions.list(),
+      sinks: () => this.sinks.members(),
+      firstChecks: () => this.live.firstChecks,
+      cache: shared.cache,
+      folder,
+    });
+    const stages = this.stages = new IstiodStages({
+      file: options.stages,
+      clock: monotonicClock,
+      refresh: () => this.live.overlay.refresh([], monotonicClock.now()),
+      isWithdrawn: hooks.isWithdrawn,
+      onReport: hooks.onStaged,
+      onUnconfirmed: () =>
+        log.logger("rollout").warn("a route's change continues without istiod's ACK of its stage", {
+          hint: "keep the old machines until istiod is connected and current",
+        }),
+    });
+    this.retainedTargets = new RetainedTargets(options.retained);
+    const istiods: Partial<SessionObserver> = {
+      sent: (session) => isIstiod(session.peer) && stages.serves(session),
+      closed: (session) => isIstiod(session.peer) && stages.closed(session),
+    };
+    this.live = new LiveEndpoints(
+      shared,
+      rollout,
+      options.health,
+      () => lackingWithdrawals(this.consumers(), this.sinks.status()),
+      (snapshots) => stages.follow(snapshots),
+    );
+    this.storedViews = new StoredViews({
+      folder: options.viewFiles,
+      programId,
+      server: () => this.discovery,
+      logger: log.logger("view"),
+      clock: monotonicClock,
+      slices: systemSlices(),
+    });
+    const { sessions } = this.discovery = new DiscoveryServer({
+      ...portOptions(shared, "listen"),
+      log,
+      suggest: commands.offline,
+      targets: this.live.overlay,
+      sender: shared.sender,
+      usedViews: options.views,
+      viewCache: this.storedViews,
+      observer: combineObservers(telemetry.sessions, observer, istiods),
+      collections,
+      state: shared.serving,
+    });
+    sessions.withholding.subscribe(() => rollout.bypass(sessions.withholding.active));
+    this.sinks = new SinkManager({
+      incomplete: hooks.incomplete,
+      onServiceRanges: hooks.onServiceRanges,
+      namespaces: {
+        get known() {
+          return hooks.namespaces().known;
+        },
+        add: (added) => hooks.namespaces().add(added),
+      },
+      log: log.logger("sink"),
+      folder,
+      clock: monotonicClock,
+      random: Math.random,
+      onNack: (member) => rollout.refused(member),
+      onBlocked: hooks.onBlocked,
+      observe: telemetry.sink,
+      settings: shared.settings,
+      streams: {
+        sessions,
+        dial: shared.dial,
+        resolve: resolveHost,
+        storeFolder: options.storeFolder,
+        limiter: shared.limiter,
+        retainedTargets: this.retainedTargets,
+        connectionLog: telemetry.connections,
+        collections,
+        pulledFrom: hooks.pulledFrom,
+        reports: {
+          build: hooks.report,
+          failed: (error) =>
+            log.logger("sink").error("cannot report to the receiver until it reconnects", {
+              error,
+            }),
+        },
+        observer: telemetry.links,
+        unresolved: logUnresolved(log, commands.offline),
+      },
+    }, hooks.sinkFor);
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * Builds an edge's report for one receiver. Only configuration errors have free text from the edge.
+ * All other messages are fixed, so that they hold no secret and stay the same while a fault lasts.
+ */
+import type { AilingService, CheckResults } from "../../admin/checks.ts";
+import type { StatusCertificate } from "../../admin/status.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { plural } from "../../../base/util/text.ts";
+import { VERSION } from "../../../base/util/version.ts";
+import { classifyFailure, redact } from "../../../sites/fleet/redact.ts";
+import { boundReport } from "../../../sites/fleet/report.ts";
+import { type Alert, type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
+import { Blocks } from "../../../base/model/blocks.ts";
+import type { Finding } from "../../../base/model/finding.ts";
+import type { ReportAudience, SiteProblem, SiteReport } from "../../../base/model/fleet.ts";
+import { type ConfigProblems, errorsOf } from "./config_problems.ts";
+import { blockProblem } from "../../../sites/fleet/blocked.ts";
+import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
+import { REMEDIES } from "../../../sites/fleet/remedies.ts";
+
+/** An entry of `include` whose server is unreachable. */
+export interface Outage {
+  readonly name: string;
+  readonly error: string;
+}
+
+export interface EdgeState {
+  readonly configProblems: ConfigProblems;
+  /** The findings of the last load. */
+  readonly findings: readonly Finding[] | undefined;
+  /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
+  readonly loopbackAt?: (sink: string) => readonly string[];
+  readonly checks: Pick<CheckResults, "ailing" | "endpoints"> | undefined;
+  readonly outages: readonly Outage[];
+  readonly alerts: readonly Alert[];
+  readonly certificates: readonly StatusCertificate[];
+  /** The wall clock, in milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** Many problems of one kind must not displace the other kinds. */
+const MAX_PER_KIND = 5;
+
+/** The alerts whose subject is a sink. */
+const SINK_ALERTS: readonly AlertKind[] = ["sinkBehind", "tunnelDown"];
+
+const UNUSABLE_TLS: SiteProblem = {
+  kind: "alert",
+  severity: "warning",
+  message: "the site's TLS files are unusable, so it may fail to reconnect",
+  remedy: REMEDIES.alert,
+};
+
+const UNSAVED_RENEWAL: SiteProblem = {
+  kind: "certificate",
+  severity: "warning",
+  message: "the site cannot save its renewal, and uses it from memory",
+  remedy: REMEDIES.certificate,
+};
+
+export function buildReport(state: EdgeState, audience: ReportAudience): SiteReport {
+  const { outages, checks, configProblems } = state;
+  const errors = errorsOf(state.findings);
+  // Reports of slow writes would add writes to a cluster that is already overloaded.
+  // Stages are no problem at all.
+  const { listed, omitted: unlisted } = audience.blocks ?? Blocks.NONE;
+  const blocks = listed.filter(({ code }) => code !== "slow" && code !== "staged");
+  const unlistedBlocks = listed.at(-1)?.code === "staged" ? 0 : unlisted;
+  const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
+    .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
+  const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));
+  const certificate = state.certificates.find(({ use }) => use === `sink ${audience.sink}`);
+
+  const problems: SiteProblem[] = [];
+  let omitted = unlistedBlocks;
+  const add = <T>(items: readonly T[], describe: (item: T) => SiteProblem): void => {
+    problems.push(...items.slice(0, MAX_PER_KIND).map(describe));
+    omitted += Math.max(0, items.length - MAX_PER_KIND);
+  };
+  add(errors, (finding) => configProblems.describe(finding, audience));
+  const literals = state.findings?.filter(({ rule }) => rule === "pinnace/literal-variable") ?? [];
+  add(literals, (finding) => ({
+    ...configProblems.describe(finding, audience),
+    severity: "warning",
+    message: `a variable is unset or not expanded, and is published as written [${finding.rule}]`,
+  }));
+  add(audience.tunnelProblems ?? [], (problem) => problem);
+  add(blocks, blockProblem);
+  // A refusal names the same cause and remedy.
+  const loopback = state.loopbackAt?.(audience.sink) ?? [];
+  const blockedNames = new Set(blocks.map(({ name }) => name));
+  add(loopback.filter((name) => !blockedNames.has(name)), loopbackProblem);
+  add(outages, (outage) => outageProblem(outage, audience));
+  add(ailing, (service) => healthProblem(service, checks!));
+  problems.push(...new Set(alerts.map(({ kind }) => kind)).values().map(alertProblem));
+
+  // The receiver reports an expiry itself.
+  if (certificate?.problem && state.now < (certificate.notAfter ?? Infinity)) {
+    problems.push(UNUSABLE_TLS);
+  }
+  if (certificate?.unsaved) problems.push(UNSAVED_RENEWAL);
+  const certificateExpires = certificate && expiryToReport(certificate, state.now);
+  return boundReport({
+    version: VERSION,
+    services: audience.services,
+    ...(certificateExpires && { certificateExpires }),
+    ...(audience.tunnelProblems && { usesTunnel: true }),
+    ...(audience.box && { box: audience.box }),
+    counts: {
+      configErrors: errors.length,
+      blockedObjects: blocks.length + unlistedBlocks,
+      unhealthyEndpoints: ailing.reduce((sum, { unhealthy }) => sum + unhealthy, 0),
+      registryOutages: outages.length,
+      alerts: alerts.length,
+    },
+    problems,
+    omitted,
+  });
+}
+
+/** Whether an alert repeats another part of the report, or concerns the stream that carries it. */
+function isKnownTo({ sink, blocks }: ReportAudience, { kind, subject }: Alert): boolean {
+  if (SINK_ALERTS.includes(kind)) return subject === sink;
+  if (kind === "refused" || kind === "waveStopped") return blocks?.hasRefusal ?? false;
+  return kind === "sourceDown" || kind === "failingOpen";
+}
+
+/** The receiver knows the certificates that it renews, unless the edge fails to save them. */
+function expiryToReport(
+  { notAfter, warnAt = 0, unsaved }: StatusCertificate,
+  now: number,
+): string | undefined {
+  const isKnown = now < warnAt && unsaved === undefined;
+  return notAfter === undefined || isKnown ? undefined : new Date(notAfter).toISOString();
+}
+
+function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience): SiteProblem {
+  return {
+    kind: "registry",
+    severity: "error",
+    subject: isFiltered ? undefined : redact(name, {}),
+    message: `a registry is unreachable${causeOf(error)}, so its services may be out of date`,
+    remedy: REMEDIES.registry,
+  };
+}
+
+function healthProblem(
+  { name, unhealthy, isFailingOpen }: AilingService,
+  checks: Pick<CheckResults, "endpoints">,
+): SiteProblem {
+  const first = checks.endpoints(name).find(({ state }) => state === "unhealthy");
+  const example = first &&
+    `${formatHostPort(first.address, first.port)}${causeOf(first.lastError ?? "")}`;
+  const parts = [
+    plural(unhealthy, "unhealthy endpoint"),
+    example && `${unhealthy > 1 ? ", such as" : ":"} ${example}`,
+    isFailingOpen && "; too few are healthy, so the service fails open unless other sites serve it",
+  ];
+  return {
+    kind: "health",
+    severity: isFailingOpen ? "error" : "warning",
+    subject: name,
+    message: parts.filter(Boolean).join(""),
+    remedy: REMEDIES.health,
+  };
+}
+
+function alertProblem(kind: AlertKind): SiteProblem {
+  const { severity, title } = ALERTS[kind];
+  // The alert of a sink is about another one, which does not affect this receiver.
+  const isError = severity === "critical" && !SINK_ALERTS.includes(kind);
+  return { kind: "alert", severity: isError ? "error" : "warning", subject: kind, message: title };
+}
+
+function causeOf(error: string): string {
+  const cause = classifyFailure(error);
+  return cause === undefined ? "" : ` (${cause})`;
+}

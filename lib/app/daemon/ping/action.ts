@@ -1,0 +1,98 @@
+/** Answers `/api/v1/ping` from this process's network. */
+import type { PingRequest } from "../../admin/ping_route.ts";
+import { errorMessage } from "../../../base/util/error_message.ts";
+import { shellWords } from "../../../base/util/shell.ts";
+import { kubernetesSinks, replicaSink } from "../../../base/model/kubernetes_sinks.ts";
+import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
+import { failed, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { ApiClient } from "../../../kubernetes/api/client.ts";
+import { readAccess } from "../../../kubernetes/api/kubeconfig.ts";
+import { Resources } from "../../../kubernetes/api/resources.ts";
+import type { AdminServiceSources } from "../admin_sources.ts";
+import type { Commands } from "../command_flags.ts";
+import { ClusterDestination } from "./cluster.ts";
+import type { Delivered } from "./destination.ts";
+import { dialEndpoints } from "./dial.ts";
+import { followRequest, type Tester } from "./follow.ts";
+import { InstanceDestination, withOwnProblems } from "./instance.ts";
+import { meshSteps, unreadMesh } from "./mesh.ts";
+import { type PingReport, pingReport, withCompleteRemedies } from "./report.ts";
+
+/** The time for one endpoint, in milliseconds. A stalled tunnel is recognized after 4 s. */
+const DIAL_TIMEOUT = 5000;
+
+export async function ping(
+  request: PingRequest,
+  sources: AdminServiceSources,
+  commands: Commands,
+): Promise<PingReport> {
+  const { service, path, timeout } = request;
+  const stop = (detail: string, remedy: string): PingReport =>
+    pingReport({ service, steps: [failed("receiver", detail, remedy)] });
+  const newest = sources.cache.current?.snapshot;
+  if (newest === undefined) return stop("it has nothing to serve yet", "see its log");
+  const { settings } = newest;
+  const { folder } = sources.listenerOptions();
+  const signal = AbortSignal.timeout(Math.ceil(timeout));
+  const endsAt = performance.now() + timeout;
+  // Leaves time for a second attempt, or for a lookup after the mesh's settings.
+  const share = (): number => Math.max(1, endsAt - performance.now()) / 2;
+  const tester: Tester = {
+    mesh: (delivered) => readMeshes(kubernetesSinks(settings), folder, delivered, share()),
+    dial: (service, endpoints) => {
+      const limit = Math.ceil(Math.min(1.8 * share(), Math.max(DIAL_TIMEOUT, share())));
+      const entrance = sources.entrance?.();
+      return dialEndpoints(service, endpoints, { path, entrance, signal, timeout: limit });
+    },
+    untested: settings.receive !== undefined ? [] : [
+      `the way from the pods: ${settings.instance} has dialled from its own network` +
+      (settings.sinks.length > 0 ? "; if it pushes to a receiver, run ping there" : ""),
+    ],
+  };
+
+  const sink = replicaSink(settings);
+  if (sink === undefined) {
+    const instance = await InstanceDestination.read(newest, sources, commands);
+    const report = await followRequest(request, instance, tester);
+    // With a sink to another receiver, a remedy may be a command for that one.
+    const isOwn = settings.receive !== undefined &&
+      settings.sinks.every(({ kind }) => kind === "kubernetes");
+    const flags = shellWords(["--config", sources.config, "--store", sources.store.place]);
+    return isOwn ? withCompleteRemedies(report, flags) : report;
+  }
+  // A replica knows only its own sources, and the cluster has the services of all.
+  try {
+    using client = await connect(sink, folder);
+    const { leaseNamespace: namespace = client.access.namespace, namespaces = [] } =
+      sink.kubernetes;
+    const query = { resources: new Resources(client), namespace, fallback: namespaces, signal };
+    const cluster = await ClusterDestination.read(query);
+    cluster.problems = withOwnProblems(settings.instance, cluster.sites, sources);
+    return await followRequest(request, cluster, tester);
+  } catch (error) {
+    const remedy = `run ${commands.offline("check")}`;
+    return stop(`the replica cannot read its cluster: ${errorMessage(error)}`, remedy);
+  }
+}
+
+async function readMeshes(
+  sinks: readonly KubernetesSinkSettings[],
+  folder: string,
+  delivered: Delivered,
+  timeout: number,
+): Promise<Step[]> {
+  if (sinks.length === 0) return unreadMesh(delivered);
+  const steps = await Promise.all(sinks.map(async (sink) => {
+    try {
+      using client = await connect(sink, folder);
+      return await meshSteps(client, delivered, timeout);
+    } catch (error) {
+      return unverified("mesh", `the sink ${sink.name} cannot be used: ${errorMessage(error)}`);
+    }
+  }));
+  return steps.flat();
+}
+
+async function connect({ kubernetes }: KubernetesSinkSettings, folder: string): Promise<ApiClient> {
+  return new ApiClient(await readAccess(kubernetes, folder));
+}

@@ -1,0 +1,232 @@
+/** Reads for `ping` what a cluster has: Pinnace's objects, and the Leases of its receiver. */
+import { forEachConcurrently } from "../../../base/util/semaphore.ts";
+import { parseRecord } from "../../../sites/enrol/record.ts";
+import { buildFleet } from "../../../sites/fleet/fleet.ts";
+import type { FleetSite } from "../../../base/model/fleet.ts";
+import { hasLabels } from "../../../base/model/in_service.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
+import type { Endpoint, Service } from "../../../base/model/service.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { REPLICA_STAND_IN } from "../../../base/model/stand_in.ts";
+import { failed, ok, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { listLeases } from "../../../kubernetes/replica/directory.ts";
+import {
+  contactsOf,
+  type LeaseRecords,
+  liveTunnel,
+} from "../../../kubernetes/replica/lease_records.ts";
+import { holderOf, instanceOf } from "../../../kubernetes/replica/lease_rules.ts";
+import { ClusterSiteStore } from "../../../kubernetes/replica/site_store.ts";
+import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
+import { hasStatus } from "../../../kubernetes/api/errors.ts";
+import type { ApiObject, Resources } from "../../../kubernetes/api/resources.ts";
+import { encodeLive, resourceOfLive } from "../../../kubernetes/sink/live_resources.ts";
+import {
+  type LiveObject,
+  OWNER_KEY,
+  ownerNameOf,
+  summarizeLive,
+} from "../../../kubernetes/sink/objects.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { TrafficObject, TrafficSpec } from "../../../core/safety/resolve/needs.ts";
+import { serviceOfEntry, toEndpoint } from "../../../core/view/service_of_entry.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import type { WorkloadEntry } from "../../../base/wire/messages.ts";
+import type { NamedService } from "../find_service.ts";
+import {
+  type Delivered,
+  type Destination,
+  listedEndpoints,
+  onEachPort,
+  type Origin,
+  type Problem,
+  type ServedEndpoint,
+} from "./destination.ts";
+import { problemsOf, siteOrigin } from "./origins.ts";
+import { routeSteps } from "./routes.ts";
+
+export interface ClusterQuery {
+  readonly resources: Resources;
+  /** That of the receiver's Leases. */
+  readonly namespace: string;
+  /** The namespaces to search if not all may be listed, besides those that sites have written to. */
+  readonly fallback: readonly string[];
+  readonly signal: AbortSignal;
+}
+
+/** An endpoint, and the object that lists it. */
+type Listed = readonly [endpoint: Endpoint, live: LiveObject];
+
+const UNKNOWN = "an unknown backend";
+
+export class ClusterDestination implements Destination {
+  readonly name = "the cluster";
+  readonly services: readonly NamedService[];
+  readonly sites: readonly FleetSite[];
+  problems: readonly Problem[];
+  readonly #query: ClusterQuery;
+  readonly #leases: LeaseRecords;
+  readonly #now: number;
+  readonly #entries: ReadonlyMap<string, LiveObject>;
+  readonly #targets: ReadonlyMap<number, string>;
+
+  private constructor(
+    query: ClusterQuery,
+    fleet: { leases: LeaseRecords; sites: readonly FleetSite[]; now: number },
+    entries: readonly LiveObject[],
+  ) {
+    this.#query = query;
+    this.#leases = fleet.leases;
+    this.#now = fleet.now;
+    this.sites = fleet.sites;
+    this.problems = problemsOf(fleet.sites);
+    this.#entries = new Map(entries.map((live) => [live.name, live]));
+    this.services = entries.map(namesOf);
+    const ports = fleet.leases.values().flatMap(({ port }) => port ? [port] : []);
+    this.#targets = new Map(ports.map(({ port, target }) => [port, target]));
+  }
+
+  /** Rejects with an ApiError, an OutageError or the signal's reason. */
+  static async read(query: ClusterQuery): Promise<ClusterDestination> {
+    const { resources: { client }, namespace, signal } = query;
+    const leases = await listLeases(client, namespace, signal);
+    const now = client.serverTime;
+    const texts = await new ClusterSiteStore(client, namespace, signal).list();
+    const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
+    const { sites } = buildFleet(contactsOf(leases, now), records, now);
+    return new ClusterDestination(query, { leases, sites, now }, await listEntries(query, leases));
+  }
+
+  /** Whether a Lease shows that a replica runs. With `liveness: source`, an idle one has none. */
+  get showsReplica(): boolean {
+    return this.sites.some(({ isConnected }) => isConnected) ||
+      this.#leases.values().some((one) => one.role === "replica" && holderOf(one, this.#now));
+  }
+
+  portsOf(key: string): Service["ports"] {
+    return serviceOf(this.#entries.get(key)!)?.ports ?? [];
+  }
+
+  async follow(key: string): Promise<Delivered> {
+    const entry = this.#entries.get(key)!;
+    const service = serviceOf(entry);
+    if (service === undefined) throw new Error(`the ServiceEntry ${key} cannot be read`);
+    const listed = [
+      ...listedEndpoints(service).map((one): Listed => [one, entry]),
+      ...await this.#selected(service),
+    ];
+    const origins = new Map<string, Origin>();
+    const originOf = (live: LiveObject): Origin => {
+      const owner = ownerNameOf(live) ?? ownerNameOf(entry)!;
+      if (!origins.has(owner)) origins.set(owner, siteOrigin(owner, this.sites));
+      return origins.get(owner)!;
+    };
+    originOf(entry);
+    const endpoints = listed.flatMap(([endpoint, live]) =>
+      onEachPort(endpoint, service).map((one) =>
+        this.#placed({ ...one, origin: originOf(live), leavesMachine: true }, live)
+      )
+    );
+    const step = entry.isTerminating
+      ? failed("delivery", `the ServiceEntry ${key} is being deleted`, "remove its finalizers")
+      : ok("delivery", `the cluster has the ServiceEntry ${key}`);
+    const routes = await this.#routeSteps(service, listed.map(([endpoint]) => endpoint));
+    return {
+      service,
+      origins: [...origins.values()],
+      steps: [step],
+      endpoints,
+      routeSteps: routes,
+    };
+  }
+
+  /** Reads the rules in the service's namespace, whoever has written them. */
+  async #routeSteps(service: Service, endpoints: readonly Endpoint[]): Promise<Step[]> {
+    const { resources, signal } = this.#query;
+    const { namespace } = service;
+    const list = async (kind: string): Promise<readonly TrafficObject[]> => {
+      const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => (
+        { kind, name: `${namespace}/${metadata.name}`, spec: spec as TrafficSpec }
+      );
+      return (await resources.list({ kind, namespace }, {}, read, signal)).objects;
+    };
+    try {
+      return routeSteps(service, endpoints, (await Promise.all(RULE_KINDS.map(list))).flat());
+    } catch (error) {
+      // A cluster without the CRD has no routes.
+      if (hasStatus(error, 404)) return [];
+      if (!hasStatus(error, 403)) throw error;
+      return [unverified("mesh", `you may not list the traffic rules in ${namespace}`)];
+    }
+  }
+
+  async #selected({ namespace, workloadSelector }: Service): Promise<Listed[]> {
+    if (workloadSelector === undefined) return [];
+    const read = (object: ApiObject): Listed[] => {
+      const live = summarizeLive(WORKLOAD_ENTRY, object);
+      // A summary has the content only of Pinnace's own objects.
+      const isOwn = live.owner !== undefined;
+      const spec = isOwn ? JSON.parse(live.spec) : object.spec ?? {};
+      const labels = { ...spec.labels, ...isOwn ? live.labels : object.metadata.labels };
+      const resource = hasLabels({ labels }, workloadSelector) && encodeLive(live, spec);
+      if (!resource) return [];
+      const endpoint = toEndpoint(decodeObject(WORKLOAD_ENTRY, resource).spec as WorkloadEntry);
+      return [[{ ...endpoint, labels }, live]];
+    };
+    const { resources, signal } = this.#query;
+    const { objects } = await resources.list({ kind: WORKLOAD_ENTRY, namespace }, {}, read, signal);
+    return objects.flat();
+  }
+
+  /** Replaces the stand-in of a tunnelled endpoint with the address that the cluster has. */
+  #placed(endpoint: ServedEndpoint, { tunnel: placement }: LiveObject): ServedEndpoint {
+    if (placement === undefined || !endpoint.address.startsWith(REPLICA_STAND_IN)) return endpoint;
+    if (placement.receiver !== this.#query.namespace) {
+      const tunnel = { target: UNKNOWN, status: undefined, otherReceiver: placement.receiver };
+      return { ...endpoint, address: placement.address ?? "", tunnel };
+    }
+    const { holder, status, identity } = liveTunnel(this.#leases, placement.source, this.#now) ??
+      {};
+    const tunnel = {
+      target: this.#targets.get(endpoint.port) ?? UNKNOWN,
+      status,
+      replica: holder ? { name: instanceOf(holder), namespace: placement.receiver } : undefined,
+      isInMesh: identity !== undefined,
+    };
+    // The address of a replica that has died stays until another one removes it.
+    return { ...endpoint, address: holder ? placement.address ?? "" : "", tunnel };
+  }
+}
+
+async function listEntries(
+  { resources, fallback, signal }: ClusterQuery,
+  leases: LeaseRecords,
+): Promise<LiveObject[]> {
+  const entries: LiveObject[] = [];
+  const list = async (namespace: string): Promise<void> => {
+    const scope = { kind: SERVICE_ENTRY, namespace, labelSelector: OWNER_KEY };
+    const read = (object: ApiObject): LiveObject => summarizeLive(SERVICE_ENTRY, object);
+    for (const one of (await resources.list(scope, {}, read, signal)).objects) entries.push(one);
+  };
+  try {
+    await list("");
+  } catch (error) {
+    const known = new Set([...fallback, ...leases.values().flatMap(({ writtenTo }) => writtenTo)]);
+    if (!hasStatus(error, 403) || known.size === 0) throw error;
+    await forEachConcurrently(known, MAX_IN_FLIGHT, list);
+  }
+  return entries;
+}
+
+function namesOf({ name: key, hosts, addresses = [], annotations }: LiveObject): NamedService {
+  const namespace = namespaceOf(key);
+  const name = key.slice(namespace.length + 1);
+  return { key, service: { name, namespace, hosts, addresses, annotations, aliases: [] } };
+}
+
+function serviceOf(live: LiveObject): Service | undefined {
+  const resource = resourceOfLive(live);
+  const decoded = resource && decodeEntry(resource);
+  return decoded && serviceOfEntry(live.name, decoded);
+}

@@ -1,0 +1,92 @@
+/** The second step of `ping` at an instance: whether its waves, sinks and peers have a service. */
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import { listFirst } from "../../../base/util/text.ts";
+import { BLOCK_CODES, keyOf } from "../../../base/model/blocks.ts";
+import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import type { SinkStatus } from "../../../core/plugin/sink.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { AdminServiceSources } from "../admin_sources.ts";
+import type { Commands } from "../command_flags.ts";
+import { tunnelOutage } from "../sink_manager.ts";
+import { waveObstacles } from "../sync_report.ts";
+
+export function deliverySteps(
+  key: string,
+  sources: AdminServiceSources,
+  commands: Commands,
+): Step[] {
+  const status = `see ${commands.admin("status")}`;
+  const withheld = sources.withheld()
+    .map(({ message }) => failed("delivery", `nothing is served: ${message}`, status));
+  const steps = [
+    ...withheld,
+    ...waveSteps(key, sources, commands),
+    ...sources.sinks().flatMap((sink) =>
+      sinkFailure(key, sink, sources.consumers(), commands) ?? []
+    ),
+  ];
+  if (steps.some(({ status }) => status === "failed")) return steps;
+  const takers = new Set(sources.consumers().filter((one) => isGiven(one, key)).map(nameOf));
+  if (takers.size > 0) {
+    return [ok("delivery", `it is sent to ${listFirst([...takers], 5)}`), ...steps];
+  }
+  const detail = "this instance has it, but no sink or connected client gets it";
+  const remedy = "connect istiod or add a sink, and check the filters in `peers`";
+  return [warning("delivery", detail, remedy), ...steps];
+}
+
+/** A wave without the service fails, and one with an older version gives a warning. */
+function waveSteps(key: string, sources: AdminServiceSources, { admin }: Commands): Step[] {
+  const rollout = sources.rollout();
+  const newest = sources.cache.current!.snapshot;
+  const versionIn = (snapshot: Snapshot | undefined): string | undefined =>
+    snapshot?.collections.get(SERVICE_ENTRY)?.get(key)?.version;
+  const versions = rollout.waves.map((wave) => versionIn(rollout.of(wave)?.snapshot));
+  if (versions.every((version) => version === versionIn(newest))) return [];
+  const isMissing = versions.includes(undefined);
+  const detail = isMissing ? "the rollout keeps it back" : "the rollout keeps an older version";
+  const [obstacle] = waveObstacles(newest, rollout, rollout.members(), admin);
+  const remedy = obstacle?.message ?? `see ${admin("status")}`;
+  return [(isMissing ? failed : warning)("delivery", detail, remedy)];
+}
+
+function sinkFailure(
+  key: string,
+  sink: SinkStatus,
+  consumers: readonly Consumer[],
+  { offline }: Commands,
+): Step | undefined {
+  const { name, links, behind, unresolved } = sink;
+  const check = `run ${offline("check", "--sink", name)}`;
+  const own = consumers.filter((one) => one.sink === name);
+  if (!links.some(({ state }) => state.kind === "up")) {
+    const reason = unresolved ?? links.find(({ lastError }) => lastError)?.lastError;
+    const detail = `the sink ${name} is not connected${reason ? `: ${reason}` : ""}`;
+    return failed("delivery", detail, check);
+  }
+  const given = own.filter((one) => isGiven(one, key));
+  if (own.length > 0 && given.length === 0 && behind === undefined) return undefined;
+  const block = own.values()
+    .map(({ blocks }) => blocks?.get(keyOf({ kind: SERVICE_ENTRY, name: key }))).find(Boolean);
+  if (block !== undefined && BLOCK_CODES[block.code].isRefusal) {
+    const detail = `the sink ${name} has blocked it (${block.code}): ${block.reason}`;
+    return failed("delivery", detail, block.remedy);
+  }
+  const isLacking = given.length === 0
+    ? own.every(({ desired }) => desired === undefined)
+    : given.some((one) => one.accepted?.(SERVICE_ENTRY)?.get(key) === undefined);
+  if (isLacking && behind !== undefined) {
+    return failed("delivery", `the sink ${name} has not confirmed it: ${behind.reason}`, check);
+  }
+  const outage = tunnelOutage(sink);
+  return outage && failed("delivery", `the sink ${name}: ${outage.reason}`, check);
+}
+
+export function isGiven({ desired }: Consumer, key: string): boolean {
+  return desired?.view.collections.get(SERVICE_ENTRY)?.get(key) !== undefined;
+}
+
+function nameOf(consumer: Consumer): string {
+  return consumer.sink ?? consumer.member?.()?.name ?? consumer.kind;
+}

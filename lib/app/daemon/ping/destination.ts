@@ -1,0 +1,96 @@
+/** The place from which clients get services, as `ping` reads it: a cluster, or an instance. */
+import type { FleetSite, SiteProblem } from "../../../base/model/fleet.ts";
+import type { Endpoint, Service, ServicePort } from "../../../base/model/service.ts";
+import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
+import type { Step } from "../../../core/plugin/diagnosis/step.ts";
+import type { NamedService } from "../find_service.ts";
+
+export interface Destination {
+  /** For messages, such as "the cluster". */
+  readonly name: string;
+  readonly services: readonly NamedService[];
+  readonly sites: readonly FleetSite[];
+  /** The problems that may keep a service from it. */
+  readonly problems: readonly Problem[];
+  /** Takes the key of one of `services`. */
+  portsOf(key: string): readonly ServicePort[];
+  follow(key: string): Promise<Delivered>;
+}
+
+export interface Problem extends SiteProblem {
+  /** The name of the site, source or instance that has it. */
+  readonly site: string;
+}
+
+/** A service as clients get it. */
+export interface Delivered {
+  readonly service: Service;
+  readonly origins: readonly Origin[];
+  readonly steps: readonly Step[];
+  readonly endpoints: readonly ServedEndpoint[];
+  /** Has a step for each of its routes that may lead to no endpoint. */
+  readonly routeSteps: readonly Step[];
+  /** Whether a DestinationRule outside the cluster's API may decide on its TLS. */
+  readonly hasRule?: boolean;
+}
+
+/** A site, source or file that declares a service. */
+export interface Origin {
+  readonly name: string;
+  /** Says whether it is connected. */
+  readonly step: Step;
+  /** The fleet's sites behind it. An HA site has several. */
+  readonly members: readonly FleetSite[];
+}
+
+/** An endpoint on one port of its service. */
+export interface ServedEndpoint {
+  readonly origin: Origin;
+  readonly servicePort: ServicePort;
+  /** Empty while a replica has taken a tunnelled endpoint out of service. */
+  readonly address: string;
+  readonly port: number;
+  /** Whether its address is given to clients on other machines than the one that declares it. */
+  readonly leavesMachine: boolean;
+  /** Whether the backend is in the mesh, so that clients may use mutual TLS. */
+  readonly hasSidecar: boolean;
+  readonly tunnel?: TunnelUse | undefined;
+}
+
+export interface TunnelUse {
+  readonly target: TunnelTarget;
+  readonly status: TunnelStatus | undefined;
+  /** The replica that holds the tunnel. */
+  readonly replica?: Replica | undefined;
+  /** The namespace of its replicas, if those are not the ones whose Leases were read. */
+  readonly otherReceiver?: string | undefined;
+  /** Set if the mesh's policies guard its ports. */
+  readonly isInMesh?: boolean;
+}
+
+export interface Replica {
+  /** Its `instance`, which the chart sets to the name of its pod. */
+  readonly name: string;
+  readonly namespace: string;
+}
+
+/** Returns the address and port at which an endpoint serves each port of its service. */
+export function onEachPort(
+  { address, ports: own, labels, serviceAccount }: Endpoint,
+  { ports }: Service,
+): Pick<ServedEndpoint, "servicePort" | "address" | "port" | "hasSidecar">[] {
+  const hasSidecar = serviceAccount !== "" || labels["security.istio.io/tlsMode"] === "istio";
+  return ports.map((servicePort) => {
+    const { name, number, targetPort = number } = servicePort;
+    const port = Object.hasOwn(own, name) ? own[name]! : targetPort;
+    return { servicePort, address, port, hasSidecar };
+  });
+}
+
+/** Returns the endpoints in a service itself. One that is resolved by DNS may have only its hosts. */
+export function listedEndpoints(service: Service): readonly Endpoint[] {
+  const { endpoints, hosts, resolution, workloadSelector } = service;
+  if (endpoints.length > 0 || workloadSelector || !resolution.startsWith("DNS")) return endpoints;
+  const defaults = { ports: {}, labels: {}, network: "", locality: "", serviceAccount: "" };
+  return hosts.filter((host) => !host.startsWith("*")).map((address) => ({ address, ...defaults }));
+}

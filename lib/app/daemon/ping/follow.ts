@@ -1,0 +1,121 @@
+/** Follows a request step by step: its site, its delivery, the mesh and each endpoint. */
+import type { PingRequest } from "../../admin/ping_route.ts";
+import { listFirst } from "../../../base/util/text.ts";
+import type { Service, ServicePort } from "../../../base/model/service.ts";
+import { failed, hasFailure, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { matchingServices } from "../find_service.ts";
+import type { Delivered, Destination, ServedEndpoint } from "./destination.ts";
+import { explainAbsence, originSteps, relatedProblems } from "./origins.ts";
+import { type EndpointReport, type PingReport, pingReport, type Verdict } from "./report.ts";
+import { speaksHttp, verdictWithoutDial, withLoopbackWarning } from "./verdicts.ts";
+
+/** The steps that depend on where `ping` runs. Neither may reject. */
+export interface Tester {
+  mesh(delivered: Delivered): Promise<readonly Step[]>;
+  /** Returns a verdict for each endpoint, in their order. */
+  dial(service: Service, endpoints: readonly ServedEndpoint[]): Promise<readonly Verdict[]>;
+  readonly untested?: readonly string[];
+}
+
+const MAX_LISTED = 10;
+
+const CALLERS = "whether the mesh admits the caller to the tunnel: it admits the site's " +
+  "namespaces, and those that `pinnace grant` has added with --caller";
+
+export async function followRequest(
+  request: PingRequest,
+  destination: Destination,
+  tester: Tester,
+): Promise<PingReport> {
+  const key = chooseService(request, destination);
+  if (typeof key !== "string") return pingReport({ service: request.service, steps: key });
+  const delivered = await destination.follow(key);
+  const { service, origins } = delivered;
+  const stop = (steps: readonly Step[]): PingReport =>
+    pingReport({ service: key, hosts: service.hosts, steps });
+
+  const declared = originSteps(origins);
+  if (hasFailure(declared)) return stop(declared);
+  if (hasFailure(delivered.steps)) return stop([...declared, ...delivered.steps]);
+  const steps = [...declared, ...delivered.steps, ...relatedProblems(key, origins, destination)];
+  const ports = service.ports.filter((port) => isWanted(port, request));
+  const unusable = portFailure(request, service, ports);
+  if (unusable !== undefined) return stop([...steps, unusable]);
+
+  // A pod may have settings of its own, so the endpoints are tested whatever the mesh's are.
+  const served = delivered.endpoints.filter(({ servicePort }) => ports.includes(servicePort));
+  const [mesh, endpoints] = await Promise.all([
+    tester.mesh(delivered),
+    testEndpoints(service, served, tester),
+  ]);
+  const unserved = served.length === 0 ? [withoutEndpoints(service)] : delivered.routeSteps;
+  return pingReport({
+    service: key,
+    hosts: service.hosts,
+    steps: [...steps, ...mesh, ...unserved],
+    endpoints,
+    untested: [
+      ...tester.untested ?? [],
+      ...served.some(({ tunnel }) => tunnel?.isInMesh) ? [CALLERS] : [],
+    ],
+  });
+}
+
+/** Returns the key of the service, or the steps that explain why there is not exactly one. */
+function chooseService(request: PingRequest, destination: Destination): string | Step[] {
+  const all = matchingServices(request.service, destination.services).map(({ key }) => key);
+  if (all.length === 0) return explainAbsence(request.service, destination);
+  const withPort = all.filter((key) => destination.portsOf(key).some((p) => isWanted(p, request)));
+  const keys = withPort.length > 0 ? withPort : all;
+  if (keys.length === 1) return keys[0]!;
+  const remedy = `name one of them: ${listFirst(keys, MAX_LISTED)}`;
+  return [failed("site", `${keys.length} services match ${request.service}`, remedy)];
+}
+
+function isWanted({ name, number }: ServicePort, { port }: PingRequest): boolean {
+  return port === undefined || port === name || Number(port) === number;
+}
+
+function portFailure(
+  { port, path }: PingRequest,
+  service: Service,
+  wanted: readonly ServicePort[],
+): Step | undefined {
+  const listed = service.ports.map(({ number, protocol }) => `${number}/${protocol}`);
+  const known = `its ports are ${listFirst(listed, MAX_LISTED) || "none"}`;
+  if (port !== undefined && wanted.length === 0) {
+    const remedy = "call one of those, or add the port to the service";
+    return failed("delivery", `it is served without the port ${port}; ${known}`, remedy);
+  }
+  if (path === undefined || wanted.some(speaksHttp)) return undefined;
+  return failed("endpoint", `a path needs an HTTP port; ${known}`, "omit --path");
+}
+
+function withoutEndpoints({ resolution, workloadSelector }: Service): Step {
+  if (resolution === "NONE") {
+    return unverified("endpoint", "with resolution NONE, each caller chooses the address");
+  }
+  const remedy = workloadSelector === undefined
+    ? "list its `endpoints`, or repair those that a health check or registry has withdrawn"
+    : "list its `endpoints`, or check the WorkloadEntries that it selects; ping does not dial pods";
+  return failed("endpoint", "no endpoint is served", remedy);
+}
+
+async function testEndpoints(
+  service: Service,
+  served: readonly ServedEndpoint[],
+  tester: Tester,
+): Promise<EndpointReport[]> {
+  const verdicts = new Map(served.map((one) => [one, verdictWithoutDial(one)]));
+  const open = served.filter((one) => verdicts.get(one) === undefined);
+  const dialled = await tester.dial(service, open);
+  open.forEach((one, at) => verdicts.set(one, withLoopbackWarning(one, dialled[at]!)));
+  return served.map((one) => ({
+    site: one.origin.name,
+    servicePort: one.servicePort.number,
+    address: one.address,
+    port: one.port,
+    ...(one.tunnel && { backend: one.tunnel.target }),
+    ...verdicts.get(one)!,
+  }));
+}

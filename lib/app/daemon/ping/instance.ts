@@ -1,0 +1,265 @@
+/** Reads for `ping` what an edge or a single receiver serves. */
+import { describeHealth } from "../../admin/checks.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { isLoopback } from "../../../base/util/loopback.ts";
+import { systemSlices } from "../../../base/util/slices.ts";
+import { parseHostPort } from "../../../core/config/settings/address.ts";
+import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
+import { blockProblem } from "../../../sites/fleet/blocked.ts";
+import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
+import { hasLabels } from "../../../base/model/in_service.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
+import type { Endpoint, Service } from "../../../base/model/service.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
+import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
+import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { trafficObjectOf } from "../../../core/safety/resolve/host_changes.ts";
+import { findByHost } from "../../../core/safety/resolve/host_index.ts";
+import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
+import { serviceOfEntry, toEndpoint } from "../../../core/view/service_of_entry.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import type { WorkloadEntry } from "../../../base/wire/messages.ts";
+import type { AdminServiceSources } from "../admin_sources.ts";
+import type { Commands } from "../command_flags.ts";
+import { type KnownService, knownService } from "../find_service.ts";
+import { deliverySteps, isGiven } from "./delivery.ts";
+import {
+  type Delivered,
+  type Destination,
+  listedEndpoints,
+  onEachPort,
+  type Origin,
+  type Problem,
+  type ServedEndpoint,
+} from "./destination.ts";
+import { problemsOf, siteOrigin } from "./origins.ts";
+import { routeSteps } from "./routes.ts";
+
+/** An endpoint, and its source. That of the local files is undefined. */
+type Listed = readonly [endpoint: Endpoint, source: string | undefined];
+
+const MAX_UNHEALTHY = 5;
+
+export class InstanceDestination implements Destination {
+  readonly name: string;
+  readonly services: readonly KnownService[];
+  readonly sites: readonly FleetSite[];
+  readonly problems: readonly Problem[];
+  readonly #sources: AdminServiceSources;
+  readonly #commands: Commands;
+  readonly #newest: Snapshot;
+
+  private constructor(
+    sources: AdminServiceSources,
+    commands: Commands,
+    newest: Snapshot,
+    services: readonly KnownService[],
+  ) {
+    this.#sources = sources;
+    this.#commands = commands;
+    this.#newest = newest;
+    this.name = newest.settings.instance;
+    this.services = services;
+    this.sites = sources.fleet?.()?.sites ?? [];
+    this.problems = withOwnProblems(this.name, this.sites, sources);
+  }
+
+  static async read(
+    newest: Snapshot,
+    sources: AdminServiceSources,
+    commands: Commands,
+  ): Promise<InstanceDestination> {
+    const services = await systemSlices().finish(servicesOf(newest, sources));
+    return new InstanceDestination(sources, commands, newest, services);
+  }
+
+  portsOf(key: string): Service["ports"] {
+    return this.services.find((one) => one.key === key)!.service.ports;
+  }
+
+  async follow(key: string): Promise<Delivered> {
+    const snapshots = servedSnapshots(this.#sources).filter((one) => entryIn(one, key));
+    const [first = this.#newest] = snapshots;
+    const service = serviceIn(first, key);
+    const origins = new Map<string | undefined, Origin>();
+    const originOf = (source: string | undefined): Origin => {
+      if (!origins.has(source)) origins.set(source, this.#origin(source));
+      return origins.get(source)!;
+    };
+    originOf(sourceOf(first.origins, SERVICE_ENTRY, key));
+    const hasRemoteClients = this.#hasRemoteClients(key, service);
+    const endpoints = new Map<string, ServedEndpoint>();
+    const routes: Step[] = [];
+    for (const snapshot of snapshots) {
+      const listed = await systemSlices().finish(this.#listed(snapshot, key));
+      const own = listed.map(([endpoint]) => endpoint);
+      if (snapshot === first) routes.push(...routeSteps(service, own, rulesIn(snapshot, service)));
+      for (const [endpoint, source] of listed) {
+        const origin = originOf(source);
+        const leavesMachine = hasRemoteClients ||
+          origin.members.some(({ address }) => address !== undefined && !isLoopback(address));
+        for (const one of onEachPort(endpoint, service)) {
+          const id = [origin.name, one.servicePort.number, one.address, one.port].join(" ");
+          endpoints.set(id, { ...one, origin, leavesMachine, tunnel: this.#tunnelAt(one) });
+        }
+      }
+    }
+    return {
+      service,
+      origins: [...origins.values()],
+      steps: [...deliverySteps(key, this.#sources, this.#commands), ...this.#healthSteps(key)],
+      endpoints: [...endpoints.values()],
+      routeSteps: routes,
+      hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
+    };
+  }
+
+  *#listed(snapshot: Snapshot, key: string): Generator<void, Listed[]> {
+    const service = serviceIn(snapshot, key);
+    const owner = sourceOf(snapshot.origins, SERVICE_ENTRY, key);
+    const names = this.sites.map(ownerOfSite);
+    const byLabel = new Map(["", ...names].map((name) => [sourceLabel(name), name]));
+    const listed = listedEndpoints(service).map((one): Listed => {
+      const merged = byLabel.get(one.labels[SOURCE_LABEL] ?? "");
+      return [one, (merged ?? owner) || undefined];
+    });
+    if (service.workloadSelector === undefined) return listed;
+    for (const workload of snapshot.collections.get(WORKLOAD_ENTRY)!) {
+      if (namespaceOf(workload.name) !== service.namespace) continue;
+      yield;
+      const { spec, labels, annotations } = decodeObject(WORKLOAD_ENTRY, workload);
+      const own = toEndpoint(spec as WorkloadEntry);
+      const endpoint = { ...own, labels: { ...own.labels, ...labels } };
+      if (!hasLabels(endpoint, service.workloadSelector) || isMarkedUnhealthy(annotations)) {
+        continue;
+      }
+      listed.push([endpoint, sourceOf(snapshot.origins, WORKLOAD_ENTRY, workload.name)]);
+    }
+    return listed;
+  }
+
+  #origin(source: string | undefined): Origin {
+    if (source === undefined) {
+      const step = ok("site", `the files of ${this.name} declare it`);
+      return { name: this.name, members: [], step };
+    }
+    const pull = this.#sources.sources().find(({ name, via }) => name === source && via === "pull");
+    if (pull === undefined) return siteOrigin(source, this.sites);
+    const step = pull.state === "connected"
+      ? ok("site", `${source} has it, and is connected`)
+      : failed(
+        "site",
+        `${source} had it, but is disconnected: ${pull.lastError ?? "no answer yet"}`,
+        `run ${this.#commands.offline("check", "--source", source)}`,
+      );
+    return { name: source, members: [], step };
+  }
+
+  #tunnelAt({ address, port }: Pick<ServedEndpoint, "address" | "port">): ServedEndpoint["tunnel"] {
+    const entrance = this.#sources.entrance?.();
+    const route = entrance?.settings.address === address ? entrance.hub.routeAt(port) : undefined;
+    return route && { target: route.target, status: entrance!.hub.status(route.source) };
+  }
+
+  /** Whether a cluster or another machine gets the service's own addresses. */
+  #hasRemoteClients(key: string, { annotations }: Service): boolean {
+    const given = this.#sources.consumers().filter((one) => isGiven(one, key));
+    const sessions = new Map(this.#sources.sessions().map((one) => [one.key, one]));
+    return given.some(({ key: stream, sink }) => {
+      const config = this.#newest.settings.sinks.find(({ name }) => name === sink);
+      if (config?.tunnel && annotations[TUNNEL_ANNOTATION] !== "false") return false;
+      if (stream === undefined) return config?.kind === "kubernetes";
+      const { address = "localhost" } = sessions.get(stream) ?? {};
+      return !isLoopback(parseHostPort(address)?.host ?? address);
+    });
+  }
+
+  #healthSteps(key: string): Step[] {
+    const checked = this.#sources.checks()?.endpoints(key) ?? [];
+    const ailing = checked.filter(({ state, waiting }) => state === "unhealthy" || waiting);
+    return ailing.slice(0, MAX_UNHEALTHY).map((one) => {
+      const state = [describeHealth(one), one.lastError].filter(Boolean).join(": ");
+      const detail = `the health check finds ${formatHostPort(one.address, one.port)} ${state}`;
+      return warning("delivery", detail, "repair the endpoint or the check");
+    });
+  }
+}
+
+/** Returns the fleet's problems, after the blocks, holds and errors that this process has in full. */
+export function withOwnProblems(
+  instance: string,
+  sites: readonly FleetSite[],
+  { blocked, holds, reload }: AdminServiceSources,
+): Problem[] {
+  const names = new Map(sites.map(({ source, name }) => [source, name]));
+  const nameOf = (source = instance): string => names.get(source) ?? source;
+  const blocks = blocked().flatMap(({ source, blocks }) =>
+    blocks.listed.map((block): Problem => ({ ...blockProblem(block), site: nameOf(source) }))
+  );
+  const held = holds().list().map(({ part, message }): Problem => ({
+    kind: "alert",
+    severity: "error",
+    site: nameOf(part),
+    subject: "held",
+    message: "a removal waits for confirmation",
+    remedy: message,
+  }));
+  const errors = (reload()?.findings ?? []).filter(({ severity }) => severity === "error")
+    .map(({ message, subject, position, hint }): Problem => ({
+      kind: "config",
+      severity: "error",
+      site: instance,
+      message,
+      subject,
+      ...position,
+      remedy: hint ?? "correct the file",
+    }));
+  const known = new Set(blocks.map(({ site, subject }) => `${site} ${subject}`));
+  const others = problemsOf(sites).filter(({ site, subject }) => !known.has(`${site} ${subject}`));
+  return [...errors, ...held, ...blocks, ...others];
+}
+
+/** Returns the snapshot of each wave, with its live endpoints and the addresses of tunnels. */
+function servedSnapshots({ rollout, served }: AdminServiceSources): Snapshot[] {
+  const ids = rollout().waves.flatMap((wave) => rollout().of(wave)?.snapshot.id ?? []);
+  return [...new Set(ids)].flatMap((id) => served(id) ?? []);
+}
+
+/** A pin or a later wave may still serve a service that the newest snapshot lacks. */
+function* servicesOf(
+  newest: Snapshot,
+  sources: AdminServiceSources,
+): Generator<void, KnownService[]> {
+  const services = new Map<string, KnownService>();
+  for (const snapshot of [newest, ...servedSnapshots(sources)]) {
+    for (const entry of snapshot.collections.get(SERVICE_ENTRY)!) {
+      const known = services.get(entry.name) ?? knownService(entry, snapshot);
+      if (known !== undefined) services.set(entry.name, known);
+      yield;
+    }
+  }
+  return [...services.values()];
+}
+
+function entryIn({ collections }: Snapshot, key: string): boolean {
+  return collections.get(SERVICE_ENTRY)!.get(key) !== undefined;
+}
+
+function serviceIn({ collections }: Snapshot, key: string): Service {
+  const entry = collections.get(SERVICE_ENTRY)!.get(key);
+  const decoded = entry && decodeEntry(entry);
+  const service = decoded && serviceOfEntry(key, decoded);
+  if (service === undefined) throw new Error(`${key} has just changed; try again`);
+  return service;
+}
+
+function rulesIn({ collections }: Snapshot, { hosts }: Service): TrafficObject[] {
+  return RULE_KINDS.flatMap((kind) =>
+    hosts.flatMap((host) => findByHost(kind, collections.get(kind)!, host.toLowerCase()))
+      .map((rule) => trafficObjectOf(kind, rule))
+  );
+}

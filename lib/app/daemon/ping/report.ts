@@ -1,0 +1,112 @@
+/** The report of `pinnace ping` and `/api/v1/ping`. It generates docs/api/ping.schema.json. */
+import * as z from "zod";
+import { completeRemedy } from "../../admin/receiver_commands.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { plural, truncate } from "../../../base/util/text.ts";
+import { hasFailure, type Step } from "../../../core/plugin/diagnosis/step.ts";
+
+const outcome = {
+  status: z.enum(["ok", "failed", "warning", "unverified"]),
+  detail: z.string(),
+  remedy: z.string().exactOptional(),
+};
+
+const endpointSchema = z.object({
+  site: z.string().describe("The site, source or instance that declares the endpoint."),
+  servicePort: z.int().describe("The port that clients call."),
+  address: z.string().describe("As clients get it. Empty while a tunnelled one is not served."),
+  port: z.int(),
+  backend: z.string().optional().describe("For a tunnelled endpoint, its host:port at the site."),
+  ...outcome,
+  cause: z.enum([
+    "loopback",
+    "unresolved",
+    "noRoute",
+    "refused",
+    "tunnelDown",
+    "tunnelPort",
+    "deadBackend",
+    "request",
+  ]).optional().describe("Set if the status is `failed`."),
+  roundTripMs: z.number().optional().describe(
+    "The time until the backend accepted the connection or, with a path, responded.",
+  ),
+  httpStatus: z.int().optional(),
+});
+
+export const pingSchema = z.object({
+  ok: z.boolean().describe("Whether `result` is `passed`, which gives the exit code 0."),
+  result: z.enum(["passed", "failed", "unchecked"]).describe(
+    "`unchecked` means that nothing failed, but that not every endpoint could be tested.",
+  ),
+  service: z.string().describe("namespace/name, or the argument if it matches no service."),
+  hosts: z.array(z.string()).readonly(),
+  steps: z.array(z.object({
+    step: z.string().describe("One of receiver, site, delivery, mesh and endpoint."),
+    ...outcome,
+  })).readonly().describe("In the order of a request. Of the endpoints, the 20 worst have a step."),
+  endpoints: z.array(endpointSchema).readonly().describe("Each endpoint, once for each port."),
+  untested: z.array(z.string()).readonly().describe("The parts of a request that ping cannot see."),
+});
+
+export type PingReport = z.infer<typeof pingSchema>;
+export type EndpointReport = z.infer<typeof endpointSchema>;
+
+/** The result of testing one endpoint. */
+export type Verdict = Omit<EndpointReport, "site" | "servicePort" | "address" | "port" | "backend">;
+
+/** The endpoints that get a step of their own. */
+const MAX_STEPS = 20;
+
+/** In UTF-16 code units. A text may quote a site or a cluster. */
+const MAX_TEXT = 1500;
+
+const WORST_FIRST: readonly Step["status"][] = ["failed", "unverified", "warning", "ok"];
+
+const CALLER = "the caller's own proxy, and the routes and policies that apply to it, such as " +
+  "its Sidecar, AuthorizationPolicies and NetworkPolicies";
+
+/** Adds the flags that find the receiver to the commands in a report's remedies. */
+export function withCompleteRemedies(report: PingReport, flags: string): PingReport {
+  const steps = report.steps
+    .map((step) => step.remedy ? { ...step, remedy: completeRemedy(step.remedy, flags) } : step);
+  return { ...report, steps };
+}
+
+/** Adds the steps of the endpoints and the result. */
+export function pingReport(
+  found: Pick<PingReport, "service" | "steps"> & Partial<Omit<PingReport, "ok" | "result">>,
+): PingReport {
+  const { service, hosts = [], endpoints = [], untested = [] } = found;
+  const steps = [...found.steps, ...endpointSteps(endpoints)].map(bounded);
+  const isOpen = ({ step, status }: Step): boolean =>
+    step === "endpoint" && status === "unverified";
+  const isTested = endpoints.length > 0 && !steps.some(isOpen);
+  const result = hasFailure(steps) ? "failed" : isTested ? "passed" : "unchecked";
+  const ok = result === "passed";
+  return { ok, result, service, hosts, steps, endpoints, untested: [CALLER, ...untested] };
+}
+
+function endpointSteps(endpoints: readonly EndpointReport[]): Step[] {
+  const sorted = WORST_FIRST.flatMap((worst) => endpoints.filter(({ status }) => status === worst));
+  const steps = sorted.slice(0, MAX_STEPS).map((one, at): Step => {
+    const { site, servicePort, address, port, backend, status, detail, remedy } = one;
+    const place = backend === undefined ? formatHostPort(address, port) : `${backend} by tunnel`;
+    const isRepeated = sorted.slice(0, at).some((earlier) => earlier.remedy === remedy);
+    return {
+      step: "endpoint",
+      status,
+      detail: `${site}, ${place}, for port ${servicePort}: ${detail}`,
+      ...(remedy !== undefined && !isRepeated && { remedy }),
+    };
+  });
+  for (const [status, { length }] of Map.groupBy(sorted.slice(MAX_STEPS), (one) => one.status)) {
+    steps.push({ step: "endpoint", status, detail: plural(length, "more endpoint") });
+  }
+  return steps;
+}
+
+function bounded(step: Step): Step {
+  const remedy = step.remedy && truncate(step.remedy, MAX_TEXT);
+  return { ...step, detail: truncate(step.detail, MAX_TEXT), ...(remedy && { remedy }) };
+}

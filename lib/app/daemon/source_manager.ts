@@ -1,0 +1,455 @@
+/** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
+import { processEnvironment } from "../../core/config/settings/expand.ts";
+import { spawnWorker } from "../../base/util/spawn_worker.ts";
+import type { StatusSource } from "../admin/status.ts";
+import type { ReceiveSettings, Settings, SourceSettings } from "../../base/model/settings.ts";
+import { ValidationWorker } from "../../sources/ingest/validate/push_validator.ts";
+import type { SourceStore } from "../../sources/ingest/received.ts";
+import type { SourceEvent, SourceStatus } from "../../sources/ingest/source_events.ts";
+import type { SourceRules } from "../../sources/ingest/source_rules.ts";
+import { Sources, type SourcesOptions } from "../../sources/ingest/sources.ts";
+import { staleSourceAlerts } from "../../sources/ingest/stale_sources.ts";
+import type { SharedEntry } from "../../sources/merge/shared_entry.ts";
+import type { Overlap } from "../../sources/merge/union.ts";
+import { Warmup, type WarmupOptions } from "../../sources/ingest/warmup.ts";
+import { monotonicClock } from "../../base/util/clock.ts";
+import type { HeldCandidate, Hold } from "../../core/publish/types.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import { resourceCount, type Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { ListenerStatus } from "../../core/net/listen/listeners.ts";
+import { Supervisor } from "../../base/util/supervisor.ts";
+import type { Suggest } from "../../base/util/shell.ts";
+import type { Logger } from "../../base/log/log.ts";
+import { shortHostDomain } from "../../base/model/full_host.ts";
+import { pluginOf } from "../../core/plugin/plugin.ts";
+import { RunningSource } from "../../sources/plugin/running_source.ts";
+import type { Source, SourceDefaults, SourceStreams } from "../../sources/plugin/source.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import * as kinds from "../kinds/sources.ts";
+import { reportServing, type Verdicts } from "./serving_report.ts";
+import { sourceStatuses } from "./source_status.ts";
+import {
+  ReceiverListener,
+  type ReceiverListenerOptions,
+} from "../../sources/receiver/stream/listener.ts";
+import type { DryRunJudge } from "../../sources/receiver/stream/dry_runs.ts";
+import type { Alert } from "../../base/model/alerts.ts";
+import type { SourceConflicts, UnionChanges } from "../../sources/ingest/source_context.ts";
+import type { BlockedAt } from "../admin/blocked.ts";
+import { Collection } from "../../core/snapshot/collection.ts";
+import { type TlsTarget, tlsTargetsIn } from "../../core/snapshot/tls_targets.ts";
+import { matchesAny } from "../../base/util/pattern.ts";
+import { ownershipAlerts } from "../../sources/ingest/ownership_alerts.ts";
+import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
+import { canonicalJson } from "../../base/util/canonical_json.ts";
+import type { Outage } from "./fleet/edge_report.ts";
+import type { Fleet } from "../../base/model/fleet.ts";
+import type { Backend } from "../../sources/receiver/backend.ts";
+import { Backends, clusterOf } from "./backends.ts";
+import type { StateFile } from "../../core/store/state_file.ts";
+import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
+import type { TunnelStatus } from "../../base/model/tunnel.ts";
+import { hasStandIns } from "../../sources/ingest/tunnelled.ts";
+
+export interface SourceManagerOptions
+  extends
+    Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "dryRun" | "backend"> {
+  readonly verdicts: Verdicts;
+  readonly conflictsOf: (name: string) => SourceConflicts;
+  readonly sharedEntries: () => Iterable<SharedEntry>;
+  readonly takeChanges: () => UnionChanges;
+  readonly store: SourceStore;
+  /** Stores the reports of a single receiver's sources. */
+  readonly contacts: StateFile<unknown>;
+  readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
+  /** Publishes a source's resources; see `Publisher.offer`. */
+  readonly offer: SourcesOptions["offer"];
+  readonly guardLimit: SourcesOptions["guardLimit"];
+  readonly onHold: SourcesOptions["onHold"];
+  readonly pause: SourcesOptions["pause"];
+  /** Called with the namespaces that a source may write to. */
+  readonly allowed: SourcesOptions["allowed"];
+  readonly granted: SourcesOptions["granted"];
+  readonly onEvent: (event: SourceEvent) => void;
+  readonly suggest: Suggest;
+  /** Builds commands that read the configuration. */
+  readonly offline: Suggest;
+  readonly workerUrl: string;
+  readonly pullLog: Logger;
+  readonly sites: Pick<EnrolmentOptions, "folder" | "storeFolder" | "log">;
+  readonly tunnelHost: TunnelHost;
+  readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
+}
+
+/** The settings whose change restarts an entry of `include`. */
+interface PullKey {
+  readonly config: SourceSettings;
+  readonly instance: string;
+  readonly defaults: SourceDefaults;
+}
+
+/** Stands in for the defaults of an `xds` entry, which ignores them and must not reconnect. */
+const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
+
+/** Receives resources from remote sources. Disposing it closes all streams. */
+export class SourceManager implements AsyncDisposable {
+  readonly sources: Sources;
+  readonly #backends: Backends;
+  readonly #suggest: Suggest;
+  readonly #offline: Suggest;
+  readonly #warmup: Warmup;
+  readonly #validator: ValidationWorker;
+  readonly #listener: ReceiverListener;
+  readonly #pulls: Supervisor<PullKey, RunningSource>;
+  readonly #sites: SourceManagerOptions["sites"];
+  readonly #closing = new AbortController();
+  readonly #tunnelHost: TunnelHost;
+  #tunnels: ReceiverTunnels | undefined;
+  #tunnelKey: string | undefined;
+  #enrolment: Enrolment | undefined;
+  #enrolmentKey: string | undefined;
+  #settings: Settings | undefined;
+  #rules: Collection | undefined;
+  #tlsTargets: readonly TlsTarget[] = [];
+  #guardLimit = 1;
+
+  constructor(options: SourceManagerOptions) {
+    this.#suggest = options.suggest;
+    this.#offline = options.offline;
+    this.#sites = options.sites;
+    this.#tunnelHost = options.tunnelHost;
+    this.#backends = new Backends({
+      log: options.tunnelHost.log,
+      file: options.contacts,
+      offer: options.offer,
+      conflictsOf: options.conflictsOf,
+      sharedEntries: options.sharedEntries,
+      sources: () => this.sources,
+      listener: () => this.#listener,
+      streams: () => this.#listener.streams,
+      tunnels: () => this.#tunnels,
+    });
+    this.sources = new Sources({
+      suggest: options.suggest,
+      store: options.store,
+      clock: monotonicClock,
+      offer: (name, collections, offer) => this.backend.offer(name, collections, offer),
+      guardLimit: () => this.backend.publishesSources ? options.guardLimit() : 1,
+      onHold: options.onHold,
+      tunnels: () => this.#tunnels,
+      isIpv6Mesh: () => this.#isIpv6Mesh,
+      conflictsOf: (name) => this.backend.conflictsOf(name),
+      takeChanges: options.takeChanges,
+      pause: options.pause,
+      allowed: options.allowed,
+      granted: options.granted,
+      onEvent: (event) => {
+        options.onEvent(event);
+        if (event.kind === "synced") this.#warmup.synced(event.name);
+        if (event.kind === "forgotten") {
+          this.#warmup.forgotten(event.name);
+          this.#tunnels?.forgotten(event.name);
+        }
+      },
+    });
+    this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
+    const { workerUrl } = options;
+    this.#validator = new ValidationWorker({
+      createWorker: () => spawnWorker(workerUrl, "validate"),
+    });
+    const { validate } = this.#validator;
+    this.#listener = new ReceiverListener({
+      ...options,
+      registry: this.sources,
+      validate,
+      backend: () => this.backend,
+      onClosed: (stream) => this.#backends.closed(stream),
+      serving: (name) => reportServing(name, this.sources, options.verdicts, this.backend),
+      dryRun: (...call) => this.#dryRun(options, ...call),
+    });
+    const { folder, sender, pullLog: log } = options;
+    const streams = { ...options.streams, registry: this.sources, validate, sender };
+    const guardLimit = () => this.#guardLimit;
+    const host = { folder, log, streams, guardLimit, clock: monotonicClock, random: Math.random };
+    this.#pulls = new Supervisor(({ config, ...settings }) => {
+      const source = pluginOf<Source>(kinds, config.kind ?? "xds");
+      return new RunningSource(source, config, { ...host, ...settings });
+    });
+  }
+
+  get backend(): Backend {
+    return this.#backends.current;
+  }
+
+  /** Whether a source that warm-up gave up on is still missing. */
+  get isMissingSources(): boolean {
+    return this.#warmup.alerts().length > 0;
+  }
+
+  /** The receiver ports. */
+  get ports(): readonly ListenerStatus[] {
+    return this.#listener.ports;
+  }
+
+  /** Undefined unless tunnels are on, or the store has tunnelled objects. */
+  get tunnelling(): ReceiverTunnels | undefined {
+    return this.#tunnels;
+  }
+
+  /** Returns the state of the tunnels at this process, by source. */
+  tunnels(): ReadonlyMap<string, TunnelStatus> {
+    return this.#tunnels?.hub?.statuses() ?? new Map();
+  }
+
+  /** At startup, call it on a receiver once the sources are loaded. */
+  startFleet(): Promise<void> {
+    return this.#backends.startFleet();
+  }
+
+  /** `loopback` has the names of the objects with a misleading loopback endpoint, by source. */
+  fleet(
+    receive: ReceiveSettings,
+    loopback: ReadonlyMap<string, readonly string[]>,
+  ): Fleet | undefined {
+    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback);
+  }
+
+  /** Returns the IP address of the last stream of each source of a single receiver. */
+  addresses(): ReadonlyMap<string, string | undefined> {
+    return this.#backends.addresses();
+  }
+
+  /** Returns the `include` entries whose last attempt to connect failed. */
+  outages(): Outage[] {
+    return this.#pulls.tasks.flatMap((source) => {
+      const { url: name, state, lastError: error } = source.status();
+      return state.kind === "up" || error === undefined ? [] : [{ name, error }];
+    });
+  }
+
+  /** Returns the status of each source. `held` lists the updates that await confirmation. */
+  statuses(held: readonly HeldCandidate[]): readonly StatusSource[] {
+    return sourceStatuses({
+      known: this.sources.status(),
+      streams: this.#listener.streams,
+      pulls: this.#pulls.tasks.map((source) => source.status()),
+      held,
+      findings: this.findings(),
+    });
+  }
+
+  /** Returns the blocked objects of each source that has any. */
+  blocks(): BlockedAt[] {
+    return this.#currentVerdicts().flatMap(({ name, blocks }) =>
+      blocks ? [{ source: name, blocks }] : []
+    );
+  }
+
+  /** Returns the findings of the `include` entries. */
+  findings(): Finding[] {
+    return this.#pulls.tasks.flatMap(({ findings }) => findings);
+  }
+
+  /** Returns the held changes of sources, and the removals that `include` entries hold themselves. */
+  holds(): Hold[] {
+    return [...this.sources.holds(), ...this.#pulls.tasks.flatMap(({ holds }) => holds)];
+  }
+
+  /** Returns the alerts about sources. `overlaps` counts their conflicts. */
+  alerts(overlaps: () => readonly Overlap[]): Alert[] {
+    const ownership = ownershipAlerts(this.#currentVerdicts());
+    if (!this.backend.hasAllSources) return ownership;
+    const stale = staleSourceAlerts(
+      this.sources.areAllConnected ? [] : this.sources.status(),
+      overlaps,
+      monotonicClock.now(),
+      this.#suggest,
+    );
+    const down = this.#pulls.tasks.flatMap((one) => one.alerts(this.#offline));
+    return [...this.#warmup.alerts(this.#suggest), ...stale, ...down, ...ownership];
+  }
+
+  /** A replica's facts about a source that has left are out of date: another replica may have it. */
+  #currentVerdicts(): readonly SourceStatus[] {
+    const { hasAllSources } = this.backend;
+    return this.sources.statusWithVerdicts().filter(({ state }) =>
+      hasAllSources || state === "connected"
+    );
+  }
+
+  /** Loads and publishes the stored sources. `restored` is the snapshot served in the meantime. */
+  async load(restored: Snapshot | undefined): Promise<void> {
+    if (restored !== undefined) {
+      await this.loadSites(restored.settings);
+      this.published(restored);
+      this.#backends.choose(restored.settings);
+      this.sources.configure(rulesOf(this.withSites(restored.settings), this.backend));
+    }
+    const { collections = NO_COLLECTIONS, origins = NO_COLLECTIONS } = restored ?? {};
+    await this.sources.load({ served: collections, origins });
+    await this.#warmup.load(restored === undefined ? 0 : resourceCount(restored));
+  }
+
+  /** Reads the records of enrolled sites. At startup, call it before {@link configure}. */
+  async loadSites(settings: Settings): Promise<void> {
+    const enrol = settings.receive?.enrol;
+    const key = enrol && canonicalJson([enrol, clusterOf(settings) ?? {}]);
+    if (key === this.#enrolmentKey) return;
+    this.#enrolmentKey = key;
+    await this.#listener[Symbol.asyncDispose]();
+    await this.#enrolment?.[Symbol.asyncDispose]();
+    this.#enrolment = undefined;
+    if (enrol === undefined) return;
+    const { Enrolment } = await import("./enrolment.ts");
+    this.#closing.signal.throwIfAborted();
+    this.#enrolment = new Enrolment(settings, {
+      ...this.#sites,
+      sources: this.sources,
+      contacts: ({ receive }) => receive ? this.backend.contacts(receive).contacts : [],
+      onRefused: (dial) => this.backend.refused?.(dial),
+      onRulesChanged: () => {
+        if (this.#settings === undefined) return;
+        this.configureAccess(this.#settings);
+        this.sources.configure(rulesOf(this.withSites(this.#settings), this.backend));
+      },
+    });
+    await this.#enrolment.start();
+    this.#closing.signal.throwIfAborted();
+  }
+
+  /** At startup, call it before anything is served. Rejects with a ListenError. */
+  async loadTunnels({ receive }: Settings): Promise<void> {
+    const key = canonicalJson(receive?.tunnel ?? {});
+    if (key === this.#tunnelKey) return;
+    await this.#listener[Symbol.asyncDispose]();
+    await this.#tunnels?.[Symbol.asyncDispose]();
+    if (receive?.tunnel || this.#tunnels || this.sources.inboundSets().values().some(hasStandIns)) {
+      const { ReceiverTunnels } = await import("./receiver_tunnels.ts");
+      this.#closing.signal.throwIfAborted();
+      this.#tunnels = new ReceiverTunnels(receive?.tunnel, {
+        ...this.#tunnelHost,
+        sources: this.sources,
+        backend: () => this.backend,
+        authorize: ({ identity }) => this.#listener.authorizeTunnel(identity),
+      });
+      await this.#tunnels.start();
+      this.#closing.signal.throwIfAborted();
+    }
+    this.#tunnelKey = key;
+  }
+
+  /** Returns the settings with a rule for each enrolled site at the start of `receive.from`. */
+  withSites(settings: Settings): Settings {
+    return this.#enrolment?.withSites(settings) ?? settings;
+  }
+
+  enrolmentAlerts(): Alert[] {
+    return this.#enrolment?.alerts() ?? [];
+  }
+
+  /** Applies the settings that can change at run time: the pulls and the write permissions. */
+  configure(settings: Settings): void {
+    const { push } = settings;
+    const isNewLimit = push.guard !== this.#guardLimit;
+    this.#guardLimit = push.guard;
+    const isNewBackend = this.#backends.choose(settings);
+    if (isNewBackend) this.sources.offerAll();
+    this.#enrolment?.configure(settings);
+    this.sources.configure(rulesOf(this.withSites(settings), this.backend));
+    this.#warmup.configure(rulesOf(settings, this.backend));
+    this.#settings = settings;
+    this.#configurePulls(settings);
+    if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
+    if (isNewBackend) this.#listener.endStreams("the receiver's sinks have changed; reconnect");
+  }
+
+  /** Follows the local rules that affect how registries are read. */
+  published(snapshot: Snapshot): void {
+    const rules = snapshot.collections.get("DestinationRule");
+    if (rules === this.#rules || !snapshot.settings.pull.some(({ kind }) => kind)) return;
+    this.#rules = rules;
+    this.#tlsTargets = tlsTargetsIn(snapshot);
+    if (this.#settings !== undefined) this.#configurePulls(this.#settings);
+  }
+
+  get #isIpv6Mesh(): boolean {
+    return [processEnvironment("KUBERNETES_SERVICE_HOST"), this.#tunnels?.address]
+      .some((address) => address?.includes(":"));
+  }
+
+  async #dryRun(
+    { allowed }: SourceManagerOptions,
+    ...call: Parameters<DryRunJudge>
+  ): ReturnType<DryRunJudge> {
+    const { dryRunOfSource } = await import("./source_dry_run.ts");
+    if (this.#settings === undefined) throw new Error("the receiver is starting or stopping");
+    const { backend, sources } = this;
+    const settings = this.withSites(this.#settings);
+    return await dryRunOfSource({
+      ...{ settings, backend, sources, allowed },
+      rules: rulesOf(settings, backend),
+      tunnels: this.#tunnels,
+      portLeases: this.#tunnels?.routes.leases ?? [],
+      isIpv6Mesh: this.#isIpv6Mesh,
+    }, ...call);
+  }
+
+  #configurePulls(
+    { pull, instance, defaults: { namespace, exportTo, addresses } }: Settings,
+  ): void {
+    this.#pulls.configure(pull.map((entry) => {
+      // A change of `warmup` alone must not reconnect.
+      const { warmup: _, ...config } = entry;
+      if (config.kind === undefined) return { config, instance, defaults: UNUSED_DEFAULTS };
+      const hosts = pluginOf<Source>(kinds, config.kind).hosts?.(entry) ?? [];
+      const tlsTargets = this.#tlsTargets
+        .filter(({ host }) => host.startsWith("*") || matchesAny(hosts, host));
+      const defaults = { namespace, exportTo, tlsTargets, ...(addresses && { addresses }) };
+      return { config, instance, defaults };
+    }));
+  }
+
+  /** Sets the receiver's access rules. They also apply to open streams. */
+  configureAccess(settings: Settings): void {
+    this.#listener.allow(this.withSites(settings).receive);
+  }
+
+  /**
+   * Opens the configured receiver port, if any, and closes any previous one. Rejects with a
+   * ListenError that names the setting to change.
+   */
+  async open(settings: Settings): Promise<void> {
+    await this.#listener.open(this.withSites(settings), this.#enrolment, this.#tunnels?.hub);
+    this.configureAccess(settings); // The records may have changed meanwhile.
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    // The contact book records the streams before they close.
+    const saved = this.#backends[Symbol.asyncDispose]();
+    this.#settings = undefined;
+    this.#closing.abort();
+    this.sources.stop();
+    this.#warmup[Symbol.dispose]();
+    await Promise.all([
+      saved,
+      this.#pulls[Symbol.asyncDispose](),
+      this.#tunnels?.[Symbol.asyncDispose](),
+      this.#listener[Symbol.asyncDispose](),
+    ]);
+    await this.#enrolment?.[Symbol.asyncDispose]();
+    await this.#validator[Symbol.asyncDispose]();
+    await this.sources[Symbol.asyncDispose]();
+  }
+}
+
+function rulesOf(settings: Settings, { overrides }: Backend): SourceRules {
+  const { receive, pull } = settings;
+  return {
+    ...(receive && { receive: { ...receive, ...overrides } }),
+    pull,
+    kinds: Object.keys(kinds),
+    domain: shortHostDomain(settings.defaults),
+  };
+}
+
+const NO_COLLECTIONS: Collections = new Map();

@@ -1,0 +1,108 @@
+/** Connects the monitor to the overlay, the log and the alerts. It is imported on first use. */
+import type { Clock } from "../../base/util/clock.ts";
+import { isMapping } from "../../base/util/is_mapping.ts";
+import type { Logger } from "../../base/log/log.ts";
+import { suppressedField, Throttle } from "../../base/log/throttle.ts";
+import { summarizeNames } from "../../core/rollout/rollout_status.ts";
+import { HealthEditor, type HealthEditorOptions } from "./health_editor.ts";
+import { HealthMonitor } from "./monitor.ts";
+import type { Monitor, MonitorOptions, SavedTarget } from "./monitor_types.ts";
+import { isSavedWaiting } from "./new_endpoints.ts";
+import { HealthReport } from "./report.ts";
+import { addressOfKey } from "./target.ts";
+import type { Alert } from "../../base/model/alerts.ts";
+import type { WithdrawalCheck } from "../admin/blocked.ts";
+
+/** Limits the log lines for each new state, over all endpoints. */
+const LOG_LIMIT = { period: 10_000, burst: 20, trailing: true } as const;
+
+/** Milliseconds without a blocked check after which the alert ends. */
+const BLOCKED_FOR = 60_000;
+
+export interface HealthChecksOptions extends Pick<HealthEditorOptions, "file" | "refresh"> {
+  readonly withdrawals?: () => WithdrawalCheck;
+  /** Absolute base folder for relative paths. */
+  readonly folder: string;
+  /** The content of the store's file. */
+  readonly saved: readonly unknown[];
+  readonly log: Logger;
+  readonly clock: Clock;
+  /** Replaces the monitor, in tests. */
+  readonly createMonitor?: (options: MonitorOptions) => Monitor;
+}
+
+export class HealthChecks implements AsyncDisposable {
+  readonly editor: HealthEditor;
+  readonly report: HealthReport;
+  readonly #options: HealthChecksOptions;
+  readonly #monitor: Monitor;
+  readonly #throttle: Throttle;
+  #blocked: { readonly since: number; readonly at: number; readonly reason: string } | undefined;
+
+  constructor(options: HealthChecksOptions) {
+    const { folder, saved, clock, createMonitor = (given) => new HealthMonitor(given) } = options;
+    this.#options = options;
+    this.#throttle = new Throttle({ ...LOG_LIMIT, clock });
+    const monitor = this.#monitor = createMonitor({
+      folder,
+      clock,
+      restored: saved.filter(isSavedTarget),
+      changed: (keys) => this.editor.changed(keys),
+      blocked: (reason) => {
+        const at = clock.now();
+        this.#blocked = { since: this.#stillBlocked(at)?.since ?? at, at, reason };
+      },
+    });
+    const waiting = saved.filter(isSavedWaiting);
+    const onServed = (keys: readonly string[]) => keys.forEach((key) => this.#record(key));
+    this.editor = new HealthEditor({ ...options, monitor, onServed, waiting });
+    this.report = new HealthReport(this.editor, monitor, options.withdrawals);
+  }
+
+  /** Forgets the saved state of the endpoints that no snapshot has. */
+  dropRestored(): void {
+    if (this.#options.saved.length === 0) return;
+    this.#monitor.dropRestored();
+    this.editor.changed([]);
+  }
+
+  alerts(): Alert[] {
+    const now = this.#options.clock.now();
+    const alerts = this.report.alerts(now);
+    const blocked = this.#stillBlocked(now);
+    if (blocked === undefined) return alerts;
+    const message =
+      `health checks cannot run, so their endpoints keep their state: ${blocked.reason}`;
+    return [...alerts, { kind: "checksBlocked", since: blocked.since, message }];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#throttle[Symbol.dispose]();
+    await this.editor[Symbol.asyncDispose]();
+    await this.#monitor.close();
+  }
+
+  #stillBlocked(now: number) {
+    return this.#blocked && now - this.#blocked.at < BLOCKED_FOR ? this.#blocked : undefined;
+  }
+
+  #record(key: string): void {
+    const users = this.editor.services.usersOf(key);
+    if (users.size === 0) return;
+    const state = this.editor.isUnhealthy(key) ? "unhealthy" : "healthy";
+    this.report.changes[state]++;
+    const error = this.#monitor.healthOf(key)?.lastError;
+    const service = summarizeNames([...users.values().take(3)], users.size);
+    this.#throttle.run(state, (suppressed) => {
+      const fields = { service, endpoint: addressOfKey(key), ...suppressedField(suppressed) };
+      if (state === "healthy") this.#options.log.info("endpoint has recovered", fields);
+      else this.#options.log.warn("endpoint is unhealthy", { ...fields, error });
+    });
+  }
+}
+
+function isSavedTarget(value: unknown): value is SavedTarget {
+  return isMapping(value) && typeof value.key === "string" && typeof value.lastError === "string" &&
+    typeof value.since === "number" && !Number.isNaN(new Date(value.since).getTime()) &&
+    Number.isFinite(value.flaps);
+}

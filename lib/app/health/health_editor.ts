@@ -1,0 +1,250 @@
+/**
+ * Leaves unhealthy endpoints, and new ones that have not passed, out of the served snapshots. The
+ * monitor's results are collected briefly, saved, and only then served, so that a restart resumes
+ * with the state that peers have.
+ */
+import { type Clock, waitAtMost } from "../../base/util/clock.ts";
+import { SAVE_TIMEOUT } from "../../core/publish/publisher_status.ts";
+import {
+  type EndpointEditor,
+  entriesOf,
+  type OverlayInput,
+  type ServiceEdit,
+  workloadsOf,
+} from "../../core/rollout/overlay.ts";
+import type { FirstChecks } from "../../core/rollout/rollout.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import { type CheckedService, CheckedServices } from "./checked_services.ts";
+import { decide, neededAtOnce } from "./fail_open.ts";
+import type { Monitor } from "./monitor_types.ts";
+import { NewEndpoints, type SavedWaiting } from "./new_endpoints.ts";
+import { RoutedSubsets } from "./routed_subsets.ts";
+import { SelectedWorkloads } from "./selected_workloads.ts";
+import { labelIfAllFailed, parseRecord, withdraw, withMerged } from "./withdraw.ts";
+import { agreeOnWithdrawals, asWithdrawn, type Proposal } from "./withdraw_workloads.ts";
+import { decodeEntry } from "../../base/wire/decode_entry.ts";
+import type { HealthFile } from "../../core/store/state_file.ts";
+
+/** Milliseconds for which results are collected into one save and one push. */
+export const COLLECT = 50;
+
+/** Each save writes all unhealthy targets, so this many of them add a millisecond to the wait. */
+const TARGETS_PER_MS = 20;
+
+/** Milliseconds that a shutdown waits for the last save. */
+const CLOSE_TIMEOUT = 2000;
+
+export interface HealthEditorOptions {
+  readonly monitor: Monitor;
+  readonly file: Pick<HealthFile, "save">;
+  readonly clock: Clock;
+  /** The endpoints that were waiting before a restart. */
+  readonly waiting: readonly SavedWaiting[];
+  /** Makes the overlay ask again about these services. */
+  readonly refresh: (names: Iterable<string>, changedAt: number) => void;
+  /** Called with the keys of the targets whose new state has just been served. */
+  readonly onServed: (keys: readonly string[]) => void;
+}
+
+export class HealthEditor implements EndpointEditor, AsyncDisposable {
+  readonly services: CheckedServices;
+  readonly newEndpoints: NewEndpoints;
+  readonly #options: HealthEditorOptions;
+  /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
+  readonly #unhealthy = new Map<string, number>();
+  readonly #ailing = new Set<string>();
+  readonly #selected = new SelectedWorkloads();
+  readonly #routed = new RoutedSubsets();
+  readonly #closed = new AbortController();
+  #pending = new Set<string>();
+  #passes = 0;
+  /** When the first unsaved change happened. */
+  #unsavedSince: number | undefined;
+  #loop: Promise<void> | undefined;
+  #saving: Promise<void> | undefined;
+
+  constructor(options: HealthEditorOptions) {
+    this.#options = options;
+    const { monitor, waiting } = options;
+    this.services = new CheckedServices(monitor, this.#selected);
+    this.newEndpoints = new NewEndpoints(this.services, this.#selected, monitor, waiting);
+  }
+
+  /** The services with an unhealthy endpoint in some version, in the order in which they got it. */
+  get ailing(): ReadonlySet<string> {
+    return this.#ailing;
+  }
+
+  get firstChecks(): FirstChecks {
+    return { isRunning: this.newEndpoints.isChecking(), passes: this.#passes };
+  }
+
+  /** Whether a target is unhealthy in the state that is served. */
+  isUnhealthy(key: string): boolean {
+    return this.#unhealthy.has(key);
+  }
+
+  /** Saves and then serves the monitor's state of these targets. */
+  changed(keys: Iterable<string>): void {
+    for (const key of keys) this.#pending.add(key);
+    this.#unsavedSince ??= this.#options.clock.now();
+    if (!this.#closed.signal.aborted) this.#loop ??= this.#run();
+  }
+
+  follow(input: OverlayInput, changed: ReadonlySet<string>): readonly string[] {
+    const names = changed.union(this.#selected.follow([input.newest, ...input.served]));
+    // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
+    const keys = this.services.update(input, names);
+    if (keys.filter((key) => this.#adopt(key, this.#goodUntilOf(key))).length > 0) this.changed([]);
+    for (const name of names) {
+      const isAiling = this.services.versionsOf(name).some(({ endpoints }) =>
+        endpoints.some(({ target }) => this.#unhealthy.has(target.key))
+      );
+      if (isAiling) this.#ailing.add(name);
+      else this.#ailing.delete(name);
+    }
+    const { changes } = this.newEndpoints;
+    const waiting = this.newEndpoints.follow(input, names);
+    for (const name of waiting) {
+      for (const version of this.services.versionsOf(name)) version.decision = undefined;
+      for (const snapshot of new Set(input.served)) this.#admitNeeded(name, snapshot);
+      for (const key of this.newEndpoints.keysOf(name)) this.#options.monitor.expedite(key);
+    }
+    if (this.newEndpoints.changes !== changes) this.changed([]);
+    return waiting;
+  }
+
+  edit(name: string, snapshot: Snapshot): ServiceEdit | undefined {
+    if (!this.#ailing.has(name) && this.newEndpoints.keysOf(name).size === 0) return undefined;
+    const record = snapshot.services.get(name);
+    const service = this.services.versionsOf(name).find((one) => one.version === record?.version);
+    const failed = this.#failedOf(service);
+    const unproven = this.newEndpoints.indexesOf(service);
+    if (failed.size + unproven.size === 0) return undefined;
+    const { check } = service!.endpoints[0]!.target;
+    const entry = entriesOf(snapshot).get(name);
+    const { decision, edit } = withdraw(record!, entry, failed, check, unproven);
+    service!.decision = decision;
+    const hasReceiver = snapshot.settings.sinks.some((sink) => !("kubernetes" in sink));
+    if (!hasReceiver) return edit;
+    return labelIfAllFailed(edit ?? { record: record!, entry }, record!, failed) ?? edit;
+  }
+
+  editWorkloads(snapshot: Snapshot): readonly Resource[] {
+    if (workloadsOf(snapshot).size === 0) return [];
+    const proposals = new Map<string, Proposal & { readonly service: CheckedService }>();
+    for (const name of new Set([...this.#ailing, ...this.newEndpoints.names()])) {
+      const record = this.#selected.recordOf(snapshot, name);
+      if (record?.workloads === undefined) continue;
+      const service = this.services.versionsOf(name).find((one) => one.version === record.version);
+      if (service === undefined) continue;
+      const healthCheck = service.endpoints[0]!.target.check;
+      const checked = { ...parseRecord(record).service, healthCheck };
+      const failed = this.#failedOf(service);
+      const decision = decide(checked, failed, this.newEndpoints.indexesOf(service));
+      proposals.set(name, { service, decision, workloads: record.workloads, failed });
+    }
+    const decisions = agreeOnWithdrawals(
+      proposals,
+      (one) => this.#selected.selecting(snapshot, one),
+    );
+    const withdrawn = new Set<string>();
+    for (const [name, { service, workloads }] of proposals) {
+      service.decision = decisions.get(name)!;
+      for (const index of service.decision.withdrawn) withdrawn.add(workloads[index]!);
+    }
+    return Array.from(withdrawn, (name) => asWithdrawn(workloadsOf(snapshot).get(name)!));
+  }
+
+  /** Saves the results that are not saved yet, and serves no more. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closed.abort();
+    await this.#loop;
+    if (this.#unsavedSince !== undefined || this.#saving) await this.#save(CLOSE_TIMEOUT);
+  }
+
+  async #run(): Promise<void> {
+    const { clock, refresh, onServed } = this.#options;
+    const { signal } = this.#closed;
+    do {
+      await clock.sleep(COLLECT + this.#unhealthy.size / TARGETS_PER_MS, signal);
+      if (signal.aborted) break;
+      const changedAt = this.#unsavedSince!;
+      const batch = Array.from(this.#pending, (key) => [key, this.#goodUntilOf(key)] as const);
+      const proven = new Set([...this.#pending].filter((key) => !this.newEndpoints.mustWait(key)));
+      this.#pending = new Set();
+      await this.#save(SAVE_TIMEOUT);
+      if (signal.aborted) break;
+      const wereUnhealthy = new Set(batch.map(([key]) => key)).intersection(this.#unhealthy);
+      const keys = batch.filter(([key, goodUntil]) => this.#adopt(key, goodUntil)).map(([key]) =>
+        key
+      );
+      const names = this.#usersOf(keys);
+      for (const name of this.#usersOf([...proven])) {
+        if (!this.newEndpoints.admit(name, proven)) continue;
+        names.add(name);
+        this.#passes++;
+      }
+      if (names.size > 0) refresh(names, changedAt);
+      onServed(keys.filter((key) => wereUnhealthy.has(key) !== this.isUnhealthy(key)));
+    } while (this.#unsavedSince !== undefined);
+    this.#loop = undefined;
+  }
+
+  /** Saves the monitor's state, but waits at most `budget` milliseconds. */
+  async #save(budget: number): Promise<void> {
+    const { clock, file, monitor } = this.#options;
+    this.#unsavedSince = undefined;
+    const items = [...monitor.saved(), ...this.newEndpoints.saved()];
+    const saving: Promise<void> = this.#saving = file.save(
+      items.length > 0 ? items : undefined,
+    ).then(() => {
+      if (this.#saving === saving) this.#saving = undefined;
+    });
+    await waitAtMost(clock, budget, saving);
+  }
+
+  /** Ends the wait of the new endpoints without which a served version would lack endpoints. */
+  #admitNeeded(name: string, snapshot: Snapshot): void {
+    const record = this.#selected.recordOf(snapshot, name);
+    const checked = this.services.versionsOf(name).find((one) => one.version === record?.version);
+    const unproven = this.newEndpoints.indexesOf(checked);
+    if (unproven.size === 0) return;
+    const entry = entriesOf(snapshot).get(name);
+    const service = withMerged(parseRecord(record!).service, entry && decodeEntry(entry));
+    const routed = this.#routed.of(snapshot, service.hosts);
+    const needed = neededAtOnce(service, this.#failedOf(checked), unproven, routed);
+    const endpoints = checked!.endpoints.filter(({ index = -1 }) => needed.has(index));
+    this.newEndpoints.admit(name, new Set(endpoints.map(({ target }) => target.key)));
+  }
+
+  #usersOf(keys: readonly string[]): Set<string> {
+    return new Set(keys.flatMap((key) => [...this.services.usersOf(key)]));
+  }
+
+  /** Returns the `goodUntil` of each unhealthy endpoint, by index. */
+  #failedOf(service: CheckedService | undefined): Map<number, number> {
+    const failed = new Map<number, number>();
+    for (const { index, target } of service?.endpoints ?? []) {
+      const goodUntil = this.#unhealthy.get(target.key);
+      if (index !== undefined && goodUntil !== undefined) failed.set(index, goodUntil);
+    }
+    return failed;
+  }
+
+  #goodUntilOf(key: string): number | undefined {
+    const health = this.#options.monitor.healthOf(key);
+    return health?.state === "unhealthy" ? health.goodUntil : undefined;
+  }
+
+  /** Makes this the served state of a target. Returns whether that changed it. */
+  #adopt(key: string, goodUntil: number | undefined): boolean {
+    if (goodUntil === undefined || this.services.usersOf(key).size === 0) {
+      return this.#unhealthy.delete(key);
+    }
+    const isNew = this.#unhealthy.get(key) !== goodUntil;
+    this.#unhealthy.set(key, goodUntil);
+    return isNew;
+  }
+}

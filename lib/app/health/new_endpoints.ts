@@ -1,0 +1,190 @@
+/**
+ * Tracks the endpoints that an edit has added, and that wait for their check to pass. An endpoint is
+ * new if no wave was served it before the edit, so a restart, a rename or a new check adds none. Once
+ * an endpoint has stopped waiting, only failed checks withdraw it.
+ */
+import { isMapping } from "../../base/util/is_mapping.ts";
+import type { OverlayInput } from "../../core/rollout/overlay.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { CheckedService, CheckedServices } from "./checked_services.ts";
+import type { Monitor } from "./monitor_types.ts";
+import { hasSameRules } from "./routed_subsets.ts";
+import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts";
+import { ServedEndpoints } from "./served_endpoints.ts";
+import { checkedEndpoints } from "./target.ts";
+import { parseRecord } from "./withdraw.ts";
+
+/** The waiting endpoints of a service, as JSON. Releases before 0.5.0 skip it in `health.state`. */
+export interface SavedWaiting {
+  readonly service: string;
+  /** The keys of their targets. */
+  readonly waiting: readonly string[];
+}
+
+export function isSavedWaiting(value: unknown): value is SavedWaiting {
+  return isMapping(value) && typeof value.service === "string" && Array.isArray(value.waiting) &&
+    value.waiting.every((key) => typeof key === "string");
+}
+
+const NONE: ReadonlySet<string> = new Set();
+
+export class NewEndpoints {
+  readonly #services: CheckedServices;
+  readonly #selected: SelectedWorkloads;
+  readonly #monitor: Monitor;
+  /** The keys of the waiting targets, by service. No set is empty. */
+  readonly #waiting = new Map<string, ReadonlySet<string>>();
+  #input: OverlayInput | undefined;
+  #changes = 0;
+
+  constructor(
+    services: CheckedServices,
+    selected: SelectedWorkloads,
+    monitor: Monitor,
+    restored: readonly SavedWaiting[],
+  ) {
+    this.#services = services;
+    this.#selected = selected;
+    this.#monitor = monitor;
+    for (const { service, waiting } of restored) this.#set(service, new Set(waiting));
+  }
+
+  /** Increases whenever an endpoint starts or stops waiting. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** Returns the services that have a waiting endpoint. */
+  names(): Iterable<string> {
+    return this.#waiting.keys();
+  }
+
+  keysOf(name: string): ReadonlySet<string> {
+    return this.#waiting.get(name) ?? NONE;
+  }
+
+  /** Returns the indexes of the waiting endpoints in one version of a service. */
+  indexesOf(service: CheckedService | undefined): Set<number> {
+    const keys = service && this.#waiting.get(service.name);
+    if (keys === undefined) return new Set();
+    return new Set(
+      service!.endpoints.flatMap(({ target, index }) => keys.has(target.key) ? index ?? [] : []),
+    );
+  }
+
+  /** Whether a new endpoint with this target has to wait: it has not passed, and can be checked. */
+  mustWait(key: string): boolean {
+    const health = this.#monitor.healthOf(key);
+    return health?.state === "unhealthy" ||
+      (health?.state === "unknown" && health.blocked === undefined);
+  }
+
+  /** Whether a waiting endpoint has no result yet, or one that is about to end its wait. */
+  isChecking(): boolean {
+    return this.#waiting.values().flatMap((keys) => keys).some((key) => {
+      const { checkedAt, blocked } = this.#monitor.healthOf(key) ?? {};
+      return !this.mustWait(key) || (checkedAt === undefined && blocked === undefined);
+    });
+  }
+
+  /** Ends the wait of these targets in one service. Returns whether any was waiting. */
+  admit(name: string, keys: ReadonlySet<string>): boolean {
+    return this.#waiting.has(name) && this.#set(name, this.keysOf(name).difference(keys));
+  }
+
+  saved(): SavedWaiting[] {
+    return Array.from(this.#waiting, ([service, keys]) => {
+      return { service, waiting: [...keys].filter((key) => this.mustWait(key)) };
+    }).filter(({ waiting }) => waiting.length > 0);
+  }
+
+  /**
+   * Finds the new endpoints of the `changed` services, whose checks must be up to date. Returns the
+   * services that may need a waiting endpoint now.
+   */
+  follow(input: OverlayInput, changed: ReadonlySet<string>): string[] {
+    const previous = this.#input;
+    this.#input = input;
+    const before = (previous ?? input).served;
+    const names = previous === undefined ? changed.union(this.#waiting) : changed;
+    const isRemoved = (name: string): boolean =>
+      [input.newest, ...input.served].some(({ services }) => services.get(name) === undefined);
+    let removed: ServedEndpoints | undefined;
+    // A service with a new name may be one that the same edit removes.
+    const predecessors = (): ServedEndpoints =>
+      removed ??= this.#servedIn(before, [...names].filter(isRemoved));
+    const updates = [...names]
+      .filter((name) => this.#waiting.has(name) || this.#services.versionsOf(name).length > 0)
+      .map((name) => [name, this.#findWaiting(name, before, predecessors)] as const);
+    for (const [name, keys] of updates) this.#set(name, keys);
+    const isRoutedAlike = before.length === input.served.length &&
+      before.every((snapshot, index) => hasSameRules(snapshot, input.served[index]!));
+    return isRoutedAlike ? [...names.intersection(this.#waiting)] : [...this.#waiting.keys()];
+  }
+
+  /** Returns the keys that wait in any version of a service. `before` are the last served snapshots. */
+  #findWaiting(
+    name: string,
+    before: readonly Snapshot[],
+    predecessors: () => ServedEndpoints,
+  ): Set<string> {
+    const records = this.#recordsIn(before, name);
+    const waiting = new Set<string>();
+    const known = new Set<string>();
+    for (const { version, endpoints } of this.#services.versionsOf(name)) {
+      if (records.has(version)) {
+        for (const { target: { key } } of this.#waiting.has(name) ? endpoints : []) {
+          if (this.keysOf(name).has(key)) waiting.add(key);
+        }
+        continue;
+      }
+      const served = records.size > 0 ? this.#servedIn(before, [name]) : predecessors();
+      if (served.isEmpty) continue;
+      const { newest, served: snapshots } = this.#input!;
+      const { service } = parseRecord(this.#recordsIn([newest, ...snapshots], name).get(version)!);
+      for (const { target: { key }, index } of endpoints) {
+        if (index === undefined) continue;
+        if (served.has(service.endpoints[index]!, service)) known.add(key);
+        else if (this.mustWait(key)) waiting.add(key);
+      }
+    }
+    // Endpoints at one address can share the check of a management port.
+    return waiting.difference(known);
+  }
+
+  /** Returns the endpoints of these services that are not waiting. */
+  #servedIn(snapshots: readonly Snapshot[], names: readonly string[]): ServedEndpoints {
+    const served = new ServedEndpoints();
+    for (const name of names) {
+      const keys = this.keysOf(name);
+      for (const record of this.#recordsIn(snapshots, name).values()) {
+        const { service } = parseRecord(record);
+        const checked = keys.size === 0 ? [] : checkedEndpoints(service);
+        const waiting = new Set(
+          checked.filter((one) => keys.has(one.target.key)).map((one) => one.index),
+        );
+        for (const [index, endpoint] of service.endpoints.entries()) {
+          if (!waiting.has(index)) served.add(endpoint, service);
+        }
+      }
+    }
+    return served;
+  }
+
+  /** Returns the records of a service by version. */
+  #recordsIn(snapshots: readonly Snapshot[], name: string): Map<string, ResolvedRecord> {
+    const records = [...new Set(snapshots)].flatMap((one) =>
+      this.#selected.recordOf(one, name) ?? []
+    );
+    return new Map(records.map((record) => [record.version, record]));
+  }
+
+  /** Returns whether the keys differ from the present ones. */
+  #set(name: string, keys: ReadonlySet<string>): boolean {
+    if (keys.symmetricDifference(this.keysOf(name)).size === 0) return false;
+    if (keys.size === 0) this.#waiting.delete(name);
+    else this.#waiting.set(name, keys);
+    this.#changes++;
+    return true;
+  }
+}

@@ -1,0 +1,76 @@
+/** The contract of a probe, and the attribution of errors to the endpoint or to this process. */
+import { errorMessage } from "../../../base/util/error_message.ts";
+import type { CheckTarget } from "../target.ts";
+
+/** `blocked` says nothing about the endpoint: the check could not run. */
+export type ProbeResult =
+  | { readonly outcome: "passed" }
+  | { readonly outcome: "failed"; readonly error: string }
+  | { readonly outcome: "blocked"; readonly error: string; readonly outOfFiles?: true };
+
+export interface Attempt {
+  /** Aborted at the timeout. The probe must then close its socket and resolve at once. */
+  readonly signal: AbortSignal;
+  /** Whether to close with a reset, which frees the local port without waiting in TIME_WAIT. */
+  readonly reset: boolean;
+}
+
+/** Checks a target once. It never rejects. */
+export type Probe = (target: CheckTarget, attempt: Attempt) => Promise<ProbeResult>;
+
+export const PASSED: ProbeResult = { outcome: "passed" };
+
+export function failed(error: string): ProbeResult {
+  return { outcome: "failed", error };
+}
+
+export function blocked(error: string): ProbeResult {
+  return { outcome: "blocked", error };
+}
+
+/** Starts the error of a failure that every kind of check of that address would share. */
+export const CANNOT_CONNECT = "cannot connect: ";
+
+export const REFUSED = "connection refused";
+export const NO_SUCH_NAME = "the name does not exist";
+
+const OUT_OF_FILES = "out of file descriptors; raise the open file limit";
+const OUT_OF_PORTS = "no local address or port is available";
+const DENIED = "this machine does not permit the connection";
+
+const OUR_FAULTS: Readonly<Record<string, string>> = {
+  EMFILE: OUT_OF_FILES,
+  ENFILE: OUT_OF_FILES,
+  EADDRNOTAVAIL: OUT_OF_PORTS,
+  EADDRINUSE: OUT_OF_PORTS,
+  EAGAIN: OUT_OF_PORTS,
+  ENOBUFS: "out of network buffers",
+  ENOMEM: "out of memory",
+  EAFNOSUPPORT: "this machine does not support the address family",
+  EPERM: DENIED,
+};
+
+const ENDPOINT_FAULTS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: REFUSED,
+  ECONNRESET: "connection reset",
+  EHOSTUNREACH: "host unreachable",
+  EHOSTDOWN: "host down",
+  ENETUNREACH: "network unreachable",
+  EACCES: "prohibited by a router or firewall",
+  ETIMEDOUT: "timed out",
+};
+
+export function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException | undefined)?.code ?? "";
+}
+
+/** Attributes the error of a connection attempt. An unknown one does not count against anyone. */
+export function connectFailure(error: unknown): ProbeResult {
+  const code = codeOf(error);
+  const theirs = ENDPOINT_FAULTS[code];
+  if (theirs !== undefined) return failed(CANNOT_CONNECT + theirs);
+  const ours = OUR_FAULTS[code];
+  if (ours === undefined) return blocked(errorMessage(error));
+  const result = { outcome: "blocked", error: `${ours} (${code})` } as const;
+  return ours === OUT_OF_FILES ? { ...result, outOfFiles: true } : result;
+}

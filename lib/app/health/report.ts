@@ -1,0 +1,195 @@
+/** Describes the results of the checks for the status, the metrics and the alerts. */
+import type { AilingService, CheckCounters, CheckResults } from "../admin/checks.ts";
+import type { EndpointHealth, HealthSummary } from "../admin/checks_schema.ts";
+import { formatHostPort } from "../../base/util/host_port.ts";
+import type { HealthEditor } from "./health_editor.ts";
+import type { Monitor } from "./monitor_types.ts";
+import type { CheckTarget } from "./target.ts";
+import type { Alert } from "../../base/model/alerts.ts";
+import type { WithdrawalCheck } from "../admin/blocked.ts";
+
+/** Maximum endpoints listed in the status. */
+const MAX_LISTED = 100;
+const MAX_AWAITED = 5;
+
+/** Maximum services with an alert of their own. A network partition can affect thousands. */
+export const MAX_ALERTS = 20;
+
+const NOTHING_TO_WITHDRAW = "it has no endpoints that could be withdrawn";
+
+/** An endpoint, however many versions of its service have it. */
+interface Row {
+  readonly target: CheckTarget;
+  readonly withdrawn: boolean;
+  /** Whether it is new, and left out until it passes. */
+  readonly waiting: boolean;
+  /** The destinations that have not confirmed its withdrawal. */
+  readonly awaited: readonly string[];
+}
+
+export class HealthReport implements CheckResults {
+  readonly changes = { healthy: 0, unhealthy: 0 };
+  readonly #editor: HealthEditor;
+  readonly #monitor: Monitor;
+  readonly #withdrawals: () => WithdrawalCheck;
+  /** When each service began to fail open, oldest first, as of the last call of `alerts`. */
+  #failingSince = new Map<string, number>();
+
+  constructor(
+    editor: HealthEditor,
+    monitor: Monitor,
+    withdrawals: () => WithdrawalCheck = () => () => [],
+  ) {
+    this.#withdrawals = withdrawals;
+    this.#editor = editor;
+    this.#monitor = monitor;
+  }
+
+  summary(): HealthSummary | undefined {
+    const { services } = this.#editor;
+    if (services.size === 0) return undefined;
+    const counts = { healthy: 0, unhealthy: 0, unknown: 0, withdrawn: 0 };
+    const [unhealthy, failing]: [EndpointHealth[], EndpointHealth[]] = [[], []];
+    const check = this.#withdrawals();
+    for (const name of services.names()) {
+      for (const row of this.#rowsOf(name, check)) {
+        const { failures, blocked } = this.#monitor.healthOf(row.target.key)!;
+        const state = this.#stateOf(row.target);
+        counts[state]++;
+        if (row.withdrawn) counts.withdrawn++;
+        const list = state === "unhealthy"
+          ? unhealthy
+          : (failures > 0 || blocked || row.waiting) && failing;
+        if (list && list.length < MAX_LISTED) list.push(this.#describe(name, row));
+      }
+    }
+    return { ...counts, endpoints: [...unhealthy, ...failing].slice(0, MAX_LISTED) };
+  }
+
+  endpoints(service?: string): EndpointHealth[] {
+    const names = service === undefined ? [...this.#editor.services.names()].sort() : [service];
+    const check = this.#withdrawals();
+    return names.flatMap((name) =>
+      this.#rowsOf(name, check).map((row) => this.#describe(name, row))
+    );
+  }
+
+  waiting(): EndpointHealth[] {
+    const found: EndpointHealth[] = [];
+    for (const name of this.#editor.newEndpoints.names()) {
+      const rows = this.#rowsOf(name).filter((row) => row.waiting);
+      for (const row of rows.slice(0, MAX_LISTED - found.length)) {
+        found.push(this.#describe(name, row));
+      }
+      if (found.length === MAX_LISTED) break;
+    }
+    return found;
+  }
+
+  ailing(): AilingService[] {
+    const check = this.#withdrawals();
+    return Array.from(this.#editor.ailing, (name) => {
+      const rows = this.#unhealthyRowsOf(name, check);
+      const withdrawn = rows.filter((row) => row.withdrawn).length;
+      const isFailingOpen = this.#failOpenReason(name) !== undefined;
+      return { name, unhealthy: rows.length, withdrawn, isFailingOpen };
+    });
+  }
+
+  counters(): CheckCounters {
+    const { passed, failed, blocked, waiting } = this.#monitor.counters();
+    return { results: { passed, failed, blocked }, changes: this.changes, waiting };
+  }
+
+  /** Returns an alert for each service that fails open. */
+  alerts(now: number): Alert[] {
+    const before = this.#failingSince;
+    const failing = [...new Set([...before.keys(), ...this.#editor.ailing])]
+      .filter((name) => this.#failOpenReason(name) !== undefined)
+      .map((name) => [name, before.get(name) ?? now] as const);
+    this.#failingSince = new Map(failing);
+    const alerts = failing.slice(0, MAX_ALERTS).map(([name, since]): Alert => {
+      const message = `${name}: ${this.#failOpenReason(name)}${this.#exampleOf(name)}`;
+      return { kind: "failingOpen", subject: name, since, message };
+    });
+    if (failing.length <= MAX_ALERTS) return alerts;
+    const message =
+      `${failing.length - MAX_ALERTS} more services have too few healthy endpoints; ` +
+      "check that this instance can reach them";
+    return [...alerts, { kind: "failingOpen", since: failing[MAX_ALERTS]![1], message }];
+  }
+
+  #failOpenReason(name: string): string | undefined {
+    for (const { isServed, decision, endpoints } of this.#editor.services.versionsOf(name)) {
+      if (decision?.failOpen !== undefined) return decision.failOpen;
+      const hasDeadHost = isServed && endpoints[0]!.index === undefined &&
+        endpoints.some(({ target }) => this.#editor.isUnhealthy(target.key));
+      if (hasDeadHost) return NOTHING_TO_WITHDRAW;
+    }
+    return undefined;
+  }
+
+  #exampleOf(name: string): string {
+    const rows = this.#unhealthyRowsOf(name);
+    const { key, address, port } = (rows.find(({ withdrawn }) => !withdrawn) ?? rows[0]!).target;
+    return `; ${formatHostPort(address, port)} is unhealthy: ` +
+      (this.#monitor.healthOf(key)?.lastError ?? "no details");
+  }
+
+  #unhealthyRowsOf(name: string, check?: WithdrawalCheck): Row[] {
+    return this.#rowsOf(name, check).filter(({ target }) => this.#editor.isUnhealthy(target.key));
+  }
+
+  /** An endpoint counts as withdrawn if the first wave that has it does not get it, and `check` agrees. */
+  #rowsOf(name: string, check?: WithdrawalCheck): Row[] {
+    const rows = new Map<string, Row>();
+    for (const { endpoints, workloads, decision } of this.#editor.services.versionsOf(name)) {
+      for (const { target, index = -1 } of endpoints) {
+        if (rows.has(target.key)) continue;
+        const isLeftOut = this.#editor.isUnhealthy(target.key) &&
+          (decision?.withdrawn.has(index) ?? false);
+        const awaited = isLeftOut && check
+          ? check(name, this.#monitor.healthOf(target.key)!.since, workloads?.[index])
+          : [];
+        const withdrawn = isLeftOut && awaited.length === 0;
+        const waiting = decision?.waiting.has(index) ?? false;
+        rows.set(target.key, { target, withdrawn, waiting, awaited });
+      }
+    }
+    return [...rows.values()];
+  }
+
+  /** Returns the served state, so that it agrees with `withdrawn` while a change is being saved. */
+  #stateOf({ key }: CheckTarget): EndpointHealth["state"] {
+    if (this.#editor.isUnhealthy(key)) return "unhealthy";
+    return this.#monitor.healthOf(key)!.state === "healthy" ? "healthy" : "unknown";
+  }
+
+  #describe(service: string, { target, withdrawn, waiting, awaited }: Row): EndpointHealth {
+    const { key, address, port, check } = target;
+    const { since, failures, lastError, lastErrorAt, dampedUntil, blocked } = this.#monitor
+      .healthOf(key)!;
+    const detail = check.kind === "http" ? check.path : check.kind === "grpc" ? check.service : "";
+    return {
+      service,
+      address,
+      port,
+      check: [check.kind, detail, check.tls && "(TLS)"].filter(Boolean).join(" "),
+      state: this.#stateOf(target),
+      since: timestampOf(since),
+      withdrawn,
+      ...(waiting && { waiting }),
+      ...(awaited.length > 0 && { withdrawingFrom: awaited.slice(0, MAX_AWAITED) }),
+      failures,
+      ...(lastError !== undefined && { lastError }),
+      ...(lastErrorAt !== undefined && { lastErrorAt: timestampOf(lastErrorAt) }),
+      ...(dampedUntil !== undefined && { dampedUntil: timestampOf(dampedUntil) }),
+      ...(blocked !== undefined && { blocked }),
+    };
+  }
+}
+
+/** The monitor's times are on the wall clock already. */
+function timestampOf(time: number): string {
+  return new Date(time).toISOString();
+}

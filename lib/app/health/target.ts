@@ -1,0 +1,83 @@
+/** Derives from a service the addresses to check, and the request for each. */
+import { formatHostPort } from "../../base/util/host_port.ts";
+import { type HealthCheck, isCheckable } from "../../base/model/health_check.ts";
+import type { Endpoint, Service } from "../../base/model/service.ts";
+import { contentHash } from "../../base/wire/hash.ts";
+
+/** One check of one address. */
+export interface CheckTarget {
+  /** Equal for equal checks of the same address and port. It is stable across restarts. */
+  readonly key: string;
+  /** An IP address or a DNS name. */
+  readonly address: string;
+  readonly port: number;
+  readonly check: HealthCheck;
+  /** The default Host header and TLS server name. Absent for a plain TCP check. */
+  readonly host?: string;
+  /** The service's `subjectAltNames`, if the check uses TLS and there are any. */
+  readonly subjectAltNames?: readonly string[];
+}
+
+/** A target and the endpoint that it decides on. */
+export interface CheckedEndpoint {
+  readonly target: CheckTarget;
+  /** The index in `endpoints`. Absent if the service has none and is reached at its hosts. */
+  readonly index?: number;
+}
+
+/** Returns the checks of a service. Unix sockets and endpoints without an address have none. */
+export function checkedEndpoints(service: Service): readonly CheckedEndpoint[] {
+  const { healthCheck: check, endpoints, hosts } = service;
+  if (check === undefined) return [];
+  const names = hosts.filter((host) => !host.startsWith("*"));
+  if (endpoints.length === 0 && service.workloadSelector === undefined) {
+    return names.map((address) => ({
+      target: targetOf(service, check, { address, ports: {} }, address),
+    }));
+  }
+  return endpoints.flatMap((endpoint, index) => {
+    if (!isCheckable(endpoint)) return [];
+    return [{ target: targetOf(service, check, endpoint, names[0] ?? endpoint.address), index }];
+  });
+}
+
+/** Returns the `host:port` of a target's key. */
+export function addressOfKey(key: string): string {
+  return key.split(" ", 1)[0]!;
+}
+
+/** Whether two keys differ at most in their timing. */
+export function isSameRequest(key: string, other: string): boolean {
+  const withoutTiming = (text: string) => text.replace(/ \S+/, "");
+  return withoutTiming(key) === withoutTiming(other);
+}
+
+function targetOf(
+  { ports, subjectAltNames }: Service,
+  check: HealthCheck,
+  { address, ports: overrides }: Pick<Endpoint, "address" | "ports">,
+  host: string,
+): CheckTarget {
+  const named = ports.find(({ name }) => name === check.port);
+  const port = named === undefined
+    ? Number(check.port)
+    : Object.hasOwn(overrides, named.name)
+    ? overrides[named.name]!
+    : named.targetPort ?? named.number;
+  const { tls, interval, timeout, unhealthyAfter, healthyAfter } = check;
+  const names = {
+    ...(check.kind === "tcp" && tls === undefined ? {} : { host }),
+    ...(tls === undefined || subjectAltNames.length === 0 ? {} : { subjectAltNames }),
+  };
+  const options = [check.host, check.status, check.headers];
+  const key = [
+    formatHostPort(address, port),
+    `${interval}/${timeout}/${unhealthyAfter}/${healthyAfter}`,
+    check.kind === "http" && check.http2 ? "http2" : check.kind,
+    ...(check.kind === "tcp" ? [] : [check.kind === "http" ? check.path : check.service]),
+    ...Object.values(names),
+    ...(tls === undefined ? [] : [JSON.stringify(tls)]),
+    ...(options.some(Boolean) ? [contentHash([JSON.stringify(options)])] : []),
+  ].join(" ");
+  return { key, address, port, check, ...names };
+}

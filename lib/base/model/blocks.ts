@@ -1,0 +1,197 @@
+/**
+ * The record of each object that a destination does not serve as its source wants it. Every other
+ * object of an acknowledged push is delivered. Status, alerts and rollouts all read these records.
+ */
+import { plural } from "../util/text.ts";
+
+/**
+ * The causes of a block, most serious first. `wave` is the effect on a rollout: the change is parked,
+ * passes, or waits for the result.
+ */
+export const BLOCK_CODES = {
+  rejected: { wave: "parks", isRefusal: true },
+  unwritable: { wave: "parks", isRefusal: true },
+  held: { wave: "parks", isRefusal: true },
+  slow: { wave: "waits", isRefusal: false },
+  conflict: { wave: "passes", isRefusal: true },
+  unsupported: { wave: "passes", isRefusal: false },
+  terminating: { wave: "passes", isRefusal: false },
+  deferred: { wave: "passes", isRefusal: false },
+  staged: { wave: "waits", isRefusal: false },
+} as const;
+
+export type BlockCode = keyof typeof BLOCK_CODES;
+
+export interface ObjectName {
+  readonly kind: string;
+  /** `namespace/name`. */
+  readonly name: string;
+}
+
+export interface BlockCause {
+  readonly code: BlockCode;
+  readonly reason: string;
+  readonly remedy: string;
+  /** Set if another owner has a host of the object. Only the destination knows it. */
+  readonly isHostLost?: boolean;
+  /** Set by a prediction for a change that most sites of a shared entry have not made. */
+  readonly awaitsOtherSites?: boolean;
+  /** For a change that only depends on a blocked one, the key of that object. */
+  readonly waitsFor?: string | undefined;
+}
+
+export interface BlockedObject extends ObjectName, BlockCause {
+  /** Whether the destination still has endpoints of this service that its source has withdrawn. */
+  readonly staleEndpoints?: boolean | undefined;
+  /** In a list of tolerated objects, set for one that is served with something left out. */
+  readonly isAltered?: boolean;
+}
+
+/** An object that is served with something left out. It counts as delivered. */
+export interface AlteredObject extends ObjectName, Pick<BlockCause, "reason" | "remedy"> {}
+
+/** The altered objects of one source that are reported. */
+export const MAX_ALTERED = 50;
+
+export interface Block extends BlockedObject {
+  /** Milliseconds since the epoch. */
+  readonly since: number;
+}
+
+/** The blocks that a message quotes. The rest are counted. */
+const MAX_QUOTED = 3;
+const CODE_ORDER = Object.keys(BLOCK_CODES);
+
+/** Returns a key that is unique across kinds. It also names the object in messages. */
+export function keyOf({ kind, name }: ObjectName): string {
+  return `${kind} ${name}`;
+}
+
+/** Returns the cause for an object that a stage still keeps back. `stage` says what it does. */
+export function stagedCause(stage: string): BlockCause {
+  return {
+    code: "staged",
+    reason: `a route changes in stages: ${stage}`,
+    remedy: "it continues by itself, at the pace of push.stagePause",
+  };
+}
+
+/** Returns the cause and the remedy of a block. */
+export function explainBlock({ reason, remedy, waitsFor }: Omit<BlockCause, "code">): string {
+  return `${waitsFor === undefined ? "" : `waits for ${waitsFor}: `}${reason}; ${remedy}`;
+}
+
+/** An immutable list of the blocks at one destination, most serious first. */
+export class Blocks {
+  static readonly NONE: Blocks = new Blocks([]);
+  readonly #byKey: ReadonlyMap<string, Block>;
+
+  /** `omitted` counts the blocks that did not fit into a receiver's report. */
+  constructor(
+    readonly listed: readonly Block[],
+    readonly omitted = 0,
+    readonly altered: readonly AlteredObject[] = [],
+  ) {
+    this.#byKey = new Map(listed.map((block) => [keyOf(block), block]));
+  }
+
+  get size(): number {
+    return this.listed.length + this.omitted;
+  }
+
+  /** Whether the destination refuses an object, rather than only being behind. */
+  get hasRefusal(): boolean {
+    return this.listed.some(({ code }) => BLOCK_CODES[code].isRefusal);
+  }
+
+  /** Whether the result of a write is still unknown. */
+  get isPending(): boolean {
+    return this.listed.some(({ code }) => code === "slow");
+  }
+
+  /** Whether there are blocks, and all of them are stages, which are no fault. */
+  get isOnlyStaged(): boolean {
+    return this.listed[0]?.code === "staged";
+  }
+
+  /** Whether an object is blocked for any other cause than a stage. */
+  get hasFault(): boolean {
+    return this.size > 0 && !this.isOnlyStaged;
+  }
+
+  get(key: string): Block | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** Whether later waves must not get the change of an object. An unlisted one may be omitted. */
+  parks(key: string): boolean {
+    const block = this.get(key) ?? (this.omitted > 0 ? this.listed.at(-1) : undefined);
+    return block !== undefined && BLOCK_CODES[block.code].wave === "parks";
+  }
+
+  /** Whether an object is refused that `earlier` did not block in the same way. */
+  refusesMoreThan(earlier: Blocks): boolean {
+    return this !== earlier &&
+      this.listed.some((block) =>
+        BLOCK_CODES[block.code].isRefusal && earlier.get(keyOf(block))?.code !== block.code
+      );
+  }
+
+  ofKind(kind: string): Blocks {
+    return new Blocks(this.listed.filter((block) => block.kind === kind));
+  }
+
+  /**
+   * Returns the list that follows this one, or this one if they are equal. A block that continues
+   * keeps its start time. Of several blocks of one object, the last counts, but a stage hides no
+   * other cause.
+   */
+  next(objects: readonly BlockedObject[], now: number): Blocks {
+    const { stages = [], faults = [] } = Object.groupBy(
+      objects,
+      ({ code }) => code === "staged" ? "stages" : "faults",
+    );
+    const distinct = new Map([...stages, ...faults].map((object) => [keyOf(object), object]));
+    const blocks = Array.from(distinct, ([key, object]): Block => {
+      const known = this.get(key);
+      if (known?.code !== object.code) return { ...object, since: now };
+      const isSame = known.reason === object.reason && known.remedy === object.remedy &&
+        known.waitsFor === object.waitsFor && known.staleEndpoints === object.staleEndpoints;
+      return isSame ? known : { ...object, since: known.since };
+    });
+    const isSame = blocks.length === this.size &&
+      blocks.every((block) => this.get(keyOf(block)) === block);
+    return isSame
+      ? this
+      : new Blocks(blocks.sort((a, b) => rankOf(a) - rankOf(b)), 0, this.altered);
+  }
+
+  /** Returns this list with other altered objects, or itself if they are equal. */
+  withAltered(objects: readonly AlteredObject[]): Blocks {
+    const altered = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_ALTERED)
+      .map(({ kind, name, reason, remedy }) => ({ kind, name, reason, remedy }));
+    const isSame = JSON.stringify(altered) === JSON.stringify(this.altered);
+    return isSame ? this : new Blocks(this.listed, this.omitted, altered);
+  }
+
+  /** Names the first objects, and explains each distinct cause once. */
+  describe(): string {
+    const quoted = this.listed.slice(0, MAX_QUOTED);
+    const byCause = Map.groupBy(
+      quoted,
+      (block) =>
+        quoted.some((other) => keyOf(other) === block.waitsFor)
+          ? `waits for ${block.waitsFor}`
+          : explainBlock(block),
+    );
+    const parts = Array.from(byCause, ([cause, all]) => `${all.map(keyOf).join(", ")}: ${cause}`);
+    const lead = this.size > quoted.length ? ", among them " : ": ";
+    const state = this.isOnlyStaged ? "staged" : "blocked";
+    return `${plural(this.size, "object")} ${state}${lead}${parts.join(" | ")}`;
+  }
+}
+
+/** Causes precede the changes that wait for them. */
+function rankOf({ code, waitsFor }: Block): number {
+  return 2 * CODE_ORDER.indexOf(code) + (waitsFor === undefined ? 0 : 1);
+}

@@ -1,0 +1,48 @@
+/** Pinnace's own gRPC metadata headers. */
+
+/** The header in which a source or client sends its instance name. */
+export const INSTANCE_HEADER = "x-pinnace-instance";
+
+/**
+ * A Pinnace that dials out sets this header to `1` to declare that it honours
+ * `initial_resource_versions`. Any source can send a name, but only one that sets this may be asked
+ * for a diff against the stored resources.
+ */
+export const RESUMES_HEADER = "x-pinnace-resumes";
+
+/** A source sets this header to `1` if it understands the retained NACK of `core/protocol/verdicts.ts`. */
+export const RETAINS_HEADER = "x-pinnace-retained-nack";
+
+/** The longest time that a source leaves its stream idle, as a decimal number of milliseconds. */
+export const HEARTBEAT_HEADER = "x-pinnace-heartbeat";
+
+/** Response header that tells a client why it gets no response yet. Printable ASCII. */
+export const WITHHELD_HEADER = "x-pinnace-withheld";
+
+/**
+ * The optional features that the sender of the header accepts, separated by commas. A server sends
+ * it in response to a client that does.
+ */
+export const FEATURES_HEADER = "x-pinnace-features";
+
+/** See `core/net/grpc/gzip.ts`, `core/protocol/resume/`, `core/protocol/verdicts.ts` and `sites/fleet/report.ts`. */
+const FEATURES = ["gzip", "digest", "verdicts", "reports"] as const;
+
+/** The header of this release. */
+export const FEATURES_OFFER: Readonly<Record<string, string>> = {
+  [FEATURES_HEADER]: FEATURES.join(),
+};
+
+/** The header of an edge that needs a tunnel, and of a receiver that grants one to this source. */
+export const FEATURES_WITH_TUNNEL: Readonly<Record<string, string>> = {
+  [FEATURES_HEADER]: [...FEATURES, "tunnel"].join(),
+};
+
+/** Whether a peer's request or response headers list a feature. */
+export function hasFeature(
+  headers: Readonly<Record<string, readonly unknown[]>> | undefined,
+  feature: (typeof FEATURES)[number] | "tunnel",
+): boolean {
+  const values = headers?.[FEATURES_HEADER];
+  return values?.join().split(",").some((one) => one.trim() === feature) ?? false;
+}

@@ -1,0 +1,152 @@
+/** The terms that a tunnel's two ends share with delivery and with the status. */
+import { isMapping } from "../util/is_mapping.ts";
+
+/**
+ * `true` on a ServiceEntry or WorkloadEntry that an edge sends to be tunnelled. A receiver never
+ * serves the addresses of such an object. `false` in the edge's own object opts out.
+ */
+export const TUNNEL_ANNOTATION = "pinnace-tunnel";
+
+/**
+ * The annotation of an entry whose file has `resolution: DNS`, while a single receiver keeps it with
+ * the addresses of a tunnel. It is not served.
+ */
+export const RESOLVED_AT_SITE_ANNOTATION = "pinnace-resolved-at-site";
+
+/** An endpoint's `host:port` at its site, as the edge publishes it. The host may be a name. */
+export type TunnelTarget = string;
+
+/** The backend to which one port of a receiver leads. */
+export interface TunnelRoute {
+  /** The source whose tunnel carries the connections. */
+  readonly source: string;
+  readonly target: TunnelTarget;
+}
+
+/** The `receive.tunnel` section. */
+export interface TunnelSettings {
+  /** The IP address at which the mesh reaches this process. `expandTunnel` expands its variables. */
+  readonly address: string;
+  /** Whether the ports open on all interfaces, because NAT forwards `address` to this process. */
+  readonly forwarded?: boolean | undefined;
+  readonly ports: { readonly first: number; readonly last: number };
+  readonly portsPerSite: number;
+  readonly connectionsPerSite: number;
+  /** Set if the ports may open only behind the mesh's mutual TLS and policies. */
+  readonly mesh?: "ambient" | undefined;
+  /** That of the mesh, if it is not Istio's default. */
+  readonly trustDomain?: string | undefined;
+}
+
+/** The `tunnel` key of a sink. */
+export interface SinkTunnelSettings {
+  /** Whether endpoints from registries and other sources may be loopback or link-local. */
+  readonly allowLocal: boolean;
+}
+
+/** Tells apart the edges that present one certificate. */
+export interface Box {
+  /** The UUID of the process, as in the label of its configuration stream. */
+  readonly process: string;
+  /** A hash of the services and targets that it publishes through the tunnel. */
+  readonly digest?: string | undefined;
+}
+
+/** Returns undefined for anything else. */
+export function readBox(value: unknown): Box | undefined {
+  const isId = (text: unknown): text is string =>
+    typeof text === "string" && /^[\da-f-]{1,64}$/.test(text);
+  if (!isMapping(value) || !isId(value.process)) return undefined;
+  return { process: value.process, ...(isId(value.digest) && { digest: value.digest }) };
+}
+
+/** The facts about one source by which a receiver treats its tunnels. */
+export interface TunnelPlacement {
+  /** The box whose configuration is served, if that is known. */
+  readonly served: Box | undefined;
+  /** Whether the source's endpoints may have this process's address. */
+  readonly isPublished: boolean;
+  /** Set while this replica may be cut off from the others, with the reason. */
+  readonly isolation?: string | undefined;
+  /** Whether another replica has a tunnel, and proxies might learn of a move late. */
+  readonly shouldStayElsewhere?: boolean;
+  /** Set while a new tunnel would carry no traffic here, with the reason. */
+  readonly refusal?: string | undefined;
+}
+
+/** A backend to which the edge cannot connect. */
+export interface DeadBackend {
+  readonly target: TunnelTarget;
+  readonly reason: string;
+  /** The receiver's port that leads to it. An edge and a replica of 0.4.0 do not tell. */
+  readonly port?: number | undefined;
+}
+
+/** The most that a status lists. */
+export const MAX_DEAD_BACKENDS = 20;
+
+/** One tunnel, as either end sees it. The counters outlast reconnects. */
+export interface TunnelStatus {
+  readonly state: "up" | "down";
+  /** RFC 3339. */
+  readonly since: string;
+  readonly connections: number;
+  readonly totalConnections: number;
+  readonly failedConnections: number;
+  readonly bytesToSite: number;
+  readonly bytesFromSite: number;
+  readonly lastError?: { readonly at: string; readonly message: string } | undefined;
+  readonly deadBackends?: readonly DeadBackend[] | undefined;
+}
+
+export function withDeadBackends(status: TunnelStatus, dead: readonly DeadBackend[]): TunnelStatus {
+  return dead.length > 0 ? { ...status, deadBackends: dead } : status;
+}
+
+/**
+ * `closed`: both sides ended it in order. `reset`: it was cut. `refused`: a limit or rule of either
+ * end kept it from the backend. `failed`: the edge could not connect to the backend.
+ */
+export type ConnectionOutcome = "closed" | "reset" | "refused" | "failed";
+
+/** A tunnelled connection that has ended, as one end saw it. */
+export interface ClosedConnection {
+  readonly backend: TunnelTarget;
+  /** The `address:port` that connected to the receiver, or a word if there is none. */
+  readonly client: string;
+  readonly bytesToSite: number;
+  readonly bytesFromSite: number;
+  /** In milliseconds. */
+  readonly duration: number;
+  readonly outcome: ConnectionOutcome;
+  /** Set unless the outcome is `closed`. */
+  readonly reason?: string;
+}
+
+/** One backend's part of the counters of an edge's tunnels. */
+export interface BackendCounts {
+  connections: number;
+  failures: number;
+  bytesToSite: number;
+  bytesFromSite: number;
+}
+
+/** An edge's tunnel to one receiver of a sink. */
+export interface SinkTunnelStatus extends TunnelStatus {
+  readonly address: string;
+}
+
+/** Returns the cause for which a tunnel is down. */
+export function whyDown({ lastError }: TunnelStatus): string {
+  return lastError?.message ?? "not connected yet";
+}
+
+/** The state of a sink that has `tunnel`, but whose receiver lacks the feature. */
+export const NOT_OFFERED = {
+  message: "the receiver offers no tunnel to this edge, so it is sent no changes",
+  remedy: "set `receive.tunnel` on every replica of the receiver, upgrading it if need be, and " +
+    "connect with a client certificate; or remove `tunnel` from the sink",
+} as const;
+
+export const LOCAL_ADDRESS_REMEDY =
+  "register another address, or set `tunnel: { allowLocal: true }` on the sink";

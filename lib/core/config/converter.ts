@@ -1,0 +1,53 @@
+/** The loader's conversion functions, injected because `core/config/` may not import `core/convert/`. */
+import type {
+  AnalysisFinding,
+  Conflict,
+  ConvertedManifest,
+  EntryOutline,
+  GeneratedResource,
+  ManifestDefaults,
+  ObjectClaims,
+  ServiceFinding,
+} from "../../base/model/conversion.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { Service } from "../../base/model/service.ts";
+import type { SuppliedHosts } from "../../base/model/supplied_hosts.ts";
+import type { KindName } from "../../base/wire/istio.ts";
+import type { ServiceSummary } from "./services/loaded_service.ts";
+
+/** Converts services and manifests to resources. All functions must be pure. */
+export interface Converter {
+  /**
+   * Converts a service to resources, or to none if any finding is an error. Finding paths are
+   * relative to the service.
+   */
+  readonly convertService: (
+    service: Service,
+  ) => { readonly resources: readonly GeneratedResource[]; readonly findings: readonly Finding[] };
+  /** Converts a manifest to a resource, or to none if any finding is an error. */
+  readonly convertManifest: (
+    manifest: Readonly<Record<string, unknown>>,
+    defaults: ManifestDefaults,
+  ) => ConvertedManifest<KindName>;
+  /** Returns the names and hosts that are claimed more than once. */
+  readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];
+  /** Returns warnings about services and ServiceEntries that interfere with each other. */
+  readonly checkAcrossServices: (
+    services: readonly EntryOutline[],
+  ) => readonly ServiceFinding[];
+  /** Returns warnings about dangling references and conflicting objects. */
+  readonly analyse: (
+    objects: readonly AnyObject[],
+    context: { readonly domain: string; readonly supplied: readonly SuppliedHosts[] },
+  ) => readonly AnalysisFinding[];
+}
+
+/** An Istio object, generated from a service or read from a manifest. */
+export interface AnyObject {
+  readonly kind: KindName;
+  readonly resource: Resource;
+}
+
+/** A service or manifest object that claims a name and hosts. */
+export type Claimant = ServiceSummary | ObjectClaims;

@@ -1,0 +1,161 @@
+/** Runs the checks that span services and objects in all files. */
+import { shortHostDomain } from "../../base/model/full_host.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
+import type { Settings } from "../../base/model/settings.ts";
+import type { FileChoice } from "./conflicts.ts";
+import type { AnyObject, Converter } from "./converter.ts";
+import type { Decision } from "./decide.ts";
+import { cachedConcat } from "./cached_concat.ts";
+import type { LoadedManifest } from "./services/manifests.ts";
+import { type Path, warning } from "./problem.ts";
+import { checkListenerPorts } from "./settings/envoy.ts";
+import type { Content, SourceFile } from "./source_file.ts";
+import { checkSplitHosts } from "./split_hosts.ts";
+import { suppliedHosts } from "./supplied_hosts.ts";
+import { checkSelectedWorkloads } from "./unchecked_selectors.ts";
+import type { LoadedService, ServiceSummary } from "./services/loaded_service.ts";
+
+/** Returns warnings about the effective content. They have paths only in files that are current. */
+export function checkAcrossFiles(decision: Decision, converter: Converter): Finding[] {
+  return [...checkServices(decision, converter), ...analyseObjects(decision, converter)];
+}
+
+const servicesOf = cachedConcat<ServiceSummary>(({ services }) =>
+  services.map(({ summary }) => summary)
+);
+
+const entriesOf = cachedConcat<EntryOutline>(({ manifests }) =>
+  manifests.flatMap(({ value }) => value.outline ?? [])
+);
+
+function checkServices({ choices, settings }: Decision, converter: Converter): Finding[] {
+  const services = servicesOf(choices);
+  const entries = [...services, ...entriesOf(choices)];
+  const found = converter.checkAcrossServices(entries);
+  const ports = settings === undefined ? [] : checkListenerPorts(settings.envoy, services);
+  const all = [
+    ...found,
+    ...settings?.sinks.length ? checkSplitHosts(entries, found) : [],
+    ...checkSelectedWorkloads(services, choices),
+    ...settings === undefined ? [] : checkExpectedTunnel(services, settings),
+    ...ports.map(({ service, problem }) => ({ service, finding: problem })),
+  ];
+  if (all.length === 0) return [];
+  const origins = new Origins(all.map(({ service }) => service));
+  for (const choice of choices) {
+    choice.content.services.forEach((_, at) => origins.nextService(choice, at));
+  }
+  for (const choice of choices) {
+    for (const one of choice.content.manifests) {
+      if (one.value.outline !== undefined) origins.nextManifest(choice, one);
+    }
+  }
+  return all.map(({ service, finding: { path: within = [], ...finding } }) => {
+    const { name, file, path, spec = path } = origins.get(service);
+    return {
+      subject: name,
+      ...finding,
+      position: { file: file.path },
+      ...(spec && { path: [...spec, ...within] }),
+    };
+  });
+}
+
+const NO_TUNNEL = warning(
+  "config/value",
+  ["tunnel"],
+  "`tunnel: true` on a service has no effect, because no sink has a tunnel",
+  "set `tunnel: true` on the receiver's entry in `sinks`",
+);
+
+/** One edit corrects all such services, so only the first is reported. */
+function checkExpectedTunnel(
+  services: readonly ServiceSummary[],
+  { sinks }: Settings,
+): ServiceFinding[] {
+  if (sinks.some(({ tunnel }) => tunnel !== undefined)) return [];
+  const service = services.findIndex(({ expectsTunnel }) => expectsTunnel);
+  return service < 0 ? [] : [{ service, finding: NO_TUNNEL }];
+}
+
+const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
+  ...services.flatMap(({ resources }) => resources),
+  ...manifests.map(({ value }) => value),
+]);
+
+/** Analyses objects only if there are manifests, since generated objects are always consistent. */
+function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
+  if (settings === undefined) return [];
+  if (choices.every(({ content }) => content.manifests.length === 0)) return [];
+  const domain = shortHostDomain(settings.defaults);
+  const context = { domain, supplied: suppliedHosts(settings) };
+  const found = converter.analyse(objectsOf(choices), context);
+  if (found.length === 0) return [];
+  const origins = new Origins(found.map(({ object }) => object));
+  for (const choice of choices) {
+    choice.content.services.forEach(({ resources }, at) => {
+      for (const _ of resources) origins.nextService(choice, at);
+    });
+    for (const one of choice.content.manifests) origins.nextManifest(choice, one);
+  }
+  return found.map(({ object, finding: { path: within = [], ...finding } }) => {
+    const { file, name, path, spec } = origins.get(object);
+    const at = spec === undefined ? path : [...spec, ...within];
+    return {
+      ...finding,
+      subject: name,
+      position: { file: file.path },
+      ...(at === undefined ? {} : { path: at }),
+    };
+  });
+}
+
+/** The file and path that declare a service or object. */
+interface Origin {
+  /** The `namespace/name` of the service that generated the object, or of the object itself. */
+  readonly name: string;
+  readonly file: SourceFile;
+  /** The path of the service or object in its file, if the file is current. */
+  readonly path?: Path;
+  /** The path of the object's spec, if the file is current and contains it as a manifest. */
+  readonly spec?: Path;
+}
+
+/** Is told the items of a list in order, and keeps the origins of only the wanted indexes. */
+class Origins {
+  readonly #wanted: Map<number, Origin | undefined>;
+  #index = -1;
+
+  constructor(indexes: readonly number[]) {
+    this.#wanted = new Map(indexes.map((index) => [index, undefined]));
+  }
+
+  nextService({ file, content, current }: FileChoice, at: number): void {
+    if (!this.#wanted.has(++this.#index)) return;
+    const paths = current && { path: [...content.servicesPath, at] };
+    this.#wanted.set(this.#index, { name: content.services[at]!.name, file, ...paths });
+  }
+
+  nextManifest({ file, current }: FileChoice, manifest: Content["manifests"][number]): void {
+    if (!this.#wanted.has(++this.#index)) return;
+    const paths = current && { path: manifest.path, spec: [...manifest.path, "spec"] };
+    this.#wanted.set(this.#index, { name: manifest.value.name, file, ...paths });
+  }
+
+  get(index: number): Origin {
+    return this.#wanted.get(index)!;
+  }
+}
+
+/** Returns the path of each service and object in a file, or none if the content is not current. */
+export function pathsOf(
+  { content, current }: FileChoice,
+): (readonly [LoadedService | LoadedManifest, Path])[] {
+  if (!current) return [];
+  const { services, servicesPath, manifests } = content;
+  return [
+    ...services.map((one, index) => [one, [...servicesPath, index]] as const),
+    ...manifests.map(({ value, path }) => [value, path] as const),
+  ];
+}

@@ -1,0 +1,96 @@
+/** The form in which the loader keeps a service between loads. */
+import { compact } from "../../../base/util/compact.ts";
+import type { Problem } from "../problem.ts";
+import type { Service, ServiceOutline, ServiceRecord } from "../../../base/model/service.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import type { GeneratedResource } from "../../../base/model/conversion.ts";
+import type { Finding } from "../../../base/model/finding.ts";
+import { recordResource } from "./records.ts";
+
+/** The fields that checks across services read. */
+export type ServiceSummary =
+  & ServiceOutline
+  & Pick<Service, "labels" | "resolution" | "subsets" | "workloadSelector" | "healthCheck">
+  & {
+    /** The file says `tunnel: true`. That is the default, so the record does not keep it. */
+    readonly expectsTunnel?: true;
+  };
+
+const decoder = new TextDecoder();
+
+/** A valid service, ready to publish. Only its summary stays decoded, which saves memory. */
+export class LoadedService {
+  /** `namespace/name`. */
+  readonly name: string;
+  /** The name of its file. */
+  readonly file: string;
+  readonly summary: ServiceSummary;
+  /** The {@link ServiceRecord} as a JSON resource. */
+  readonly record: Resource;
+  /** The generated ServiceEntry and traffic rules. */
+  readonly resources: readonly GeneratedResource[];
+  /** Their paths are relative to the service. */
+  readonly warnings: readonly (Problem | Finding)[];
+
+  /** The first of `resources` is the ServiceEntry. */
+  constructor(
+    record: ServiceRecord,
+    resources: readonly GeneratedResource[],
+    warnings: readonly (Problem | Finding)[],
+    expectsTunnel = false,
+  ) {
+    this.name = resources[0]!.resource.name;
+    this.file = record.file;
+    this.record = recordResource(this.name, record);
+    // From the decoded copy, because parsed strings retain the text of their whole file.
+    this.summary = summaryOf(this.service, expectsTunnel);
+    this.resources = compact(resources);
+    this.warnings = compact(warnings);
+  }
+
+  /** Decodes the whole service, as a new object each time. */
+  get service(): Service {
+    return (JSON.parse(decoder.decode(this.record.bytes)) as ServiceRecord).service;
+  }
+
+  withWarnings(warnings: readonly (Problem | Finding)[]): LoadedService {
+    if (warnings.length === 0 && this.warnings.length === 0) return this;
+    const record = { file: this.file, service: this.service };
+    return new LoadedService(record, this.resources, warnings, this.summary.expectsTunnel);
+  }
+}
+
+function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
+  const { subsets, split, failover, workloadSelector, healthCheck } = service;
+  return {
+    name: service.name,
+    namespace: service.namespace,
+    hosts: compact(service.hosts),
+    addresses: compact(service.addresses),
+    aliases: compact(service.aliases),
+    exportTo: compact(service.exportTo),
+    ports: shared(service.ports),
+    labels: shared(service.labels),
+    resolution: service.resolution,
+    ...(subsets && { subsets }),
+    ...(split && { split }),
+    ...(failover && { failover }),
+    ...(workloadSelector && { workloadSelector }),
+    ...(healthCheck && { healthCheck: shared(healthCheck) }),
+    ...(expectsTunnel && { expectsTunnel }),
+  };
+}
+
+const MAX_SHARED = 256;
+
+const recentValues = new Map<string, unknown>();
+
+/** Returns one object for equal values. Most services of a site have the same ports and labels. */
+function shared<Value>(value: Value): Value {
+  const json = JSON.stringify(value);
+  if (!recentValues.has(json)) {
+    if (recentValues.size >= MAX_SHARED) recentValues.clear();
+    recentValues.set(json, value);
+  }
+  return recentValues.get(json) as Value;
+}

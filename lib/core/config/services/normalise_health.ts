@@ -1,0 +1,249 @@
+/** Combines a service's `healthCheck` with the default one, and validates the result. */
+import { duration } from "../../../base/util/display.ts";
+import { listFirst } from "../../../base/util/text.ts";
+import { shorten } from "../../../base/model/describe.ts";
+import { type HealthCheck, isCheckable, type ProbeKind } from "../../../base/model/health_check.ts";
+import type { Service, ServicePort } from "../../../base/model/service.ts";
+import type { HealthCheckSettings } from "../../../base/model/settings.ts";
+import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Environment } from "../settings/expand.ts";
+import { toModel } from "../settings/fields.ts";
+import { checkClientTls } from "../settings/tls.ts";
+import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
+import { checkGrpcName, checkUnusedKeys } from "./health_mistakes.ts";
+import { sorted } from "./normalise_traffic.ts";
+import { type HealthCheckInput, healthCheckSchema, healthTls } from "./health_schema.ts";
+
+const KINDS = ["tcp", "http", "grpc"] as const;
+type Kind = (typeof KINDS)[number];
+
+/** Milliseconds. */
+const [DEFAULT_INTERVAL, DEFAULT_TIMEOUT] = [10_000, 2000];
+
+const TIMING_KEYS: readonly string[] = ["interval", "timeout", "unhealthyAfter", "healthyAfter"];
+
+const RULE = "pinnace/health-check";
+const AT: Path = ["healthCheck"];
+
+/** The protocols of the ports that a check prefers. Any other kind of TCP port may serve too. */
+const SUITABLE: Readonly<Record<Kind, readonly string[]>> = {
+  tcp: [],
+  http: ["HTTP", "HTTPS", "HTTP2", "GRPC-WEB"],
+  grpc: ["GRPC", "HTTP2"],
+};
+
+/** The protocols that answer neither HTTP nor gRPC. */
+const OTHER_PROTOCOLS: readonly string[] = ["MONGO", "MYSQL", "REDIS"];
+
+/** Converts a valid `healthCheck` mapping. */
+export function toHealthSettings({ tls, ...input }: HealthCheckInput): HealthCheckSettings {
+  const converted = tls === undefined || tls === false ? tls : healthTls.parse(tls);
+  return toModel<HealthCheckSettings>()({
+    ...input,
+    tls: converted,
+    status: input.status?.map(toStatusRange),
+    headers: input.headers && sorted(input.headers),
+  });
+}
+
+/** Validates `defaults.healthCheck` as written. It must match the schema. */
+export function checkDefaultHealth(written: unknown, environment: Environment): Problem[] {
+  if (!written) return [];
+  return checkHealthKeys(healthCheckSchema.parse(written) || {}, ["defaults", ...AT], environment);
+}
+
+/** Validates the keys of one mapping against each other. `inherited` holds its defaults. */
+function checkHealthKeys(
+  input: HealthCheckInput,
+  path: Path,
+  environment: Environment,
+  inherited: HealthCheckSettings = {},
+): Problem[] {
+  const problems = checkClientTls(input.tls || undefined, [...path, "tls"], environment);
+  problems.push(
+    ...checkRequestHeaders(input.headers ?? {}, [...path, "headers"], environment),
+    ...checkGrpcName(input, path),
+    ...checkUnusedKeys(input, combine(toHealthSettings(input), inherited), path),
+  );
+  const [first, second] = KINDS.filter((kind) => input[kind] !== undefined);
+  if (second !== undefined) {
+    const message = `\`${second}\` cannot be combined with \`${first}\``;
+    const hint = "keep one of them; `http` and `grpc` also test the connection";
+    problems.push(problem("config/value", [...path, second], message, hint));
+  }
+  const { timeout = 0, interval = inherited.interval ?? DEFAULT_INTERVAL } = input;
+  if (timeout > interval) {
+    const message = `\`timeout\` (${duration(timeout)}) is longer than \`interval\` ` +
+      `(${duration(interval)})`;
+    const hint = "shorten `timeout`, or set a longer `interval`";
+    problems.push(problem("config/value", [...path, "timeout"], message, hint));
+  }
+  return problems;
+}
+
+export interface NormalisedHealth {
+  /** Absent if the service is not checked. */
+  readonly healthCheck?: HealthCheck;
+  readonly problems: readonly Problem[];
+}
+
+const UNCHECKED: NormalisedHealth = { problems: [] };
+
+/** Returns the check of `service`, whose `healthCheck` key is `input`. */
+export function normaliseHealth(
+  input: HealthCheckInput | false | undefined,
+  defaults: HealthCheckSettings | undefined,
+  service: Service,
+  environment: Environment,
+): NormalisedHealth {
+  if (input === false || (input ?? defaults) === undefined) return UNCHECKED;
+  const problems = input === undefined ? [] : checkHealthKeys(input, AT, environment, defaults);
+  if (problems.some(({ severity }) => severity === "error")) return { problems };
+  const settings = combine(toHealthSettings(input ?? {}), defaults ?? {});
+  const kind = kindOf(settings);
+  if (kind === undefined) {
+    if (input === undefined) return UNCHECKED;
+    const hint = "add `tcp: true`, `http: /healthz` or `grpc: true`, here or in `defaults`";
+    return { problems: [problem("config/missing", AT, "`healthCheck` names no check", hint)] };
+  }
+  const obstacle = obstacleOf(service);
+  if (obstacle !== undefined) {
+    // A default is not meant for every service.
+    return input === undefined
+      ? UNCHECKED
+      : { problems: [notChecked(input, obstacle, "list `endpoints` to check")] };
+  }
+  const port = selectPort(service.ports, kind, settings.port);
+  if (typeof port === "string") {
+    if (input?.port === undefined) {
+      return { problems: [notChecked(input, port, "set another `port` in its `healthCheck`")] };
+    }
+    const names = listFirst(service.ports.filter(isTcp).map(({ name }) => name), 10);
+    return { problems: [problem("config/value", [...AT, "port"], port, `use one of: ${names}`)] };
+  }
+  return {
+    healthCheck: toCheck(settings, port),
+    problems: [...problems, ...checkPort(input, kind, port), ...checkSkipped(input, service)],
+  };
+}
+
+function kindOf(settings: HealthCheckSettings): Kind | undefined {
+  return KINDS.find((kind) => settings[kind] !== undefined);
+}
+
+/** A check of another kind inherits only the timing: the default's other keys may not suit it. */
+function combine(own: HealthCheckSettings, defaults: HealthCheckSettings): HealthCheckSettings {
+  const [kind, defaultKind] = [kindOf(own), kindOf(defaults)];
+  if ((kind ?? defaultKind) === (defaultKind ?? kind)) return { ...defaults, ...own };
+  const timing = Object.entries(defaults).filter(([key]) => TIMING_KEYS.includes(key));
+  return { ...Object.fromEntries(timing), ...own };
+}
+
+/** Returns why a service has nothing to check. */
+function obstacleOf(service: Service): string | undefined {
+  const { endpoints, resolution, hosts, ports } = service;
+  if (!ports.some(isTcp)) return "the service has only UDP ports";
+  if (service.workloadSelector !== undefined) return undefined;
+  if (endpoints.length > 0) {
+    return endpoints.some(isCheckable)
+      ? undefined
+      : "Unix sockets and endpoints without an address cannot be checked";
+  }
+  const isResolved = resolution === "DNS" || resolution === "DNS_ROUND_ROBIN";
+  return isResolved && hosts.some((host) => !host.startsWith("*"))
+    ? undefined
+    : "the service has no endpoints";
+}
+
+function notChecked(input: HealthCheckInput | undefined, reason: string, remedy: string): Problem {
+  return warning(
+    RULE,
+    input === undefined ? ["name"] : AT,
+    `\`${input === undefined ? "defaults." : ""}healthCheck\` has no effect here: ${reason}`,
+    `write \`healthCheck: false\` on the service, or ${remedy}`,
+  );
+}
+
+function isTcp({ protocol }: ServicePort): boolean {
+  return protocol !== "UDP";
+}
+
+/** Returns a port of the service, a number that is none of them, or the reason for neither. */
+function selectPort(
+  all: readonly ServicePort[],
+  kind: Kind,
+  written: string | number | undefined,
+): ServicePort | number | string {
+  const ports = all.filter(isTcp);
+  if (written === undefined) {
+    return ports.find(({ protocol }) => SUITABLE[kind].includes(protocol)) ?? ports[0]!;
+  }
+  const wanted = Number(written);
+  const isNumber = /^[1-9]\d*$/.test(String(written)) && wanted <= 65535;
+  return ports.find(({ name }) => name === written) ??
+    ports.find(({ number }) => number === wanted) ??
+    ports.find(({ targetPort }) => targetPort === wanted) ??
+    (isNumber
+      ? wanted
+      : `the service has no TCP port named ${JSON.stringify(shorten(String(written)))}`);
+}
+
+function toCheck(settings: HealthCheckSettings, port: ServicePort | number): HealthCheck {
+  const { http, grpc, interval = DEFAULT_INTERVAL, timeout = DEFAULT_TIMEOUT } = settings;
+  const protocol = typeof port === "number" ? undefined : port.protocol;
+  const probe: ProbeKind = http !== undefined
+    ? { kind: "http", path: http, ...(protocol === "HTTP2" ? { http2: true } : {}) }
+    : grpc !== undefined
+    ? { kind: "grpc", service: grpc === true ? "" : grpc }
+    : { kind: "tcp" };
+  const needsTls = probe.kind !== "tcp" && (protocol === "HTTPS" || protocol === "TLS");
+  const tls = settings.tls ?? (needsTls && healthTls.parse(true));
+  const { host, status, headers = {} } = settings;
+  const isRequest = probe.kind !== "tcp";
+  return {
+    ...probe,
+    ...(host !== undefined && (isRequest || tls !== false) && { host }),
+    ...(status !== undefined && probe.kind === "http" && { status }),
+    ...(isRequest && Object.keys(headers).length > 0 && { headers }),
+    port: typeof port === "number" ? port : port.name,
+    ...(tls === false ? {} : { tls }),
+    interval,
+    timeout: Math.min(timeout, interval),
+    unhealthyAfter: settings.unhealthyAfter ?? 3,
+    healthyAfter: settings.healthyAfter ?? 2,
+  };
+}
+
+function checkPort(
+  input: HealthCheckInput | undefined,
+  kind: Kind,
+  port: ServicePort | number,
+): Problem[] {
+  if (typeof port === "number") {
+    if (input?.port === undefined) return [];
+    const message =
+      `the service has no TCP port ${port}, so the check uses that port of each endpoint`;
+    const hint = "correct the number, unless the endpoints have a separate port for health checks";
+    return [{ ...warning(RULE, [...AT, "port"], message, hint), severity: "note" }];
+  }
+  if (kind === "http" && port.protocol === "GRPC") {
+    const message = `the \`http\` check uses HTTP/1.1, but port ${port.number} is GRPC`;
+    const hint =
+      `write \`healthCheck: { grpc: true }\`, or \`port: ${port.number}\` in the check if the server speaks both`;
+    return input?.port === undefined ? [warning(RULE, input ? AT : ["name"], message, hint)] : [];
+  }
+  if (kind === "tcp" || !OTHER_PROTOCOLS.includes(port.protocol)) return [];
+  return [warning(
+    RULE,
+    input === undefined ? ["name"] : AT,
+    `the \`${kind}\` check will fail, because port ${port.number} is ${port.protocol}`,
+    "write `healthCheck: { tcp: true }` on the service, or select another `port`",
+  )];
+}
+
+function checkSkipped(input: HealthCheckInput | undefined, { endpoints }: Service): Problem[] {
+  if (input === undefined || endpoints.every(isCheckable)) return [];
+  const message =
+    "Unix sockets and endpoints without an address are not checked, and stay in service";
+  return [warning(RULE, AT, message)];
+}

@@ -1,0 +1,96 @@
+/** Indexes the objects under analysis for the lookups that rules need. */
+import type { SuppliedHosts } from "../../../base/model/supplied_hosts.ts";
+import { type FactContext, type Facts, fullName } from "./facts.ts";
+import { LabelIndex } from "./label_index.ts";
+import type { UnmatchedSelectors } from "./unmatched_selectors.ts";
+import { type Group, VisibilityIndex } from "./visibility_index.ts";
+
+export interface AnalysedObject {
+  /** Index into the input list. */
+  readonly index: number;
+  readonly facts: Facts;
+}
+
+export interface AnalysisContext extends FactContext {
+  /** The hosts that may appear at run time. Default: none. */
+  readonly supplied?: readonly SuppliedHosts[];
+}
+
+/** The objects under analysis, with the indexes that all rules share. Each is built on first use. */
+export class AnalysisIndex implements Required<AnalysisContext> {
+  readonly domain: string;
+  readonly supplied: readonly SuppliedHosts[];
+  readonly unmatched: UnmatchedSelectors;
+  readonly #all: readonly Facts[];
+  #members: readonly AnalysedObject[] | undefined;
+  #entries: VisibilityIndex<Facts, EntryGroup> | undefined;
+  #policies: VisibilityIndex<Facts, PolicyGroup> | undefined;
+  #byName: ReadonlyMap<string, Facts> | undefined;
+
+  constructor(all: readonly Facts[], context: AnalysisContext, unmatched: UnmatchedSelectors) {
+    this.#all = all;
+    this.domain = context.domain;
+    this.supplied = context.supplied ?? [];
+    this.unmatched = unmatched;
+  }
+
+  get members(): readonly AnalysedObject[] {
+    return this.#members ??= this.#all.map((facts, index) => ({ index, facts }));
+  }
+
+  /** ServiceEntries by host. */
+  get entries(): VisibilityIndex<Facts, EntryGroup> {
+    return this.#entries ??= this.#byHost(() => new EntryGroup(), ({ entry }) => entry?.hosts);
+  }
+
+  /** DestinationRules by host. */
+  get policies(): VisibilityIndex<Facts, PolicyGroup> {
+    return this.#policies ??= this.#byHost(
+      () => new PolicyGroup(),
+      ({ policy }) => policy && [policy.host.text],
+    );
+  }
+
+  /** VirtualServices and Gateways, by kind and `namespace/name`, separated by a space. */
+  get byName(): ReadonlyMap<string, Facts> {
+    return this.#byName ??= new Map(
+      this.#all.filter(({ route, gateway }) => route ?? gateway)
+        .map((facts) => [`${facts.kind} ${fullName(facts)}`, facts]),
+    );
+  }
+
+  #byHost<G extends Group<Facts>>(
+    createGroup: () => G,
+    hostsOf: (facts: Facts) => readonly string[] | undefined,
+  ): VisibilityIndex<Facts, G> {
+    const index = new VisibilityIndex<Facts, G>(createGroup);
+    for (const facts of this.#all) for (const host of hostsOf(facts) ?? []) index.add(host, facts);
+    return index;
+  }
+}
+
+/** Aggregates the ServiceEntries that have the same host and visibility. */
+export class EntryGroup implements Group<Facts> {
+  readonly ports = new Set<number>();
+  /** Labels of the listed endpoints. */
+  readonly endpoints = new LabelIndex();
+  /** Whether every ServiceEntry lists all its endpoints. */
+  isListed = true;
+  mayServeHttp = false;
+
+  add({ entry, endpoints }: Facts): void {
+    for (const { number } of entry!.ports) this.ports.add(number);
+    this.mayServeHttp ||= entry!.mayServeHttp;
+    if (endpoints === undefined) this.isListed = false;
+    for (const labels of endpoints ?? []) this.endpoints.add(labels);
+  }
+}
+
+/** Aggregates the DestinationRules that have the same host and visibility. */
+export class PolicyGroup implements Group<Facts> {
+  readonly subsets = new Set<string>();
+
+  add({ policy }: Facts): void {
+    for (const { name } of policy!.subsets) this.subsets.add(name);
+  }
+}

@@ -1,0 +1,213 @@
+/** Extracts the facts for analysis from a resource. This runs once per resource. */
+import { isHttp } from "../rules/protocols.ts";
+import { fullHost } from "../../../base/model/full_host.ts";
+import { type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
+import { type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
+import type * as istio from "../../../base/wire/istio.ts";
+import { mcpResourceCodec, type StringMap } from "../../../base/wire/messages.ts";
+import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
+import type { Path } from "../rules/rule.ts";
+import type {
+  FactContext,
+  Facts,
+  RouteFacts,
+  ServerFacts,
+  ServerHost,
+  SpecString,
+  Target,
+} from "./facts.ts";
+
+type SpecFacts = Omit<Facts, "kind" | "namespace" | "name" | "exportTo"> & {
+  readonly exportTo?: readonly string[];
+};
+
+interface ReadContext {
+  readonly namespace: string;
+  readonly qualifyHost: (host: string) => string;
+  readonly labels: StringMap;
+}
+
+type Readers = {
+  readonly [K in KindName]?: (spec: SpecByKind[K], context: ReadContext) => SpecFacts;
+};
+
+const READERS: Readers = {
+  ServiceEntry: entryFacts,
+  WorkloadEntry: ({ labels }, context) => ({ labels: { ...labels, ...context.labels } }),
+  WorkloadGroup: ({ metadata, template }) => ({
+    labels: { ...metadata?.labels, ...template?.labels },
+  }),
+  VirtualService: (spec, context) => ({
+    exportTo: spec.exportTo,
+    route: routeFacts(spec, context),
+  }),
+  DestinationRule: ({ host, subsets, exportTo }, { qualifyHost }) => ({
+    exportTo,
+    policy: {
+      host: { path: ["host"], text: qualifyHost(host) },
+      written: host,
+      subsets: subsets.map(({ name, labels }) => ({ name, labels })),
+    },
+  }),
+  Gateway: ({ servers, selector }, context) => ({
+    gateway: {
+      selector,
+      servers: servers.map((server, index) => serverFacts(server, index, context)),
+    },
+  }),
+  Sidecar: ({ workloadSelector }) => ({ selects: workloadSelector?.labels ?? {} }),
+  PeerAuthentication: ({ selector }) => ({ selects: selector?.matchLabels ?? {} }),
+  ProxyConfig: ({ selector }) => ({ selects: selector?.matchLabels ?? {} }),
+  // With a target reference it applies to a Gateway or service, not to the namespace's workloads.
+  Telemetry: ({ selector, targetRef, targetRefs }) =>
+    targetRef === undefined && targetRefs.length === 0
+      ? { selects: selector?.matchLabels ?? {} }
+      : {},
+};
+
+/** Decodes an `istio.mcp.v1alpha1.Resource` of the given kind and returns its facts. */
+export function factsOf(kind: KindName, resource: Resource, { domain }: FactContext): Facts {
+  const slash = resource.name.indexOf("/");
+  const namespace = resource.name.slice(0, slash);
+  const identity = { kind, namespace, name: resource.name.slice(slash + 1) };
+  const read = READERS[kind] as ((spec: unknown, context: ReadContext) => SpecFacts) | undefined;
+  if (read === undefined) return { ...identity, exportTo: [] };
+  const { metadata, body } = mcpResourceCodec.decode(resource.bytes);
+  const spec = specCodec(kind).decode(body!.value);
+  const context: ReadContext = {
+    namespace,
+    qualifyHost: (host) => fullHost(host, namespace, domain),
+    labels: metadata?.labels ?? {},
+  };
+  const revision = context.labels[REVISION_LABEL];
+  return {
+    exportTo: [],
+    ...read(spec, context),
+    ...identity,
+    ...(revision === undefined ? {} : { revision }),
+  };
+}
+
+function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFacts {
+  const { hosts, gateways, http, tcp, tls } = spec;
+  const gatewayRefs = gateways.length === 0 ? [{ path: ["gateways"], text: "mesh" }] : gateways.map(
+    (text, index): SpecString => ({
+      path: ["gateways", index],
+      text: qualifyGateway(text, context),
+    }),
+  );
+  return {
+    hosts: hosts.map((host, index) => ({
+      path: ["hosts", index],
+      text: context.qualifyHost(host),
+    })),
+    gateways: gatewayRefs,
+    isHttpOnly: tcp.length + tls.length === 0,
+    targets: [
+      ...http.flatMap((route, index) => httpTargets(route, ["http", index], context)),
+      ...tcp.flatMap(({ route }, index) => routeTargets(route, ["tcp", index], context)),
+      ...tls.flatMap(({ route }, index) => routeTargets(route, ["tls", index], context)),
+    ],
+    delegates: http.flatMap(({ delegate }, index): SpecString[] =>
+      delegate === undefined ? [] : [{
+        path: ["http", index, "delegate"],
+        text: `${delegate.namespace || context.namespace}/${delegate.name}`,
+      }]
+    ),
+  };
+}
+
+function entryFacts(spec: istio.ServiceEntry): SpecFacts {
+  const { hosts, ports, exportTo, workloadSelector, endpoints, resolution } = spec;
+  // Without listed endpoints their labels are unknown: they come from DNS or from other objects.
+  const isListed = workloadSelector === undefined &&
+    endpoints.length > 0 &&
+    (resolution === "STATIC" || resolution === "DNS");
+  const selector = workloadSelector?.labels ?? {};
+  const entry = {
+    hosts: hosts.map((host) => host.toLowerCase()),
+    ports: ports.map(({ number, protocol }) => ({
+      number,
+      protocol: protocol === "" ? "TCP" : protocol.toUpperCase(),
+    })),
+    mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
+  };
+  return {
+    exportTo,
+    entry,
+    ...(Object.keys(selector).length === 0 ? {} : { selector }),
+    ...(isListed ? { endpoints: endpoints.map(({ labels }) => labels) } : {}),
+  };
+}
+
+/** Qualifies a name like Istio's `resolveGatewayName`: `name` and `./name` use this namespace. */
+function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
+  if (gateway === "mesh") return gateway;
+  if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;
+  if (gateway.includes("/")) return gateway;
+  return legacyGatewayName([gateway])?.replacement ?? `${namespace}/${gateway}`;
+}
+
+function httpTargets(
+  { route, mirror, mirrors }: istio.HTTPRoute,
+  path: Path,
+  context: ReadContext,
+): Target[] {
+  return [
+    ...routeTargets(route, path, context),
+    ...targetOf(mirror, [...path, "mirror"], context),
+    ...mirrors.flatMap(({ destination }, index) =>
+      targetOf(destination, [...path, "mirrors", index, "destination"], context)
+    ),
+  ];
+}
+
+function routeTargets(
+  route: readonly { readonly destination?: istio.Destination }[],
+  path: Path,
+  context: ReadContext,
+): Target[] {
+  return route.flatMap(({ destination }, index) =>
+    targetOf(destination, [...path, "route", index, "destination"], context)
+  );
+}
+
+function targetOf(
+  destination: istio.Destination | undefined,
+  path: Path,
+  { qualifyHost }: ReadContext,
+): Target[] {
+  if (destination === undefined) return [];
+  const { host, subset, port } = destination;
+  const number = port === undefined ? {} : { port: port.number };
+  return [{ path, written: host, host: qualifyHost(host), subset, ...number }];
+}
+
+function serverFacts(server: istio.Server, index: number, context: ReadContext): ServerFacts {
+  const { port, bind, hosts, tls } = server;
+  const certificate = tls === undefined ? undefined : certificateOf(tls);
+  return {
+    path: ["servers", index],
+    port: port?.number ?? 0,
+    bind,
+    hosts: hosts.map((host) => serverHost(host, context)),
+    ...(certificate === undefined ? {} : { certificate }),
+  };
+}
+
+function serverHost(text: string, { namespace }: ReadContext): ServerHost {
+  const slash = text.indexOf("/");
+  const before = slash < 0 ? "*" : text.slice(0, slash);
+  return {
+    host: text.slice(slash + 1).toLowerCase(),
+    namespace: before === "." ? namespace : before,
+  };
+}
+
+/** Identifies a certificate as Istio's analyzer does: by credential name, or else by both files. */
+function certificateOf(tls: istio.ServerTLSSettings): string | undefined {
+  const { credentialName, serverCertificate, privateKey } = tls;
+  if (credentialName !== "") return `credential ${credentialName}`;
+  if (serverCertificate === "" || privateKey === "") return undefined;
+  return `files ${serverCertificate} ${privateKey}`;
+}

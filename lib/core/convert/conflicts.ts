@@ -1,0 +1,163 @@
+/**
+ * Finds services and manifest objects that share a name, an alias, or a host and port within one
+ * namespace. Duplicates are never merged; the config loader reports them with their file positions.
+ */
+import type { Conflict, ObjectClaims } from "../../base/model/conversion.ts";
+import { GENERATED_KINDS, generatedNames } from "../../base/model/generated_names.ts";
+import type { Service } from "../../base/model/service.ts";
+import type { RuleInfo } from "./rules/rule.ts";
+
+export const CONFLICT_RULES = [
+  { id: "pinnace/same-name", severity: "error" },
+  { id: "pinnace/same-host", severity: "error" },
+  { id: "pinnace/same-alias", severity: "error" },
+] as const satisfies readonly RuleInfo[];
+
+/** The fields of a service that can conflict with other services. */
+export type ServiceClaims = Pick<
+  Service,
+  "name" | "namespace" | "hosts" | "ports" | "aliases" | "subsets" | "split" | "failover"
+>;
+
+export type Claims = ServiceClaims | ObjectClaims;
+
+/**
+ * Returns all conflicts in the order found. Hosts and aliases are compared case-insensitively. An
+ * alias also conflicts with another claimant's host, because clients look up both in the same way.
+ */
+export function conflicts(claimants: readonly Claims[]): Conflict[] {
+  const objects = new ClaimMap();
+  const hosts = new ClaimMap();
+  const aliases = new ClaimMap();
+  claimants.forEach((claims, index) => {
+    for (const name of claimedObjects(claims)) objects.claim(name, index);
+    for (const alias of "kind" in claims ? [] : claims.aliases) {
+      aliases.claim(alias.toLowerCase(), index);
+    }
+    const namespace = namespaceOf(claims);
+    for (const host of claims.hosts) hosts.claim(`${namespace} ${host.toLowerCase()}`, index);
+  });
+  if (aliases.size > 0) {
+    claimants.forEach(({ hosts }, index) => {
+      for (const host of hosts) aliases.claimIfTaken(host.toLowerCase(), index);
+    });
+  }
+  const describeClaimants = (indexes: readonly number[]) => {
+    const noun = indexes.some((index) => "kind" in claimants[index]!) ? "objects" : "services";
+    return `${indexes.length} ${noun}`;
+  };
+  return [
+    ...objects.shared().map(([key, indexes]): Conflict => {
+      const [kind, what] = key.split(" ");
+      const subjects = describeClaimants(indexes);
+      const named = kind === "ServiceEntry" && subjects.endsWith("services");
+      const message = named
+        ? `${subjects} are named ${what}`
+        : `${subjects} produce a ${kind} named ${what}`;
+      return {
+        rule: "pinnace/same-name",
+        what: what!,
+        claimants: indexes,
+        message,
+        hint: "remove or rename one",
+      };
+    }),
+    ...hosts.shared().flatMap(([key, indexes]) => {
+      const [namespace, host] = key.split(" ");
+      return hostOverlaps(claimants, indexes).map(({ among, detail, hint }): Conflict => {
+        const subjects = `${describeClaimants(among)} in namespace ${namespace}`;
+        const message = `${subjects} have the host ${host}${detail}`;
+        return { rule: "pinnace/same-host", what: host!, claimants: among, message, hint };
+      });
+    }),
+    ...aliases.shared().map(([what, indexes]): Conflict => ({
+      rule: "pinnace/same-alias",
+      what,
+      claimants: indexes,
+      message: `${describeClaimants(indexes)} use the name ${what}`,
+      hint: "remove or change the alias",
+    })),
+  ];
+}
+
+interface HostOverlap {
+  readonly among: readonly number[];
+  /** Continues the message after the host. */
+  readonly detail: string;
+  readonly hint: string;
+}
+
+/** Returns the groups among the claimants of one host that cannot share it. */
+function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]): HostOverlap[] {
+  const ports = new ClaimMap();
+  for (const index of indexes) {
+    for (const { number } of portsOf(claimants[index]!)) ports.claim(String(number), index);
+  }
+  const overlaps = ports.shared().map(([port, among]): HostOverlap => ({
+    among,
+    detail: ` with port ${port}`,
+    hint: "list the endpoints of both in one, or give each its own host or port",
+  }));
+  if (overlaps.length > 0 || !indexes.some((index) => hasTrafficRules(claimants[index]!))) {
+    return overlaps;
+  }
+  const detail = ", and `subsets`, `split` and `failover` apply to all ports of a host";
+  return [{ among: indexes, detail, hint: "remove those keys, or give each its own host" }];
+}
+
+function portsOf(claims: Claims): Service["ports"] {
+  return "kind" in claims ? claims.outline?.ports ?? [] : claims.ports;
+}
+
+function hasTrafficRules(claims: Claims): boolean {
+  return !("kind" in claims) && (claims.subsets ?? claims.split ?? claims.failover) !== undefined;
+}
+
+/** Returns `Kind namespace/name` of each object that a claimant is or generates; at least one. */
+export function claimedObjects(claims: Claims): string[] {
+  if ("kind" in claims) return [`${claims.kind} ${claims.name}`];
+  const names = generatedNames(claims);
+  return GENERATED_KINDS.flatMap((kind) =>
+    names[kind].map((name) => `${kind} ${claims.namespace}/${name}`)
+  );
+}
+
+function namespaceOf(claims: Claims): string {
+  return "kind" in claims ? claims.name.slice(0, claims.name.indexOf("/")) : claims.namespace;
+}
+
+/** Maps keys to their claimants. Optimized for many keys, nearly all with a single claimant. */
+class ClaimMap {
+  readonly #first = new Map<string, number>();
+  readonly #shared = new Map<string, Set<number>>();
+
+  get size(): number {
+    return this.#first.size;
+  }
+
+  claim(key: string, index: number): void {
+    const first = this.#first.get(key);
+    if (first === undefined) this.#first.set(key, index);
+    else this.#share(key, first, index);
+  }
+
+  /** Adds a claimant only if the key is already claimed. */
+  claimIfTaken(key: string, index: number): void {
+    const first = this.#first.get(key);
+    if (first !== undefined) this.#share(key, first, index);
+  }
+
+  shared(): [key: string, indexes: readonly number[]][] {
+    return [...this.#shared].map(([key, indexes]) => [
+      key,
+      [...indexes].sort((a, b) => a - b),
+    ]);
+  }
+
+  #share(key: string, first: number, index: number): void {
+    if (first === index) return;
+    const indexes = this.#shared.get(key);
+    if (indexes === undefined) this.#shared.set(key, new Set([first, index]));
+    else indexes.add(index);
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Converts a service's traffic settings to Istio objects: one DestinationRule per host for the
+ * subsets, and a VirtualService for the weights. The output is deterministic.
+ */
+import { generatedNames } from "../../base/model/generated_names.ts";
+import type { Endpoint, Service, ServicePort } from "../../base/model/service.ts";
+import type {
+  DestinationRule,
+  Partially,
+  RouteDestination,
+  VirtualService,
+} from "../../base/wire/messages.ts";
+import { failoverPolicy } from "./failover.ts";
+import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
+
+/** A DestinationRule and its name without the namespace. */
+export interface NamedRule {
+  readonly name: string;
+  readonly message: Partially<DestinationRule>;
+}
+
+/**
+ * Returns one DestinationRule per host, or none if there are no subsets and no failover policy.
+ * `endpoints` are the endpoints served to the mesh.
+ */
+export function toDestinationRules(
+  service: Service,
+  endpoints: readonly Endpoint[],
+): readonly NamedRule[] {
+  const { hosts, subsets = {} } = service;
+  const trafficPolicy = failoverPolicy(endpoints, service);
+  const names = Object.keys(subsets).sort();
+  if (names.length === 0 && trafficPolicy === undefined) return [];
+  return generatedNames(service).DestinationRule.map((name, index) => ({
+    name,
+    message: {
+      host: hosts[index]!,
+      ...(trafficPolicy === undefined ? {} : { trafficPolicy }),
+      subsets: names.map((subset) => ({ name: subset, labels: subsets[subset]! })),
+      exportTo: exportToOf(service),
+    },
+  }));
+}
+
+/**
+ * Returns the VirtualService for `split`, or undefined if `split` is unset or no port is routable.
+ * All hosts route to the first host's subsets, because they share the same endpoints.
+ */
+export function toVirtualService(service: Service): Partially<VirtualService> | undefined {
+  const { split, ports } = service;
+  if (split === undefined) return undefined;
+  const hosts = distinctHosts(service.hosts);
+  const route = toDestinations(service.hosts[0]!, split);
+  const { http, tls, tcp } = groupPortsByRouteType(ports);
+  if (http.length + tls.length + tcp.length === 0) return undefined;
+  return {
+    hosts,
+    // A destination without a port uses the requested port, so one route covers all HTTP ports.
+    ...(http.length === 0 ? {} : { http: [{ route }] }),
+    ...(tcp.length === 0
+      ? {}
+      : { tcp: [{ match: tcp.map(({ number }) => ({ port: number })), route }] }),
+    ...(tls.length === 0
+      ? {}
+      : { tls: [{ match: tls.map(({ number }) => ({ port: number, sniHosts: hosts })), route }] }),
+    exportTo: exportToOf(service),
+  };
+}
+
+/** Groups ports by Istio route type. UDP ports are omitted because Istio does not route them. */
+export function groupPortsByRouteType(
+  ports: readonly ServicePort[],
+): Readonly<Record<"http" | "tls" | "tcp", readonly ServicePort[]>> {
+  const isPlain = (protocol: string) => protocol === "" || (isTcp(protocol) && !isTls(protocol));
+  return {
+    http: ports.filter(({ protocol }) => isHttp(protocol)),
+    tls: ports.filter(({ protocol }) => isTls(protocol)),
+    tcp: ports.filter(({ protocol }) => isPlain(protocol)),
+  };
+}
+
+/** Istio 1.7 and earlier require the weights of a route to add up to this. */
+export const TOTAL_WEIGHT = 100;
+
+/** Returns the positive weights by subset name, scaled to total 100 if that needs no rounding. */
+export function scaledWeights(
+  split: Readonly<Record<string, number>>,
+): readonly (readonly [subset: string, weight: number])[] {
+  const shares = Object.keys(split).sort().map((name) => [name, split[name]!] as const)
+    .filter(([, weight]) => weight > 0);
+  const sum = shares.reduce((total, [, weight]) => total + weight, 0);
+  const scaled = shares.map(([name, weight]) => [name, weight * TOTAL_WEIGHT / sum] as const);
+  return scaled.every(([, weight]) => Number.isInteger(weight)) ? scaled : shares;
+}
+
+function toDestinations(
+  host: string,
+  split: Readonly<Record<string, number>>,
+): Partially<RouteDestination>[] {
+  return scaledWeights(split).map(([subset, weight]) => ({
+    destination: { host, subset },
+    weight,
+  }));
+}
+
+/** Removes hosts that a wildcard in the list covers, because Istio rejects duplicate hosts. */
+function distinctHosts(hosts: readonly string[]): readonly string[] {
+  return hosts.filter((host) =>
+    !hosts.some((other) => other !== host && other.startsWith("*") && covers(other, host))
+  );
+}
+
+function covers(wildcard: string, host: string): boolean {
+  return host.toLowerCase().endsWith(wildcard.slice(1).toLowerCase());
+}
+
+/**
+ * Returns the service's `exportTo` with `~` replaced by `.`. Only a ServiceEntry may use `~`, and
+ * rules for a hidden service affect no other namespace.
+ */
+function exportToOf({ exportTo }: Service): readonly string[] {
+  return exportTo.map((entry) => entry === "~" ? "." : entry);
+}

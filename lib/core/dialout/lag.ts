@@ -1,0 +1,76 @@
+/** Decides whether a sink lacks the current data of its wave, why, and since when. */
+import { isIP } from "node:net";
+import { KINDS } from "../../base/model/kind.ts";
+import type { Lag } from "../plugin/sink_member.ts";
+import type { SessionInfo } from "../server/session/session_info.ts";
+import { shortfallOf } from "../rollout/member.ts";
+
+type LagSession = Pick<
+  SessionInfo,
+  "desired" | "blocks" | "member" | "subscriptions" | "oldestUnacked"
+>;
+
+/**
+ * Whether an address that has never answered may be ignored: it belongs to a dual-stack name, and
+ * only the other address family is `connected`.
+ */
+export function isUnroutedFamily(host: string, connected: readonly string[]): boolean {
+  return connected.length > 0 && connected.every((other) => isIP(other) !== isIP(host));
+}
+
+/** Tracks one address across streams, so that reconnecting does not restart the clock. */
+export class LagTracker {
+  readonly #collections: readonly string[];
+  #since: number | undefined;
+
+  /** `collections` are those configured for the sink; empty means all. The lag starts at `now`. */
+  constructor(collections: readonly string[], now: number) {
+    this.#collections = collections;
+    this.#since = now;
+  }
+
+  /** Returns the lag of an address without a stream, whose data cannot be confirmed. */
+  disconnected(error: string | undefined, now: number): Lag {
+    return this.#behind(error === undefined ? "not connected" : `not connected: ${error}`, now);
+  }
+
+  /** Returns the lag on a live stream, or undefined if the sink is current. */
+  connected(session: LagSession, now: number): Lag | undefined {
+    // There is no desired state while pushes are deliberately withheld.
+    if (session.desired === undefined) return this.#since = undefined;
+    const blocker = this.#blocker(session);
+    if (blocker !== undefined) return this.#behind(blocker, now);
+    const waiting = session.subscriptions().filter(({ pending, acks }) => pending || acks === 0);
+    if (waiting.length === 0) return this.#since = undefined;
+    // A sink that keeps up with constant changes is only as late as its oldest unanswered push.
+    if (waiting.every(({ acks }) => acks > 0)) this.#since = session.oldestUnacked;
+    return this.#behind("it has not acknowledged the latest push", now);
+  }
+
+  /** Records the end of a stream. A sink that was current until then is behind from `now`. */
+  ended(session: LagSession, now: number): void {
+    this.#since = this.connected(session, now)?.since ?? now;
+  }
+
+  /** Clears the start time of the lag. */
+  reset(): void {
+    this.#since = undefined;
+  }
+
+  #blocker(session: LagSession): string | undefined {
+    const shortfall = shortfallOf(session.member?.()?.refusal, session.blocks);
+    if (shortfall !== undefined) return shortfall;
+    const requested = new Set(session.subscriptions().map(({ type }) => type));
+    const missing = KINDS.filter(({ kind, collection }) =>
+      (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
+      (this.#collections.length === 0 || this.#collections.includes(collection))
+    );
+    if (missing.length === 0) return undefined;
+    return `it has not requested ${missing.map(({ kind }) => kind).join(", ")}; ` +
+      "if that is intended, list the collections that it accepts in sinks[].collections";
+  }
+
+  #behind(reason: string, now: number): Lag {
+    return { since: this.#since ??= now, reason };
+  }
+}

@@ -1,0 +1,164 @@
+/** Attributes the failure of a gRPC call to a step, and finds its remedy. */
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import type { Endpoint, Outcome } from "./endpoint.ts";
+import { connectFailure } from "./network.ts";
+import { explainOtherProtocol } from "./other_protocol.ts";
+import { failed, type Step } from "./step.ts";
+import { ADD_CLIENT, REISSUE_CLIENT } from "../../net/tls/tls_errors.ts";
+import { connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
+
+/** The first group of the pattern, if it has one, replaces the message, to drop its own advice. */
+type Cause = readonly [
+  pattern: RegExp,
+  step: string,
+  remedy: string,
+];
+
+/** The reasons that a Pinnace server gives for rejecting a certificate after the handshake. */
+const GOAWAY_CAUSES: readonly Cause[] = [
+  [/(a client certificate is (?:required|needed))/, "tls", ADD_CLIENT],
+  [
+    /GOAWAY, code 12: (none of your certificate.*)\)$/s,
+    "authorization",
+    "add a name of the client certificate to `allow` of the server's listener",
+  ],
+  [
+    /GOAWAY, code 12: (your certificate .*); if the receiver lost its records/s,
+    "tls",
+    "if the receiver has lost its site records, restore them there from a backup; without one, " +
+    "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
+  ],
+  [
+    /GOAWAY, code 12: (your certificate .*); get a new token/s,
+    "tls",
+    "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
+  ],
+  [/GOAWAY, code 12: (your certificate .*)\)$/s, "tls", REISSUE_CLIENT],
+];
+
+const PROXY_ROUTE = "if it is a proxy, route all methods of the gRPC service to the backend";
+
+const NO_ANSWER = "the server speaks HTTP/2, but does not answer the call: check that it is not " +
+  "overloaded, and what it waits for, such as the API server of a replica or the backend of a proxy";
+
+/** The messages of a Pinnace are matched in the wording of earlier releases too. */
+const STATUS_CAUSES: readonly Cause[] = [
+  [
+    /(.*HTTP status code 40[13])/,
+    "authorization",
+    `check the token and headers that this HTTP server requires; ${PROXY_ROUTE}`,
+  ],
+  [
+    /(.*HTTP status code 400)/,
+    "protocol",
+    "check the proxy's log; nginx answers so if the client certificate is missing or untrusted",
+  ],
+  [
+    /(.*HTTP status code 50[234])/,
+    "protocol",
+    "a proxy has no working backend: start the server, or correct the proxy's backend address " +
+    "and TLS",
+  ],
+  [
+    /^(the response is .*, not gRPC):|HTTP status code/s,
+    "protocol",
+    `this is an HTTP server: check the port; ${PROXY_ROUTE}`,
+  ],
+  [
+    /^(?:UNAUTHENTICATED|PERMISSION_DENIED).*(?:has authenticated before|name of a token)/s,
+    "authorization",
+    "present the certificate or token of that name, or choose another `instance`",
+  ],
+  [
+    /^PERMISSION_DENIED.*this Pinnace itself/s,
+    "authorization",
+    "set a different `instance` in each configuration; the default is the host name",
+  ],
+  [
+    /^PERMISSION_DENIED.*receive\.collections/s,
+    "authorization",
+    "on the receiver, make `kinds` of this source's entry in `receive.from` agree with " +
+    "`receive.collections`",
+  ],
+  [
+    /^PERMISSION_DENIED.*receive\.from/s,
+    "authorization",
+    "on the receiver, add that name to `receive.from`",
+  ],
+  [
+    /^PERMISSION_DENIED.*x-pinnace-instance/s,
+    "authorization",
+    "change `instance` in this configuration",
+  ],
+  [
+    /^PERMISSION_DENIED.*too many sources/s,
+    "authorization",
+    "make the receiver forget a source that is no longer used",
+  ],
+  [/^PERMISSION_DENIED/, "authorization", "have the server allow this identity"],
+  [
+    /^UNAVAILABLE: the receiver cannot/,
+    "protocol",
+    "repair the receiver's Kubernetes sink; checking the receiver's configuration shows how",
+  ],
+  [
+    /^the peer is going away \(GOAWAY, code 11|^RESOURCE_EXHAUSTED/,
+    "protocol",
+    "the server is at one of its limits: try again, or raise the limit",
+  ],
+];
+
+/** Returns the failed step of a call that has a `failure`. */
+export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Promise<Step> {
+  const { stages, failure = "", error } = outcome;
+  const { proxy, tls } = endpoint.target;
+  if (!stages.has("files")) return failed("files", failure, "check that the files can be read");
+  if (!stages.has("tcp")) {
+    if (proxy === undefined) return connectFailure("tcp", endpoint.address, failure);
+    const reason = failure.replace(/^cannot connect to the proxy: /, "");
+    return connectFailure("proxy", formatHostPort(proxy.host, proxy.port), reason);
+  }
+  if (proxy !== undefined && !stages.has("tunnel")) {
+    const remedy =
+      "the proxy did not answer CONNECT: check that it is an HTTP proxy, and can reach the address";
+    return explainConnectError(error) ?? failed("proxy", failure, remedy);
+  }
+  const known = find(STATUS_CAUSES, failure) ?? unauthenticated(endpoint, failure) ??
+    (stages.has("http2") ? undefined : await explainOtherProtocol(endpoint, outcome)) ??
+    explainConnectError(error) ?? (tls && find(GOAWAY_CAUSES, failure));
+  if (known !== undefined) return known;
+  const step = tls !== undefined && !stages.has("tls") ? "tls" : "protocol";
+  if (error instanceof TimeoutError && stages.has("http2")) return failed(step, failure, NO_ANSWER);
+  const remedy = error instanceof TimeoutError
+    ? "the port accepts connections but stays silent: check the port, that the server is not " +
+      "overloaded, and the backend of any load balancer"
+    : "check that this is the right port, and read the log of the server and of any load balancer";
+  return failed(step, failure, remedy);
+}
+
+/** Returns the failed step if the error, or its cause, knows its remedy. */
+export function explainConnectError(error: unknown): Step | undefined {
+  const { code, detail, remedy } = connectErrorOf(error) ?? {};
+  const step = code === "proxy" ? "proxy" : code === "proxyUpstream" ? "tcp" : "tls";
+  return remedy === undefined ? undefined : failed(step, detail!, remedy);
+}
+
+function unauthenticated({ target }: Endpoint, failure: string): Step | undefined {
+  if (!failure.startsWith("UNAUTHENTICATED")) return undefined;
+  const hasToken = target.tokenFile !== undefined || "authorization" in target.headers;
+  const remedy = hasToken
+    ? "use a token that the server accepts, and check that the server can read its own copy; a " +
+      "receiver lists its tokens in `receive.tokens`"
+    : "set `tokenFile`, or a client certificate in `tls`; a server asks for a certificate only " +
+      "if it has a CA for it, and a proxy that terminates TLS hides it";
+  return failed("authorization", failure, remedy);
+}
+
+function find(causes: readonly Cause[], failure: string): Step | undefined {
+  for (const [pattern, step, remedy] of causes) {
+    const match = pattern.exec(failure);
+    if (match === null) continue;
+    return failed(step, match[1] ?? failure, remedy);
+  }
+  return undefined;
+}

@@ -1,0 +1,135 @@
+/** The reconnect loop of all sources and sinks. */
+import { type Backoff, backoffDelay, DIAL_BACKOFF } from "../../base/util/backoff.ts";
+import type { Clock } from "../../base/util/clock.ts";
+import { errorMessage } from "../../base/util/error_message.ts";
+
+/** Time up that resets the backoff, so that a crash-looping peer is retried slowly. Milliseconds. */
+const STABLE = 30_000;
+
+/** Times are in milliseconds since the epoch. */
+export type LinkState =
+  | { readonly kind: "dialling"; readonly since: number }
+  | { readonly kind: "up"; readonly since: number }
+  | { readonly kind: "waiting"; readonly retryAt: number };
+
+/** The status of one connection. */
+export interface LinkStatus {
+  readonly address: string;
+  readonly state: LinkState;
+  /** Failures since the link was last stable; 0 while it is up. */
+  readonly attempts: number;
+  readonly lastError?: string;
+  /** Set while this address leads to a receiver that is connected through the named address. */
+  readonly standbyFor?: string;
+}
+
+/** The end of an attempt. */
+export interface Disconnect {
+  readonly reason: string;
+  /** Replaces the backoff, and does not count as a failure. Milliseconds. */
+  readonly retry?: number;
+}
+
+/** Whether a Pinnace ended the stream only to apply new settings. Released ones use this wording. */
+export function isReconnectRequest(reason: string): boolean {
+  return /^(?:UNAVAILABLE: .* changed; reconnect|ABORTED: .* source ha(?:s|ve) changed)$/.test(
+    reason,
+  );
+}
+
+export interface Timing {
+  readonly clock: Clock;
+  /** Jitter, from 0 to 1. */
+  readonly random: () => number;
+}
+
+/** Repeats an attempt with exponential backoff, and tracks the state of the link. */
+export class ReconnectLoop {
+  readonly #timing: Timing;
+  readonly #backoff: Backoff;
+  #state: LinkState;
+  #downSince: number | undefined;
+  #failures = 0;
+  #lastError: string | undefined;
+  #waiting: AbortController | undefined;
+
+  constructor(timing: Timing, backoff: Backoff = DIAL_BACKOFF) {
+    this.#timing = timing;
+    this.#backoff = backoff;
+    this.#downSince = timing.clock.now();
+    this.#state = { kind: "dialling", since: this.#downSince };
+  }
+
+  /** When the link was last up, or else when it was created. Undefined while it is up. */
+  get downSince(): number | undefined {
+    return this.#downSince;
+  }
+
+  get isUp(): boolean {
+    return this.#state.kind === "up";
+  }
+
+  get lastError(): string | undefined {
+    return this.#lastError;
+  }
+
+  status(address: string): LinkStatus {
+    return {
+      address,
+      state: this.#state,
+      attempts: this.isUp ? 0 : this.#failures,
+      ...(this.#lastError === undefined ? {} : { lastError: this.#lastError }),
+    };
+  }
+
+  /** Records that the peer has answered. */
+  up(): void {
+    this.#state = { kind: "up", since: this.#timing.clock.now() };
+    this.#lastError = this.#downSince = undefined;
+  }
+
+  /** Records a failure within an attempt that does its own retrying. */
+  down(reason: string, retryInMs: number): void {
+    this.#leaveUp();
+    this.#failures++;
+    this.#lastError = reason;
+    this.#state = { kind: "waiting", retryAt: this.#timing.clock.now() + retryInMs };
+  }
+
+  /** Runs until aborted. `attempt` connects and stays connected; it may throw, `onDown` must not. */
+  async run(
+    attempt: () => Promise<Disconnect>,
+    onDown: (disconnect: Disconnect, retryInMs: number) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    while (!signal.aborted) {
+      const end: Disconnect = await attempt().catch((error) => ({ reason: errorMessage(error) }));
+      if (signal.aborted) return;
+      this.#lastError = end.reason;
+      await this.wait(signal, end.retry, (delay) => onDown(end, delay));
+    }
+  }
+
+  /** Marks the link as down and waits for `retry` milliseconds, or else for the next backoff. */
+  async wait(signal: AbortSignal, retry?: number, onWait?: (delay: number) => void): Promise<void> {
+    const { clock, random } = this.#timing;
+    this.#leaveUp();
+    const delay = retry ?? backoffDelay(++this.#failures, random(), this.#backoff);
+    this.#state = { kind: "waiting", retryAt: clock.now() + delay };
+    this.#waiting = new AbortController();
+    onWait?.(delay);
+    await clock.sleep(delay, AbortSignal.any([signal, this.#waiting.signal]));
+    this.#state = { kind: "dialling", since: clock.now() };
+  }
+
+  /** Ends the current wait, if any. Call it on evidence that the peer is back. */
+  retryNow(): void {
+    this.#waiting?.abort();
+  }
+
+  #leaveUp(): void {
+    const now = this.#timing.clock.now();
+    if (this.#state.kind === "up" && now - this.#state.since >= STABLE) this.#failures = 0;
+    this.#downSince ??= now;
+  }
+}

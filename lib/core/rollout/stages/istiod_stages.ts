@@ -1,0 +1,301 @@
+/** Runs the stages of each wave that has an istiod as a peer. Other waves cost nothing. */
+import type { Clock } from "../../../base/util/clock.ts";
+import { systemSlices } from "../../../base/util/slices.ts";
+import { type BlockedObject, Blocks, keyOf } from "../../../base/model/blocks.ts";
+import { stagePauseOf } from "../../../base/model/settings.ts";
+import type { Staged } from "../../snapshot/cache.ts";
+import { sameContent } from "../../snapshot/difference.ts";
+import type { Snapshot } from "../../snapshot/snapshot.ts";
+import type { StateFile } from "../../store/state_file.ts";
+import { ISTIOD_TIMEOUT, Istiods, type IstiodStream } from "./istiods.ts";
+import { missedChanges } from "./missed_changes.ts";
+import { decodeSubstitute, encodeSubstitute, type StoredStages } from "./stored.ts";
+import { type StageInput, WaveStages } from "./wave_stages.ts";
+
+/** Milliseconds between two looks at the ACKs and pauses, while a stage runs or an istiod is awaited. */
+const POLL_INTERVAL = 50;
+
+/**
+ * The time that proxies get to reconnect to an istiod that is back, as a multiple of
+ * `push.stagePause`. By default it equals Envoy's longest backoff, which is 30 s.
+ * https://www.envoyproxy.io/docs/envoy/latest/api-v3/config/core/v3/grpc_service.proto
+ */
+const RECONNECT_PAUSES = 15;
+
+export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
+  readonly file: Pick<StateFile<StoredStages>, "load" | "save">;
+  readonly clock: Clock;
+  /** Makes the overlay call {@link IstiodStages.follow} again. */
+  readonly refresh: () => void;
+  /** Called when a change continues although an istiod has not acknowledged its stage. */
+  readonly onUnconfirmed: () => void;
+  /** Called with the remote sources whose staged objects may have changed. */
+  readonly onReport: (sources: ReadonlySet<string>) => void;
+}
+
+interface Wave {
+  snapshot: Snapshot;
+  /** Undefined while the wave has no istiod, or stages are off. */
+  stages: WaveStages | undefined;
+  blocks: Blocks;
+  /** Until when proxies may lack a change that was made without an istiod. Infinity until one is back. */
+  missedUntil: number;
+  /** The objects that were changed without an istiod. Outdated from `missedUntil` on. */
+  missed: Blocks;
+}
+
+export class IstiodStages implements Disposable {
+  readonly #options: IstiodStagesOptions;
+  readonly #end = new AbortController();
+  readonly #istiods = new Istiods();
+  readonly #waves = new Map<number, Wave>();
+  /** The stages of the previous run, until their wave has its first snapshot. */
+  readonly #resumed = new Map<number, StoredStages>();
+  #bySource: ReadonlyMap<string | undefined, readonly BlockedObject[]> = new Map();
+  /** Identifies the content of the file. */
+  #saved = "[]";
+  #isPolling = false;
+  #isSettleDue = false;
+
+  constructor(options: IstiodStagesOptions) {
+    this.#options = options;
+  }
+
+  /** Await it before the first publication. */
+  async restore(): Promise<void> {
+    const { file, clock } = this.#options;
+    for (const stored of await file.load() ?? []) {
+      this.#resumed.set(stored.wave, stored);
+      this.#istiods.expect(stored.wave, stored.istiods, clock.now());
+      this.#saved = "";
+    }
+  }
+
+  /** Whether a change of a route would now go in stages. */
+  get isActive(): boolean {
+    return this.#waves.values().some(({ stages }) => stages !== undefined);
+  }
+
+  /** Whether a stage or another change waits for an istiod that has disconnected. */
+  get isInterrupted(): boolean {
+    const now = this.#options.clock.now();
+    return this.hasMissedChange || this.#waves.entries()
+      .some(([number, { blocks }]) => blocks.size > 0 && this.#istiods.isAwaiting(number, now));
+  }
+
+  /** Whether proxies may still lack a change that was made while no istiod was connected. */
+  get hasMissedChange(): boolean {
+    const now = this.#options.clock.now();
+    return this.#waves.values().some(({ missedUntil }) => now < missedUntil);
+  }
+
+  /** Whether a wave has lost all its istiods, and still expects one back. */
+  get isInOutage(): boolean {
+    const now = this.#options.clock.now();
+    return this.#waves.entries()
+      .some(([number, { stages }]) => stages && this.#istiods.isInOutage(number, now));
+  }
+
+  /** Whether every connected istiod has answered all that it was sent. */
+  get isAnswered(): boolean {
+    return this.#waves.keys().every((number) => this.#istiods.haveAnswered(number));
+  }
+
+  /** Returns the objects that are staged, or that proxies may have missed, for each wave that has any. */
+  blocks(): Blocks[] {
+    const now = this.#options.clock.now();
+    const all = Array.from(this.#waves.values(), ({ blocks, missed, missedUntil }) => {
+      if (now >= missedUntil) return blocks;
+      const unstaged = missed.listed.filter((one) => !blocks.get(keyOf(one)));
+      return new Blocks([...blocks.listed, ...unstaged]);
+    });
+    return all.filter(({ size }) => size > 0);
+  }
+
+  blocksOf(source: string): readonly BlockedObject[] {
+    return this.#bySource.get(source) ?? [];
+  }
+
+  /** Call it with each push to an istiod. */
+  serves(stream: IstiodStream): void {
+    if (this.#istiods.has(stream)) return;
+    const isFirst = !this.#istiods.hasAny(stream.wave);
+    this.#istiods.add(stream);
+    this.#waves.get(stream.wave)?.stages?.restartPauses();
+    if (isFirst) this.#options.refresh();
+    else void this.#settleSoon();
+  }
+
+  closed(stream: IstiodStream): void {
+    const stages = this.#waves.get(stream.wave)?.stages;
+    this.#istiods.remove(stream, stages?.isRunning ?? false, this.#options.clock.now());
+    stages?.restartPauses();
+    if (this.#istiods.hasAny(stream.wave)) void this.#settleSoon();
+    else this.#settle();
+  }
+
+  /** Takes the snapshot of each wave, and returns what differs for the istiods. */
+  follow(snapshots: ReadonlyMap<number, Snapshot>): ReadonlyMap<number, Staged> {
+    for (const number of this.#waves.keys()) {
+      if (!snapshots.has(number)) this.#waves.delete(number);
+    }
+    const staged = new Map<number, Staged>();
+    for (const [number, snapshot] of snapshots) {
+      const { stages, blocks } = this.#advance(number, snapshot);
+      if (stages?.isRunning) staged.set(number, { snapshot: stages.served, blocks });
+    }
+    this.#settle();
+    return staged;
+  }
+
+  /** Leaves the file as it is, although the streams then close. */
+  [Symbol.dispose](): void {
+    this.#end.abort();
+  }
+
+  #advance(number: number, snapshot: Snapshot): Wave {
+    const wave = this.#waves.get(number) ??
+      {
+        snapshot,
+        stages: undefined,
+        blocks: Blocks.NONE,
+        missed: Blocks.NONE,
+        missedUntil: -Infinity,
+      };
+    this.#waves.set(number, wave);
+    const input = this.#inputFor(snapshot);
+    const isStaged = input.pause > 0 && this.#istiods.countOf(number, input.now) > 0;
+    wave.stages = isStaged ? wave.stages ?? this.#begin(number, wave.snapshot) : undefined;
+    wave.stages?.advance(snapshot, input);
+    wave.missed = isStaged ? this.#missed(number, wave, snapshot, input) : Blocks.NONE;
+    wave.missedUntil = isStaged ? this.#missedUntil(number, wave, snapshot, input) : -Infinity;
+    wave.snapshot = snapshot;
+    wave.blocks = wave.blocks.next(wave.stages?.blocks ?? [], input.now);
+    this.#resumed.delete(number);
+    return wave;
+  }
+
+  #missed(number: number, wave: Wave, next: Snapshot, { now }: StageInput): Blocks {
+    const earlier = now < wave.missedUntil ? wave.missed : Blocks.NONE;
+    if (!this.#istiods.isInOutage(number, now)) return earlier;
+    const changes = missedChanges(wave.snapshot.collections, next.collections);
+    return earlier.next([...earlier.listed, ...changes], now);
+  }
+
+  #missedUntil(number: number, wave: Wave, next: Snapshot, { now, pause }: StageInput): number {
+    if (!this.#istiods.isInOutage(number, now)) {
+      return Math.min(wave.missedUntil, now + RECONNECT_PAUSES * pause);
+    }
+    return sameContent(wave.snapshot, next) ? wave.missedUntil : Infinity;
+  }
+
+  #begin(number: number, snapshot: Snapshot): WaveStages {
+    const resumed = this.#resumed.get(number)?.substitutes.map(decodeSubstitute);
+    const stages = new WaveStages(snapshot, resumed);
+    void this.#prepare(number, stages);
+    return stages;
+  }
+
+  /** Waits until the wave's istiods have their objects, which the indexing would delay. */
+  async #prepare(wave: number, stages: WaveStages): Promise<void> {
+    const { clock } = this.#options;
+    const { signal } = this.#end;
+    const deadline = clock.now() + ISTIOD_TIMEOUT;
+    do await clock.sleep(POLL_INTERVAL, signal); while (
+      !signal.aborted && clock.now() < deadline && !this.#istiods.haveAnswered(wave)
+    );
+    if (signal.aborted) return;
+    const task = systemSlices().run(stages.prepare(), () => {});
+    if (!task.over) signal.addEventListener("abort", () => task.stop());
+  }
+
+  #inputFor({ settings }: Snapshot): StageInput {
+    const { clock, isWithdrawn } = this.#options;
+    return { now: clock.now(), pause: stagePauseOf(settings.push), isWithdrawn };
+  }
+
+  /** Counting and saving the istiods for each one of a burst would take quadratic time. */
+  async #settleSoon(): Promise<void> {
+    if (this.#isSettleDue) return;
+    this.#isSettleDue = true;
+    await this.#options.clock.sleep(POLL_INTERVAL, this.#end.signal);
+    this.#isSettleDue = false;
+    this.#settle();
+  }
+
+  #settle(): void {
+    if (this.#end.signal.aborted) return;
+    this.#save();
+    this.#report();
+    if (!this.#isPolling && this.#needsPolling()) void this.#poll();
+  }
+
+  #save(): void {
+    const now = this.#options.clock.now();
+    const all = [...this.#waves].flatMap(([wave, { stages }]) => {
+      const istiods = this.#istiods.countOf(wave, now);
+      return stages && istiods > 0 ? { wave, istiods, substitutes: stages.substitutes } : [];
+    });
+    const id = JSON.stringify(all, (key, value) => key === "bytes" ? undefined : value);
+    if (id === this.#saved) return;
+    this.#saved = id;
+    const stored = all.map((one) => ({
+      ...one,
+      substitutes: one.substitutes.map(encodeSubstitute),
+    }));
+    void this.#options.file.save(stored.length > 0 ? stored : undefined);
+  }
+
+  #report(): void {
+    const before = this.#bySource;
+    const bySource = new Map<string | undefined, BlockedObject[]>();
+    for (const { stages } of this.#waves.values()) {
+      for (const block of stages?.blocks ?? []) {
+        const source = stages!.sourceOf(block);
+        if (!bySource.has(source)) bySource.set(source, []);
+        bySource.get(source)!.push(block);
+      }
+    }
+    this.#bySource = bySource;
+    const sources = [...before.keys(), ...bySource.keys()]
+      .filter((source) => source !== undefined)
+      .filter((one) => JSON.stringify(before.get(one)) !== JSON.stringify(bySource.get(one)));
+    if (sources.length > 0) this.#options.onReport(new Set(sources));
+  }
+
+  #needsPolling(): boolean {
+    const now = this.#options.clock.now();
+    return this.#waves.entries().some(([number, { stages }]) =>
+      stages !== undefined && (stages.isRunning || this.#istiods.isAwaiting(number, now))
+    );
+  }
+
+  async #poll(): Promise<void> {
+    const { clock, refresh } = this.#options;
+    const { signal } = this.#end;
+    this.#isPolling = true;
+    do {
+      await clock.sleep(POLL_INTERVAL, signal);
+      if (signal.aborted) break;
+      const due = [...this.#waves].filter(([number, wave]) => this.#isDue(number, wave));
+      if (due.length > 0) refresh();
+    } while (this.#needsPolling());
+    this.#isPolling = false;
+  }
+
+  /** Records the ACKs, and returns whether the wave's stages must move on or end. */
+  #isDue(number: number, { stages, snapshot }: Wave): boolean {
+    if (stages === undefined) return false;
+    const input = this.#inputFor(snapshot);
+    if (this.#istiods.countOf(number, input.now) === 0) {
+      if (stages.isRunning) this.#options.onUnconfirmed();
+      return true;
+    }
+    if (!this.#istiods.hasAny(number)) stages.postpone(input.now);
+    if (!this.#istiods.isAwaiting(number, input.now)) {
+      stages.confirm((objects) => this.#istiods.haveAccepted(number, objects), input.now);
+    }
+    if (stages.isOverdue(input.now)) this.#options.onUnconfirmed();
+    return stages.isDue(input);
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * Decides, for every route, what is served while some changes are blocked. It has no I/O or clock.
+ *
+ * 1. The changes that depend on a blocked one wait too.
+ * 2. Each entry that waits gets the newest endpoints that fit it, as far as the destination allows.
+ * 3. The result is checked: each routed subset must be defined and have an endpoint, unless the
+ *    source sent it otherwise. No canary may get traffic for lack of a route.
+ * 4. For each need that is not met, an endpoint is retained or a further change waits, and all
+ *    steps repeat. That ends at worst with the configuration that is served already.
+ */
+import { canonicalJson } from "../../../base/util/canonical_json.ts";
+import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
+import { Dependences } from "../dependence.ts";
+import { isOfRegistry, SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import { type EarlyEndpoints, findEarlyEndpoints, findEarlyRoutes } from "./canaries.ts";
+import type { Change, Destination } from "./destination.ts";
+import {
+  ChangesByHost,
+  type DecodedChange,
+  type HostChanges,
+  ROUTE,
+  trafficObjectOf,
+} from "./host_changes.ts";
+import { keepEntry, type KeptEntry } from "./kept_entry.ts";
+import { type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
+import { findRepair } from "./repairs.ts";
+
+/** The decision on a change that waits. Its object stays as it is served, except for `entry`. */
+export interface Kept extends Partial<KeptEntry> {
+  readonly cause: BlockCause;
+}
+
+/** Returns the changes that wait. All others pass as they were sent. */
+export function resolve<Own extends Change>(
+  changes: readonly Own[],
+  at: Destination<Own>,
+  dependences?: Dependences<Own>,
+): Map<Own, Kept> {
+  if (changes.every(({ cause }) => cause === undefined)) return new Map();
+  const resolution = new Resolution(changes, at, dependences ?? dependencesAmong(changes));
+  while (true) {
+    const kept = resolution.keep();
+    if (!resolution.repair(kept) && !resolution.protectCanaries(kept)) return kept;
+  }
+}
+
+export function dependencesAmong<Own extends Change>(changes: readonly Own[]): Dependences<Own> {
+  return new Dependences(changes.filter(({ isGenerated }) => !isGenerated));
+}
+
+class Resolution<Own extends Change> {
+  readonly #at: Destination<Own>;
+  readonly #dependences: Dependences<Own>;
+  readonly #hosts: ChangesByHost<Own>;
+  /** It only grows. */
+  readonly #causes = new Map<Own, BlockCause>();
+  /** For each entry that waits, the labels of the subsets that it must give an endpoint. */
+  readonly #needed = new Map<Own, readonly StringMap[]>();
+  /** By host, the endpoints that wait for its route. */
+  readonly #early = new Map<string, EarlyEndpoints<Own>>();
+
+  constructor(changes: readonly Own[], at: Destination<Own>, dependences: Dependences<Own>) {
+    this.#at = at;
+    this.#dependences = dependences;
+    this.#hosts = new ChangesByHost(changes, at);
+    for (const change of changes) if (change.cause) this.#causes.set(change, change.cause);
+  }
+
+  /** Steps 1 and 2. */
+  keep(): Map<Own, Kept> {
+    const dependent = this.#dependences.block((change) => this.#causes.get(change));
+    const kept = new Map<Own, Kept>();
+    for (const [change, cause] of new Map([...dependent, ...this.#causes])) {
+      kept.set(change, change.kind === SERVICE_ENTRY ? this.#keepEntry(change, cause) : { cause });
+    }
+    return kept;
+  }
+
+  /** Steps 3 and 4. Returns false if there is nothing left to do. */
+  repair(kept: ReadonlyMap<Own, Kept>): boolean {
+    const waiting = new Map<Own, BlockCause>();
+    const retaining: [Own, StringMap][] = [];
+    for (const host of this.#hosts.affectedBy([...kept.keys()])) {
+      const cause = causeAt(host, kept);
+      if (cause === undefined) continue;
+      const mayRetain = (need: Need) => (change: Own) =>
+        kept.get(change)?.entry !== undefined && !this.#has(change, need);
+      for (const need of this.#unmetNeeds(host, kept, "wanted")) {
+        const { wait = [], retain = [] } = findRepair(need, host, {
+          isWaiting: (change) => kept.has(change),
+          mayRetain: mayRetain(need),
+          isOfRegistry: (change) => this.#isOfRegistry(change),
+        });
+        for (const change of wait) waiting.set(change, cause);
+        for (const change of retain) retaining.push([change, need.labels]);
+      }
+      for (const need of this.#at.writesSingly ? this.#unmetNeeds(host, kept, "served") : []) {
+        const entries = host.changes.map(({ change }) => change).filter(mayRetain(need));
+        for (const change of entries) retaining.push([change, need.labels]);
+      }
+    }
+    for (const [change, cause] of waiting) this.#causes.set(change, cause);
+    // A route that now waits has other needs.
+    if (waiting.size > 0) this.#needed.clear();
+    for (const [change, labels] of waiting.size > 0 ? [] : retaining) {
+      this.#needed.set(change, [...this.#needed.get(change) ?? [], labels]);
+    }
+    return waiting.size + retaining.length > 0;
+  }
+
+  /** Steps 3 and 4 for canaries. Returns false if there is nothing left to do. */
+  protectCanaries(kept: ReadonlyMap<Own, Kept>): boolean {
+    const known = this.#early.size + this.#causes.size;
+    const resultOf = (one: DecodedChange<Own>) => versionIn(kept, one, "wanted");
+    for (const affected of this.#hosts.affectedBy([...kept.keys()])) {
+      const cause = causeAt(affected, kept);
+      if (cause === undefined || this.#at.isStaged?.(affected.host)) continue;
+      if (!affected.changes.some(({ change }) => change.kind === ROUTE)) continue;
+      const host = this.#asSent(affected);
+      for (const route of findEarlyRoutes(host, resultOf)) this.#causes.set(route, cause);
+      const early = this.#early.has(host.host) ? undefined : findEarlyEndpoints(host, resultOf);
+      if (early !== undefined) this.#delay(host.host, early, kept);
+    }
+    return this.#early.size + this.#causes.size > known;
+  }
+
+  #delay(host: string, early: EarlyEndpoints<Own>, kept: ReadonlyMap<Own, Kept>): void {
+    const { cause } = kept.get(early.route)!;
+    // After a conflict, another owner decides the routes, and the source's may never be served.
+    if (cause.code === "conflict" || early.changes.some((one) => this.#isOfRegistry(one))) return;
+    this.#early.set(host, early);
+    for (const change of early.changes.filter((one) => !kept.has(one))) {
+      this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(early.route) });
+    }
+  }
+
+  #asSent(host: HostChanges<Own>): HostChanges<Own> {
+    const changes = host.changes.map((one) => {
+      const sent = this.#sentOf(one.change);
+      return { ...one, wanted: sent && trafficObjectOf(one.change.kind, sent) };
+    });
+    return { ...host, changes };
+  }
+
+  #keepEntry(change: Own, cause: BlockCause): Kept {
+    const served = change.before && this.#at.servedOf(change);
+    if (served === undefined) return { cause };
+    const versions = this.#dependences.newestOf(change)
+      .map((one) => ({ ...one, resource: this.#sentOf(one) }));
+    const kept = keepEntry(served, versions, {
+      limitsOf: (newest) => this.#at.limitsOf?.(change, served, newest),
+      isEarly: (one) => change.before!.hosts.some((host) => this.#early.get(host)?.includes(one)),
+      needed: this.#needed.get(change) ?? [],
+      mayEmpty: cause.code !== "held",
+    });
+    return { cause, ...kept };
+  }
+
+  /**
+   * Returns the needs that the result fails, although the objects as they were sent would not.
+   * `passing` chooses the version of the changes that do not wait.
+   */
+  #unmetNeeds(
+    host: HostChanges<Own>,
+    kept: ReadonlyMap<Own, Kept>,
+    passing: "served" | "wanted",
+  ): Need[] {
+    const shared = this.#newNeeds(host, kept, passing);
+    const own = host.unchanged.filter(({ isForeign }) => !isForeign);
+    if (own.length === host.unchanged.length) return shared;
+    // Another site may remove its endpoints at any time, so a source's routes need its own.
+    return [...shared, ...this.#newNeeds({ ...host, unchanged: own }, kept, passing)];
+  }
+
+  #newNeeds(
+    { host, changes, unchanged }: HostChanges<Own>,
+    kept: ReadonlyMap<Own, Kept>,
+    passing: "served" | "wanted",
+  ): Need[] {
+    const needsOf = (
+      rest: readonly TrafficObject[],
+      objects: readonly (TrafficObject | undefined)[],
+    ): Need[] =>
+      unmetNeeds([...rest, ...objects.filter((one) => one !== undefined)])
+        .filter((need) => need.host === host);
+    const unmet = needsOf(unchanged, changes.map((one) => versionIn(kept, one, passing)));
+    if (unmet.length === 0 || this.#at.isStaged?.(host)) return unmet;
+    const stillSent = unchanged.filter(({ isUnsent }) => !isUnsent);
+    const asSent = needsOf(
+      stillSent,
+      changes.map(({ change }) => {
+        const sent = this.#sentOf(change);
+        return sent && trafficObjectOf(change.kind, sent);
+      }),
+    );
+    return unmet.filter(({ subset }) => !asSent.some((one) => one.subset === subset));
+  }
+
+  #has(change: Own, { labels }: Need): boolean {
+    const known = this.#needed.get(change) ?? [];
+    return known.some((one) => canonicalJson(one) === canonicalJson(labels));
+  }
+
+  #sentOf(change: Own): Resource | undefined {
+    return this.#at.sentOf?.(change) ?? change.resource;
+  }
+
+  #isOfRegistry(change: Own): boolean {
+    if (change.isGenerated) return this.#at.isOfRegistry?.(change) === true;
+    return change.resource !== undefined && isOfRegistry(change.resource);
+  }
+}
+
+/** Returns what is served for a change. `passing` chooses the version of one that does not wait. */
+function versionIn<Own extends Change>(
+  kept: ReadonlyMap<Own, Kept>,
+  { change, ...versions }: DecodedChange<Own>,
+  passing: "served" | "wanted",
+): TrafficObject | undefined {
+  const entry = kept.get(change)?.entry;
+  if (entry !== undefined) return trafficObjectOf(change.kind, entry);
+  return versions[kept.has(change) ? "served" : passing];
+}
+
+/** Returns the cause of a host's first blocked change, as that of a change that waits for it. */
+function causeAt<Own extends Change>(
+  { changes }: HostChanges<Own>,
+  kept: ReadonlyMap<Own, Kept>,
+): BlockCause | undefined {
+  const waiting = changes.map(({ change }) => change).filter((change) => kept.has(change));
+  const first = waiting.find(({ cause }) => cause !== undefined) ?? waiting[0];
+  if (first === undefined) return undefined;
+  const { cause } = kept.get(first)!;
+  return { ...cause, waitsFor: cause.waitsFor ?? keyOf(first) };
+}

@@ -1,0 +1,47 @@
+/** Keeps stages from crashing istiod. `grants/dns_groups.ts` explains how they could. */
+import type { WorkloadEntry } from "../../../base/wire/istio.ts";
+import { isSplit } from "../../../sources/grants/dns_groups.ts";
+import { hasPriorities } from "../priorities.ts";
+import { type Edit, entryHosts } from "./edit.ts";
+import type { Stage } from "./next_stage.ts";
+
+/**
+ * Returns a stage whose DNS endpoints are in one group wherever `failoverPriority` may apply. They
+ * lose their localities for that. Returns undefined if something else separates them.
+ */
+export function inOneDnsGroup(stage: Stage, edit: Edit): Stage | undefined {
+  const mixed = mixedHosts(edit);
+  if (mixed.size === 0) return stage;
+  const specs = [...mixed.values()].map((all) => all.map(withoutLocality));
+  if (specs.some(isSplit)) return undefined;
+  const endpoints = new Map(stage.layout.endpoints);
+  for (const [id, { inline, ...endpoint }] of endpoints) {
+    if (inline === undefined || !endpoint.hosts.some((host) => mixed.has(host))) continue;
+    endpoints.set(id, { ...endpoint, inline: { ...inline, spec: withoutLocality(inline.spec) } });
+  }
+  return { ...stage, layout: { ...stage.layout, endpoints } };
+}
+
+function withoutLocality(endpoint: WorkloadEntry): WorkloadEntry {
+  return { ...endpoint, locality: "" };
+}
+
+/** Returns the old and new endpoints of each host that has `failoverPriority` and several groups. */
+function mixedHosts({ before, after }: Edit): Map<string, WorkloadEntry[]> {
+  const rules = [...before.rules, ...after.rules].filter(({ spec }) => hasPriorities(spec));
+  const ranked = rules.map(({ spec }) => spec.host.toLowerCase());
+  const entries = [...before.entries, ...after.entries];
+  const dnsHosts = entries.filter(({ spec }) => spec.resolution === "DNS").flatMap(entryHosts);
+  const mixed = new Map<string, WorkloadEntry[]>();
+  for (const host of new Set(dnsHosts)) {
+    if (!ranked.some((pattern) => covers(pattern, host))) continue;
+    const own = entries.filter((entry) => entryHosts(entry).includes(host));
+    const endpoints = own.flatMap(({ spec }) => spec.endpoints);
+    if (isSplit(endpoints)) mixed.set(host, endpoints);
+  }
+  return mixed;
+}
+
+function covers(pattern: string, host: string): boolean {
+  return pattern.startsWith("*") ? host.endsWith(pattern.slice(1)) : pattern === host;
+}

@@ -1,0 +1,116 @@
+/** Chooses whether a stage has an endpoint, and with which labels. */
+import { SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
+import {
+  type Endpoint,
+  type Endpoints,
+  hasMember,
+  membersOf,
+  selects,
+  type Target,
+} from "./layout.ts";
+import { idOfForm } from "./repeated_endpoints.ts";
+
+export interface Demands {
+  /** The targets that must have exactly their served endpoints. */
+  readonly unchanged: readonly Target[];
+  /** The targets that must have exactly their wanted endpoints. */
+  readonly changed: readonly Target[];
+  /** The targets that keep their served endpoints where the other demands allow it. */
+  readonly lingering: readonly Target[];
+}
+
+export interface Forms {
+  readonly endpoints: Map<string, Endpoint>;
+  /** The ids of the endpoints for which the demands contradict each other. */
+  readonly conflicts: readonly string[];
+}
+
+/**
+ * Returns the wanted endpoints, as far as the demands allow. A conflict never removes one, and an
+ * inline endpoint then has both its forms.
+ */
+export function chooseForms(served: Endpoints, wanted: Endpoints, demands: Demands): Forms {
+  const endpoints = new Map<string, Endpoint>();
+  const conflicts: string[] = [];
+  for (const id of new Set([...wanted.keys(), ...served.keys()])) {
+    const before = served.get(id);
+    const after = wanted.get(id);
+    const forms = (after ?? before)!.isFixed ? [after] : allowedForms(before, after, demands);
+    if (forms.length === 0) conflicts.push(id);
+    if (forms.length === 0 && before?.inline && after) {
+      endpoints.set(idOfForm(id, after), after).set(id, before);
+      continue;
+    }
+    const form = forms.length > 0 ? forms[0] : after ?? before;
+    if (form !== undefined) endpoints.set(id, form);
+  }
+  return { endpoints, conflicts };
+}
+
+/** Returns the forms that meet the demands, best first. Undefined stands for no endpoint. */
+function allowedForms(
+  before: Endpoint | undefined,
+  after: Endpoint | undefined,
+  { unchanged, changed, lingering }: Demands,
+): (Endpoint | undefined)[] {
+  const held = unchanged.filter((target) => selects(target, before));
+  const kept = lingering.filter((target) => selects(target, before));
+  const candidates = after === undefined
+    ? [undefined, before, withoutLabelsOf(changed, before!)]
+    : [after, withLabelsOf([...held, ...kept], after), withLabelsOf(held, after), before];
+  // Another site that has the same endpoint may leave at any time, and nothing of it is then retained.
+  const isNeeded = held.length + kept.length > 0;
+  if (isNeeded && after && isOfOtherSite(before!, after)) candidates.unshift(before);
+  const allowed = candidates.filter((form) =>
+    unchanged.every((target) => selects(target, form) === selects(target, before)) &&
+    changed.every((target) => selects(target, form) === selects(target, after))
+  );
+  const keeping = allowed.filter((form) => kept.every((target) => selects(target, form)));
+  return keeping.length > 0 ? keeping : allowed;
+}
+
+function isOfOtherSite(before: Endpoint, after: Endpoint): boolean {
+  const from = before.labels[SOURCE_LABEL];
+  const to = after.labels[SOURCE_LABEL];
+  return from !== undefined && to !== undefined && from !== to;
+}
+
+function withLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoint {
+  const labels = Object.assign({}, endpoint.labels, ...targets.map((target) => target.labels));
+  return { ...endpoint, labels };
+}
+
+/** Policies may select a WorkloadEntry by its labels, so only an inline endpoint loses any. */
+function withoutLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoint {
+  if (endpoint.inline === undefined) return endpoint;
+  const selecting = targets.filter((target) => selects(target, endpoint));
+  const labels = Object.entries(endpoint.labels)
+    .filter(([key]) => !selecting.some((target) => Object.hasOwn(target.labels, key)));
+  return { ...endpoint, labels: Object.fromEntries(labels) };
+}
+
+/**
+ * Gives each of `targets` that has no endpoint its members in `source`. One of `routed` that would
+ * lose its last endpoint to that gets its own members too, or else prevails.
+ */
+export function refill(
+  endpoints: Endpoints,
+  source: Endpoints,
+  targets: readonly Target[],
+  routed: readonly Target[],
+): Endpoints {
+  let result = endpoints;
+  for (const target of targets) {
+    if (hasMember(target, result)) continue;
+    const working = routed.filter((other) => hasMember(other, result));
+    const filled = new Map(result);
+    const restored = new Set([target]);
+    for (const next of restored) {
+      const members = membersOf(next, source).filter((id) => !source.get(id)!.isFixed);
+      for (const id of members) filled.set(id, source.get(id)!);
+      for (const other of working) if (!hasMember(other, filled)) restored.add(other);
+    }
+    if (working.every((other) => hasMember(other, filled))) result = filled;
+  }
+  return result;
+}

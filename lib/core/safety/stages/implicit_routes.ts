@@ -1,0 +1,66 @@
+/** Describes what Istio does for a host without a VirtualService: every endpoint gets traffic. */
+import { specCodec, type VirtualService } from "../../../base/wire/istio.ts";
+import type { Route } from "./layout.ts";
+import { ROUTE, temporaryName } from "./objects.ts";
+
+/**
+ * Returns the routes that apply where `others` have a VirtualService and `own` have none. Each of
+ * `services` lists hosts that have the same endpoints.
+ */
+export function implicitRoutes(
+  own: readonly Route[],
+  others: readonly Route[],
+  services: readonly (readonly string[])[],
+): Route[] {
+  const covered = new Set(own.flatMap(meshHostsOf));
+  const routes: Route[] = [];
+  for (const other of others) {
+    const uncovered = meshHostsOf(other).filter((host) => !covered.has(host));
+    const service = services.find((hosts) => hosts.some((host) => uncovered.includes(host)));
+    if (service === undefined) continue;
+    const hosts = uncovered.filter((host) => service.includes(host));
+    for (const host of hosts) covered.add(host);
+    const isTaken = own.some(({ name }) => name === other.name);
+    routes.push({
+      name: isTaken ? temporaryName(other.name, hosts) : other.name,
+      spec: plainRoutes(other.spec, hosts, service),
+      origin: other.origin,
+      isImplicit: true,
+    });
+  }
+  return routes;
+}
+
+function meshHostsOf({ spec: { hosts, gateways } }: Route): string[] {
+  const isOfMesh = gateways.length === 0 || gateways.includes("mesh");
+  return isOfMesh ? hosts.map((host) => host.toLowerCase()) : [];
+}
+
+/** Covers the same protocols and ports as `model`, and does nothing but forward. */
+function plainRoutes(
+  { http, tls, tcp, exportTo }: VirtualService,
+  hosts: readonly string[],
+  service: readonly string[],
+): VirtualService {
+  // The subsets of a service with several hosts may be defined for only one of them.
+  const used = [...http, ...tls, ...tcp].flatMap(({ route }) => route)
+    .map(({ destination }) => destination?.host.toLowerCase() ?? "");
+  const host = used.find((one) => service.includes(one)) ?? hosts[0]!;
+  const route = [{ destination: { host }, weight: 100 }];
+  const portsOf = (routes: readonly { readonly match: readonly { readonly port: number }[] }[]) => {
+    const ports = routes.flatMap(({ match }) =>
+      match.length > 0 ? match.map((one) => one.port) : 0
+    );
+    return ports.includes(0) ? [0] : [...new Set(ports)];
+  };
+  const tcpMatches = portsOf(tcp).filter(Boolean).map((port) => ({ port }));
+  const tlsMatches = portsOf(tls).map((port) => ({ port, sniHosts: hosts }));
+  const codec = specCodec(ROUTE);
+  return codec.decode(codec.encode({
+    hosts,
+    exportTo,
+    http: http.length > 0 ? [{ route }] : [],
+    tcp: tcp.length > 0 ? [{ match: tcpMatches, route }] : [],
+    tls: tls.length > 0 ? [{ match: tlsMatches, route }] : [],
+  }));
+}

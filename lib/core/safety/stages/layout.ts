@@ -1,0 +1,121 @@
+/** The routes, subsets and endpoints of a group, apart from the objects that hold them. */
+import { canonicalJson } from "../../../base/util/canonical_json.ts";
+import { hasLabels } from "../../../base/model/in_service.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import type { Subset, VirtualService, WorkloadEntry } from "../../../base/wire/istio.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
+import { withTraffic } from "../resolve/needs.ts";
+
+export interface Decoded<Spec> {
+  readonly resource: Resource;
+  readonly spec: Spec;
+  /** The labels of the metadata. */
+  readonly labels: StringMap;
+}
+
+export interface Route {
+  readonly name: string;
+  readonly spec: VirtualService;
+  /** The object that has its metadata. */
+  readonly origin: Decoded<VirtualService>;
+  /** Set if no object exists, and `spec` describes what Istio does without one. */
+  readonly isImplicit?: boolean;
+}
+
+export interface DefinedSubset {
+  /** The name of its DestinationRule. */
+  readonly rule: string;
+  readonly host: string;
+  readonly spec: Subset;
+}
+
+export interface Endpoint {
+  readonly hosts: readonly string[];
+  readonly labels: StringMap;
+  /** Set if stages can neither change nor delay it, such as an instance of a registry. */
+  readonly isFixed?: boolean;
+  /** Set for an inline endpoint. */
+  readonly inline?: {
+    /** The name of its ServiceEntry. */
+    readonly entry: string;
+    readonly spec: WorkloadEntry;
+    /** The id of the entry's first endpoint with this address and these ports. */
+    readonly firstId: string;
+  };
+  /** Set for a WorkloadEntry. */
+  readonly workload?: Decoded<WorkloadEntry>;
+}
+
+/** By an id that an endpoint keeps when its labels change. */
+export type Endpoints = ReadonlyMap<string, Endpoint>;
+
+export interface Layout {
+  readonly routes: readonly Route[];
+  readonly subsets: readonly DefinedSubset[];
+  readonly endpoints: Endpoints;
+  /** The hosts that have an entry. One with a selector may have pods besides `endpoints`. */
+  readonly hosts: ReadonlyMap<string, "inline" | "selector">;
+}
+
+/** A set of endpoints to which routes send traffic. */
+export interface Target {
+  /** Equal for targets with the same host, subset name and labels. */
+  readonly id: string;
+  /** Equal for targets that select the same endpoints. */
+  readonly selection: string;
+  readonly host: string;
+  /** Empty for a destination without a subset. */
+  readonly name: string;
+  readonly labels: StringMap;
+  /** Absent for a destination without a subset, and for one whose subset no rule defines. */
+  readonly subset: DefinedSubset | undefined;
+  /** Its fraction of the traffic, as an average over the routes. */
+  readonly share: number;
+}
+
+export function targetOf(host: string, name: string, subset?: DefinedSubset, share = 0): Target {
+  const labels = subset?.spec.labels ?? {};
+  const selection = `${host} ${subset || name === "" ? canonicalJson(labels) : name}`;
+  return { id: `${name} ${selection}`, selection, host, name, labels, subset, share };
+}
+
+/** Returns a target for each destination that gets traffic. */
+export function targetsOf({ routes, subsets }: Layout): Target[] {
+  const definitions = Map.groupBy(subsets, ({ host, spec }) => `${host} ${spec.name}`);
+  const splits = routes.flatMap(({ spec }) => [...spec.http, ...spec.tls, ...spec.tcp])
+    .map(({ route }) => withTraffic(route))
+    .filter((split) => split.length > 0);
+  return splits.flatMap((split) => {
+    const total = split.reduce((sum, { weight }) => sum + (weight || 1), 0);
+    return split.flatMap(({ destination, weight }) => {
+      const host = destination?.host.toLowerCase() ?? "";
+      const name = destination?.subset ?? "";
+      const share = (weight || 1) / total / splits.length;
+      const defined = definitions.get(`${host} ${name}`) ?? [undefined];
+      return defined.map((subset) => targetOf(host, name, subset, share / defined.length));
+    });
+  });
+}
+
+/** Whether a target has all endpoints of its host. */
+export function selectsAll(target: Target): boolean {
+  return !isUndefined(target) && Object.keys(target.labels).length === 0;
+}
+
+export function isUndefined({ name, subset }: Target): boolean {
+  return name !== "" && subset === undefined;
+}
+
+export function selects(target: Target, endpoint: Endpoint | undefined): boolean {
+  return endpoint !== undefined && !isUndefined(target) && endpoint.hosts.includes(target.host) &&
+    hasLabels(endpoint, target.labels);
+}
+
+export function hasMember(target: Target, endpoints: Endpoints): boolean {
+  return endpoints.values().some((endpoint) => selects(target, endpoint));
+}
+
+/** Returns the ids of the endpoints that a target selects. */
+export function membersOf(target: Target, endpoints: Endpoints): string[] {
+  return endpoints.keys().filter((id) => selects(target, endpoints.get(id))).toArray();
+}

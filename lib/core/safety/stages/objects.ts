@@ -1,0 +1,111 @@
+/** Finds the objects that go through stages together, because routes connect them. */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { contentHash } from "../../../base/wire/hash.ts";
+import { decodeObject } from "../../snapshot/decode_object.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
+import type { ReferringSpec } from "../references.ts";
+
+export const ROUTE = "VirtualService";
+export const RULE = "DestinationRule";
+
+/** The kinds that lead a request to an endpoint. Stages change no others. */
+export const STAGED_KINDS: readonly string[] = [SERVICE_ENTRY, WORKLOAD_ENTRY, RULE, ROUTE];
+
+export interface StagedObject {
+  readonly kind: string;
+  readonly resource: Resource;
+}
+
+export interface Group {
+  /** The results of {@link hostsOf} that lead to these objects. */
+  readonly hosts: readonly string[];
+  readonly served: readonly StagedObject[];
+  readonly wanted: readonly StagedObject[];
+}
+
+export function keyOfObject({ kind, resource }: StagedObject): string {
+  return keyOf({ kind, name: resource.name });
+}
+
+/** Returns the name for a stage's object for `hosts`, if another object has its own. */
+export function temporaryName(name: string, hosts: readonly string[]): string {
+  return `${name}-pinnace-${contentHash(hosts).slice(0, 8)}`;
+}
+
+/** Returns a text that is equal for objects with the same kind, name and content. */
+export function versionOf(object: StagedObject): string {
+  return `${keyOfObject(object)} ${object.resource.version}`;
+}
+
+const knownHosts = cachedByIdentity((_: Resource): { hosts?: readonly string[] } => ({}));
+
+/** Returns the result of {@link connectionsOf} for an encoded object. */
+export function hostsOf({ kind, resource }: StagedObject): readonly string[] {
+  const known = knownHosts(resource);
+  if (known.hosts !== undefined) return known.hosts;
+  const { spec, labels } = decodeObject(kind, resource);
+  return known.hosts = connectionsOf(kind, resource.name, spec, labels);
+}
+
+/**
+ * Returns the keys under which to index an object: the hosts that it names, in lower case. Its own
+ * name, its delegates and the labels that connect entries with workloads count as hosts too.
+ */
+export function connectionsOf(
+  kind: string,
+  name: string,
+  spec: ReferringSpec,
+  labels: ReferringSpec["labels"],
+): string[] {
+  const { hosts = [], http = [], tls = [], tcp = [] } = spec;
+  const namespace = namespaceOf(name);
+  const routes = [...http, ...tls, ...tcp];
+  const destinations = routes.flatMap(({ route = [] }) => route)
+    .map(({ destination }) => destination?.host);
+  const named = [...hosts, spec.host, ...destinations].flatMap((host) => host?.toLowerCase() || []);
+  const delegates = routes.flatMap(({ delegate }) =>
+    delegate ? `${ROUTE} ${delegate.namespace || namespace}/${delegate.name}` : []
+  );
+  const workloadLabels = kind === WORKLOAD_ENTRY
+    ? Object.entries({ ...spec.labels, ...labels })
+    : Object.entries(spec.workloadSelector?.labels ?? {}).sort().slice(0, 1);
+  const workloads = workloadLabels.map(([key, value]) => `workload ${namespace} ${key}=${value}`);
+  return [...new Set([keyOf({ kind, name }), ...named, ...delegates, ...workloads])];
+}
+
+/** `objectsFor` returns the objects that have a host among their {@link hostsOf}. */
+export function groupsOf(
+  hosts: Iterable<string>,
+  objectsFor: (host: string) => Pick<Group, "served" | "wanted">,
+): Group[] {
+  const visited = new Set<string>();
+  const groups: Group[] = [];
+  for (const first of hosts) {
+    if (visited.has(first)) continue;
+    const connected = new Set([first]);
+    const found = { served: new Map<string, StagedObject>(), wanted: new Map() };
+    for (const host of connected) {
+      visited.add(host);
+      const objects = objectsFor(host);
+      for (const side of ["served", "wanted"] as const) {
+        for (const object of objects[side]) {
+          const key = keyOfObject(object);
+          if (found[side].has(key)) continue;
+          found[side].set(key, object);
+          // The labels of a workload would lead to every other workload with the same version.
+          for (const next of object.kind === WORKLOAD_ENTRY ? [key] : hostsOf(object)) {
+            connected.add(next);
+          }
+        }
+      }
+    }
+    groups.push({
+      hosts: [...connected],
+      served: [...found.served.values()],
+      wanted: [...found.wanted.values()],
+    });
+  }
+  return groups;
+}

@@ -1,0 +1,42 @@
+/** Separates the hosts of a group that only the names of their objects connect. */
+import { Multimap } from "../../../base/util/indexes/multimap.ts";
+import { type Group, hostsOf, keyOfObject, type StagedObject } from "./objects.ts";
+
+/**
+ * Returns the group without the served objects of the parts that must change at once. Their wanted
+ * objects then count as new, so every stage of the other parts has them.
+ */
+export function withoutParts(group: Group, isImmediate: (part: Group) => boolean): Group {
+  const dropped = new Set(partsOf(group).filter(isImmediate).flatMap(({ served }) => served));
+  if (dropped.size === 0) return group;
+  return { ...group, served: group.served.filter((one) => !dropped.has(one)) };
+}
+
+function partsOf({ served, wanted }: Group): Group[] {
+  const all = [...served, ...wanted];
+  // A route refers to its delegate by name.
+  const referred = new Set(
+    all.flatMap((one) => hostsOf(one).filter((key) => key !== keyOfObject(one))),
+  );
+  const linksOf = (object: StagedObject) => hostsOf(object).filter((key) => referred.has(key));
+  const byLink = new Multimap<StagedObject>();
+  for (const object of all) for (const link of linksOf(object)) byLink.add(link, object);
+  const unvisited = new Set(referred);
+  const parts: Group[] = [];
+  for (const first of unvisited) {
+    const links = new Set([first]);
+    const members = new Set<StagedObject>();
+    for (const link of links) {
+      unvisited.delete(link);
+      for (const object of byLink.get(link)) members.add(object);
+      for (const next of [...byLink.get(link)].flatMap(linksOf)) links.add(next);
+    }
+    const isMember = (object: StagedObject): boolean => members.has(object);
+    parts.push({
+      hosts: [...links],
+      served: served.filter(isMember),
+      wanted: wanted.filter(isMember),
+    });
+  }
+  return parts;
+}

@@ -1,0 +1,34 @@
+/** Gives ids to the served forms of an inline endpoint that exists twice, with different labels. */
+import { canonicalJson } from "../../../base/util/canonical_json.ts";
+import { Multimap } from "../../../base/util/indexes/multimap.ts";
+import { hasLabels } from "../../../base/model/in_service.ts";
+import type { Endpoint, Endpoints } from "./layout.ts";
+
+/** Returns the id for a further form of the endpoint that has `id`. */
+export function idOfForm(id: string, { labels }: Endpoint): string {
+  return `${id} ${canonicalJson(labels)}`;
+}
+
+/**
+ * Keeps each distinct form, because routes may need any. They come from a stage, or from both halves
+ * of a rename, of which the new one must be first. A form that is as wanted gets the wanted id.
+ */
+export function distinctForms(served: readonly [string, Endpoint][], wanted: Endpoints): Endpoints {
+  const forms = new Map<string, Endpoint>();
+  const byPlace = new Multimap<Endpoint>();
+  for (const [id, endpoint] of served) {
+    const { firstId } = endpoint.inline!;
+    const isCovered = byPlace.get(firstId).values().some((one) => hasLabels(one, endpoint.labels));
+    if (forms.has(id) && isCovered) continue;
+    forms.set(forms.has(id) ? idOfForm(id, endpoint) : id, endpoint);
+    byPlace.add(firstId, endpoint);
+  }
+  for (const [id, endpoint] of [...forms]) {
+    const { firstId } = endpoint.inline!;
+    const first = forms.get(firstId)!;
+    const goal = wanted.get(firstId);
+    if (wanted.has(id) || goal === undefined || hasLabels(goal, first.labels)) continue;
+    if (hasLabels(goal, endpoint.labels)) forms.set(firstId, endpoint).set(id, first);
+  }
+  return forms;
+}

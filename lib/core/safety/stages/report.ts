@@ -1,0 +1,20 @@
+/** Lists the objects that a stage keeps from being as wanted. */
+import { type BlockedObject, stagedCause } from "../../../base/model/blocks.ts";
+import type { StageName } from "./next_stage.ts";
+import { type Group, keyOfObject } from "./objects.ts";
+import type { RunningStage } from "./stager.ts";
+
+const DESCRIPTIONS: Readonly<Record<StageName, string>> = {
+  prepare: "the route waits until proxies have its subsets and endpoints",
+  switch: "the route is being switched",
+  drain: "the old subsets and endpoints stay until no proxy uses them",
+};
+
+export function stageBlocks({ name, objects }: RunningStage, { wanted }: Group): BlockedObject[] {
+  const staged = new Map(objects.map((one) => [keyOfObject(one), one]));
+  const final = new Map(wanted.map((one) => [keyOfObject(one), one]));
+  const cause = stagedCause(DESCRIPTIONS[name]);
+  return [...new Map([...staged, ...final])]
+    .filter(([key]) => staged.get(key)?.resource.version !== final.get(key)?.resource.version)
+    .map(([, { kind, resource }]) => ({ kind, name: resource.name, ...cause }));
+}

@@ -1,0 +1,246 @@
+/** Times the stages of edits. It remembers only what proxies may still have. No I/O or clock. */
+import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
+import type { SubsetName } from "../resolve/needs.ts";
+import { inOneDnsGroup } from "./dns_priorities.ts";
+import { type Edit, readEdit, type Surroundings } from "./edit.ts";
+import { refill } from "./endpoint_forms.ts";
+import { type Layout, type Target, targetOf, targetsOf } from "./layout.ts";
+import { type History, nextStage, type Stage, type StageName } from "./next_stage.ts";
+import { type Group, keyOfObject, RULE, type StagedObject, versionOf } from "./objects.ts";
+import { withoutParts } from "./parts.ts";
+import { objectsOf } from "./stage_objects.ts";
+import { withEntriesApart } from "./joined_entries.ts";
+import { hasPin } from "./temporary_routes.ts";
+
+/** The pauses, as multiples of `push.stagePause`. A temporary route takes three before the switch. */
+export const PAUSES = { prepare: 1, pinned: 0.6, drain: 2.5 } as const;
+
+export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {
+  readonly now: number;
+  /** `push.stagePause`, in milliseconds. */
+  readonly pause: number;
+  /** Set if another process wrote what is served, which may be a stage of unknown age. */
+  readonly isResumed?: boolean | undefined;
+  /** Until then, istiod may miss changes, so what a replaced route needs stays beyond it. */
+  readonly recoversAt?: number | undefined;
+  /** The subsets to which other owners route. Their routes get the time to follow the edit. */
+  readonly routedByOthers?: readonly SubsetName[] | undefined;
+}
+
+export interface RunningStage {
+  readonly name: StageName;
+  /** The objects to serve in place of the wanted ones. */
+  readonly objects: readonly StagedObject[];
+  /** When a pause ends. Infinity if the stage only waits for its objects to be served. */
+  readonly due: number;
+}
+
+interface Lingering {
+  readonly target: Target;
+  /** The end of its pause, for which a switch may have to wait. */
+  readonly drainsAt: number;
+  /** How long its subset and endpoints stay. */
+  readonly until: number;
+}
+
+interface Memory {
+  /** The targets of the served routes. */
+  readonly routed: readonly Target[];
+  readonly lingering: readonly Lingering[];
+  /** The end of the pause before the switch, or Infinity until its additions are served. */
+  readonly settlesAt: number;
+  /** The ids of the wanted targets and endpoints. */
+  readonly wanted: { readonly targets: string; readonly endpoints: readonly string[] };
+  /** The endpoints that were removed later than the route changed, as by a health check. */
+  readonly withdrawn: readonly string[];
+  readonly objects: readonly StagedObject[];
+}
+
+export class Stager {
+  readonly #byHost = new Map<string, Memory>();
+  /** By host, oldest first: what lingers of edits that had nothing to drop. The next one may. */
+  readonly #ended = new Map<string, readonly Lingering[]>();
+
+  /** The hosts that are in a stage. Each must be in a group that is passed to {@link next}. */
+  get hosts(): Iterable<string> {
+    return [...this.#byHost.keys()];
+  }
+
+  /**
+   * Returns undefined if the wanted objects can be served. Otherwise call it again when the served or
+   * the wanted objects change, and at `due`. A pause starts with the call that finds a stage served.
+   */
+  next(edited: Group, options: StageOptions): RunningStage | undefined {
+    const group = withEntriesApart(edited);
+    const known = [...new Set(group.hosts.flatMap((host) => this.#byHost.get(host) ?? []))];
+    this.forget(group.hosts);
+    if (options.pause === 0) return undefined;
+    const whole = this.#decide(group, known, options);
+    if (whole !== "impossible") return whole;
+    // A host that can have no stages must not take those of another, which only gets its names.
+    const isImmediate = (part: Group): boolean =>
+      part.served.length < group.served.length && !canStage(part, options);
+    const rest = withoutParts(group, isImmediate);
+    const partial = rest === group ? undefined : this.#decide(rest, known, options);
+    return partial === "impossible" ? undefined : partial;
+  }
+
+  #decide(
+    group: Group,
+    known: readonly Memory[],
+    options: StageOptions,
+  ): RunningStage | "impossible" | undefined {
+    const { now, pause, areRulesFixed, hasEntry } = options;
+    const edit = readEdit(group, options);
+    if (edit === undefined) return "impossible";
+
+    const routed = targetsOf(edit.served);
+    const isResumed = options.isResumed === true && known.length === 0;
+    // A service that is removed or revoked in the middle of its stages goes at once.
+    const earlier = [...known.flatMap((one) => one.lingering), ...this.#endedFor(group, now)];
+    const replaced = known.length > 0
+      ? known.flatMap((one) => one.routed)
+      : unknownTargetsOf(edit.served, options);
+    const lingering = lingeringBeside(routed, earlier, replaced, options)
+      .filter(({ target }) => edit.wanted.routes.length > 0 || edit.wanted.hosts.has(target.host));
+    const wanted = {
+      targets: [...new Set(targetsOf(edit.wanted).map(({ id }) => id))].sort().join(),
+      endpoints: [...edit.wanted.endpoints.keys()],
+    };
+    const withdrawn = known
+      .flatMap((one) => [
+        ...one.withdrawn,
+        ...one.wanted.targets === wanted.targets ? one.wanted.endpoints : [],
+      ])
+      .filter((id) => !edit.wanted.endpoints.has(id) && edit.served.endpoints.has(id));
+    const targets = lingering.map(({ target }) => target);
+    const served = withoutEndpoints(edit, withdrawn, routed, targets);
+
+    const lastEnd = isResumed ? Infinity : Math.max(...known.map((one) => one.settlesAt));
+    // A switch could give a withdrawn endpoint more traffic, so it follows the removal.
+    const isSettled = lastEnd <= now && served.endpoints.size === edit.served.endpoints.size;
+    const isDraining = lingering.some(({ drainsAt }) => drainsAt > now);
+    const history = { lingering: targets, isDraining, isSettled, areRulesFixed, hasEntry };
+    const stage = nextStage(served, edit.wanted, history);
+    const encoded = stage && safeObjectsOf(stage, edit, group);
+    if (stage === undefined || encoded === undefined) return "impossible";
+    if (isSame(encoded, group.wanted)) {
+      // Proxies may still have a route that has just been replaced without any stage.
+      const last = lingeringBeside(targetsOf(edit.wanted), lingering, routed, options)
+        .filter(({ target }) => known.length > 0 || edit.wanted.hosts.has(target.host));
+      for (const host of last.length > 0 ? group.hosts : []) {
+        this.#ended.delete(host);
+        this.#ended.set(host, last);
+      }
+      return undefined;
+    }
+
+    const length = pause * (stage.isPinned ? PAUSES.pinned : PAUSES.prepare);
+    const end = lastEnd === Infinity ? now + length : lastEnd;
+    const awaitsRename = stage.name === "prepare" && hasOldHalf(group.served, encoded);
+    const settlesAt = stage.needsPause || awaitsRename ? Infinity : end;
+    const objects = reusing(encoded, [...group.served, ...known.flatMap((one) => one.objects)]);
+    const memory = { routed, lingering, settlesAt, wanted, withdrawn, objects };
+    for (const host of group.hosts) this.#byHost.set(host, memory);
+    const ends = [settlesAt, ...lingering.flatMap(({ drainsAt, until }) => [drainsAt, until])]
+      .filter((time) => time > now);
+    return { name: stage.name, objects, due: Math.min(...ends) };
+  }
+
+  forget(hosts: Iterable<string>): void {
+    for (const host of hosts) this.#byHost.delete(host);
+  }
+
+  #endedFor({ hosts }: Group, now: number): Lingering[] {
+    for (const [host, lingering] of this.#ended) {
+      if (lingering.some(({ until }) => until > now)) break;
+      this.#ended.delete(host);
+    }
+    return [...new Set(hosts.flatMap((host) => this.#ended.get(host) ?? []))];
+  }
+}
+
+/**
+ * Whether a rule or an entry that a stage replaces under another name is still served. A client in its
+ * namespace uses only that one, which lacks what the stage has added.
+ */
+function hasOldHalf(served: readonly StagedObject[], stage: readonly StagedObject[]): boolean {
+  const keys = new Set(stage.map(keyOfObject));
+  return served.filter(({ kind }) => kind === RULE || kind === SERVICE_ENTRY)
+    .some((one) => !keys.has(keyOfObject(one)));
+}
+
+function canStage(group: Group, options: StageOptions): boolean {
+  const edit = readEdit(group, options);
+  const history = {
+    lingering: [],
+    isDraining: false,
+    isSettled: false,
+    areRulesFixed: options.areRulesFixed,
+    hasEntry: options.hasEntry,
+  };
+  const stage = edit && nextStage(edit.served, edit.wanted, history);
+  return stage !== undefined && safeObjectsOf(stage, edit!, group) !== undefined;
+}
+
+/** The wanted objects themselves are not altered, or the last stage would never end. */
+function safeObjectsOf(stage: Stage, edit: Edit, { wanted }: Group): StagedObject[] | undefined {
+  const objects = objectsOf(stage, edit);
+  if (objects === undefined || isSame(objects, wanted)) return objects;
+  const safe = inOneDnsGroup(stage, edit);
+  return safe === stage ? objects : safe && objectsOf(safe, edit);
+}
+
+/** Returns the subsets that other routes may use. After a restart, that may be any. */
+function unknownTargetsOf({ subsets }: Layout, options: StageOptions): Target[] {
+  const { isResumed, routedByOthers = [] } = options;
+  const isUsed = ({ host, name }: Target): boolean =>
+    routedByOthers.some((one) => one.host === host && one.subset === name);
+  return subsets.map((one) => targetOf(one.host, one.spec.name, one))
+    .filter((target) => isResumed || isUsed(target));
+}
+
+/** Returns what lingers once `routed` are served. The pause for `replaced` starts now. */
+function lingeringBeside(
+  routed: readonly Target[],
+  earlier: readonly Lingering[],
+  replaced: readonly Target[],
+  { now, pause, recoversAt = now }: StageOptions,
+): Lingering[] {
+  const isPinned = hasPin(routed, "old");
+  const drainsAt = now + pause * (isPinned ? PAUSES.pinned : PAUSES.drain);
+  // What a temporary route replaces has the labels that the switch, which may be a repair, changes.
+  const until = isPinned ? drainsAt : drainsAt + Math.max(0, recoversAt - now);
+  const ids = new Set(routed.map(({ id }) => id));
+  const all = [...earlier, ...replaced.map((target) => ({ target, drainsAt, until }))]
+    .filter((one) => one.until > now && !ids.has(one.target.id));
+  return [...new Map(all.map((one) => [one.target.id, one])).values()];
+}
+
+/**
+ * The last endpoints of a needed target stay, because its requests would fail without them too. Those
+ * that stages cannot retain may go at any time, so they do not count for a `routed` one.
+ */
+function withoutEndpoints(
+  { served }: Edit,
+  ids: readonly string[],
+  routed: readonly Target[],
+  lingering: readonly Target[],
+): Layout {
+  const rest = new Map(served.endpoints);
+  for (const id of ids) rest.delete(id);
+  const retainable = new Map(rest.entries().filter(([, { isFixed }]) => !isFixed));
+  const endpoints = new Map([...rest, ...refill(retainable, served.endpoints, routed, [])]);
+  return { ...served, endpoints: refill(endpoints, served.endpoints, lingering, []) };
+}
+
+function isSame(a: readonly StagedObject[], b: readonly StagedObject[]): boolean {
+  const versions = new Set(a.map(versionOf));
+  return a.length === b.length && b.every((one) => versions.has(versionOf(one)));
+}
+
+/** Caches rely on the identity of resources, so an equal object replaces a newly encoded one. */
+function reusing(objects: readonly StagedObject[], known: readonly StagedObject[]): StagedObject[] {
+  const byVersion = new Map(known.map((one) => [versionOf(one), one]));
+  return objects.map((one) => byVersion.get(versionOf(one)) ?? one);
+}

@@ -1,0 +1,51 @@
+/** Translates retry policies for gRPC clients (gRFC A44). */
+import type { HTTPRetry, Partially, RetryPolicy } from "../../../base/wire/messages.ts";
+import { clampedDuration } from "../shared/durations.ts";
+
+export interface GrpcRetries {
+  /** Undefined if calls are not retried. */
+  readonly policy: Partially<RetryPolicy> | undefined;
+  /** Descriptions of the unsupported retry settings. */
+  readonly unserved: readonly string[];
+}
+
+/** The `retryOn` conditions that every gRPC library supports. */
+const SUPPORTED_CONDITIONS: ReadonlySet<string> = new Set([
+  "cancelled",
+  "deadline-exceeded",
+  "internal",
+  "resource-exhausted",
+  "unavailable",
+]);
+
+/** The supported subset of Istio's defaults, for routes that set `attempts` but not `retryOn`. */
+const DEFAULT_CONDITIONS = ["unavailable", "cancelled"];
+
+/** Connection-level conditions, which gRPC clients always retry transparently. */
+const CONNECTION_CONDITIONS: ReadonlySet<string> = new Set(["connect-failure", "refused-stream"]);
+
+/** Converts an Istio retry policy and lists the settings that gRPC clients do not support. */
+export function grpcRetries(retries: HTTPRetry): GrpcRetries {
+  const { attempts, retryOn, perTryTimeout, backoff } = retries;
+  if (attempts <= 0) return { policy: undefined, unserved: [] };
+  const parts = retryOn.split(",").map((part) => part.trim()).filter((part) => part !== "");
+  const conditions = retryOn === ""
+    ? DEFAULT_CONDITIONS
+    : parts.filter((part) => SUPPORTED_CONDITIONS.has(part));
+  const unsupported = parts.filter((part) =>
+    !SUPPORTED_CONDITIONS.has(part) && !CONNECTION_CONDITIONS.has(part)
+  );
+  const unserved = [
+    ...(unsupported.length === 0 ? [] : [`retryOn ${unsupported.join(", ")}`]),
+    ...(perTryTimeout === undefined ? [] : ["perTryTimeout"]),
+    ...(retries.retryRemoteLocalities?.value === true ? ["retryRemoteLocalities"] : []),
+  ];
+  if (conditions.length === 0) return { policy: undefined, unserved };
+  const baseInterval = clampedDuration(backoff);
+  const policy: Partially<RetryPolicy> = {
+    retryOn: conditions.join(","),
+    numRetries: { value: attempts },
+    ...(baseInterval === undefined ? {} : { retryBackOff: { baseInterval } }),
+  };
+  return { policy, unserved };
+}

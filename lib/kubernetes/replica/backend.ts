@@ -1,0 +1,167 @@
+/** The back end of a replica. It outlives each connection to the cluster, and loads no client. */
+import type { Sources } from "../../sources/ingest/sources.ts";
+import type { Log } from "../../base/log/log.ts";
+import type { DryRun } from "../../base/model/dry_run.ts";
+import type { SharedHost, SiteContact } from "../../base/model/fleet.ts";
+import type { KubernetesSinkSettings, SinkSettings } from "../../base/model/settings.ts";
+import type { TunnelPlacement, TunnelStatus } from "../../base/model/tunnel.ts";
+import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
+import type { Sink } from "../../core/plugin/sink.ts";
+import kubernetes from "../sink/mod.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
+import type {
+  Backend,
+  Claimant,
+  Contacts,
+  Delivery,
+  DryRunRequest,
+} from "../../sources/receiver/backend.ts";
+import { ReplicaListing } from "./listing.ts";
+import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
+import type { RefusedDial } from "../../sites/fleet/refusals.ts";
+
+export interface ReplicaBackendOptions {
+  readonly log: Log;
+  readonly sources: () => Pick<Sources, "delivered">;
+  readonly offer: Backend["offer"];
+  readonly tunnels: () => { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
+}
+
+/** How long a disconnected source's set is kept, to resume from it. Milliseconds. */
+const KEEP = 60_000;
+
+const CONNECTING = "it is still connecting";
+
+export class ReplicaBackend implements Backend, ReplicaHost {
+  readonly name = "replica";
+  readonly hasAllSources = false;
+  readonly publishesSources = false;
+  readonly overrides = { keep: KEEP, warmup: 0 };
+  /** The sink that writes to the cluster. */
+  sink: KubernetesSinkSettings | undefined;
+  readonly tunnel: ReplicaHost["tunnel"];
+  readonly #options: ReplicaBackendOptions;
+  readonly #keepers = new WeakMap<TunnelHub, TunnelKeeper>();
+  #connected: ConnectedReplica | undefined;
+  #reason = CONNECTING;
+  #listing: ReplicaListing | undefined;
+
+  constructor(options: ReplicaBackendOptions) {
+    this.#options = options;
+    this.tunnel = () => options.tunnels()?.entrance;
+  }
+
+  /** Edges must reach a replica with tunnels during an outage, so it stays in its Service. */
+  get whyNotReady(): string | undefined {
+    return this.#tunnelKeeper === undefined ? this.#problem : this.#tunnelKeeper.whyNotReady;
+  }
+
+  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    return await this.#connected?.claim(claimant, signal) ?? this.#unavailable();
+  }
+
+  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+    if (this.#connected === undefined) return this.#unavailable();
+    return await this.#connected.refusal(claimant, signal);
+  }
+
+  async dryRun(request: DryRunRequest, signal: AbortSignal): Promise<DryRun> {
+    if (this.#connected === undefined) throw new Error(this.#problem);
+    return await this.#connected.dryRun(request, signal);
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#connected?.refused(dial);
+  }
+
+  /** Withdraws what this process has published as a single receiver. */
+  readonly offer: Backend["offer"] = (name, _, options) =>
+    this.#options.offer(name, undefined, options);
+
+  sinkFor(config: SinkSettings): Sink | undefined {
+    if (config.name !== this.sink?.name) return undefined;
+    const sink: typeof kubernetes = {
+      ...kubernetes,
+      streaming: true,
+      run: async (...args) => await (await import("./run.ts")).run(this, ...args),
+    };
+    return sink as Sink;
+  }
+
+  /** The cluster decides conflicts. */
+  conflictsOf(): undefined {
+    return undefined;
+  }
+
+  contacts(): Contacts {
+    if (this.#connected === undefined) return { contacts: [], incomplete: this.#problem };
+    const { contacts, incomplete } = this.#connected.contacts();
+    const own = this.tunnel()?.hub.statuses();
+    return {
+      contacts: contacts.map((one) => withOwnTunnel(one, own?.get(one.source))),
+      incomplete,
+    };
+  }
+
+  sharedHosts(): readonly SharedHost[] {
+    return this.#connected?.sharedHosts() ?? [];
+  }
+
+  listed(published: Snapshot): Snapshot {
+    this.#listing ??= new ReplicaListing(this.#options.log, published.settings);
+    return this.#listing.of(published, this.#options.sources().delivered());
+  }
+
+  placementOf(source: string): TunnelPlacement {
+    return this.#tunnelKeeper?.placementOf(source) ??
+      { served: undefined, isPublished: false, refusal: this.#problem };
+  }
+
+  async handOver(): Promise<void> {
+    const keeper = this.#tunnelKeeper;
+    if (keeper === undefined) return;
+    this.tunnel()!.hub.handOver();
+    await keeper.handOver();
+  }
+
+  attach(replica: ConnectedReplica): Disposable {
+    this.#connected = replica;
+    this.#reason = CONNECTING;
+    return {
+      [Symbol.dispose]: () => {
+        if (this.#connected === replica) this.#connected = undefined;
+      },
+    };
+  }
+
+  failed(reason: string): void {
+    this.#reason = reason;
+  }
+
+  keepTunnels(keeper: TunnelKeeper): void {
+    const tunnel = this.tunnel();
+    if (tunnel !== undefined) this.#keepers.set(tunnel.hub, keeper);
+  }
+
+  get #tunnelKeeper(): TunnelKeeper | undefined {
+    const tunnel = this.tunnel();
+    return tunnel && this.#keepers.get(tunnel.hub);
+  }
+
+  /** Why sources cannot be accepted now. */
+  get #problem(): string | undefined {
+    return this.#connected === undefined ? this.#unavailable().message : undefined;
+  }
+
+  #unavailable(): EndStatus {
+    const message = `the receiver cannot write to its cluster: ${this.#reason}`;
+    return { code: "UNAVAILABLE", message };
+  }
+}
+
+/** The cluster's copy of the counters lags behind those of the replica that holds the tunnel. */
+function withOwnTunnel(contact: SiteContact, own: TunnelStatus | undefined): SiteContact {
+  const isHolder = own?.state === "up" && own.since === contact.tunnel?.since;
+  return isHolder ? { ...contact, tunnel: own } : contact;
+}

@@ -1,0 +1,26 @@
+/** The interface between a replica's back end and each of its connections to the cluster. */
+import type { TunnelSettings } from "../../base/model/tunnel.ts";
+import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
+import type { Admission, Backend, Contacts } from "../../sources/receiver/backend.ts";
+
+/** A replica while it is connected to its cluster. */
+export interface ConnectedReplica
+  extends
+    Required<Pick<Admission, "claim" | "refusal" | "refused">>,
+    Required<Pick<Backend, "sharedHosts" | "dryRun">> {
+  contacts(): Contacts;
+}
+
+/** Publishes the tunnels of a replica. It outlives each connection to the cluster. */
+export type TunnelKeeper = Pick<Backend, "placementOf" | "handOver" | "whyNotReady">;
+
+export interface ReplicaHost {
+  /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */
+  readonly tunnel: () => { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined;
+  /** Passes claims to this replica until the result is disposed. */
+  attach(replica: ConnectedReplica): Disposable;
+  /** Records why the replica is not connected. */
+  failed(reason: string): void;
+  /** Call it once a replica with tunnels has read its cluster. */
+  keepTunnels(keeper: TunnelKeeper): void;
+}

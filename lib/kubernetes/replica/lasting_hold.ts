@@ -1,0 +1,48 @@
+/**
+ * Carries a hold from one stream of a source to the next. Does no I/O.
+ *
+ * A loss may be held only because it adds to earlier ones. Those are gone from the cluster, so the
+ * next stream's guard would let it pass.
+ */
+import { isExcessive } from "../../core/safety/guard.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import type { ClusterHold } from "../sink/deletion_guard.ts";
+
+export class LastingHold {
+  #stored: string | undefined;
+  #inherited: { readonly count: number; readonly kinds: readonly string[] } | undefined;
+
+  constructor(stored: string | undefined) {
+    const match = /^(\d+) ([\w,]+)$/.exec(stored ?? "");
+    if (match === null) return;
+    this.#stored = stored;
+    this.#inherited = { count: Number(match[1]), kinds: match[2]!.split(",") };
+  }
+
+  /** The number of losses that reaches the limit, and the kinds of the held ones: `4 KIND,KIND`. */
+  get stored(): string | undefined {
+    return this.#stored;
+  }
+
+  /** The value of `heldFrom` for the guard's next check. */
+  heldFrom(delivered: Collections): number | undefined {
+    return this.#awaitsKinds(delivered) ? 1 : this.#inherited?.count;
+  }
+
+  /** Takes the result of the guard's check. */
+  checked(hold: ClusterHold | undefined, delivered: Collections): void {
+    if (hold === undefined) {
+      if (!this.#awaitsKinds(delivered)) this.#stored = this.#inherited = undefined;
+    } else if (this.#inherited === undefined && isExcessive(hold.verdict)) {
+      const { removed, of, limit } = hold.verdict;
+      const excess = removed - Math.ceil(limit * of);
+      const kinds = [...new Set(hold.lost.map(({ kind }) => kind))].sort();
+      this.#stored = `${Math.max(1, hold.lost.length - excess)} ${kinds.join()}`;
+    }
+  }
+
+  /** Kinds may arrive one by one, and each part of the loss may be below the limit. */
+  #awaitsKinds(delivered: Collections): boolean {
+    return this.#inherited?.kinds.some((kind) => !delivered.has(kind)) ?? false;
+  }
+}

@@ -1,0 +1,109 @@
+/** Keeps a held Lease renewed and its annotations current, and notices the changes of others. */
+import { TokenBucket } from "../../base/util/token_bucket.ts";
+import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
+import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
+import {
+  ANNOTATIONS,
+  type Annotations,
+  type Claim,
+  claimedName,
+  LEASE_SECONDS,
+  type LeaseObject,
+} from "./lease_rules.ts";
+
+/** The writes for changed annotations. A source that keeps changing costs no more than renewals. */
+const WRITE_RATE = { burst: 3, perSecond: 1000 / RENEW_INTERVAL };
+
+/** The time that is left of a long duration when it is renewed, in milliseconds. */
+const RENEW_MARGIN = 120_000;
+
+type KeeperContext = Pick<ReplicaContext, "cluster" | "leases" | "directory" | "liveness">;
+
+export class LeaseKeeper {
+  readonly lease: HeldLease;
+  readonly #context: KeeperContext;
+  readonly #claim: Claim;
+  readonly #name: string;
+  readonly #signal: AbortSignal;
+  readonly #wanted: Record<string, string | undefined> = {};
+  readonly #writes = new TokenBucket(WRITE_RATE);
+  /** Aborted when there may be work. */
+  #idle = new AbortController();
+  #needsRead = false;
+
+  constructor(context: KeeperContext, claim: Claim, taken: LeaseObject, signal: AbortSignal) {
+    this.lease = new HeldLease(context.leases, claim, taken, context.cluster.clock, signal);
+    this.#context = context;
+    this.#claim = claim;
+    this.#name = claimedName(claim);
+    this.#signal = signal;
+  }
+
+  /** Writes the annotation soon, unless the Lease has it. */
+  annotate(name: keyof typeof ANNOTATIONS, value: string | undefined): void {
+    this.#wanted[ANNOTATIONS[name]] = value;
+    if (this.#isOutdated()) this.#idle.abort(null);
+  }
+
+  /** Resolves once the Lease has these annotations. The rate of writes does not delay it. */
+  async save(annotations: Annotations): Promise<void> {
+    if (this.#isOutdated(annotations)) await this.lease.renew(annotations);
+  }
+
+  /** Runs until it rejects: with the signal's reason, on an outage, or when the Lease is lost. */
+  async run(onConfirm: (id: string) => void = () => {}): Promise<never> {
+    const { cluster: { clock }, directory, liveness } = this.#context;
+    using _ = directory.subscribe(this.#name, () => this.#observe());
+    if (directory.records.has(this.#name)) this.#observe();
+    this.#signal.addEventListener("abort", () => this.#idle.abort(null), { once: true });
+    const startedAt = clock.now();
+    let renewedAt = startedAt;
+    while (true) {
+      this.#signal.throwIfAborted();
+      this.#idle = new AbortController();
+      const isOutdated = this.#isOutdated();
+      const confirmed = this.lease.annotation("confirm");
+      const hasWork = isOutdated || confirmed !== undefined;
+      // A confirmation that came with the Lease must wait for the stream's data, and so its hold.
+      const mayConfirm = confirmed !== undefined && clock.now() - startedAt >= RENEW_INTERVAL;
+      const isUrgent = isOutdated || mayConfirm;
+      const wait = renewedAt + (hasWork ? RENEW_INTERVAL : this.#interval()) - clock.now();
+      if (this.#needsRead) {
+        this.#needsRead = false;
+        await this.lease.refresh();
+      } else if ((isUrgent && this.#writes.spend(clock.now())) || wait <= 0) {
+        // Left in place, a confirmation would also confirm a later loss of the same objects.
+        const spent = mayConfirm && { [ANNOTATIONS.confirm]: undefined };
+        await this.lease.renew({ ...this.#wanted, ...spent }, liveness.seconds);
+        renewedAt = clock.now();
+        if (mayConfirm) onConfirm(confirmed);
+      } else await clock.sleep(wait, this.#idle.signal);
+    }
+  }
+
+  /** If this fails, the Lease expires, or a sweep releases it. */
+  async release(): Promise<void> {
+    await this.lease.release(AbortSignal.timeout(RELEASE_TIMEOUT), this.#wanted).catch(() => {});
+  }
+
+  /** The directory may lag, so it only prompts a read. */
+  #observe(): void {
+    const record = this.#context.directory.records.get(this.#name);
+    const { resourceVersion } = this.lease.stored.metadata;
+    if (Number(record?.resourceVersion) <= Number(resourceVersion)) return;
+    if (record?.spec.holderIdentity === this.#claim.holder && !record.hasConfirmation) return;
+    this.#needsRead = true;
+    this.#idle.abort(null);
+  }
+
+  #isOutdated(wanted: Annotations = this.#wanted): boolean {
+    const { annotations = {} } = this.lease.stored.metadata;
+    return Object.entries(wanted).some(([key, value]) => annotations[key] !== value);
+  }
+
+  #interval(): number {
+    const seconds = this.lease.stored.spec?.leaseDurationSeconds ?? LEASE_SECONDS;
+    if (this.#context.liveness.seconds === LEASE_SECONDS) return RENEW_INTERVAL;
+    return Math.max(RENEW_INTERVAL, 1000 * seconds - RENEW_MARGIN);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * What a source has sent and the cluster does not hold as its own: copies of other sources' objects,
+ * hosts and names that it has lost, and votes. Its Lease lists these offers as short hashes. No I/O.
+ */
+import { contentHash } from "../../base/wire/hash.ts";
+
+export interface Offers {
+  /** False if they come from an earlier stream than the Lease's last. */
+  readonly isCurrent: boolean;
+  readonly marks: ReadonlySet<string>;
+}
+
+/** With {@link MARK_LENGTH}, that is under a quarter of what Kubernetes allows for annotations. */
+export const MAX_MARKS = 5000;
+
+/** Hex digits. */
+const MARK_LENGTH = 12;
+
+/** Stands for an object with this `spec`. */
+export function objectMark(kind: string, name: string, digest: string): string {
+  return markOf(kind, name, digest);
+}
+
+/** Stands for an entry that has this host, and is not the one served. */
+export function hostMark(host: string): string {
+  return markOf("host", host);
+}
+
+/** Stands for a DestinationRule that has this `namespace/name`, and is not the one served. */
+export function ruleMark(name: string): string {
+  return markOf("rule", name);
+}
+
+/** Stands for a host, or the name of an entry or policy, that the source takes once it is free. */
+export function waitMark(key: string): string {
+  return markOf("wait", key);
+}
+
+/**
+ * Stands for an entry that has the definition with this ID, and waits for a name: its own
+ * `namespace/name`, or the key of one of its rules.
+ */
+export function joinMark(name: string, id: string): string {
+  return markOf("join", name, id);
+}
+
+/** Stands for a rule with this `spec` that the running stages of a shared host's owner lead to. */
+export function stageMark(digest: string): string {
+  return markOf("stage", digest);
+}
+
+/** Stands for an inherited rule with this UID that the source has had in its own files since. */
+export function adoptedMark(uid: string): string {
+  return markOf("adopted", uid);
+}
+
+/** Stands for a vote to give a shared entry the definition with this ID. */
+export function definitionMark(id: string): string {
+  return markOf("definition", id);
+}
+
+/** Stands for a vote, or a membership, of an entry without endpoints, which no WorkloadEntry can show. */
+export function emptyMark(id: string): string {
+  return markOf("empty", id);
+}
+
+/** Stands for a member that wants the `namespace/name` of its shared entry for other hosts. */
+export function leaveMark(entry: string): string {
+  return markOf("leave", entry);
+}
+
+/** Stands for a vote to move a shared entry: the site has its own under this `namespace/name`. */
+export function moveMark(entry: string): string {
+  return markOf("move", entry);
+}
+
+/**
+ * Returns `TERM`, or `TERM current|earlier MARK,MARK`. `term` is the Lease's `leaseTransitions`.
+ * Marks beyond {@link MAX_MARKS} are left out.
+ */
+export function formatOffers(term: number, { isCurrent, marks }: Offers): string {
+  if (marks.size === 0) return `${term}`;
+  const listed = marks.values().take(MAX_MARKS).toArray().sort();
+  return `${term} ${isCurrent ? "current" : "earlier"} ${listed.join()}`;
+}
+
+/** Returns undefined if a release that records no offers has taken the Lease last. */
+export function parseOffers(text: string | undefined, term: number): Offers | undefined {
+  const [recordedIn, age, marks] = text?.split(" ") ?? [];
+  if (recordedIn !== `${term}`) return undefined;
+  return { isCurrent: age === "current", marks: new Set(marks?.split(",", MAX_MARKS)) };
+}
+
+function markOf(...parts: string[]): string {
+  return contentHash(parts).slice(0, MARK_LENGTH);
+}

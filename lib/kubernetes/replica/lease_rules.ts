@@ -1,0 +1,282 @@
+/** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
+import { isAuthenticated } from "../../sources/ingest/source_rules.ts";
+import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
+import type { Claimant, StreamRefusal } from "../../sources/receiver/backend.ts";
+import {
+  formatLabel,
+  parseLabel,
+  relationOfLabels,
+} from "../../core/server/session/duplicate_streams.ts";
+import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../sink/objects.ts";
+import { formatOffers, type Offers, parseOffers } from "./lease_offers.ts";
+
+export interface LeaseObject {
+  readonly apiVersion?: string;
+  readonly kind?: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly uid?: string;
+    readonly creationTimestamp?: string;
+    readonly resourceVersion?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+    /** An undefined value removes the annotation. */
+    readonly annotations?: Readonly<Record<string, string | undefined>>;
+  };
+  readonly spec?: LeaseSpec;
+}
+
+export interface LeaseSpec {
+  readonly holderIdentity?: string | undefined;
+  readonly leaseDurationSeconds?: number;
+  readonly acquireTime?: string;
+  readonly renewTime?: string;
+  readonly leaseTransitions?: number;
+}
+
+export const ANNOTATIONS = {
+  /** The source whose stream holds the Lease. Differs from the owner for a member of a site. */
+  source: "pinnace/source",
+  /** The label of that stream. */
+  stream: "pinnace/stream",
+  /** Present once the source has authenticated. */
+  authenticated: "pinnace/authenticated",
+  /** On a site's Lease: present once that stream has delivered its ServiceEntries. */
+  synced: "pinnace/synced",
+  /** The `instance` of the last source whose resources were written. */
+  instance: "pinnace/instance",
+  /** See `EmptyStart.sender`. */
+  sender: "pinnace/sender",
+  /** See `LastingHold.stored`. */
+  held: "pinnace/held",
+  /** See `RecentLosses`. */
+  losses: "pinnace/recent-losses",
+  /** See `rememberHosts`. Separated by commas. */
+  grantedHosts: "pinnace/granted-hosts",
+  /** See `lease_offers.ts`. */
+  offers: "pinnace/offers",
+  /** The namespaces written to, separated by commas. */
+  namespaces: "pinnace/namespaces",
+  /** Set by an operator to the ID of a held deletion. */
+  confirm: "pinnace/confirm",
+  /** On the Lease of refusals: the last one of each source, as JSON. */
+  refusals: "pinnace/refusals",
+  /** On a member's own Lease: the owner name of its site. */
+  memberOf: "pinnace/member-of",
+  /** The last `leaseTransitions` of a release that keeps the roles of ports, and {@link roleEpoch}. */
+  portRoles: "pinnace/port-roles",
+  /**
+   * The `leaseTransitions` for which the annotations below hold. An earlier release that takes the
+   * Lease raises that number, but keeps all annotations.
+   */
+  term: "pinnace/term",
+  /** The source's report, as JSON. */
+  report: "pinnace/report",
+  /** The served objects that exceed the source's grants, as JSON. */
+  tolerated: "pinnace/tolerated",
+  /** The first objects that the receiver refuses, as JSON. */
+  blocked: "pinnace/blocked",
+  /** The IP address of the stream. */
+  address: "pinnace/address",
+  certificateExpires: "pinnace/certificate-expires",
+} as const;
+
+export type Annotations = NonNullable<LeaseObject["metadata"]["annotations"]>;
+
+/** A label: `replica`, `member`, `tunnel`, `port` or `refusals`. An owner's Lease has none. */
+export const ROLE_KEY = "pinnace/lease";
+
+/** The time without renewal after which a Lease is free. */
+export const LEASE_SECONDS = 15;
+
+/** The time that a site's member has to deliver before another may replace it. Milliseconds. */
+const SYNC_TIMEOUT = 20_000;
+
+/** A stream that wants the Lease of an owner. */
+export interface Claim extends Claimant {
+  readonly owner: string;
+  /** Identifies the process: its `instance`, a slash and a random string. */
+  readonly replica: string;
+  /** The `holderIdentity` to set: `replica`, a slash and a number. */
+  readonly holder: string;
+  /** Set in the claim of a site's member to its own Lease, which only records its contact. */
+  readonly memberOf?: string | undefined;
+}
+
+export function leasesPath(namespace: string): string {
+  return `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`;
+}
+
+export function leaseName(owner: string): string {
+  return `pinnace-${ownerSlug(owner)}`;
+}
+
+export function claimedName({ owner, memberOf }: Pick<Claim, "owner" | "memberOf">): string {
+  return memberOf === undefined ? leaseName(owner) : `pinnace-member-${ownerSlug(owner)}`;
+}
+
+export function replicaLeaseName(replica: string): string {
+  return `pinnace-replica-${ownerSlug(replica)}`;
+}
+
+/** Returns the annotations, unless an earlier release has taken the Lease since they were set. */
+export function currentAnnotations(lease: LeaseObject | undefined): Annotations | undefined {
+  const annotations = lease?.metadata.annotations;
+  const term = `${lease?.spec?.leaseTransitions ?? 0}`;
+  return annotations?.[ANNOTATIONS.term] === term ? annotations : undefined;
+}
+
+export function offersIn(lease: LeaseObject | undefined): Offers | undefined {
+  const text = lease?.metadata.annotations?.[ANNOTATIONS.offers];
+  return parseOffers(text, lease?.spec?.leaseTransitions ?? 0);
+}
+
+/**
+ * Identifies an unbroken series of holders that have kept the roles of the source's tunnel ports.
+ * Undefined after 0.3.0 has held the Lease, which may have published them in other roles.
+ */
+export function roleEpoch(lease: LeaseObject | undefined): string | undefined {
+  const [term, epoch] = lease?.metadata.annotations?.[ANNOTATIONS.portRoles]?.split(" ") ?? [];
+  return term === `${lease?.spec?.leaseTransitions ?? 0}` ? epoch : undefined;
+}
+
+/**
+ * Returns the name of the replica's Lease that is renewed in place of this one, if any. The long
+ * duration that marks this case keeps earlier releases from taking the source for disconnected.
+ */
+export function renewedThrough(lease: LeaseObject): string | undefined {
+  const { holderIdentity, leaseDurationSeconds = 0 } = lease.spec ?? {};
+  if (!holderIdentity || leaseDurationSeconds <= LEASE_SECONDS) return undefined;
+  return currentAnnotations(lease) && replicaLeaseName(replicaOf(holderIdentity));
+}
+
+/** Returns the spec of a source's Lease as if it had been renewed and released with its replica's. */
+export function effectiveSpec(own: LeaseSpec = {}, replica: LeaseSpec | undefined): LeaseSpec {
+  const isLater = Date.parse(replica?.renewTime ?? "") > Date.parse(own.renewTime ?? "");
+  return {
+    ...own,
+    ...(isLater && { renewTime: replica!.renewTime! }),
+    ...(replica && !replica.holderIdentity && { holderIdentity: undefined }),
+    leaseDurationSeconds: LEASE_SECONDS,
+  };
+}
+
+/**
+ * Returns the holder, unless the Lease is released or expired. `now` is the server's time. A
+ * source's Lease must have its {@link effectiveSpec}.
+ */
+export function holderOf(
+  lease: { readonly spec?: LeaseSpec } | undefined,
+  now: number,
+): string | undefined {
+  const { holderIdentity, renewTime = "", leaseDurationSeconds = LEASE_SECONDS } = lease?.spec ??
+    {};
+  const isLive = Math.abs(now - Date.parse(renewTime)) < 1000 * leaseDurationSeconds;
+  return isLive && holderIdentity ? holderIdentity : undefined;
+}
+
+/** Returns the `instance` in a holder identity. */
+export function instanceOf(holder: string): string {
+  return holder.split("/")[0]!;
+}
+
+/** Returns the {@link Claim.replica} in a holder identity. */
+export function replicaOf(holder: string): string {
+  return holder.slice(0, holder.lastIndexOf("/"));
+}
+
+/** Denies an unauthenticated claim to a name that the Lease records as authenticated. */
+export function denialOf(lease: LeaseObject | undefined, claim: Claimant): EndStatus | undefined {
+  const { annotations = {} } = lease?.metadata ?? {};
+  const isProtected = annotations[ANNOTATIONS.source] === claim.name &&
+    annotations[ANNOTATIONS.authenticated];
+  if (!isProtected || isAuthenticated(claim.namedBy)) return undefined;
+  const message = `${claim.name} has authenticated before and must present a certificate or token`;
+  return { code: "PERMISSION_DENIED", message };
+}
+
+/**
+ * Decides whether the claim takes the Lease, stands by for another member of its site, or is
+ * declined. Taking it is always safe, so this only keeps two live streams from alternating.
+ */
+export function decide(
+  lease: LeaseObject | undefined,
+  claim: Claim,
+  now: number,
+): "take" | "standby" | StreamRefusal {
+  const { annotations = {} } = lease?.metadata ?? {};
+  const isSameSource = annotations[ANNOTATIONS.source] === claim.name;
+  const denial = denialOf(lease, claim);
+  if (denial !== undefined) return denial;
+  const holder = holderOf(lease, now);
+  if (holder === undefined || holder === claim.holder) return "take";
+  if (!isSameSource && claim.owner !== claim.name) {
+    const isLate = now - Date.parse(lease!.spec!.acquireTime ?? "") > SYNC_TIMEOUT;
+    return isLate && !annotations[ANNOTATIONS.synced] ? "take" : "standby";
+  }
+  const relation = relationOfLabels(claim.label, parseLabel(annotations[ANNOTATIONS.stream]));
+  if (relation.kind === "duplicate") return relation.status;
+  if (relation.kind === "replacement" || holder.startsWith(`${claim.replica}/`)) return "take";
+  const message = `${claim.name} is connected to the replica ${instanceOf(holder)}, or was ` +
+    `until less than ${LEASE_SECONDS} s ago; if this persists, two sources share the name`;
+  // Without a label, the claim may be that of the same process, whose replica has died.
+  return { code: "UNAVAILABLE", message, ...(claim.label && { isRival: true }) };
+}
+
+/** Returns the Lease as held by the claim. */
+export function taken(
+  lease: LeaseObject | undefined,
+  claim: Claim,
+  now: number,
+  seconds: number = LEASE_SECONDS,
+): LeaseObject {
+  const { owner, name, label, namedBy, holder, memberOf } = claim;
+  const term = (lease?.spec?.leaseTransitions ?? -1) + 1;
+  const before = currentAnnotations(lease) ?? {};
+  // Another process may be of a release that sends no report to replace the old one.
+  const isSameProcess = label && label.process === parseLabel(before[ANNOTATIONS.stream])?.process;
+  const marks = offersIn(lease)?.marks ?? new Set();
+  const offers = memberOf === undefined
+    ? formatOffers(term, { isCurrent: false, marks })
+    : undefined;
+  const role = memberOf === undefined
+    ? { [OWNER_KEY]: ownerLabel(owner) }
+    : { [ROLE_KEY]: "member" };
+  return {
+    apiVersion: "coordination.k8s.io/v1",
+    kind: "Lease",
+    metadata: {
+      ...lease?.metadata,
+      name: claimedName(claim),
+      labels: { ...lease?.metadata.labels, ...MANAGED_BY, ...role },
+      annotations: {
+        ...lease?.metadata.annotations,
+        [OWNER_KEY]: owner,
+        [ANNOTATIONS.source]: name,
+        [ANNOTATIONS.synced]: undefined,
+        [ANNOTATIONS.stream]: label && formatLabel({ ...label, replaces: undefined }),
+        [ANNOTATIONS.authenticated]: isAuthenticated(namedBy) ? "true" : undefined,
+        [ANNOTATIONS.memberOf]: memberOf,
+        [ANNOTATIONS.portRoles]: `${term} ${roleEpoch(lease) ?? now}`,
+        [ANNOTATIONS.term]: `${term}`,
+        [ANNOTATIONS.offers]: offers,
+        [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
+        [ANNOTATIONS.tolerated]: before[ANNOTATIONS.tolerated],
+        [ANNOTATIONS.blocked]: before[ANNOTATIONS.blocked],
+        [ANNOTATIONS.address]: claim.address,
+        [ANNOTATIONS.certificateExpires]: claim.certificateExpires,
+      },
+    },
+    spec: {
+      holderIdentity: holder,
+      leaseDurationSeconds: seconds,
+      acquireTime: microTime(now),
+      renewTime: microTime(now),
+      leaseTransitions: term,
+    },
+  };
+}
+
+/** Formats a time with the six decimals that the API requires. */
+export function microTime(time: number): string {
+  return new Date(time).toISOString().replace("Z", "000Z");
+}

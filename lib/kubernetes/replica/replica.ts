@@ -1,0 +1,306 @@
+/** Runs the sink of a receiver replica: one delivery for each connected source. */
+import { errorMessage } from "../../base/util/error_message.ts";
+import { whenAborted } from "../../base/util/until_aborted.ts";
+import { policyOf, siteSourceName } from "../../sources/ingest/source_rules.ts";
+import { Throttle } from "../../base/log/log.ts";
+import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
+import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
+import type { Claimant, Delivery, DryRunRequest } from "../../sources/receiver/backend.ts";
+import type { SinkContext } from "../../core/plugin/sink.ts";
+import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
+import type { Cluster } from "../sink/cluster.ts";
+import { NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
+import { Leases } from "./lease.ts";
+import { type Claim, claimedName, denialOf, leaseName, type LeaseObject } from "./lease_rules.ts";
+import { SourceDelivery } from "./source_delivery.ts";
+import { StandbyDelivery } from "./standby_delivery.ts";
+import { LeaseDirectory } from "./directory.ts";
+import { Liveness } from "./liveness.ts";
+import { ReplicaLease } from "./replica_lease.ts";
+import { MemberDelivery } from "./member_delivery.ts";
+import { LeaseKeeper } from "./lease_keeper.ts";
+import type { DryRun } from "../../base/model/dry_run.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import { parseLabel, relationOfLabels } from "../../core/server/session/duplicate_streams.ts";
+import { SharedHosts } from "./shared_hosts.ts";
+import { RULES } from "../sink/findings.ts";
+import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
+import type { ConnectedReplica, ReplicaHost } from "./host.ts";
+import { type RefusedDial, RIVAL_REFUSAL } from "../../sites/fleet/refusals.ts";
+import { SharedRefusals } from "./shared_refusals.ts";
+
+/** Milliseconds. */
+const MAINTENANCE_INTERVAL = 2500;
+
+/** The sinks that have tried to connect before. */
+const started = new WeakSet<SinkContext>();
+
+/** Runs until the cluster's signal is aborted, and rejects with its reason. */
+export async function runReplica(
+  host: ReplicaHost,
+  { name, kubernetes }: KubernetesSinkSettings,
+  context: SinkContext,
+  cluster: Cluster,
+): Promise<void> {
+  const isAfterOutage = started.has(context);
+  started.add(context);
+  const tunnel = host.tunnel();
+  const holder = tunnel &&
+    (await import("./tunnel/tunnels.ts")).holderFor(tunnel, context);
+  const { client } = cluster.resources;
+  const namespace = kubernetes.leaseNamespace ?? client.access.namespace;
+  const directory = new LeaseDirectory(cluster, namespace);
+  const leases = new Leases(client, namespace, (lease) => directory.stored(lease));
+  // The replica's own requests must not wait behind those for its sources.
+  const own = new Leases(client, namespace, (lease) => directory.stored(lease));
+  await own.checkAccess(cluster.signal);
+  await cluster.monitor(async () =>
+    void await own.get(leaseName(context.instance), cluster.signal)
+  );
+  await directory.start();
+  const identity = `${context.instance}/${crypto.randomUUID().slice(0, 8)}`;
+  await using replicaLease = kubernetes.liveness === "replica"
+    ? new ReplicaLease(cluster, own, identity)
+    : undefined;
+  const liveness = new Liveness({ cluster, leases, directory, identity, replicaLease });
+  await liveness.start();
+  const select = ruleFor(context.settings().peers, sinkFacts(name));
+  const log = context.log.with({ sink: name });
+  if (directory.problem !== undefined) log.warn(directory.problem);
+  const parts = { cluster, leases, directory, liveness, select, log };
+  await using replica = new Replica(host, context, identity, parts);
+  const tunnels = { holder, ownLeases: own, isAfterOutage };
+  await cluster.monitor(() => replica.startTunnels(tunnels), MAINTENANCE_INTERVAL);
+  cluster.repeat(() => replica.maintain(), MAINTENANCE_INTERVAL);
+  cluster.repeat(() => replica.shareRefusals(), MAINTENANCE_INTERVAL);
+  using _ = host.attach(replica);
+  context.connected(client.access.server);
+  await whenAborted(cluster.signal);
+  const { reason } = cluster.signal;
+  // The Leases are released first, which takes a while during an outage.
+  if (!(reason instanceof DOMException)) host.failed(errorMessage(reason));
+  throw reason;
+}
+
+function leaseFailure(error: unknown): EndStatus {
+  const message = `the receiver cannot take the source's Lease: ${errorMessage(error)}`;
+  return { code: "UNAVAILABLE", message };
+}
+
+function leaseAccess(message: string, namespace: string): Finding {
+  const hint =
+    `grant list, watch and delete on leases.coordination.k8s.io in the namespace ${namespace}`;
+  return { rule: RULES.leaseAccess.id, severity: RULES.leaseAccess.severity, message, hint };
+}
+
+/** Returns the claim of a site's member to its own Lease. */
+function memberClaimOf(claim: Claim): Claim | undefined {
+  const { name, owner } = claim;
+  return owner === name ? undefined : { ...claim, owner: name, memberOf: owner };
+}
+
+class Replica implements ConnectedReplica, AsyncDisposable {
+  readonly #host: ReplicaHost;
+  readonly #sink: SinkContext;
+  readonly #context: ReplicaContext;
+  readonly #identity: string;
+  readonly #deliveries = new Set<RunningDelivery>();
+  readonly #declines = new Throttle({ period: 60_000 });
+  readonly #sweepFailures = new Throttle({ period: 60_000 });
+  readonly #sharedHosts: SharedHosts;
+  readonly #refusals: SharedRefusals;
+  #tunnels: ReplicaTunnels | undefined;
+  #claims = 0;
+  /** The missing permissions, as of the last report. */
+  #reportedAccess = "";
+
+  constructor(
+    host: ReplicaHost,
+    sink: SinkContext,
+    identity: string,
+    parts: Omit<ReplicaContext, "settings" | "tunnels" | "onProblems">,
+  ) {
+    this.#host = host;
+    this.#sink = sink;
+    this.#context = {
+      ...parts,
+      settings: sink.settings,
+      tunnels: () => this.#tunnels,
+      onProblems: () => this.#report(),
+    };
+    this.#identity = identity;
+    this.#refusals = new SharedRefusals(parts.leases);
+    this.#sharedHosts = new SharedHosts(this.#context);
+    this.#report();
+  }
+
+  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    const result = await this.#claim(claimant, signal);
+    if ("code" in result && result.code === "UNAVAILABLE" && !signal.aborted) {
+      const fields = { source: claimant.name, reason: result.message };
+      this.#declines.run(
+        claimant.name,
+        () => this.#context.log.warn("cannot accept a source", fields),
+      );
+    }
+    return result;
+  }
+
+  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+    const { cluster, leases } = this.#context;
+    const claim = this.#claimOf(claimant);
+    try {
+      const either = AbortSignal.any([signal, cluster.signal]);
+      const denial = async (one: Claim) =>
+        denialOf(await leases.get(claimedName(one), either), one);
+      const member = memberClaimOf(claim);
+      return await denial(claim) ?? (member && await denial(member));
+    } catch (error) {
+      return leaseFailure(error);
+    }
+  }
+
+  async dryRun(request: DryRunRequest, signal: AbortSignal): Promise<DryRun> {
+    const { dryRunOnReplica } = await import("./dry_run.ts");
+    return await dryRunOnReplica(this.#context, request, signal);
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#refusals.add(dial, this.#context.leases.client.serverTime);
+  }
+
+  async shareRefusals(): Promise<void> {
+    const { cluster: { signal }, leases, log } = this.#context;
+    await this.#refusals.flush(leases.client.serverTime, signal).catch((error) => {
+      if (signal.aborted) return;
+      const fields = { reason: errorMessage(error) };
+      this.#sweepFailures.run("refusals", () => log.warn("cannot record refused sites", fields));
+    });
+  }
+
+  contacts(): ReturnType<LeaseDirectory["contacts"]> {
+    return this.#context.directory.contacts();
+  }
+
+  sharedHosts(): ReturnType<SharedHosts["list"]> {
+    return this.#sharedHosts.list();
+  }
+
+  /** Loads the code for tunnels, once this replica offers them or another has used them. */
+  async startTunnels(options: TunnelsOptions): Promise<void> {
+    if (this.#tunnels !== undefined) return;
+    const { records } = this.#context.directory;
+    if (!options.holder && !records.values().some(({ tunnel, port }) => tunnel ?? port)) return;
+    const { ReplicaTunnels } = await import("./tunnel/tunnels.ts");
+    this.#tunnels = new ReplicaTunnels(this.#context, options);
+    if (options.holder !== undefined) this.#host.keepTunnels(options.holder);
+    this.#report();
+  }
+
+  /** Cleans up Leases, and follows changes of the account's permissions. */
+  async maintain(): Promise<void> {
+    const { cluster, liveness, log } = this.#context;
+    await liveness.start();
+    await liveness.sweep().catch((error) => {
+      // The next sweep tries again, and the cluster's own check notices an outage.
+      const fields = { reason: errorMessage(error) };
+      if (cluster.signal.aborted) return;
+      this.#sweepFailures.run("", () => log.warn("cannot clean up Leases", fields));
+    });
+    if (this.#describeAccess() !== this.#reportedAccess) this.#report();
+  }
+
+  #describeAccess(): string {
+    return `${this.#context.liveness.problem} ${this.#tunnels?.obstacle?.reason}`;
+  }
+
+  #claimOf(claimant: Claimant): Claim {
+    const { site } = policyOf(claimant, this.#context.settings()) ?? {};
+    return {
+      ...claimant,
+      owner: site === undefined ? claimant.name : siteSourceName(site),
+      replica: this.#identity,
+      holder: `${this.#identity}/${++this.#claims}`,
+    };
+  }
+
+  async #claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+    const { cluster, liveness } = this.#context;
+    const claim = this.#claimOf(claimant);
+    const use = liveness.use(claim.holder);
+    const result = await this.#take(claim, AbortSignal.any([signal, cluster.signal]))
+      .catch(leaseFailure);
+    if ("code" in result) use[Symbol.dispose]();
+    else this.#add(result, use);
+    return result;
+  }
+
+  async #take(claim: Claim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
+    const { leases, liveness } = this.#context;
+    const member = memberClaimOf(claim);
+    const duplicate = this.#knownDuplicate(member ?? claim);
+    if (duplicate !== undefined) return duplicate;
+    if (this.#tunnels?.isRival(claim)) return RIVAL_REFUSAL;
+    if (member === undefined) return await this.#takeOwner(claim, signal);
+    // A member's own Lease has one source, so no claim stands by for it.
+    const lease = await leases.take(member, signal, liveness.seconds) as LeaseObject | EndStatus;
+    if ("code" in lease) return lease;
+    const site = await this.#takeOwner(claim, signal).catch(leaseFailure);
+    if (!("code" in site)) return new MemberDelivery(this.#context, member, lease, site);
+    await new LeaseKeeper(this.#context, member, lease, signal).release();
+    return site;
+  }
+
+  /**
+   * An edge keeps checking its standby addresses, which must cost no reads. If this answer is
+   * outdated, the edge asks to replace the stream that it names, and the Lease is read.
+   */
+  #knownDuplicate(claim: Claim): EndStatus | undefined {
+    const { directory } = this.#context;
+    const record = directory.records.get(claimedName(claim));
+    if (record?.renewedThrough === undefined || claim.label?.replaces !== undefined) {
+      return undefined;
+    }
+    if (directory.holderOf(record) === undefined) return undefined;
+    const relation = relationOfLabels(claim.label, parseLabel(record.stream));
+    return relation.kind === "duplicate" ? relation.status : undefined;
+  }
+
+  async #takeOwner(claim: Claim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
+    const { leases, liveness } = this.#context;
+    const result = await leases.take(claim, signal, liveness.seconds);
+    if (result === "standby") return new StandbyDelivery(this.#context, claim);
+    return "code" in result ? result : new SourceDelivery(this.#context, claim, result);
+  }
+
+  /** Waits for the deliveries, which end with the cluster's signal, to release their Leases. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(Array.from(this.#deliveries, ({ done }) => done));
+  }
+
+  #add(delivery: RunningDelivery, use: Disposable): void {
+    this.#deliveries.add(delivery);
+    void delivery.done.then(() => {
+      this.#deliveries.delete(delivery);
+      use[Symbol.dispose]();
+      if (delivery.problems !== NO_PROBLEMS) this.#report();
+    });
+  }
+
+  #report(): void {
+    if (this.#context.cluster.signal.aborted) return; // an outage has fixed nothing
+    const all = Array.from(this.#deliveries, ({ problems }) => problems);
+    const { liveness: { problem }, leases } = this.#context;
+    this.#reportedAccess = this.#describeAccess();
+    const own = problem === undefined ? [] : [leaseAccess(problem, leases.namespace)];
+    this.#sink.problems({
+      findings: [
+        ...own,
+        ...this.#tunnels?.findings ?? [],
+        ...this.#sharedHosts.findings,
+        ...all.flatMap(({ findings }) => findings),
+      ],
+      holds: all.flatMap(({ holds }) => holds),
+    });
+  }
+}

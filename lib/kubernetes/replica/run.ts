@@ -1,0 +1,22 @@
+/** Runs a replica in place of the Kubernetes sink's single owner. */
+import { errorMessage } from "../../base/util/error_message.ts";
+import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
+import type { SinkContext } from "../../core/plugin/sink.ts";
+import { runConnected } from "../sink/run.ts";
+import { runReplica } from "./replica.ts";
+import type { ReplicaHost } from "./host.ts";
+
+/** Implements `Sink.run` with the arguments after `host`. */
+export async function run(
+  host: ReplicaHost,
+  config: KubernetesSinkSettings,
+  context: SinkContext,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await runConnected(config, context, signal, (...args) => runReplica(host, ...args));
+  } catch (error) {
+    if (!signal.aborted) host.failed(errorMessage(error));
+    throw error;
+  }
+}

@@ -1,0 +1,125 @@
+/** Passes an object that its owner gives up to a source with an identical one. Does no I/O. */
+import type { SiteName } from "../../../sources/hosts/offer.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { type Departure, rulesInHandover } from "../../sink/departure.ts";
+import { splitKey } from "../../sink/index_keys.ts";
+import type { ObjectIndex } from "../../sink/object_index.ts";
+import { isGone, type LiveObject, ownerLabel, ownerNameOf, parentOf } from "../../sink/objects.ts";
+import type { PlanInput } from "../../sink/plan.ts";
+import { isPolicy } from "../../../core/safety/dependence.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { emptyMark, ruleMark, waitMark } from "../lease_offers.ts";
+import { generatedEndpointsOf, marksOfHolders } from "./copies.ts";
+import { isShareable, sharedIdOf } from "./definition.ts";
+import { hostsOfRule } from "./handover.ts";
+import { entriesWithHosts, workloadsOf } from "./members.ts";
+import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
+import { mayHaveRule, type Offering, type Outlook } from "./rule_rights.ts";
+
+export interface HeirInput extends Pick<PlanInput, "mayWrite">, Omit<Outlook, "deleted"> {
+  readonly sites: OtherSites;
+  /** The hosts that the owner's remaining entries have. */
+  readonly keptHosts: ReadonlySet<string>;
+}
+
+/** A site's right to a rule depends on what remains of the kinds before it. */
+const ORDER = [SERVICE_ENTRY, ...RULE_KINDS];
+
+/** Returns the departures of those among `leaving` that stay in the cluster. */
+export function findCopyHeirs(
+  leaving: readonly LiveObject[],
+  input: HeirInput,
+): Map<LiveObject, Departure> {
+  const departures = new Map<LiveObject, Departure>();
+  const deleted = new Set(leaving);
+  const nextOwnerOf = (host: string) => waitingSites([waitMark(host)], input.sites)[0];
+  const outlook = { ...input, deleted, nextOwnerOf };
+  const sent = leaving.filter((live) => parentOf(live) === undefined)
+    .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind));
+  const pass = (live: LiveObject, successor: SiteName | undefined): void => {
+    if (successor === undefined) return;
+    // An heir that still sees the objects that it has lost to would delete the rule at once.
+    const awaitsDeletions = !mayHaveRule(offeringOf(successor, input.sites), live, input);
+    departures.set(live, { ...departureTo(successor, live, input.objects), awaitsDeletions });
+    deleted.delete(live);
+  };
+  const mayInherit = (live: LiveObject) => (site: SiteName): boolean =>
+    !followsOwner(site, live, input) && mayHaveRule(offeringOf(site, input.sites), live, outlook);
+  for (const live of sent) {
+    const isEntry = live.kind === SERVICE_ENTRY;
+    pass(live, isEntry ? heirOfEntry(live, input) : holdersOf(live, input).find(mayInherit(live)));
+  }
+  for (const live of sent.filter((one) => one.rule !== undefined && deleted.has(one))) {
+    const routing = [...input.objects.find(splitKey(live.rule!.host.toLowerCase()))]
+      .filter((route) => !isGone(route) && !deleted.has(route))
+      .map((route) => departures.get(route)?.successor ?? ownerNameOf(route));
+    pass(
+      live,
+      replacersOf(live, input).filter((site) => routing.includes(site)).find(mayInherit(live)),
+    );
+  }
+  return departures;
+}
+
+/**
+ * Returns the connected sites that have lost the name of a DestinationRule. One whose route stays
+ * gets the rule and replaces it in one write, so that the route is never without its subsets.
+ */
+function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName[] {
+  return waitingSites([ruleMark(rule.name)], sites)
+    .filter((site) => ownerLabel(site) !== rule.owner)
+    .filter((site) => mayWrite?.(site, namespaceOf(rule.name)) !== false);
+}
+
+/** `site` must come from {@link OtherSites.sitesOffering}. */
+export function offeringOf(site: SiteName, sites: OtherSites): Offering {
+  return { site, marks: sites.siteRecord(site)!.offers!.marks };
+}
+
+/**
+ * Whether a site is a member of a rule's host, whose owner stays and so decides its rules. An inherited
+ * rule passes to nobody, because that would look like a handover that has yet to finish.
+ */
+function followsOwner(
+  site: SiteName,
+  rule: LiveObject,
+  { objects, keptHosts, sites }: HeirInput,
+): boolean {
+  if (!RULE_KINDS.includes(rule.kind)) return false;
+  const isMember = (entry: LiveObject): boolean =>
+    workloadsOf(objects, entry).some(({ owner }) => owner === ownerLabel(site)) ||
+    (isShareable(entry) && offeringOf(site, sites).marks.has(emptyMark(sharedIdOf(entry)!)));
+  return entriesWithHosts(objects, hostsOfRule(rule).filter((host) => keptHosts.has(host)))
+    .filter(({ owner }) => owner === rule.owner)
+    .some((entry) => isMember(entry) || rulesInHandover(entry).some(({ uid }) => uid === rule.uid));
+}
+
+/** An owner that renames its entry keeps the hosts. */
+function heirOfEntry(entry: LiveObject, input: HeirInput): SiteName | undefined {
+  if (entry.hosts.some((host) => input.keptHosts.has(host))) return undefined;
+  const holders = holdersOf(entry, input);
+  return holders.find((site) => input.sites.siteRecord(site)!.isConnected) ?? holders[0];
+}
+
+/**
+ * Returns the other sites that have an object, in the order in which they first connected. For a
+ * security policy, the connected sites that have lost its name follow. Such a site replaces it in one
+ * write, so that no moment without either policy opens access.
+ */
+function holdersOf(live: LiveObject, { objects, sites, mayWrite }: HeirInput): SiteName[] {
+  const identical = marksOfHolders(live, objects).flatMap((mark) => [...sites.sitesOffering(mark)])
+    .sort((a, b) => compareSites(a, b, sites));
+  const waiting = isPolicy(live) ? waitingSites([waitMark(keyOf(live))], sites) : [];
+  return [...identical, ...waiting]
+    .filter((site) => ownerLabel(site) !== live.owner)
+    .filter((site) => mayWrite?.(site, namespaceOf(live.name)) !== false);
+}
+
+/** Generated WorkloadEntries cannot pass in the same write, so the entry takes their endpoints in. */
+function departureTo(successor: SiteName, live: LiveObject, objects: ObjectIndex): Departure {
+  const endpoints = generatedEndpointsOf(live, objects);
+  const copy = { ...(endpoints && { spec: { endpoints, workloadSelector: null } }) };
+  return { successor, handedOver: [live], workloads: [], copy };
+}

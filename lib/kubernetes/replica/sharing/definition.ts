@@ -1,0 +1,67 @@
+/** Reads the definitions of entries: those that a site has sent, and those in a cluster. */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import {
+  define,
+  type Definition,
+  DEFINITION_ID_PREFIX,
+} from "../../../sources/hosts/definition.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../../sink/objects.ts";
+import { mappings, SELECTOR_KEY } from "../../sink/spec_summary.ts";
+import { editEntry } from "../../../core/snapshot/endpoints.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+
+/** The ID is the value of the entry's selector, so an endpoint gets only what its site has asked for. */
+export const definitionOf = cachedByIdentity((resource: Resource): Definition => {
+  const { hosts, invalid, problem, hasSelector = false } = summarizeDesired(resource);
+  const entry = decodeEntry(resource)?.entry;
+  const { ports = [], resolution = "NONE", location = "", endpoints = [] } = entry ?? {};
+  const hasEndpoints = endpoints.length > 0;
+  const definition = define({ hosts, ports, resolution, location, hasSelector, hasEndpoints });
+  const hasSocket = endpoints.some(({ address }) => address.startsWith("unix://"));
+  const usesEndpoints = resolution === "STATIC" || resolution === "DNS";
+  if (usesEndpoints && !hasSocket && !invalid && !problem) return definition;
+  return { ...definition, unshareable: "its endpoints cannot be WorkloadEntries" };
+});
+
+/** Returns a tunnelled entry with the resolution that it has in its site's file. */
+export const withDnsResolution = cachedByIdentity((tunnelled: Resource): Resource => {
+  return editEntry(tunnelled, decodeEntry(tunnelled)!, { resolution: "DNS" });
+});
+
+/** Returns the ID that an entry with endpoint names has when it comes through a tunnel. */
+export function tunnelledIdOf(named: Resource): string {
+  const { entry } = decodeEntry(named)!;
+  const { hosts } = summarizeDesired(named);
+  return define({ ...entry, hosts, resolution: "STATIC", hasSelector: false, hasEndpoints: true })
+    .id;
+}
+
+/** Returns the {@link Definition.id} of an entry in the cluster that other sites can join. */
+export function sharedIdOf(live: LiveObject): string | undefined {
+  const id = live.selector?.[SELECTOR_KEY];
+  const isUsable = live.kind === SERVICE_ENTRY && live.owner !== undefined && !isGone(live);
+  return isUsable && id?.startsWith(DEFINITION_ID_PREFIX) ? id : undefined;
+}
+
+/** Whether an object is an entry that other sites can join. They need not have done so. */
+export function isShareable(live: LiveObject): boolean {
+  return sharedIdOf(live) !== undefined;
+}
+
+/** The entry must have a {@link sharedIdOf}. That counts, even if someone has edited the rest. */
+export const liveDefinitionOf = cachedByIdentity((entry: LiveObject): Definition => {
+  const { ports, resolution = "NONE", location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
+  const definition = define({
+    hosts: entry.hosts,
+    ports: mappings(ports).map(({ number, protocol = "", name }) => {
+      return { number: Number(number), protocol: String(protocol), name: String(name) };
+    }),
+    resolution,
+    location,
+    hasSelector: false,
+    hasEndpoints: true,
+  });
+  return { ...definition, id: sharedIdOf(entry)!, unshareable: undefined };
+});

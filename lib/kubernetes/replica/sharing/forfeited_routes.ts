@@ -1,0 +1,22 @@
+/** Tells which routes of other sources end with a write. Does no I/O. */
+import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/objects.ts";
+import type { Write } from "../../sink/plan.ts";
+import { claimMarksOf, marksOfSent } from "./copies.ts";
+import type { OtherSites } from "./other_sites.ts";
+
+/**
+ * Whether the owner of a route loses a host or a rule's name to a write that breaks the route. It
+ * would then delete the route itself, but only once it has seen the write.
+ */
+export function forfeitsRoute(
+  route: LiveObject,
+  write: Omit<Write, "live">,
+  sites: OtherSites,
+): boolean {
+  const { kind, name, resource } = write;
+  const marks = sites.siteRecord(ownerNameOf(route)!)?.offers?.marks;
+  if (marks === undefined) return false;
+  const claims = claimMarksOf({ kind, name, hosts: summarizeDesired(resource).hosts });
+  return claims.some((mark) => marks.has(mark)) &&
+    !marksOfSent(resource).some((mark) => marks.has(mark));
+}

@@ -1,0 +1,14 @@
+/** Lists the shared hosts of a cluster, for a replica and for `pinnace fleet`. Does no I/O. */
+import type { SharedHost } from "../../../base/model/fleet.ts";
+import { sharedHostOf } from "../../../sources/receiver/shared_host.ts";
+import type { SharedEntry } from "./withdrawal.ts";
+
+/** A cluster may have several receivers. `hasLease` tells the sites of this one. */
+export function listSharedHosts(
+  entries: readonly SharedEntry[],
+  hasLease: (site: string) => boolean,
+): SharedHost[] {
+  return entries
+    .map(({ offers, bySite, withdrawn }) => sharedHostOf(offers.state, bySite, withdrawn))
+    .filter(({ sites }) => sites.keys().some(hasLease));
+}

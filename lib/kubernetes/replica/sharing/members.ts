@@ -1,0 +1,41 @@
+/** Finds the generated WorkloadEntries of shared entries, and the reverse. Does no I/O. */
+import { namespaceOf } from "../../../base/model/resource.ts";
+import { WITHDRAWN } from "../../sink/index_keys.ts";
+import type { ObjectIndex } from "../../sink/object_index.ts";
+import { type LiveObject } from "../../sink/objects.ts";
+import { SELECTOR_KEY } from "../../sink/spec_summary.ts";
+import { entriesSelecting, workloadsFor } from "../../sink/workloads/selection.ts";
+import { isShareable, sharedIdOf } from "./definition.ts";
+
+/** Like {@link workloadsFor}. An entry that is not shared has none. */
+export function workloadsOf(objects: ObjectIndex, entry: LiveObject): IteratorObject<LiveObject> {
+  const id = sharedIdOf(entry);
+  return id === undefined ? [].values() : workloadsFor(objects, namespaceOf(entry.name), id);
+}
+
+/** Whether a site other than the owner has endpoints in an entry. */
+export function hasMembers(objects: ObjectIndex, entry: LiveObject): boolean {
+  return workloadsOf(objects, entry).some(({ owner }) => owner !== entry.owner);
+}
+
+/** Whether a WorkloadEntry has an address, which it loses with its tunnel. */
+export function isReachable({ tunnel }: LiveObject): boolean {
+  return !tunnel || Boolean(tunnel.address);
+}
+
+/** Whether a WorkloadEntry was generated for the selector of this entry. */
+export function belongsTo(workload: LiveObject, entry: LiveObject): boolean {
+  const id = entry.selector?.[SELECTOR_KEY];
+  return id !== undefined && workload.selectedAs?.replace(WITHDRAWN, "") === id &&
+    namespaceOf(workload.name) === namespaceOf(entry.name);
+}
+
+/** Returns the shared entries that a WorkloadEntry serves. There are two during a rename. */
+export function entriesOf(objects: ObjectIndex, workload: LiveObject): LiveObject[] {
+  return entriesSelecting(workload, objects).filter(isShareable);
+}
+
+/** Returns the shared entries that have one of these hosts. */
+export function entriesWithHosts(objects: ObjectIndex, hosts: readonly string[]): LiveObject[] {
+  return [...new Set(hosts.flatMap((host) => [...objects.find(host)]))].filter(isShareable);
+}

@@ -1,0 +1,167 @@
+/** Reads the offers of other sites from a cluster's objects. Does no I/O. */
+import { workloadsFor } from "../../sink/workloads/selection.ts";
+import type { Definition } from "../../../sources/hosts/definition.ts";
+import type {
+  Endpoints,
+  HostPolicy,
+  HostState,
+  Offer,
+  SiteName,
+} from "../../../sources/hosts/offer.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
+import { isWithdrawn } from "../../sink/index_keys.ts";
+import type { ObjectIndex } from "../../sink/object_index.ts";
+import { type LiveObject, ownerNameOf, parentOf } from "../../sink/objects.ts";
+import { definitionMark, emptyMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
+import { liveDefinitionOf } from "./definition.ts";
+import { entriesOf, isReachable, workloadsOf } from "./members.ts";
+
+export interface ClusterOffer extends Offer {
+  /** The shared entry that the site owns or serves. Absent for what a site has sent. */
+  readonly live?: LiveObject;
+}
+
+/** The facts that a site's Lease holds. */
+export interface SiteRecord {
+  readonly isConnected: boolean;
+  /** In milliseconds since the epoch. */
+  readonly firstSeen: number;
+  /** Undefined if its last replica was of a release that records none. */
+  readonly offers?: Offers | undefined;
+}
+
+/** Returns undefined if the site has no Lease that can be read. */
+export type SiteRecords = (site: SiteName) => SiteRecord | undefined;
+
+/** A shared entry with the offers that its objects stand for. */
+export interface EntryOffers {
+  readonly state: HostState;
+  readonly owner: ClusterOffer;
+  readonly others: readonly ClusterOffer[];
+}
+
+/** The policy of replicas, for sites that are in an entry already. */
+export const REPLICA_POLICY: HostPolicy<ClusterOffer> = {
+  merges: true,
+  mergesSameName: true,
+  withdrawnSitesVote: false,
+  mayWrite: () => true,
+  isIsolated: () => true,
+};
+
+/** Leaves out the members, which cannot change the verdict on another site that owns nothing. */
+export function readOwner(entry: LiveObject): EntryOffers {
+  const site = ownerNameOf(entry)!;
+  const definition = liveDefinitionOf(entry);
+  return {
+    state: { owner: site, entry: entry.name, definition, members: new Set() },
+    owner: {
+      site,
+      entry: entry.name,
+      live: entry,
+      seniority: createdAt(entry),
+      wanted: [definition],
+      endpoints: "healthy",
+      presence: "connected",
+    },
+    others: [],
+  };
+}
+
+/**
+ * Reads all sites of an entry. A site shows that it wants another definition by WorkloadEntries
+ * that nothing selects yet, or by its Lease if it has none. Only `proposed` are looked for.
+ */
+export function readSites(
+  objects: ObjectIndex,
+  entry: LiveObject,
+  records: SiteRecords,
+  proposed: readonly Definition[] = [],
+): EntryOffers {
+  const { state, owner } = readOwner(entry);
+  const namespace = namespaceOf(entry.name);
+  const serving = groupBySite(workloadsOf(objects, entry));
+  const proposals = proposed.filter(({ id }) => id !== state.definition.id).map((definition) => {
+    return { definition, bySite: groupBySite(workloadsFor(objects, namespace, definition.id)) };
+  });
+  const isChange = proposals.length === proposed.length;
+  const offerOf = (site: SiteName, workloads: readonly LiveObject[]): ClusterOffer => {
+    const record = records(site);
+    const isDisconnected = record?.isConnected === false;
+    // Its file may have changed again since it wrote these WorkloadEntries.
+    const hasLostVote = ({ id }: Definition): boolean =>
+      isChange && serving.has(site) && (isDisconnected || !confirms(record, definitionMark(id)));
+    const votesWithoutEndpoints = ({ id }: Definition): boolean =>
+      isChange && record?.offers?.marks.has(emptyMark(id)) === true;
+    const wanted = proposals
+      .filter(({ bySite, definition }) => bySite.has(site) || votesWithoutEndpoints(definition))
+      .map(({ definition }) => definition)
+      .filter((definition) => !hasLostVote(definition));
+    if (serving.has(site) || site === owner.site) wanted.push(state.definition);
+    const parent = workloads[0] && parentOf(workloads[0]);
+    // Only its own replica can move a site's endpoints to another namespace.
+    const wouldLoseTraffic = workloads.some(isReachable);
+    const mayMove = parent !== undefined && namespaceOf(parent) !== namespace &&
+      (isDisconnected ? !wouldLoseTraffic : confirms(record, moveMark(parent)));
+    const target = mayMove ? namespaceOf(parent) : undefined;
+    const needsNameElsewhere = !isDisconnected && record?.offers !== undefined &&
+      confirms(record, leaveMark(entry.name));
+    return {
+      ...owner,
+      ...describeSite(workloads, record),
+      site,
+      namespace: target,
+      wanted,
+      needsNameElsewhere,
+      edits: needsNameElsewhere ? entry.name : undefined,
+    };
+  };
+  const members = [...serving].filter(([site]) => site !== owner.site);
+  // They only help to choose among the forms of an unchanged entry, and must not compete for it.
+  const waiting = (isChange ? [] : proposals).flatMap(({ bySite }) => [...bySite])
+    .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel)
+    // Those that another entry selects are served already.
+    .filter(([, [first]]) => entriesOf(objects, first!).length === 0);
+  return {
+    state: { ...state, members: new Set(members.map(([site]) => site)) },
+    owner: offerOf(owner.site, serving.get(owner.site) ?? []),
+    others: Array.from(new Map([...members, ...waiting]), ([site, all]) => offerOf(site, all)),
+  };
+}
+
+/** Whether a site's present stream has sent this vote. For an earlier release, its objects must do. */
+function confirms(record: SiteRecord | undefined, vote: string): boolean {
+  const offers = record?.offers;
+  return offers === undefined || (offers.isCurrent && offers.marks.has(vote));
+}
+
+export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, LiveObject[]> {
+  return Map.groupBy(workloads, (one) => ownerNameOf(one)!);
+}
+
+/** Without a Lease, a site's oldest endpoint and its withdrawal stand in. */
+function describeSite(
+  workloads: readonly LiveObject[],
+  record: SiteRecord | undefined,
+): Pick<Offer, "seniority" | "endpoints" | "presence"> {
+  const endpoints = healthOf(workloads);
+  const seniority = record?.firstSeen ??
+    workloads.reduce((oldest, one) => Math.min(oldest, createdAt(one)), Infinity);
+  if (record?.isConnected) return { seniority, endpoints, presence: "connected" };
+  return {
+    seniority,
+    endpoints,
+    presence: workloads.some(isWithdrawn) ? "absent" : "disconnected",
+  };
+}
+
+function healthOf(workloads: readonly LiveObject[]): Endpoints {
+  if (workloads.length === 0) return "none";
+  const reachable = workloads.filter(isReachable);
+  if (reachable.length === 0) return "unreachable";
+  return reachable.every(({ isUnhealthy }) => isUnhealthy) ? "failing" : "healthy";
+}
+
+function createdAt({ createdAt }: LiveObject): number {
+  return Date.parse(createdAt) || 0;
+}

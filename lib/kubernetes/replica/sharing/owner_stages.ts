@@ -1,0 +1,64 @@
+/**
+ * A member that makes the owner's edit differs from the served rules until the owner's stages end.
+ * The owner's Lease lists the rules that those lead to, so that this is reported as a stage. No I/O.
+ */
+import { type BlockedObject, keyOf, stagedCause } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
+import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/objects.ts";
+import type { Plan, PlanInput, Write } from "../../sink/plan.ts";
+import type { Outcome } from "../../sink/steps.ts";
+import { exportForms } from "../../../core/snapshot/default_export.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { stageMark } from "../lease_offers.ts";
+import { entriesWithHosts, hasMembers } from "./members.ts";
+import { offersNow, type OtherSites } from "./other_sites.ts";
+
+const OWNER_IN_STAGES = stagedCause("the owner of the host is making the same change");
+
+/** Returns the marks of the rules that an owner's stages have yet to write for hosts with members. */
+export function stageMarksOf({ writes }: Plan, input: PlanInput): string[] {
+  const { stagedGoals, objects } = input;
+  if (!stagedGoals?.size) return [];
+  return writes.filter((write) => RULE_KINDS.includes(write.kind) && stagedGoals.has(keyOf(write)))
+    .filter((write) => entriesFor(write, input).some((entry) => hasMembers(objects, entry)))
+    .map(({ resource }) => markOf(resource));
+}
+
+/** Returns the keys of a member's blocked rules that equal those which the owner's stages lead to. */
+export function findRulesInStages(
+  { refused }: Plan,
+  input: PlanInput,
+  sites: OtherSites,
+): Set<string> {
+  const isInStages = (rule: Write): boolean =>
+    entriesFor(rule, input).some((entry) =>
+      offersNow(sites.siteRecord(ownerNameOf(entry)!), exportForms(rule.resource).map(markOf))
+    );
+  const rules = refused
+    .filter(({ kind, cause }) => RULE_KINDS.includes(kind) && cause?.code === "conflict");
+  return new Set(rules.filter(isInStages).map(keyOf));
+}
+
+/** Reports those rules, and what waits for them, as staged. */
+export function withOwnerStages(outcome: Outcome, keys: ReadonlySet<string> | undefined): Outcome {
+  if (!keys?.size) return outcome;
+  const asStaged = (block: BlockedObject): BlockedObject =>
+    keys.has(block.waitsFor ?? keyOf(block))
+      ? { kind: block.kind, name: block.name, ...OWNER_IN_STAGES }
+      : block;
+  const blocked = outcome.blocked.map(asStaged);
+  const staged = new Set(blocked.filter(({ code }) => code === "staged").map(keyOf));
+  const problems = outcome.problems
+    .filter(({ kind, subject = "" }) => !staged.has(keyOf({ kind, name: subject })));
+  return { ...outcome, blocked, problems };
+}
+
+function entriesFor({ kind, resource }: Write, { objects }: PlanInput): LiveObject[] {
+  return entriesWithHosts(objects, hostsOfRuleSpec(decodeObject(kind, resource).spec));
+}
+
+function markOf(rule: Resource): string {
+  return stageMark(summarizeDesired(rule).digest);
+}

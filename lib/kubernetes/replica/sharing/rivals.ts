@@ -1,0 +1,282 @@
+/**
+ * Settles a source's plan with the other sources, whether or not endpoints are merged. No I/O.
+ *
+ * - A source whose entry has lost a host has no rules of its own for it.
+ * - One whose DestinationRule has lost its name has no route to a subset that the winner lacks.
+ * - An object stays in the cluster while another source has an identical one.
+ * - A free name or host goes to the source that is next in line.
+ * - The source's Lease tells the others what they need to know for this, also while it is offline.
+ */
+import type { SiteName } from "../../../sources/hosts/offer.ts";
+import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { OwnerHistory } from "../../sink/confinement.ts";
+import type { Departure } from "../../sink/departure.ts";
+import { blockCauseOf, type Problem } from "../../sink/findings.ts";
+import { claimedHostsOf, findLostHosts, isLost, isUnserved } from "../../sink/lost_hosts.ts";
+import type { ObjectIndex } from "../../sink/object_index.ts";
+import {
+  isGone,
+  type LiveObject,
+  ownerLabel,
+  selectsGenerated,
+  summarizeDesired,
+} from "../../sink/objects.ts";
+import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan.ts";
+import type { Rivals, SitePlan } from "../../sink/site_planner.ts";
+import { writeStep } from "../../sink/step.ts";
+import type { ShapeInput } from "../../sink/workloads/changes.ts";
+import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
+import { LabelUsers } from "../../sink/workloads/label_users.ts";
+import { isPolicy } from "../../../core/safety/dependence.ts";
+import { canonicalHost } from "../../../sources/grants/hosts.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { hostMark, waitMark } from "../lease_offers.ts";
+import { claimMarksOf, markOfLive, marksOfGenerated, marksOfSent } from "./copies.ts";
+import { findCopyHeirs, offeringOf } from "./copy_heirs.ts";
+import { hostsOfRule } from "./handover.ts";
+import { findBrokenRoutes, foreignObject, isWrittenRule } from "./lost_objects.ts";
+import { joinOffersOf, withoutYieldingEntries } from "./mutual_waits.ts";
+import { findRulesInStages, stageMarksOf } from "./owner_stages.ts";
+import { mayHaveRule, type Outlook } from "./rule_rights.ts";
+import { planRules, type RulePlan } from "./site_rules.ts";
+import { type Contenders, settleSuccession } from "./succession.ts";
+
+export class SourceRivals implements Rivals {
+  readonly #options: Contenders;
+  readonly #generator = new WorkloadGenerator();
+
+  constructor(options: Contenders) {
+    this.#options = options;
+  }
+
+  knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"] {
+    const recorded = this.#options.recorded();
+    if (!recorded?.size) return undefined;
+    const isCopy = this.#copyTest(input);
+    return (resource, live) =>
+      foreignObject(live, input) !== undefined &&
+      recorded.has(markOfLive(live, input.objects)) && isCopy(resource, live);
+  }
+
+  prepare<Input extends PlanInput>(input: Input, merges: boolean): Input {
+    this.#generator.startPlan();
+    return merges ? input : this.#withoutCopies(input);
+  }
+
+  withoutYielding<Input extends PlanInput>(plan: Plan, input: Input, merges: boolean): Input {
+    return withoutYieldingEntries(plan, input, this.#options.followed, merges);
+  }
+
+  settle(compared: Plan, input: ShapeInput, site: SitePlan["results"] | undefined): Plan {
+    const { plan: planned, marks: waiting } = settleSuccession(compared, input, this.#options);
+
+    // 1. The source's rules for the hosts that it has lost give way.
+    const isIdentical = (sent: Resource, live: LiveObject): boolean =>
+      marksOfSent(sent).includes(markOfLive(live, input.objects));
+    const lostHosts = findLostHosts(planned, input, isIdentical);
+    const records = (name: SiteName) => this.#options.followed.siteRecord(name);
+    const rules = lostHosts.size > 0 ? planRules(input, lostHosts, records) : undefined;
+    const judged = rules ? withRules(planned, rules, input) : planned;
+    const plan = this.#withKeptCopies(judged, lostHosts, input);
+    const offers = new Set([
+      ...site?.votes ?? [],
+      ...offersOf(plan, input),
+      ...rules?.equal.flatMap(marksOfSent) ?? [],
+      ...waiting,
+      ...site ? [...joinOffersOf(plan, input), ...stageMarksOf(plan, input)] : [],
+    ]);
+
+    // 2. So do its routes to subsets that it has lost, and such rules of disconnected sources.
+    const routes = findBrokenRoutes(plan, input);
+    const ofAbsent = this.#rulesOfAbsentLosers(plan, input);
+    const evictedBy = new Map([...plan.evictedBy ?? [], ...rules?.evictedBy ?? [], ...routes]);
+    const displaced = [...new Set([...plan.displaced, ...routes.keys(), ...ofAbsent])];
+
+    // 3. Whatever would be deleted passes to a source that has it too.
+    const leaving = [...new Set([...plan.orphans, ...evictedBy.keys(), ...ofAbsent])]
+      .filter((live) => !plan.departures?.has(live));
+    const departures = new Map([...plan.departures ?? [], ...this.#heirsOf(leaving, plan, input)]);
+    for (const live of departures.keys()) evictedBy.delete(live);
+    const writes = plan.writes.filter(({ live }) => !live || !routes.has(live));
+    return {
+      ...plan,
+      writes,
+      displaced,
+      offers,
+      departures,
+      evictedBy,
+      inOwnerStages: site && findRulesInStages(plan, input, this.#options.followed),
+    };
+  }
+
+  #withoutCopies<Input extends PlanInput>(input: Input): Input {
+    const { desired, refused } = input;
+    const entries = desired.get(SERVICE_ENTRY);
+    const copies: LiveObject[] = [];
+    const isCopy = this.#copyTest(input);
+    for (const resource of entries ?? []) {
+      const live = foreignObject({ kind: SERVICE_ENTRY, name: resource.name }, input);
+      if (live && !refused?.has(keyOf(live)) && isCopy(resource, live)) copies.push(live);
+    }
+    if (copies.length === 0) return input;
+    const rest = entries!.patch([], copies.map(({ name }) => name));
+    return { ...input, desired: new Map(desired).set(SERVICE_ENTRY, rest), copies };
+  }
+
+  /** Returns the test whether a resource is identical to the object that has its name. */
+  #copyTest(input: PlanInput): (resource: Resource, live: LiveObject) => boolean {
+    const { desired, objects, clusterDomain } = input;
+    let users: LabelUsers | undefined;
+    return (resource, live) => {
+      const mark = markOfLive(live, objects);
+      if (marksOfSent(resource).includes(mark)) return true;
+      if (!selectsGenerated(live) && !live.sharesAddress) return false;
+      users ??= new LabelUsers(objects, desired, clusterDomain);
+      return this.#generatedMarksOf(resource, users).includes(mark);
+    };
+  }
+
+  #generatedMarksOf(resource: Resource, users: LabelUsers): readonly string[] {
+    const generated = this.#generator.generate(resource, {
+      name: resource.name,
+      id: "copy",
+      livePorts: undefined,
+      usedLabels: users.usedFor(summarizeDesired(resource).hosts),
+    });
+    return generated ? marksOfGenerated(generated) : [];
+  }
+
+  /**
+   * If a source edits its copy of a served rule, that rule is its kept version. For a host that the
+   * source has lost, it is not, because it need not fit the source's entry.
+   */
+  #withKeptCopies(plan: Plan, lostHosts: ReadonlyMap<string, LiveObject>, input: PlanInput): Plan {
+    let recorded: ReadonlySet<string> | undefined;
+    const withCopy = (write: RefusedWrite): RefusedWrite => {
+      if (write.kind === SERVICE_ENTRY) return write;
+      const live = foreignObject(write, input);
+      if (live === undefined) return write;
+      const hosts = RULE_KINDS.includes(live.kind) ? hostsOfRule(live) : [];
+      // A refused edit needs its previous version only while the source serves the host.
+      if (!isLost(write) && !hosts.some((host) => servesHost(host, input))) return write;
+      if (hosts.some((host) => lostHosts.has(canonicalHost(host, input.clusterDomain)))) {
+        return write;
+      }
+      recorded ??= this.#options.recorded();
+      return recorded?.has(markOfLive(live, input.objects)) ? { ...write, live } : write;
+    };
+    return { ...plan, refused: plan.refused.map(withCopy) };
+  }
+
+  /** A connected source removes such rules itself. */
+  #rulesOfAbsentLosers(
+    { owned, orphans, writes }: Plan,
+    { objects, owner }: PlanInput,
+  ): LiveObject[] {
+    const { sites } = this.#options;
+    if (!sites.hasOffers) return [];
+    const removed = new Set(orphans);
+    const staying = owned.filter((live) => !removed.has(live));
+    const rivals = staying.flatMap((live) => this.#rivalsFor(live, objects));
+    const absent = [...new Set(rivals)]
+      .filter((site) => site !== owner && !sites.siteRecord(site)!.isConnected);
+    if (absent.length === 0) return [];
+    // Heirs are chosen by the second outlook. Without it, two of them could pass a rule back and forth.
+    const outlooks = [{ objects }, { objects, deleted: removed, updates: updatesOf(writes) }];
+    return absent.flatMap((site) => {
+      const offering = offeringOf(site, sites);
+      return [...objects.ownedBy(ownerLabel(site))].filter(isWrittenRule)
+        .filter((rule) => !outlooks.some((outlook) => mayHaveRule(offering, rule, outlook)));
+    });
+  }
+
+  /** Returns the sites that want an object's hosts or name for one that differs. */
+  #rivalsFor(live: LiveObject, objects: ObjectIndex): SiteName[] {
+    const { sites } = this.#options;
+    const claiming = claimMarksOf(live).flatMap((mark) => [...sites.sitesOffering(mark)]);
+    if (claiming.length === 0) return [];
+    const identical = new Set(sites.sitesOffering(markOfLive(live, objects)));
+    return claiming.filter((site) => !identical.has(site));
+  }
+
+  #heirsOf(
+    leaving: readonly LiveObject[],
+    { hosts: keptHosts, writes }: Plan,
+    { objects, mayWrite, problemOf }: ShapeInput,
+  ): Map<LiveObject, Departure> {
+    const { sites } = this.#options;
+    if (leaving.length === 0 || !sites.hasOffers) return new Map();
+    // After a failed write, the other sources' copies are still identical to what is served.
+    const expected = writes.filter((write) => problemOf(writeStep(write, false)) === undefined);
+    return findCopyHeirs(leaving, {
+      objects,
+      sites,
+      mayWrite,
+      keptHosts,
+      updates: updatesOf(expected),
+    });
+  }
+}
+
+function servesHost(host: string, { objects, owner }: PlanInput): boolean {
+  return objects.find(host).values().some((entry) => entry.owner === ownerLabel(owner));
+}
+
+function updatesOf(writes: Plan["writes"]): NonNullable<Outlook["updates"]> {
+  return new Map(writes.map(({ live, resource }) => [live, resource]));
+}
+
+function hostsAddedBy({ live, resource }: RefusedWrite): string[] {
+  return live ? summarizeDesired(resource).hosts.filter((host) => !live.hosts.includes(host)) : [];
+}
+
+/** Returns the plan without the rules that give way. */
+function withRules(plan: Plan, rules: RulePlan, { desired, objects, owner }: PlanInput): Plan {
+  const keyOfProblem = ({ kind, subject = "" }: Problem): string => keyOf({ kind, name: subject });
+  const judged = new Set([...rules.satisfied, ...rules.refusals.map(keyOfProblem)]);
+  const isOther = (object: ObjectName): boolean => !judged.has(keyOf(object));
+  const refused = rules.refusals.map((why): RefusedWrite => {
+    const { kind, subject: name = "" } = why;
+    const found = objects.get(kind, name);
+    const stays = found?.owner === ownerLabel(owner) && !rules.evictedBy.has(found);
+    const live = stays && !isGone(found) ? found : undefined;
+    return { kind, name, resource: desired.get(kind)!.get(name)!, live, cause: blockCauseOf(why) };
+  });
+  const evicted = rules.evictedBy.keys().filter(({ isTerminating }) => !isTerminating);
+  const orphans = plan.orphans.filter((live) => !rules.evictedBy.has(live));
+  const problems = plan.problems.filter((one) => !judged.has(keyOfProblem(one)));
+  return {
+    ...plan,
+    writes: plan.writes.filter(isOther),
+    marked: plan.marked.filter(isOther),
+    refused: [...plan.refused.filter(isOther), ...refused],
+    orphans: [...new Set([...orphans, ...rules.outdated])],
+    displaced: [...new Set([...plan.displaced, ...evicted])],
+    problems: [...problems, ...rules.refusals],
+  };
+}
+
+/** Yields the marks of the source's copies first, and then those of what it has lost. */
+function* offersOf(plan: Plan, input: PlanInput): Generator<string, void> {
+  const { copies, refused } = plan;
+  const label = ownerLabel(input.owner);
+  const keepsCopy = ({ live }: RefusedWrite): boolean => live !== undefined && live.owner !== label;
+  // A rule waits for a blocked edit that adds its host, so it must not pass to this source before.
+  const awaited = new Set(refused.flatMap(hostsAddedBy));
+  const usable = copies.filter((live) =>
+    !RULE_KINDS.includes(live.kind) || !hostsOfRule(live).some((host) => awaited.has(host))
+  );
+  for (const live of [...usable, ...refused.filter(keepsCopy).map(({ live }) => live!)]) {
+    yield markOfLive(live, input.objects);
+    yield* claimMarksOf(live);
+  }
+  for (const { kind, name, resource } of refused.filter((one) => isLost(one) || keepsCopy(one))) {
+    // The planned form of a shared entry has no endpoints, so it would equal every other site's.
+    yield* marksOfSent(input.desired.get(kind)?.get(name) ?? resource);
+    yield* claimMarksOf({ kind, name, hosts: summarizeDesired(resource).hosts });
+    if (isPolicy({ kind, name })) yield waitMark(keyOf({ kind, name }));
+  }
+  for (const write of refused.filter(isUnserved)) yield* claimedHostsOf(write, plan).map(hostMark);
+}

@@ -1,0 +1,125 @@
+/**
+ * Decides which source gets an entry's name or host that has become free, as a single receiver does:
+ * of the connected sources whose entry has lost it, the one that first connected. Does no I/O.
+ *
+ * A source's Lease lists what it waits for until it has taken that, or cannot take it.
+ */
+import { nameKey } from "../../../sources/hosts/ranking.ts";
+import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { blockCauseOf, type Problem, RULES } from "../../sink/findings.ts";
+import { isLost } from "../../sink/lost_hosts.ts";
+import { isGone, ownerLabel, summarizeDesired } from "../../sink/objects.ts";
+import type { Plan, RefusedWrite, Write } from "../../sink/plan.ts";
+import { writeStep } from "../../sink/step.ts";
+import { existingWorkloads, type ShapeInput } from "../../sink/workloads/changes.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
+import { waitMark } from "../lease_offers.ts";
+import { awaitsEarlierSite } from "./findings.ts";
+import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
+
+export interface Succession {
+  /** Without the writes that leave a name or host to another source. */
+  readonly plan: Plan;
+  /** The marks of what the source waits for. */
+  readonly marks: readonly string[];
+}
+
+export interface Contenders {
+  readonly sites: OtherSites & { readonly hasOffers: boolean };
+  /** The same, but the plan is repeated when a record that it has read changes. */
+  readonly followed: OtherSites;
+  /** Returns the marks that the source's own Lease has now. */
+  readonly recorded: () => ReadonlySet<string> | undefined;
+}
+
+export function settleSuccession(
+  plan: Plan,
+  input: ShapeInput,
+  contenders: Contenders,
+): Succession {
+  const { sites, followed } = contenders;
+  const lost = plan.refused.filter((one) => one.kind === SERVICE_ENTRY && isLost(one));
+  const marks = lost.flatMap((write) => keysOf(write, input).taken).map(waitMark);
+  if (!sites.hasOffers) return { plan, marks };
+
+  const recorded = contenders.recorded();
+  const yielding = new Map<Write, Problem>();
+  let serving: ReadonlyMap<string, unknown> | undefined;
+  for (const write of plan.writes.filter(({ kind }) => kind === SERVICE_ENTRY)) {
+    const wanted = keysOf(write, input).free.map(waitMark);
+    const hasWaited = wanted.some((mark) => recorded?.has(mark));
+    const rivals = waitingSites(wanted, followed).filter((site) => site !== input.owner);
+    if (!hasWaited && rivals.length === 0) continue;
+    // An owner whose entry someone has deleted, or a member of one that has gone, comes first.
+    serving ??= existingWorkloads(input);
+    const isNew = write.live === undefined || isGone(write.live);
+    const wasServed = isNew && (serving.has(write.name) || input.storedAs.get(write.resource));
+    if (!hasWaited && wasServed) continue;
+    if (rivals.some((site) => !hasWaited || compareSites(site, input.owner, sites) < 0)) {
+      yielding.set(write, awaitsEarlierSite(write.name));
+    }
+    if (hasWaited && mayPass(write, plan, input)) marks.push(...wanted);
+  }
+  return { plan: yielding.size === 0 ? plan : without(yielding, plan), marks };
+}
+
+/** Returns the name and the hosts of an entry that nobody has, and those that another owner has. */
+function keysOf(
+  { name, resource }: Write,
+  { objects, owner }: ShapeInput,
+): { readonly free: string[]; readonly taken: string[] } {
+  const label = ownerLabel(owner);
+  const named = objects.get(SERVICE_ENTRY, name);
+  const holdersByKey = new Map([[nameKey(name), named ? [named] : []]]);
+  for (const host of summarizeDesired(resource).hosts) {
+    holdersByKey.set(host, [...objects.find(host)].filter((one) => one.owner !== undefined));
+  }
+  const free: string[] = [];
+  const taken: string[] = [];
+  for (const [key, holders] of holdersByKey) {
+    if (holders.every(isGone)) free.push(key);
+    else if (holders.some((one) => one.owner !== label)) taken.push(key);
+  }
+  return { free, taken };
+}
+
+/** An entry that stays blocked must hold nothing. A rename also depends on the source's rules. */
+function mayPass(write: Write, { writes, refused, owned }: Plan, input: ShapeInput): boolean {
+  const problemOf = (one: Write): Problem | undefined => input.problemOf(writeStep(one, false));
+  const own = problemOf(write);
+  const isOutage = own?.rule === RULES.blocked.id && own.namespace === undefined;
+  if (own !== undefined && !isOutage) return false;
+  const { hosts } = summarizeDesired(write.resource);
+  const isRename = owned.some((live) => live.hosts.some((host) => hosts.includes(host)));
+  return !isRename || (refused.length === 0 && !writes.some(problemOf));
+}
+
+/** The rules for the hosts that those entries would gain wait with them. */
+function without(yielding: ReadonlyMap<Write, Problem>, plan: Plan): Plan {
+  const owned = new Set(plan.owned.flatMap(({ hosts }) => hosts));
+  const causes = new Map<Write, BlockCause>();
+  const rules = plan.writes.filter(({ kind }) => RULE_KINDS.includes(kind));
+  for (const [entry, why] of yielding) {
+    const cause = blockCauseOf(why);
+    causes.set(entry, cause);
+    const gained = summarizeDesired(entry.resource).hosts.filter((host) => !owned.has(host));
+    for (const rule of rules) {
+      const { hosts } = referencesOfResource(rule.kind, rule.resource);
+      if (!hosts.some((host) => gained.includes(host))) continue;
+      causes.set(rule, { ...cause, waitsFor: keyOf(entry) });
+    }
+  }
+  const refused = Array.from(causes, ([write, cause]): RefusedWrite => {
+    const live = write.live && !isGone(write.live) ? write.live : undefined;
+    return { ...write, live, cause };
+  });
+  return {
+    ...plan,
+    writes: plan.writes.filter((write) => !causes.has(write)),
+    refused: [...plan.refused, ...refused],
+    problems: [...plan.problems, ...yielding.values()],
+    awaitsOtherSites: true,
+  };
+}

@@ -1,0 +1,57 @@
+/**
+ * The stream of a site's inactive member. It writes nothing. To take over, it ends, because only
+ * data that is requested after the Lease is taken is known to be current.
+ */
+import type { DeliveryReport, DeliveryState } from "../../sources/receiver/backend.ts";
+import type { Problems } from "../../core/plugin/problem_report.ts";
+import {
+  describeEnd,
+  NO_PROBLEMS,
+  RENEW_INTERVAL,
+  type ReplicaContext,
+  type RunningDelivery,
+} from "./delivery.ts";
+import { type Claim, leaseName } from "./lease_rules.ts";
+
+export class StandbyDelivery implements RunningDelivery {
+  readonly lost: Promise<string>;
+  readonly done: Promise<void>;
+  readonly problems: Problems = NO_PROBLEMS;
+  readonly #abort = new AbortController();
+  #hasData = false;
+  #isEmpty = true;
+
+  constructor(context: ReplicaContext, claim: Claim) {
+    const signal = AbortSignal.any([context.cluster.signal, this.#abort.signal]);
+    this.lost = this.#awaitTurn(context, claim, signal).catch(describeEnd);
+    this.done = this.lost.then(() => {});
+  }
+
+  update({ collections }: DeliveryState, report: (report: DeliveryReport) => void): void {
+    this.#hasData = true;
+    this.#isEmpty = collections.values().every(({ size }) => size === 0);
+    report([]);
+  }
+
+  [Symbol.dispose](): void {
+    this.#abort.abort();
+  }
+
+  async #awaitTurn(
+    { cluster, leases, directory }: ReplicaContext,
+    claim: Claim,
+    signal: AbortSignal,
+  ) {
+    while (true) {
+      await cluster.clock.sleep(RENEW_INTERVAL, signal);
+      signal.throwIfAborted();
+      const known = directory.records.get(leaseName(claim.owner));
+      const isHeld = known !== undefined && directory.holderOf(known) !== undefined;
+      // Two empty members would keep replacing each other.
+      if (isHeld && (known.isSynced || this.#isEmpty)) continue;
+      if (this.#hasData && await leases.isAvailable(claim, signal)) {
+        return `${claim.owner} has no active member; reconnect to take over`;
+      }
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Keeps tunnelled endpoints at the replica that holds their tunnel. That replica writes its own
+ * address, and every replica removes the endpoints of a tunnel that none holds. Neither changes
+ * what the owner has planned, so neither needs the owner's Lease or its stream.
+ */
+import { Writer } from "../../sink/writer.ts";
+import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";
+import type { Finding } from "../../../base/model/finding.ts";
+import { isGone, type LiveObject } from "../../sink/objects.ts";
+import { entranceIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
+import { forEachConcurrently } from "../../../base/util/semaphore.ts";
+import { MAX_SLOW } from "../../sink/step_queue.ts";
+import type { EntryNames } from "./mesh/entry_names.ts";
+
+/** The time before a refused write is tried again, in milliseconds. */
+const RETRY_AFTER = 5000;
+
+const MAX_FINDINGS = 50;
+
+export class Follower {
+  readonly #context: TunnelContext;
+  readonly #identity: string | undefined;
+  readonly #names: EntryNames | undefined;
+  /** The last refusal, by source. */
+  readonly #failures = new Map<string, { readonly finding: Finding; readonly retryAt: number }>();
+  /** The sources whose tunnel or objects have changed, or whose objects were misplaced. */
+  #outdated = new Set<string>();
+  #areAllOutdated = true;
+
+  /** `identity` is undefined if this replica holds no tunnels. */
+  constructor(context: TunnelContext, identity: string | undefined, names?: EntryNames) {
+    const { cluster, directory } = this.#context = context;
+    this.#identity = identity;
+    this.#names = names;
+    cluster.subscribe(({ tunnel }) => {
+      if (tunnel !== undefined) this.#outdated.add(tunnel.source);
+    });
+    directory.observe((name) => {
+      const record = directory.records.get(name);
+      // The name of a deleted Lease does not tell its source.
+      this.#areAllOutdated ||= record === undefined;
+      if (record?.tunnel !== undefined) this.#outdated.add(record.tunnel.source);
+    });
+  }
+
+  get findings(): readonly Finding[] {
+    return this.#failures.values().take(MAX_FINDINGS).map(({ finding }) => finding).toArray();
+  }
+
+  /** Whether the last {@link follow} found nothing to move, and nothing has changed since. */
+  get isCurrent(): boolean {
+    return !this.#areAllOutdated && this.#outdated.size === 0;
+  }
+
+  /** Visits only the sources whose tunnel or tunnelled objects have changed. */
+  async follow(): Promise<void> {
+    if (this.isCurrent) return;
+    const { cluster: { clock }, directory, onProblems } = this.#context;
+    const misplaced = new Map<string, LiveObject[]>();
+    for (const { tunnel } of this.#areAllOutdated ? tunnelledObjects(this.#context) : []) {
+      this.#outdated.add(tunnel!.source);
+    }
+    for (const source of this.#outdated) {
+      const all = [...tunnelledObjectsOf(this.#context, source)];
+      const some = this.#misplaced(all, directory.records.get(tunnelLeaseName(source))?.tunnel);
+      if (some.length > 0) misplaced.set(source, some);
+    }
+    this.#outdated = new Set(misplaced.keys());
+    this.#areAllOutdated = false;
+    const before = JSON.stringify(this.findings);
+    for (const source of this.#failures.keys()) {
+      if (!misplaced.has(source)) this.#failures.delete(source);
+    }
+    await forEachConcurrently(misplaced, MAX_SLOW, async ([source, some]) => {
+      const retryAt = this.#failures.get(source)?.retryAt ?? -Infinity;
+      if (clock.now() >= retryAt) await this.#move(source, some);
+    });
+    if (JSON.stringify(this.findings) !== before) onProblems();
+  }
+
+  #misplaced(objects: readonly LiveObject[], record: TunnelRecord | undefined): LiveObject[] {
+    if (record?.holder !== undefined && record.holder !== this.#identity) return [];
+    return objects.filter((live) => {
+      const { address, identity, ports } = live.tunnel!;
+      const wanted = entranceIn(record, ports);
+      return !isGone(live) && (address !== wanted?.address || identity !== wanted?.identity);
+    });
+  }
+
+  /** The Lease is read after the objects, so a write conflicts with that of any later holder. */
+  async #move(source: string, objects: readonly LiveObject[]): Promise<void> {
+    const { cluster, leases, log } = this.#context;
+    const lease = await leases.get(tunnelLeaseName(source), cluster.signal);
+    const record = lease && readTunnel(lease);
+    const writer = new Writer(cluster, source, cluster.signal, undefined);
+    const written: (string | undefined)[] = [];
+    const misplaced = this.#misplaced(objects, record);
+    await this.#names?.prepare(misplaced, record?.identity);
+    await forEachConcurrently(misplaced, MAX_SLOW, async (live) => {
+      const entrance = entranceIn(record, live.tunnel!.ports);
+      const result = await writer.move(live, entrance);
+      if (result === "updated") written.push(entrance?.address);
+      else if (result !== undefined) {
+        const message =
+          `its endpoints cannot follow the tunnel of ${source}: ${result.problem.message}`;
+        const retryAt = cluster.clock.now() + RETRY_AFTER;
+        this.#failures.set(source, { finding: { ...result.problem, message }, retryAt });
+      }
+    });
+    for (const [address, { length: count }] of Map.groupBy(written, (one) => one)) {
+      if (address === undefined) {
+        log.info("removed endpoints that have no tunnel", { source, count });
+      } else log.info("published tunnel endpoints", { source, address, count });
+    }
+  }
+}

@@ -1,0 +1,349 @@
+/**
+ * Listens on the ports of the sources whose tunnels reach this replica, and records that in their
+ * Leases. It outlives the sink's connection to the cluster, so an outage leaves traffic alone.
+ */
+import type { PortLease } from "../../../sites/tunnel/port_table.ts";
+import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
+import { type LeaseRecord, recordOf } from "../lease_records.ts";
+import type { Clock } from "../../../base/util/clock.ts";
+import { abandoned, tunnelLease, tunnelLeaseName, type TunnelRecord } from "./records.ts";
+import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../base/model/tunnel.ts";
+import { cannotWatch, type TunnelContext, tunnelledObjectsOf } from "./context.ts";
+import { ClusterPorts } from "./ports.ts";
+import { forEachConcurrently } from "../../../base/util/semaphore.ts";
+import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { mustRecord, timeToNextWrite } from "./holding.ts";
+import type { TunnelKeeper } from "../host.ts";
+import type { ReplicaLease } from "../replica_lease.ts";
+import { handOver } from "./hand_over.ts";
+import { servedBox } from "./served_box.ts";
+import { asSiteProblem, closedPorts } from "./mesh/findings.ts";
+import { Protection } from "./mesh/protection.ts";
+import type { Site, SitePolicies } from "./mesh/site_policies.ts";
+
+/** A tunnel that returns within this time keeps its endpoints. Milliseconds. */
+const RELEASE_AFTER = 3000;
+
+/** The interval at which ports are checked, and tried again, in milliseconds. */
+const LISTEN_RETRY = 10_000;
+
+/** How long the result of a write stands in for the watch, in milliseconds. */
+const WATCH_LAG = 5000;
+
+const NO_CONTACT = "this replica's API server is unreachable or slow";
+
+/** Follows the `instance` in the identity of a replica that accepts tunnels. */
+const HOLDER_MARK = "/tunnel-";
+
+interface Listeners extends Pick<TunnelRecord, "listening" | "taken"> {
+  readonly leases: readonly PortLease[];
+  readonly error: TunnelStatus["lastError"];
+  readonly at: number;
+}
+
+interface HeldTunnel extends Site {
+  status: TunnelStatus;
+  lastUp: number;
+  listeners?: Listeners;
+  /** The ID of the tunnel for which the Lease was last taken. */
+  recordedTunnel?: number | undefined;
+  /** Whether endpoints may have this address. It stays set while the cluster cannot be read. */
+  isPublished?: boolean;
+  written?: { readonly record: LeaseRecord | undefined; readonly at: number };
+  /** Set while it is up and recorded. It needs no work before `until`, unless an input changes. */
+  settled?: { readonly inputs: readonly unknown[]; readonly until: number } | undefined;
+}
+
+/** The last connection to the cluster. After its end, it still has what was last read. */
+interface Connection {
+  readonly context: TunnelContext;
+  readonly lease: Pick<ReplicaLease, "isLate">;
+  /** Whether another holder may only be recovering from an outage of the API server. */
+  readonly mayRecover: (holder: string) => boolean;
+  readonly policies: SitePolicies | undefined;
+}
+
+export class TunnelHolder implements TunnelKeeper {
+  readonly identity: string;
+  readonly hub: TunnelHub;
+  readonly settings: TunnelSettings;
+  /** Set if the ports may open only while the mesh protects them. */
+  readonly protection: Protection | undefined;
+  readonly #clock: Clock;
+  readonly #held = new Map<string, HeldTunnel>();
+  #isLeaving = false;
+  #hasBeenReady = false;
+  #connection: Connection | undefined;
+
+  constructor(hub: TunnelHub, settings: TunnelSettings, instance: string, clock: Clock) {
+    this.identity = instance + HOLDER_MARK + crypto.randomUUID().slice(0, 8);
+    this.hub = hub;
+    this.settings = settings;
+    this.#clock = clock;
+    this.protection = settings.mesh && new Protection(instance, settings.trustDomain);
+  }
+
+  get sites(): ReadonlySet<Site> {
+    return new Set(this.#held.values());
+  }
+
+  /** A pod that the mesh has never protected must not replace one that carries traffic. */
+  get whyNotReady(): string | undefined {
+    this.#hasBeenReady ||= this.#whyClosed === undefined;
+    return this.#hasBeenReady ? undefined : this.#whyClosed;
+  }
+
+  /** The sources that have ports which cannot be opened, each with a reason. */
+  get listenErrors(): string[] {
+    return [...this.#held.values()].flatMap(({ source, listeners }) =>
+      listeners?.error ? `${listeners.error.message} (source ${source})` : []
+    );
+  }
+
+  connect(
+    context: TunnelContext,
+    lease: Connection["lease"],
+    mayRecover: Connection["mayRecover"],
+    policies?: SitePolicies,
+  ): void {
+    this.#connection = { context, lease, mayRecover, policies };
+  }
+
+  /**
+   * A replica turns away a site whose endpoints it could not publish. The edge then keeps dialling
+   * until it reaches the published one.
+   */
+  placementOf(source: string): TunnelPlacement {
+    const { context: { cluster, directory }, mayRecover } = this.#connection!;
+    const isolation = this.#isolation;
+    const isPublished = this.#held.get(source)?.isPublished === true;
+    const served = servedBox(directory.records, source);
+    const closed = this.#whyClosed;
+    if (closed !== undefined) return { served, isPublished, isolation: closed, refusal: closed };
+    if (isPublished) return { served, isPublished, isolation };
+    const stored = directory.records.get(tunnelLeaseName(source))?.tunnel;
+    const isElsewhere = stored?.holder !== undefined && stored.status.state === "up";
+    const canPublish = !cluster.signal.aborted && directory.problem === undefined;
+    return {
+      served,
+      isPublished,
+      isolation,
+      shouldStayElsewhere: isElsewhere && mayRecover(stored.holder),
+      refusal: canPublish ? undefined : isolation,
+    };
+  }
+
+  handOver(): Promise<void> {
+    const replicas = this.#connection!.context.directory.liveReplicas() ?? [];
+    return handOver({
+      clock: this.#clock,
+      hasSuccessor: [...replicas].some((one) => one !== this.identity && one.includes(HOLDER_MARK)),
+      isPublished: () => this.#held.values().some(({ isPublished }) => isPublished),
+      idleTime: () => this.hub.idleTime,
+      leave: () => this.#isLeaving = true,
+    });
+  }
+
+  /** Sends no request unless something has changed. Calls must not overlap. */
+  async sync(ports: ClusterPorts): Promise<void> {
+    const { context, policies } = this.#connection!;
+    const statuses = this.hub.statuses();
+    for (const [source, status] of statuses) {
+      if (status.state !== "up" || this.#held.has(source)) continue;
+      const leaseName = tunnelLeaseName(source);
+      this.#held.set(source, { source, leaseName, status, lastUp: this.#clock.now() });
+      const before = context.directory.records.get(leaseName)?.tunnel?.status;
+      const dead = before?.state === "up" ? before.deadBackends ?? [] : [];
+      const targets = new Set(ports.of(source).map(({ target }) => target));
+      this.hub.presumeDead(source, dead.filter(({ target }) => targets.has(target)));
+    }
+    const now = this.#clock.now();
+    const due = new Map<HeldTunnel, readonly unknown[]>();
+    for (const held of this.#held.values()) {
+      // Its callers may be outdated, and taking the Lease with no port would remove the endpoints.
+      const awaitsPolicy = policies?.isReady(held) === false && this.#whyClosed === undefined;
+      if (awaitsPolicy && !held.isPublished) continue;
+      const inputs = this.#inputsOf(held, statuses.get(held.source), ports);
+      if (isSettled(held, inputs, now)) held.lastUp = now;
+      else due.set(held, inputs);
+    }
+    await forEachConcurrently(due, MAX_SLOW, async ([held, inputs]) => {
+      held.settled = undefined;
+      if (context.directory.problem !== undefined) return;
+      await this.#sync(held, ports, context);
+      this.#settle(held, inputs, now);
+    });
+  }
+
+  /** Lists all that the sync of a tunnel reads, except for the time and the counters. */
+  #inputsOf(
+    held: HeldTunnel,
+    status: TunnelStatus | undefined,
+    ports: ClusterPorts,
+  ): unknown[] {
+    const { source, leaseName } = held;
+    const current = this.hub.current(source);
+    return [
+      this.#connection!.context.directory.records.get(leaseName),
+      this.#isLeaving,
+      current?.id,
+      current?.isSubstitute,
+      current?.liveProcess,
+      status?.state,
+      status?.lastError?.at,
+      status?.deadBackends?.map(({ target }) => target).join(),
+      this.#meshFaultOf(held)?.message,
+      ...this.#allowed(held, ports),
+    ];
+  }
+
+  /** A port opens once only its own site's policy has it. From then on, the mesh decides. */
+  #allowed(held: HeldTunnel, ports: ClusterPorts): PortLease[] {
+    const { source, leaseName, listeners } = held;
+    if (this.protection === undefined) return ports.of(source);
+    const { state, policies } = this.protection;
+    if (state.is !== "protected") return [];
+    return ports.of(source).filter(({ port }) =>
+      (policies.isExclusive(leaseName, port) && this.#connection!.policies?.mayOpen(held, port)) ||
+      listeners?.listening.includes(port)
+    );
+  }
+
+  #meshFaultOf(site: Site): TunnelRecord["meshFault"] {
+    const state = this.protection?.state;
+    const finding = state?.is === "unprotected"
+      ? closedPorts(state.reason, state.remedy)
+      : this.#connection!.policies?.findingOf(site);
+    return finding && asSiteProblem(finding);
+  }
+
+  get #whyClosed(): string | undefined {
+    const state = this.protection?.state;
+    if (state === undefined || state.is === "protected") return undefined;
+    return `the receiver's tunnel ports are closed, because ${state.reason}`;
+  }
+
+  /** `readAt` is the time of the inputs. */
+  #settle(held: HeldTunnel, inputs: readonly unknown[], readAt: number): void {
+    const { status, listeners, written, leaseName } = held;
+    const stored = this.#connection!.context.directory.records.get(leaseName)?.tunnel;
+    if (status.state !== "up" || stored?.holder !== this.identity || !written) return;
+    const until = Math.min(
+      listeners!.at + LISTEN_RETRY,
+      readAt + timeToNextWrite(readAt - written.at),
+    );
+    // Until then, the result of the write may stand in for the Lease among the inputs.
+    if (readAt - written.at >= WATCH_LAG) held.settled = { inputs, until };
+  }
+
+  /** A replica cannot tell an outage of the API server from being cut off alone. */
+  get #isolation(): string | undefined {
+    const { context: { cluster, directory, leases }, lease } = this.#connection!;
+    if (cluster.signal.aborted || lease.isLate) return NO_CONTACT;
+    if (directory.problem === undefined) return undefined;
+    const { reason, remedy } = cannotWatch(leases.namespace);
+    return `${reason}; ${remedy}`;
+  }
+
+  async #sync(held: HeldTunnel, ports: ClusterPorts, context: TunnelContext): Promise<void> {
+    const { source } = held;
+    await this.#listen(held, this.#allowed(held, ports), context);
+    const now = this.#clock.now();
+    held.status = this.hub.status(source) ?? { ...held.status, state: "down", connections: 0 };
+    if (held.status.state === "up") held.lastUp = now;
+    // A release that is sent during an outage could arrive after the tunnel has returned.
+    const isOver = now - held.lastUp >= RELEASE_AFTER && this.#isolation === undefined;
+    await this.#record(held, isOver, context);
+    if (context.cluster.signal.aborted || context.directory.problem !== undefined) return;
+    const isHolder = this.#known(held, context)?.tunnel?.holder === this.identity;
+    held.isPublished = isHolder || tunnelledObjectsOf(context, source).values()
+      .some(({ tunnel }) => tunnel!.address === this.settings.address);
+    if (!isOver || held.isPublished) return;
+    await this.#listen(held, [], context);
+    this.#held.delete(source);
+  }
+
+  async #listen(
+    held: HeldTunnel,
+    leases: readonly PortLease[],
+    context: TunnelContext,
+  ): Promise<void> {
+    const { source, listeners: before } = held;
+    const at = this.#clock.now();
+    const isSame = before?.leases.length === leases.length &&
+      leases.every((lease, index) => lease === before.leases[index]);
+    if (isSame && at - before.at < LISTEN_RETRY) return;
+    const routes = new Map(leases.map(({ port, target }) => [port, { source, target }]));
+    const failures = await this.hub.setRoutes(source, routes);
+    const message = failures.values().next().value?.message;
+    const isKnown = message === before?.error?.message;
+    const error = message === undefined ? undefined : { at: new Date().toISOString(), message };
+    held.listeners = {
+      leases,
+      at,
+      listening: [...routes.keys()].filter((port) => !failures.has(port)),
+      taken: [...routes.keys()].filter((port) => failures.get(port)?.code === "EADDRINUSE"),
+      error: isKnown ? before?.error : error,
+    };
+    if (!isKnown) context.onProblems();
+  }
+
+  /** Returns the newest version of the tunnel's Lease that this replica has seen. */
+  #known(
+    { leaseName, written }: HeldTunnel,
+    { directory }: TunnelContext,
+  ): LeaseRecord | undefined {
+    const watched = directory.records.get(leaseName);
+    if (written === undefined || this.#clock.now() - written.at >= WATCH_LAG) return watched;
+    const isCurrent = Number(watched?.resourceVersion) >= Number(written.record?.resourceVersion);
+    return isCurrent ? watched : written.record;
+  }
+
+  async #record(held: HeldTunnel, isOver: boolean, context: TunnelContext): Promise<void> {
+    const { cluster: { signal }, leases } = context;
+    const { source, leaseName, written } = held;
+    const sinceWrite = this.#clock.now() - (written?.at ?? -Infinity);
+    const known = this.#known(held, context);
+    const own = this.#describe(held, isOver);
+    const current = this.hub.current(source);
+    // A substitute gets only a Lease that no other tunnel uses.
+    const tunnel = current?.isSubstitute ? undefined : current?.id;
+    if (tunnel === undefined) held.recordedTunnel = undefined;
+    const isNew = tunnel !== held.recordedTunnel;
+    if (!mustRecord({ identity: this.identity, own, stored: known?.tunnel, isNew, sinceWrite })) {
+      return;
+    }
+    // The write may take effect even if its response is lost.
+    held.isPublished = true;
+    const stored = await leases.store(tunnelLease(own, known?.resourceVersion), signal);
+    const latest = stored ?? await leases.get(leaseName, signal);
+    held.written = { record: latest && recordOf(latest), at: this.#clock.now() };
+    if (stored !== undefined) held.recordedTunnel = tunnel;
+  }
+
+  #describe(held: HeldTunnel, isOver: boolean): TunnelRecord {
+    const { source, status, listeners } = held;
+    const { leases, listening, taken, error } = listeners!;
+    const deadTargets = new Set(status.deadBackends?.map(({ target }) => target));
+    const dead = leases.filter(({ target }) => deadTargets.has(target)).map(({ port }) => port);
+    const state = this.protection?.state;
+    const record = {
+      source,
+      holder: isOver ? undefined : this.identity,
+      address: this.settings.address,
+      identity: state?.is === "protected" ? state.identity : undefined,
+      process: this.hub.current(source)?.liveProcess,
+      listening,
+      taken,
+      dead: this.protection && dead,
+      meshFault: this.#meshFaultOf(held),
+      status: { ...status, lastError: error ?? status.lastError },
+    };
+    return this.#isLeaving ? abandoned(record, new Date().toISOString()) : record;
+  }
+}
+
+function isSettled({ settled }: HeldTunnel, inputs: readonly unknown[], now: number): boolean {
+  return settled !== undefined && now < settled.until && inputs.length === settled.inputs.length &&
+    inputs.every((input, index) => input === settled.inputs[index]);
+}

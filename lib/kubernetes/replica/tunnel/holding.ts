@@ -1,0 +1,50 @@
+/** Decides when a replica writes the Lease of a tunnel. Has no I/O and no clock. */
+import type { TunnelRecord } from "./records.ts";
+import type { TunnelStatus } from "../../../base/model/tunnel.ts";
+
+/** The shortest time between writes for each kind of change. Milliseconds. */
+const WRITE_INTERVAL = { backends: 2000, error: 10_000, counters: 60_000 };
+
+export interface Holding {
+  readonly identity: string;
+  /** The tunnel as this replica has it. Has no holder if the replica wants to release it. */
+  readonly own: TunnelRecord;
+  readonly stored: TunnelRecord | undefined;
+  /** Whether the tunnel has come up since this replica last recorded it. */
+  readonly isNew: boolean;
+  /** Milliseconds. */
+  readonly sinceWrite: number;
+}
+
+/** Two replicas can have tunnels of one source. The newer takes the Lease once, and keeps it. */
+export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding): boolean {
+  if (stored?.holder !== identity) {
+    const isFree = stored?.holder === undefined || stored.status.state === "down";
+    return own.holder !== undefined && own.status.state === "up" && (isNew || isFree);
+  }
+  const differs = (read: (record: TunnelRecord) => unknown): boolean =>
+    JSON.stringify(read(own)) !== JSON.stringify(read(stored));
+  if (
+    isNew || differs((one) => [one.holder, one.address, one.listening, one.taken, one.status.state])
+  ) {
+    return true;
+  }
+  if (differs((one) => [one.process, one.identity])) return true;
+  if (sinceWrite < WRITE_INTERVAL.backends) return false;
+  if (differs(({ status }) => status.deadBackends?.map(({ target }) => target))) return true;
+  if (differs(({ dead, meshFault }) => [dead, meshFault?.message])) return true;
+  if (sinceWrite < WRITE_INTERVAL.error) return false;
+  if (differs(({ status }) => status.lastError?.at)) return true;
+  return sinceWrite >= WRITE_INTERVAL.counters && differs(({ status }) => countersOf(status));
+}
+
+/** Returns the time until {@link mustRecord} takes note of another kind of change. Milliseconds. */
+export function timeToNextWrite(sinceWrite: number): number {
+  const waits = Object.values(WRITE_INTERVAL).map((interval) => interval - sinceWrite);
+  return Math.min(...waits.filter((wait) => wait > 0));
+}
+
+function countersOf(status: TunnelStatus): string {
+  const { connections, totalConnections, failedConnections, bytesToSite, bytesFromSite } = status;
+  return [connections, totalConnections, failedConnections, bytesToSite, bytesFromSite].join();
+}

@@ -1,0 +1,22 @@
+/** Finds the box whose configuration a cluster has, and keeps a second box from replacing it. */
+import type { Box } from "../../../base/model/tunnel.ts";
+import { parseLabel } from "../../../core/server/session/duplicate_streams.ts";
+import type { LeaseRecord, LeaseRecords } from "../lease_records.ts";
+import { type Claim, claimedName } from "../lease_rules.ts";
+import { tunnelLeaseName } from "./records.ts";
+
+export function servedBox(records: LeaseRecords, source: string): Box | undefined {
+  // A source that has joined or left a site has both Leases.
+  const names = [undefined, "any"].map((memberOf) => claimedName({ owner: source, memberOf }));
+  const takenAt = ({ spec }: LeaseRecord): number => Date.parse(spec.acquireTime ?? "") || 0;
+  const own = names.flatMap((name) => records.get(name) ?? []);
+  const [newest] = own.sort((a, b) => takenAt(b) - takenAt(a));
+  const label = parseLabel(newest?.stream);
+  return label && { process: label.process, digest: newest!.report?.box?.digest };
+}
+
+/** Whether another process has the source's tunnel. */
+export function isRival(records: LeaseRecords, { name, label }: Claim): boolean {
+  const { holder, process } = records.get(tunnelLeaseName(name))?.tunnel ?? {};
+  return holder !== undefined && process !== undefined && process !== label?.process;
+}

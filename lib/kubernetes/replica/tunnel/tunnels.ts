@@ -1,0 +1,211 @@
+/**
+ * The tunnels of a replica, during one connection to the cluster. A replica that offers none runs
+ * this too once it finds their Leases, to clean up after the others.
+ */
+import { Relation } from "../../../base/util/indexes/relation.ts";
+import { Follower } from "./follower.ts";
+import { Sweeper } from "./sweeper.ts";
+import { RULES } from "../../sink/findings.ts";
+import type { SinkContext } from "../../../core/plugin/sink.ts";
+import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
+import type { Leases } from "../lease.ts";
+import { TunnelHolder } from "./holder.ts";
+import { cannotWatch, type TunnelContext } from "./context.ts";
+import { ClusterPorts } from "./ports.ts";
+import { SourcePorts } from "./source_ports.ts";
+import { entranceIn } from "./records.ts";
+import { liveTunnel } from "../lease_records.ts";
+import { DeadReplicas } from "./dead_replicas.ts";
+import { ReplicaLease } from "../replica_lease.ts";
+import type { BlockCause } from "../../../base/model/blocks.ts";
+import type { Finding } from "../../../base/model/finding.ts";
+import type { DeliveryState } from "../../../sources/receiver/backend.ts";
+import type { Claim } from "../lease_rules.ts";
+import { isRival } from "./served_box.ts";
+import { Throttle } from "../../../base/log/throttle.ts";
+import { errorMessage } from "../../../base/util/error_message.ts";
+import type { TunnelSettings } from "../../../base/model/tunnel.ts";
+import { shortHostDomain } from "../../../base/model/full_host.ts";
+import type { TunnelPlaces } from "../../sink/placement.ts";
+import { EntryNames } from "./mesh/entry_names.ts";
+import { MeshTunnels } from "./mesh/mesh_tunnels.ts";
+
+/** Milliseconds. */
+const INTERVALS = { follow: 100, hold: 250, deadReplicas: 1000, sweep: 5000, retry: 1000 };
+
+const MAX_FINDINGS = 50;
+
+const holders = new WeakMap<TunnelHub, TunnelHolder>();
+
+/** Returns the same holder for every connection to the cluster. */
+export function holderFor(
+  { hub, settings }: { readonly hub: TunnelHub; readonly settings: TunnelSettings },
+  { instance, clock }: SinkContext,
+): TunnelHolder {
+  const holder = holders.get(hub) ?? new TunnelHolder(hub, settings, instance, clock);
+  holders.set(hub, holder);
+  return holder;
+}
+
+export interface TunnelsOptions {
+  readonly holder: TunnelHolder | undefined;
+  /** The queue of the replica's own requests. */
+  readonly ownLeases: Leases;
+  readonly isAfterOutage: boolean;
+}
+
+export class ReplicaTunnels {
+  readonly #context: TunnelContext;
+  readonly #holder: TunnelHolder | undefined;
+  readonly #ports: ClusterPorts;
+  readonly #follower: Follower;
+  readonly #names: EntryNames;
+  readonly #mesh: MeshTunnels | undefined;
+  /** Relates the Lease of each tunnel that is held to the address of its replica. */
+  readonly #addresses = new Relation();
+  readonly #sources = new Map<string, Pick<SourcePorts<never>, "wake" | "wanted">>();
+
+  /** Runs as long as the cluster. */
+  constructor(
+    context: TunnelContext & Pick<SinkContext, "settings">,
+    { holder, ownLeases, isAfterOutage }: TunnelsOptions,
+  ) {
+    const { cluster, directory, leases } = this.#context = context;
+    this.#holder = holder;
+    this.#ports = new ClusterPorts(leases, (source) => this.#sources.get(source)?.wake());
+    directory.observe((name) => {
+      const record = directory.records.get(name);
+      this.#ports.learn(name, record);
+      this.#addresses.set(name, record?.tunnel?.holder ? [record.tunnel.address] : []);
+    });
+    this.#names = new EntryNames(context, () => shortHostDomain(context.settings().defaults));
+    cluster.tunnels = placesOf(context, this.#names);
+    this.#follower = new Follower(context, holder?.identity, this.#names);
+    // This Lease is left to expire, because the tunnels stay when the sink connects again.
+    const lease = holder && new ReplicaLease(cluster, ownLeases, holder.identity);
+    const outageEnd = isAfterOutage ? cluster.clock.now() : -Infinity;
+    const stableFor = (): number =>
+      cluster.clock.now() - Math.max(outageEnd, lease?.lateAt ?? -Infinity);
+    const dead = new DeadReplicas(context, stableFor, holder?.identity);
+    const sweeper = new Sweeper(
+      context,
+      this.#ports,
+      (source) => this.#sources.get(source)?.wanted,
+    );
+    this.#repeat(() => this.#follower.follow(), INTERVALS.follow);
+    this.#repeat(() => dead.release(), INTERVALS.deadReplicas);
+    this.#repeat(() => sweeper.sweep(), INTERVALS.sweep);
+    this.#repeat(() => this.#names.follow(), INTERVALS.follow);
+    this.#repeat(() => this.#names.sweep(), INTERVALS.sweep);
+    if (holder === undefined || lease === undefined) return;
+    this.#mesh = holder.protection && new MeshTunnels({
+      context,
+      protection: holder.protection,
+      holder: holder.identity,
+      ports: this.#ports,
+      names: this.#names,
+      rules: context.settings,
+      sites: () => holder.sites,
+      repeat: (task, interval) => this.#repeat(task, interval),
+    });
+    holder.connect(context, lease, (other) => dead.mayRecover(other), this.#mesh?.policies);
+    this.#repeat(async () => {
+      await lease.start().catch((error) => cluster.fail(error));
+      await holder.sync(this.#ports);
+    }, INTERVALS.hold);
+  }
+
+  /** Set if this replica offers tunnels, but cannot publish them. */
+  get obstacle(): BlockCause | undefined {
+    const { directory, leases } = this.#context;
+    return this.#holder && directory.problem ? cannotWatch(leases.namespace) : undefined;
+  }
+
+  get findings(): readonly Finding[] {
+    const { obstacle } = this;
+    if (obstacle !== undefined) {
+      return [{
+        rule: RULES.leaseAccess.id,
+        severity: "error",
+        message: obstacle.reason,
+        hint: obstacle.remedy,
+      }];
+    }
+    const errors = this.#holder?.listenErrors.slice(0, MAX_FINDINGS) ?? [];
+    return [
+      ...this.#mesh?.findings ?? [],
+      ...this.#names.findings.slice(0, MAX_FINDINGS),
+      ...this.#follower.findings,
+      ...errors.map(portFinding),
+    ];
+  }
+
+  /** Returns undefined if this replica offers no tunnels. Its receiver then refuses marked objects. */
+  portsFor<State extends DeliveryState>(
+    source: string,
+    epoch: string,
+    deliver: (state: State) => void,
+    signal: AbortSignal,
+  ): SourcePorts<State> | undefined {
+    if (this.#holder === undefined) return undefined;
+    const { settings } = this.#holder;
+    const ports = new SourcePorts({
+      context: this.#context,
+      source,
+      epoch,
+      ports: this.#ports,
+      settings,
+      holderAddresses: () => this.#addresses.targets(),
+      deliver,
+    });
+    this.#sources.set(source, ports);
+    signal.addEventListener("abort", () => {
+      if (this.#sources.get(source) === ports) this.#sources.delete(source);
+    }, { once: true });
+    return ports;
+  }
+
+  isRival(claim: Claim): boolean {
+    return isRival(this.#context.directory.records, claim);
+  }
+
+  /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */
+  #repeat(task: () => Promise<void> | void, interval: number): void {
+    const { cluster, directory, log } = this.#context;
+    const failures = new Throttle({ period: 60_000 });
+    void cluster.monitor(async () => {
+      if (directory.problem !== undefined) return;
+      try {
+        await task();
+      } catch (error) {
+        if (cluster.signal.aborted) return;
+        failures.run(
+          "",
+          () => log.warn("cannot update tunnels in the cluster", { reason: errorMessage(error) }),
+        );
+        await cluster.clock.sleep(INTERVALS.retry, cluster.signal);
+      }
+    }, interval);
+  }
+}
+
+function placesOf({ directory, leases }: TunnelContext, names: EntryNames): TunnelPlaces {
+  return {
+    locate: ({ receiver, source, ports }, object) => {
+      if (receiver !== leases.namespace) return undefined;
+      const entrance = entranceIn(liveTunnel(directory.records, source, directory.now), ports);
+      // The follower prepares such entries, and then places the object.
+      return names.rejecting(object, entrance?.identity).length > 0 ? undefined : entrance;
+    },
+    namesFor: (entry, inline) => names.namesFor(entry, inline),
+  };
+}
+
+function portFinding(reason: string): Finding {
+  return {
+    rule: RULES.tunnelPort.id,
+    severity: RULES.tunnelPort.severity,
+    message: `the endpoints of a tunnel port are not published: ${reason}`,
+    hint: "it is retried; check `receive.tunnel` and `limits.connections`",
+  };
+}

@@ -1,0 +1,33 @@
+/** Finds the objects in the namespaces and of the kinds that a source may no longer write. */
+import { matchesAny } from "../../base/util/pattern.ts";
+import type { ObjectName } from "../../base/model/blocks.ts";
+import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
+import { namespaceOf } from "../../base/model/resource.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import { Collection } from "../../core/snapshot/collection.ts";
+import type { SourceGrants } from "../../sources/grants/rights.ts";
+
+const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
+
+export function isWithdrawn({ kind, name }: ObjectName, grants: SourceGrants | undefined): boolean {
+  const { namespaces = [], kinds } = grants ?? {};
+  if (kinds?.includes(kind) === false) return true;
+  return namespaces.length > 0 && !matchesAny(namespaces, namespaceOf(name));
+}
+
+/**
+ * Adds the kinds that the source may not send as empty ones, because a plan leaves a missing kind
+ * alone. `accepted` is the value of `receive.collections`.
+ */
+export function withWithdrawnKinds(
+  delivered: Collections,
+  grants: SourceGrants | undefined,
+  accepted: readonly string[] = [],
+): Collections {
+  const all = new Map(delivered);
+  for (const { kind, collection } of KINDS) {
+    const isAccepted = accepted.length === 0 || accepted.includes(collection);
+    if (isAccepted && grants?.kinds?.includes(kind) === false) all.set(kind, EMPTY);
+  }
+  return all;
+}

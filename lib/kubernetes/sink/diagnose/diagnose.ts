@@ -1,0 +1,79 @@
+/** Tests a Kubernetes sink with the client of `run`. It only reads, and asks for reviews and dry runs. */
+import { errorMessage } from "../../../base/util/error_message.ts";
+import { readToken } from "../../../base/util/token_file.ts";
+import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
+import { within } from "../../../core/plugin/diagnosis/network.ts";
+import {
+  type DiagnosisContext,
+  failed,
+  hasFailure,
+  ok,
+  type Step,
+} from "../../../core/plugin/diagnosis/step.ts";
+import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
+import { ApiClient, type ApiRequest, TIMEOUT } from "../../api/client.ts";
+import { proxyOf } from "../../api/route.ts";
+import { type ClusterAccess, readAccess } from "../../api/kubeconfig.ts";
+import { checkCertificates, requireUsablePair } from "../../api/certificates.ts";
+import { type Call, connectionSteps } from "./connection.ts";
+import { meshAdvice } from "../mesh/advice.ts";
+import { meshUseOf } from "./mesh_use.ts";
+import { permissionSteps } from "./permissions.ts";
+import { withServingSteps } from "./serving.ts";
+
+/** Implements `Sink.diagnose`. */
+export async function diagnose(
+  config: KubernetesSinkSettings,
+  context: DiagnosisContext,
+): Promise<readonly Step[]> {
+  const opened = await open(config, context);
+  if (!(opened instanceof ApiClient)) return [opened];
+  using client = opened;
+  const { timeout = TIMEOUT, clock } = context;
+  const call: Call = <T>(request: ApiRequest) =>
+    within(timeout, clock, (signal) => client.call<T>(request, signal));
+  const source = config.kubernetes.kubeconfig === undefined ? "service account" : "kubeconfig";
+  const steps = [
+    ok("kubeconfig", `the ${source} names the server ${client.access.server}`),
+    ...await connectionSteps(client.access, call, context),
+  ];
+  if (!hasFailure(steps)) {
+    steps.push(...await permissionSteps(config, client.access.namespace, call, context));
+    if (hasFailure(steps)) return steps;
+    const advice = await meshAdvice(client, meshUseOf(config, context), context.timeout);
+    const judged = await withServingSteps(steps, config, client, context);
+    return [...judged, ...advice.map((step): Step => ({ ...step, isAdvice: true }))];
+  }
+  const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
+  const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
+  return fault === undefined ? steps : [fault];
+}
+
+/** Finds a fault such as an expired client certificate, which the server reports only as a 401. */
+async function certificateFault(access: ClusterAccess): Promise<Step | undefined> {
+  try {
+    await checkCertificates(access);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof TlsFilesError)) throw error;
+    return failed("kubeconfig", error.message, error.hint);
+  }
+}
+
+async function open(
+  { kubernetes }: KubernetesSinkSettings,
+  context: DiagnosisContext,
+): Promise<ApiClient | Step> {
+  try {
+    const access = await readAccess(kubernetes, context.folder);
+    const { token, tokenFile } = access;
+    context.hide(tokenFile === undefined ? token ?? "" : await readToken(tokenFile));
+    context.hide(proxyOf(access)?.credentials?.password ?? "");
+    await requireUsablePair(access);
+    return new ApiClient(access, context.clock);
+  } catch (error) {
+    const [, cause, remedy] = /^(.*?)(?:; (?!its )(.*))?$/s.exec(errorMessage(error))!;
+    const fallback = "correct the kubeconfig, or `kubeconfig` and `context` of the sink";
+    return failed("kubeconfig", cause!, remedy ?? fallback);
+  }
+}

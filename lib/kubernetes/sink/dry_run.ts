@@ -1,0 +1,112 @@
+/**
+ * Plans the objects of one owner as its reconciler would, and has the API server test the writes.
+ * Nothing is stored: https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run
+ */
+import { forEachConcurrently } from "../../base/util/semaphore.ts";
+import { plural } from "../../base/util/text.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
+import { heldCause } from "../../core/safety/guard.ts";
+import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
+import { MAX_IN_FLIGHT } from "../api/client.ts";
+import type { GrantsOf } from "./confinement.ts";
+import { DeletionGuard, describeClusterHold } from "./deletion_guard.ts";
+import { blockCauseOf } from "./findings.ts";
+import { isGone } from "./objects.ts";
+import type { Plan } from "./plan.ts";
+import { type DesiredState, Planner, type PlannerOptions } from "./planner.ts";
+import { OwnerScopes } from "./scopes.ts";
+import { serviceRangesOf } from "./service_ranges.ts";
+import { planInSlices } from "./sliced_plan.ts";
+import { noProgress, type Step } from "./step.ts";
+import { Steps } from "./steps.ts";
+import { entryOf } from "./workloads/early_writes.ts";
+import { Writer } from "./writer.ts";
+
+export interface ClusterDryRunOptions extends PlannerOptions {
+  readonly grantsOf?: GrantsOf | undefined;
+  /** Whether the state has all objects of the owner, so that the others would be removed. */
+  readonly isComplete: boolean;
+}
+
+/** No further write is tested after this many milliseconds, so that the caller gets an answer. */
+const TEST_TIME = 5000;
+
+const NO_RECORD = { known: undefined, add: () => Promise.resolve() };
+
+export async function dryRunInCluster(
+  options: ClusterDryRunOptions,
+  state: DesiredState,
+  signal: AbortSignal,
+): Promise<DryRun> {
+  const { cluster, owner, grantsOf, mayWrite, settings, isComplete } = options;
+  const progress = noProgress();
+  const planner = new Planner(options, { retries: progress.retries, storedAs: new WeakMap() });
+
+  // 1. Read what the plan depends on.
+  const scopes = new OwnerScopes(cluster, owner, NO_RECORD);
+  if (mayWrite !== undefined) await scopes.watchAllHosts();
+  if (needsServiceRanges(settings())) await serviceRangesOf(cluster).follow();
+  const unwatched = await scopes.watch(state.collections, signal);
+  if (grantsOf !== undefined) await scopes.watchHolders();
+  await scopes.watchOptional(planner.scopesFor(state.collections));
+
+  // 2. Plan.
+  const start = () => planner.plan(state, grantsOf);
+  const { plan, workloads } = await planInSlices(cluster, start, signal);
+  const steps = new Steps({
+    ...{ plan, workloads, unwatched, progress, time: cluster.clock.now() },
+    review: { hold: undefined, removable: isComplete ? plan.orphans : [], problems: [] },
+    describeHold: (hold) => heldCause({ id: hold.id, message: describeClusterHold(hold) }),
+  });
+
+  // 3. Test the writes.
+  const writes = steps.ready().filter(({ resource, endpoints }) => resource && !endpoints);
+  const { rejected, untested } = await testWrites(options, writes, signal);
+  return {
+    ...listRefusals([...steps.outcome().blocked, ...rejected]),
+    held: isComplete ? heldLoss(options, plan) : undefined,
+    pending: new Set(writes.map(subjectOf).map(keyOf)).size,
+    untested: untested === 0
+      ? undefined
+      : `the API server has not judged ${untested} of ${plural(writes.length, "write")}`,
+  };
+}
+
+async function testWrites(
+  { cluster, owner }: ClusterDryRunOptions,
+  writes: readonly Step[],
+  signal: AbortSignal,
+): Promise<{ readonly rejected: readonly BlockedObject[]; readonly untested: number }> {
+  const writer = new Writer(cluster, owner, signal, undefined);
+  const deadline = cluster.clock.now() + TEST_TIME;
+  const rejected: BlockedObject[] = [];
+  let passed = 0;
+  await forEachConcurrently(writes, MAX_IN_FLIGHT, async (step) => {
+    const { kind, name, resource, live } = step;
+    if (cluster.clock.now() > deadline || (live !== undefined && isGone(live))) return;
+    const result = await writer.write({ kind, name, resource: resource!, live, isDryRun: true });
+    if (result === "tested") passed++;
+    else if (result !== undefined && "problem" in result && result.type !== "slow") {
+      rejected.push({ ...subjectOf(step), ...blockCauseOf(result.problem) });
+    }
+  });
+  return { rejected, untested: writes.length - passed - rejected.length };
+}
+
+/** A generated WorkloadEntry stands for its ServiceEntry. */
+function subjectOf(step: Step): ObjectName {
+  return step.parent === undefined ? { kind: step.kind, name: step.name } : entryOf(step);
+}
+
+function heldLoss({ cluster, owner, settings }: ClusterDryRunOptions, plan: Plan): DryRun["held"] {
+  const hold = new DeletionGuard(owner).check({
+    plan,
+    owned: plan.owned,
+    passedEarlierGuard: () => false,
+    limit: settings().push.guard,
+    isUnproven: false,
+    now: cluster.clock.now(),
+  });
+  return hold && { removed: hold.verdict.removed, of: hold.verdict.of };
+}

@@ -1,0 +1,162 @@
+/** Reads as much of a mesh's settings as an account may. */
+import { loadAll, YAMLException } from "js-yaml";
+import * as z from "zod";
+import { errorMessage } from "../../../base/util/error_message.ts";
+import { forEachConcurrently } from "../../../base/util/semaphore.ts";
+import { REVISION_LABEL } from "../../../base/model/resource.ts";
+import type { StringMap } from "../../../base/wire/messages/common.ts";
+import { MAX_IN_FLIGHT } from "../../api/client.ts";
+import { hasStatus } from "../../api/errors.ts";
+import {
+  type Mesh,
+  meshConfig,
+  type Revision,
+  type Rule,
+  ruleSpec,
+  stringMap,
+} from "./settings.ts";
+
+/** Returns the JSON at a path of the API server. */
+export type Get = (path: string) => Promise<unknown>;
+
+const ISTIO_NAMESPACE = "istio-system";
+
+/** The version that every supported Istio serves. */
+const NETWORKING = "/apis/networking.istio.io/v1beta1";
+
+const metadata = z.object({ namespace: z.string(), name: z.string() });
+const configMap = z.object({ metadata, data: stringMap.default({}) });
+const labelled = z.object({ metadata: z.object({ labels: stringMap.default({}) }) });
+const rule = z.object({ metadata, spec: ruleSpec.prefault({}) });
+const meshNetworks = z.object({ networks: z.record(z.string(), z.unknown()).nullish() });
+const variable = z.object({ name: z.string(), value: z.string().default("") });
+const podSpec = z.object({ containers: z.array(z.object({ env: z.array(variable).default([]) })) });
+const deployment = z.object({
+  metadata,
+  spec: z.object({ template: z.object({ spec: podSpec }) }),
+});
+
+type ConfigMap = z.output<typeof configMap>;
+
+export class MeshReader {
+  /** What could not be read, each with the reason. */
+  readonly unread = new Set<string>();
+  readonly #get: Get;
+
+  constructor(get: Get) {
+    this.#get = get;
+  }
+
+  /** `namespaces` are those of the services. A failed request only adds to {@link unread}. */
+  async read(namespaces: readonly string[]): Promise<Mesh> {
+    const maps = await this.#configMaps();
+    const homes = new Set(maps.map(({ metadata }) => metadata.namespace));
+    if (homes.size === 0) homes.add(ISTIO_NAMESPACE);
+    const environments = await this.#environments(homes);
+    const revisions = this.#revisions(maps, environments);
+    const roots = new Set(revisions.flatMap(({ config }) => config.rootNamespace || []));
+    const rootNamespaces = [...roots.size > 0 ? roots : homes];
+    const namespaceLabels = new Map<string, StringMap>();
+    const rules: Rule[] = [];
+    const all = new Set([...homes, ...rootNamespaces, ...namespaces]);
+    await forEachConcurrently(all, MAX_IN_FLIGHT, async (name) => {
+      const path = `namespaces/${encodeURIComponent(name)}`;
+      const found = await this.#object("namespaces", `/api/v1/${path}`, labelled);
+      if (found !== undefined) namespaceLabels.set(name, found.metadata.labels);
+      const rulesPath = `${NETWORKING}/${path}/destinationrules`;
+      for (const one of await this.#list("DestinationRules", rulesPath, rule)) {
+        rules.push({ ...one.metadata, ...one.spec });
+      }
+    });
+    return { revisions, rootNamespaces, environments, namespaceLabels, rules };
+  }
+
+  /** Prefers Istio's usual namespace, where an account may have only `get`. */
+  async #configMaps(): Promise<ConfigMap[]> {
+    const what = "Istio's ConfigMap";
+    const usual = `/api/v1/namespaces/${ISTIO_NAMESPACE}/configmaps`;
+    const searches = [
+      () => this.#list(what, usual, configMap),
+      async () => [await this.#object(what, `${usual}/istio`, configMap) ?? []].flat(),
+      () => this.#list(what, `/api/v1/configmaps?labelSelector=${REVISION_LABEL}`, configMap),
+    ];
+    for (const search of searches) {
+      const found = (await search()).filter(({ data }) => data.mesh !== undefined);
+      if (found.length === 0) continue;
+      this.unread.clear();
+      return found;
+    }
+    if (this.unread.size === 0) this.unread.add(`${what} (not found)`);
+    return [];
+  }
+
+  async #environments(namespaces: Iterable<string>): Promise<Mesh["environments"]> {
+    const environments = new Map<string, StringMap>();
+    for (const namespace of namespaces) {
+      const path = `/apis/apps/v1/namespaces/${namespace}/deployments`;
+      for (const { metadata, spec } of await this.#list("istiod's Deployment", path, deployment)) {
+        if (!metadata.name.startsWith("istiod")) continue;
+        const variables = spec.template.spec.containers.flatMap(({ env }) => env)
+          .map(({ name, value }) => [name, value]);
+        environments.set(`${namespace}/${metadata.name}`, Object.fromEntries(variables));
+      }
+    }
+    return environments;
+  }
+
+  /** A revision's own settings override those of the ConfigMap that SHARED_MESH_CONFIG names. */
+  #revisions(maps: readonly ConfigMap[], environments: Mesh["environments"]): Revision[] {
+    const sharedNames = new Set(environments.values().map((one) => one.SHARED_MESH_CONFIG));
+    return maps.flatMap((map) => {
+      const { namespace, name } = map.metadata;
+      if (!/^istio(?:-|$)/.test(name) || sharedNames.has(name)) return [];
+      const environment = environments.get(`${namespace}/${name.replace("istio", "istiod")}`);
+      const base = maps.find(({ metadata }) => metadata.name === environment?.SHARED_MESH_CONFIG);
+      const shared = base && this.#yaml(base, "mesh", meshConfig);
+      const own = this.#yaml(map, "mesh", meshConfig);
+      if (own === undefined) return [];
+      const networks = this.#yaml(map, "meshNetworks", meshNetworks)?.networks ?? {};
+      return {
+        name: `${namespace}/${name}`,
+        config: { ...shared, ...own },
+        proxyMetadata: {
+          ...shared?.defaultConfig?.proxyMetadata,
+          ...own.defaultConfig?.proxyMetadata,
+        },
+        hasNetworks: Object.keys(networks).length > 1,
+      };
+    });
+  }
+
+  #yaml<T>({ metadata, data }: ConfigMap, key: string, schema: z.ZodType<T>): T | undefined {
+    try {
+      return schema.parse(loadAll(data[key] ?? "")[0] ?? {});
+    } catch (error) {
+      this.#failed(`\`${key}\` in ${metadata.namespace}/${metadata.name}`, error);
+      return undefined;
+    }
+  }
+
+  async #list<T>(what: string, path: string, item: z.ZodType<T>): Promise<T[]> {
+    const list = await this.#object(what, path, z.object({ items: z.array(item).nullish() }));
+    return list?.items ?? [];
+  }
+
+  async #object<T>(what: string, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+    try {
+      return schema.parse(await this.#get(path));
+    } catch (error) {
+      if (!hasStatus(error, 404)) this.#failed(what, error);
+      return undefined;
+    }
+  }
+
+  #failed(what: string, error: unknown): void {
+    this.unread.add(`${what} (${reasonOf(error)})`);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof z.ZodError || error instanceof YAMLException) return "malformed";
+  return hasStatus(error, 403) ? "no permission" : errorMessage(error);
+}

@@ -1,0 +1,241 @@
+/** Keeps the objects of one owner equal to its desired state. */
+import { inBatches } from "../../base/util/slices.ts";
+import type { Logger } from "../../base/log/log.ts";
+import type { NamespaceRecord } from "../../core/plugin/sink_host.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
+import type { Plan } from "./plan.ts";
+import { RecoveryDelays } from "./recovery_delays.ts";
+import { OwnerScopes } from "./scopes.ts";
+import { type Outcome, Steps } from "./steps.ts";
+import type { Review, StepsInput } from "./steps_input.ts";
+import { Writer } from "./writer.ts";
+import { planInSlices } from "./sliced_plan.ts";
+import { StepRunner } from "./step_runner.ts";
+import type { GrantsOf } from "./confinement.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { type DesiredState, type OwnerPlan, Planner, type PlannerOptions } from "./planner.ts";
+import { serviceRangesOf } from "./service_ranges.ts";
+import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
+import { stagePauseOf } from "../../base/model/settings.ts";
+import { PolicyUnions } from "./policy_order.ts";
+import { stageGrantsOf } from "./stages/stage_grants.ts";
+import { StagedWork } from "./stages/staged_work.ts";
+import { type GuardInput, RouteGuard } from "./route_guard.ts";
+import { withStaleMarks } from "./stale_endpoints.ts";
+import { findBrokenForeignRoutes } from "./foreign_routes.ts";
+import { namespaceOf } from "../../base/model/resource.ts";
+
+export interface ReconcilerOptions<State> extends PlannerOptions {
+  readonly log: Logger;
+  readonly namespaces: NamespaceRecord;
+  readonly review: (plan: Plan, state: State) => Review;
+  /** Awaited before the result of a review is reported or carried out. */
+  readonly saveReview?: (review: Review) => Promise<void>;
+  readonly describeHold: StepsInput["describeHold"];
+  readonly sourceOf?: StepsInput["sourceOf"];
+  readonly forfeits?: GuardInput["forfeits"];
+  /** Returns undefined if no source of this state has restrictions. */
+  readonly grantsIn?: (state: State) => GrantsOf | undefined;
+  /** Called after each plan. The result is awaited before each request that carries it out. */
+  readonly fence?: () => () => Promise<void>;
+  /** Called again for the same state whenever the cluster has changed. */
+  readonly onOutcome: (state: State, outcome: Outcome, tolerated: readonly BlockedObject[]) => void;
+}
+
+/** How long a large sync continues after a newer state has arrived, in milliseconds. */
+const SUPERSEDE_AFTER = 1000;
+
+/** The interval at which problems that no event reports are checked again, in milliseconds. */
+const RECHECK_INTERVAL = 2500;
+
+/** The same for what may last: an optional permission, or a host that another owner has. */
+const OPTIONAL_RECHECK_INTERVAL = 10_000;
+
+/** Resources that are converted without yielding to the event loop. */
+const SLICE = 200;
+
+export class Reconciler<State extends DesiredState> {
+  readonly #options: ReconcilerOptions<State>;
+  readonly #scopes: OwnerScopes;
+  readonly #runner: StepRunner;
+  readonly #planner: Planner;
+  readonly #delays: RecoveryDelays;
+  readonly #stages: StagedWork;
+  readonly #routes: RouteGuard;
+  readonly #unions = new PolicyUnions();
+  #state: State | undefined;
+  #dependsOn: OwnerPlan["dependsOn"] | undefined;
+  /** Aborted when there may be work. */
+  #idle = new AbortController();
+  readonly #onChange = (live: LiveObject): void => {
+    if (this.#dependsOn!(live)) this.wake();
+  };
+
+  constructor(options: ReconcilerOptions<State>) {
+    this.#options = options;
+    this.#scopes = new OwnerScopes(options.cluster, options.owner, options.namespaces);
+    this.#runner = new StepRunner(options.cluster.clock, options.log, () => this.wake());
+    this.#planner = new Planner(options, this.#runner);
+    this.#delays = new RecoveryDelays(options.cluster.objects, ownerLabel(options.owner));
+    this.#stages = new StagedWork(options.cluster, this.#runner, () => this.#pause);
+    this.#routes = new RouteGuard(options.cluster, this.#runner, () => this.wake());
+  }
+
+  set(state: State): void {
+    this.#state = state;
+    this.wake();
+  }
+
+  wake(): void {
+    this.#idle.abort(null);
+  }
+
+  /** Runs until it rejects: with the signal's reason, on an outage, or with the fence's error. */
+  async run(signal: AbortSignal): Promise<never> {
+    const { cluster } = this.#options;
+    using _routes = this.#routes;
+    using _ = { [Symbol.dispose]: () => cluster.readers.delete(this.#onChange) };
+    signal.addEventListener("abort", () => this.wake(), { once: true });
+    while (true) {
+      signal.throwIfAborted();
+      this.#idle = new AbortController();
+      const next = this.#state === undefined
+        ? Infinity
+        : await this.#reconcile(this.#state, signal);
+      const delay = Math.min(Math.max(0, next - cluster.clock.now()), 3_600_000);
+      await cluster.clock.sleep(delay, this.#idle.signal);
+    }
+  }
+
+  /** Works on one state until nothing more can be done now. Returns the time to continue. */
+  async #reconcile(state: State, signal: AbortSignal): Promise<number> {
+    const { cluster, owner, fence, onOutcome, mayWrite, describeHold, sourceOf } = this.#options;
+    const { saveReview } = this.#options;
+    const { clock } = cluster;
+    const progress = this.#runner;
+    // A step that fails is not tried again in this call, so that the call ends with an outcome.
+    const time = clock.now();
+    await this.#summarize(state.collections, signal);
+    if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
+    const grantsOf = this.#options.grantsIn?.(state);
+    const stageGrants = grantsOf && stageGrantsOf(grantsOf);
+    if (needsServiceRanges(this.#options.settings())) await serviceRangesOf(cluster).follow();
+    while (true) {
+      const unwatched = await this.#scopes.watch(state.collections, signal);
+      if (grantsOf !== undefined) await this.#scopes.watchHolders();
+      await this.#scopes.watchOptional(this.#planner.scopesFor(state.collections));
+      const stagedGoals = this.#stages.goals;
+      const planned = await this.#plan({ ...state, stagedGoals }, grantsOf, signal);
+      progress.throwIfFailed();
+      this.#scopes.watchServices(planned.plan.hosts, this.#planner.clusterDomain);
+      const review = this.#options.review(planned.plan, state);
+      const delayOf = this.#delaysIn(planned.plan, state);
+      const common = { unwatched, progress, describeHold, sourceOf, time };
+      const isWithdrawn = (object: ObjectName) => state.isWithdrawn?.(object) === true;
+      const work = await this.#stages.workFor({
+        desired: state.collections,
+        planned,
+        review,
+        time,
+        hasFailed: (step) => progress.retries.hasFailed(step),
+        recoversAt: delayOf && cluster.recovery!.end,
+        isWithdrawn,
+        plan: (collections) =>
+          this.#plan({ ...state, collections, isStage: true }, stageGrants, signal, planned),
+        stepsOf: ({ plan, workloads }, review, causeOf) =>
+          new Steps({
+            ...common,
+            plan,
+            workloads,
+            review,
+            delayOf: (change) => causeOf(change) ?? delayOf?.(change),
+          }),
+      }, signal);
+      if (work === undefined) continue;
+      const evicted = new Set(planned.confinement?.evicted.map(keyOf));
+      const { batch, isFresh, ...guarded } = this.#routes.choose(work, {
+        planned,
+        pause: this.#pause,
+        forfeits: this.#options.forfeits,
+        isWithdrawn: (object) => isWithdrawn(object) || evicted.has(keyOf(object)),
+      });
+      if (review.hold === undefined || batch.length > 0) {
+        await this.#scopes.record(planned.workloads.steps.map(({ name }) => namespaceOf(name)));
+      }
+      if (saveReview !== undefined) await saveReview(review);
+      signal.throwIfAborted();
+      let { needsRecheck } = planned;
+      if (!isFresh) {
+        const outcome = work.outcome();
+        const blocked = withStaleMarks([...guarded.blocked, ...outcome.blocked], planned);
+        const broken = findBrokenForeignRoutes(planned.plan.owned, {
+          objects: cluster.objects,
+          clusterDomain: this.#planner.clusterDomain,
+          isWatched: (scope) => cluster.isWatched(scope),
+        });
+        const problems = [...outcome.problems, ...broken];
+        onOutcome(state, { ...outcome, blocked, problems }, planned.tolerated);
+        // Both depend on objects of other owners that the plan has not read.
+        needsRecheck ||= broken.length > 0 || blocked.some(({ staleEndpoints }) => staleEndpoints);
+      }
+      if (batch.length === 0) {
+        const isWaiting = unwatched.length + review.problems.length > 0 ||
+          review.hold !== undefined;
+        const idle = needsRecheck ? OPTIONAL_RECHECK_INTERVAL : Infinity;
+        const due = Math.min(work.nextDue, delayOf ? cluster.recovery!.end : Infinity);
+        return Math.min(due, guarded.due, clock.now() + (isWaiting ? RECHECK_INTERVAL : idle));
+      }
+      const isSuperseded = () =>
+        this.#state !== state && (!isFresh || clock.now() - time > SUPERSEDE_AFTER);
+      const requests = this.#unions.widen(batch, [planned.plan.writes, review.removable]);
+      const writer = new Writer(cluster, owner, signal, fence?.(), guarded.isOutdated);
+      if (!await progress.run(requests, writer, time, isSuperseded)) return -Infinity;
+    }
+  }
+
+  get #pause(): number {
+    return stagePauseOf(this.#options.settings().push);
+  }
+
+  /** Returns undefined unless the cluster is recovering from an outage. */
+  #delaysIn(plan: Plan, { collections }: State): StepsInput["delayOf"] {
+    const { recovery, clock } = this.#options.cluster;
+    if (recovery === undefined || clock.now() >= recovery.end) return undefined;
+    this.#delays.follow(plan, collections);
+    return (change) => this.#delays.causeOf(change);
+  }
+
+  /** `goal` is the plan of the wanted state, if this one is for a stage. */
+  #plan(
+    state: State,
+    grantsOf: GrantsOf | undefined,
+    signal: AbortSignal,
+    goal?: OwnerPlan,
+  ): Promise<OwnerPlan> {
+    const start = () => this.#planSteps(state, grantsOf, goal);
+    return planInSlices(this.#options.cluster, start, signal);
+  }
+
+  /** Follows the plan's dependencies in the same turn in which it ends, so that no event is missed. */
+  *#planSteps(
+    state: State,
+    grantsOf: GrantsOf | undefined,
+    goal: OwnerPlan | undefined,
+  ): Generator<void, OwnerPlan> {
+    const planned = yield* this.#planner.plan(state, grantsOf, goal);
+    const reads = goal ? planned.reads.union(goal.reads) : planned.reads;
+    this.#dependsOn = (live) => planned.dependsOn(live) || goal?.dependsOn(live) === true;
+    this.#options.cluster.readers.set(this.#onChange, reads);
+    return planned;
+  }
+
+  async #summarize(collections: Collections, signal: AbortSignal): Promise<void> {
+    const all = collections.values().flatMap((collection) => collection[Symbol.iterator]());
+    const fresh = all.filter((resource) => !isSummarized(resource)).toArray();
+    for await (const batch of inBatches(fresh, SLICE, this.#options.cluster.clock, signal)) {
+      for (const resource of batch) summarizeDesired(resource);
+    }
+    signal.throwIfAborted();
+  }
+}

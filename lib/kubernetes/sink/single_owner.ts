@@ -1,0 +1,155 @@
+/** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
+import {
+  type KubernetesSinkSettings,
+  mergeModeOf,
+  type Settings,
+} from "../../base/model/settings.ts";
+import type { SinkContext } from "../../core/plugin/sink.ts";
+import { type Collections, LOCAL_PART } from "../../core/publish/source_states.ts";
+import type { DesiredState } from "../../core/server/session/membership.ts";
+import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
+import { hasStatus } from "../api/errors.ts";
+import type { Cluster } from "./cluster.ts";
+import { type ClusterHold, describeClusterHold } from "./deletion_guard.ts";
+import { ownerLabel } from "./objects.ts";
+import { Reconciler } from "./reconciler.ts";
+import { Removals } from "./removals.ts";
+import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { heldCause } from "../../core/safety/guard.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
+import type { GrantsOf } from "./confinement.ts";
+import { isRestricted, type SourceGrants } from "../../sources/grants/rights.ts";
+import { isPulled, policyOf } from "../../sources/ingest/source_rules.ts";
+
+interface State {
+  readonly collections: Collections;
+  readonly delivered: DesiredState;
+  readonly isWithdrawn: (object: ObjectName) => boolean;
+}
+
+/** The state that outlives an outage, so that a confirmed deletion needs no second confirmation. */
+interface Memory {
+  readonly server: string;
+  readonly removals: Removals;
+  /** Whether no sink had written with this store when this one started. */
+  readonly isNewStore: boolean;
+}
+
+const memories = new WeakMap<SinkContext, Memory>();
+
+/** Runs until it rejects: on an outage, or with the reason of the cluster's signal. */
+export async function runSingleOwner(
+  { name, kubernetes }: KubernetesSinkSettings,
+  context: SinkContext,
+  cluster: Cluster,
+): Promise<void> {
+  const { signal, clock, resources: { client } } = cluster;
+  const { server } = client.access;
+  const { owner = context.instance } = kubernetes;
+  const { namespaces, settings } = context;
+  if (memories.get(context)?.server !== server) {
+    const removals = new Removals(`${name} ${owner}`);
+    memories.set(context, { server, removals, isNewStore: namespaces.known === undefined });
+  }
+  const { removals, isNewStore } = memories.get(context)!;
+  await cluster.monitor(() =>
+    client.call<void>({ path: "/version", urgent: true }, signal).catch((error) => {
+      if (!hasStatus(error, 403, 404)) throw error;
+    })
+  );
+  context.connected(server);
+  const describe = (hold: ClusterHold) => `sink ${name} ${describeClusterHold(hold)}`;
+  const sources = new ObjectSources();
+  const reconciler: Reconciler<State> = new Reconciler<State>({
+    cluster,
+    owner,
+    namespaces,
+    settings,
+    describeHold: (hold) => heldCause({ id: hold.id, message: describe(hold) }),
+    sourceOf: (object) => sources.get(object),
+    grantsIn: ({ delivered }) => grantsIn(delivered.view, settings()),
+    // Only the receiver knows which endpoints are tunnelled, and whose grants apply to merged ones.
+    isJudged: ({ address, isMerged }) =>
+      (isMerged && mergeModeOf(settings()) !== "refuse") ||
+      address === settings().receive?.tunnel?.address,
+    log: context.log.with({ sink: name }),
+    review: (plan, { collections, delivered: { view } }) => {
+      sources.update(view, plan.orphans);
+      return removals.review({
+        plan,
+        desired: collections,
+        filter: JSON.stringify(ruleFor(view.settings.peers, sinkFacts(name)) ?? null),
+        incomplete: context.incomplete(),
+        owned: cluster.objects.ownedBy(ownerLabel(owner)),
+        sourceOf: (object) => sources.get(object),
+        limit: settings().push.guard,
+        isUnproven: isNewStore,
+        now: clock.now(),
+      });
+    },
+    onOutcome: ({ delivered }, { problems, hold, blocked }) => {
+      const confirm = () => removals.guard.confirm(hold!.id) && reconciler.wake();
+      const holds = hold ? [{ ...hold, message: describe(hold), confirm }] : [];
+      context.problems({ findings: problems, holds });
+      context.blocked(blocked);
+      if (blocked.every(({ code }) => code !== "slow")) context.ack(delivered);
+    },
+  });
+  const follow = async () => {
+    while (true) {
+      const delivered = await context.next(signal);
+      const isWithdrawn = (object: ObjectName) => sources.hasLost(object);
+      reconciler.set({ delivered, collections: delivered.view.collections, isWithdrawn });
+    }
+  };
+  await Promise.all([reconciler.run(signal), follow()]);
+}
+
+/** The receiver has applied the grants already, but only the cluster knows its Services. */
+function grantsIn({ origins }: Snapshot, settings: Settings): GrantsOf | undefined {
+  if (!settings.receive?.from.some(isRestricted)) return undefined;
+  const rules = { ...settings, kinds: ["xds", ...settings.pull.flatMap(({ kind }) => kind ?? [])] };
+  const bySource = new Map<string, SourceGrants | undefined>();
+  return ({ kind, name }) => {
+    const source = sourceOf(origins, kind, name);
+    if (source === undefined || isPulled(source, rules)) return undefined;
+    if (!bySource.has(source)) {
+      const policy = policyOf({ name: source }, rules);
+      // A merged entry has the endpoints of other sources too.
+      const quota = { objects: Infinity, endpoints: Infinity };
+      bySource.set(source, policy && isRestricted(policy) ? { ...policy, quota } : undefined);
+    }
+    return bySource.get(source);
+  };
+}
+
+/** Knows the source of each desired object, and of each removed one that this process has wanted. */
+class ObjectSources {
+  #view: Snapshot | undefined;
+  #earlierOrigins: Snapshot["origins"];
+  #ofOrphans: ReadonlyMap<string, string | undefined> = new Map();
+
+  update(view: Snapshot, orphans: readonly ObjectName[]): void {
+    this.#ofOrphans = new Map(orphans.map((object) => [keyOf(object), this.get(object)]));
+    if (view !== this.#view) this.#earlierOrigins = this.#view?.origins;
+    this.#view = view;
+  }
+
+  /** Whether the last change has taken an object from a remote source, as a revocation does. */
+  hasLost(object: ObjectName): boolean {
+    const source = sourceOf(this.#earlierOrigins, object.kind, object.name);
+    if (source === undefined) return false;
+    const { collections, origins } = this.#view!;
+    if (collections.get(object.kind)?.get(object.name)) return this.get(object) !== source;
+    const entries = origins?.get(SERVICE_ENTRY) ?? [];
+    return !Iterator.from(entries).some(({ version }) => version === source);
+  }
+
+  get(object: ObjectName): string | undefined {
+    const { kind, name } = object;
+    const { collections, origins } = this.#view ?? {};
+    if (collections?.get(kind)?.get(name) === undefined) return this.#ofOrphans.get(keyOf(object));
+    return sourceOf(origins, kind, name) ?? LOCAL_PART;
+  }
+}

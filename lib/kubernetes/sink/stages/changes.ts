@@ -1,0 +1,103 @@
+/** Tells which objects of a plan change, and which of those changes cannot be made. No I/O. */
+import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { type TrafficSpec, withTraffic } from "../../../core/safety/resolve/needs.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { ROUTE, RULE, STAGED_KINDS } from "../../../core/safety/stages/objects.ts";
+import type { ClusterChange } from "../blocked_objects.ts";
+import type { LiveObject } from "../objects.ts";
+import type { OwnerPlan } from "../planner.ts";
+import { type Step, writeStep } from "../step.ts";
+import type { Review } from "../steps_input.ts";
+
+/** Returns the writes of a plan by the key of their object, or of a WorkloadEntry's parent. */
+export function writesOf({ plan, workloads }: OwnerPlan): Map<string, Step[]> {
+  const steps = [...plan.writes.map((one) => writeStep(one, false)), ...workloads.steps];
+  return Map.groupBy(
+    steps,
+    (step) => keyOf(step.parent === undefined ? step : { kind: SERVICE_ENTRY, name: step.parent }),
+  );
+}
+
+/**
+ * Returns the objects that a plan would delete. Those that pass to another site do not count, except
+ * a route that the owner replaces: the heir could change it before the switch.
+ */
+export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectName[] {
+  if (!plan.departures?.size) return [...removable];
+  const hostsOf = ({ hosts = [] }: TrafficSpec): readonly string[] => hosts;
+  const newRoutes = plan.writes.filter(({ kind, live }) => kind === ROUTE && !live);
+  const rerouted = new Set(
+    newRoutes.flatMap(({ resource }) => hostsOf(decodeObject(ROUTE, resource).spec)),
+  );
+  const isReplaced = ({ kind, spec }: LiveObject): boolean =>
+    kind === ROUTE && hostsOf(JSON.parse(spec)).some((host) => rerouted.has(host));
+  return removable.filter((live) => !plan.departures!.has(live) || isReplaced(live));
+}
+
+/**
+ * Returns the rules whose changes may need stages. New rules without a route change no traffic.
+ * Routes alone need none either, unless their subsets `mayBePrepared` only a moment ago.
+ */
+export function changedRules(
+  planned: OwnerPlan,
+  review: Review,
+  mayBePrepared: boolean,
+): ObjectName[] {
+  const { plan: { writes }, workloads } = planned;
+  const changes = [...writes, ...review.removable.map((live) => ({ ...live, live }))]
+    .filter(({ kind }) => STAGED_KINDS.includes(kind));
+  const hasOthers = workloads.steps.length > 0 || changes.some(({ kind }) => kind !== ROUTE);
+  if (!hasOthers && !mayBePrepared) return [];
+  return changes.filter((one) =>
+    one.kind === ROUTE ? movesTraffic(one) : one.kind === RULE && one.live
+  );
+}
+
+/** Whether the change of a route is more than one of weights or settings. */
+function movesTraffic({ live, resource }: ClusterChange): boolean {
+  if (live === undefined || resource === undefined) return true;
+  const outlineOf = (spec: TrafficSpec & { readonly gateways?: readonly string[] }) => {
+    const { hosts = [], gateways = [], http = [], tls = [], tcp = [] } = spec;
+    const destinations = [...http, ...tls, ...tcp]
+      .flatMap(({ route = [] }) => withTraffic(route))
+      .map(({ destination }) => `${destination?.host} ${destination?.subset ?? ""}`);
+    return [hosts, gateways, destinations].join(";");
+  };
+  return outlineOf(JSON.parse(live.spec)) !== outlineOf(decodeObject(ROUTE, resource).spec);
+}
+
+/** Returns the blocks by key. A slow request counts only if its object is among the `failed` keys. */
+export function lastingBlocks(
+  blocked: readonly BlockedObject[],
+  failed: ReadonlySet<string> = new Set(),
+): Map<string, BlockedObject> {
+  const lasting = blocked.filter((one) =>
+    one.code !== "slow" || failed.has(keyOf(one)) || failed.has(one.waitsFor ?? "")
+  );
+  return new Map(lasting.map((one) => [keyOf(one), one]));
+}
+
+/**
+ * Applies the review of the wanted state to the plan of a stage. `free` are the keys of the objects
+ * that stages replace. One may go for a while, if its name is to pass to another host.
+ */
+export function reviewOfStage(
+  review: Review,
+  { plan: { orphans } }: OwnerPlan,
+  free: readonly string[],
+): Review {
+  const removable = new Set([...review.removable.map(keyOf), ...free]);
+  return { ...review, removable: orphans.filter((live) => removable.has(keyOf(live))) };
+}
+
+/** A route must not pass to another source because a stage still has its subsets and endpoints. */
+export function withHeirsOf(goal: OwnerPlan, stage: OwnerPlan): OwnerPlan {
+  const passing = new Set(goal.plan.departures?.keys().map(keyOf));
+  const departures = new Map(
+    stage.plan.departures?.entries().filter(([live, { copy }]) =>
+      !copy || passing.has(keyOf(live))
+    ),
+  );
+  return { ...stage, plan: { ...stage.plan, departures } };
+}

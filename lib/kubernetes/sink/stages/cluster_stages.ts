@@ -1,0 +1,186 @@
+/**
+ * Replaces the wanted objects of an edit that changes a route with those of its current stage. The
+ * guard and the grants have judged the wanted objects by then. Does no I/O.
+ */
+import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
+import type { Collections } from "../../../core/publish/source_states.ts";
+import { type Group, keyOfObject, versionOf } from "../../../core/safety/stages/objects.ts";
+import { stageBlocks } from "../../../core/safety/stages/report.ts";
+import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts";
+import type { ObjectIndex } from "../object_index.ts";
+import type { OwnerPlan } from "../planner.ts";
+import type { Step } from "../step.ts";
+import { changedRules, lastingBlocks, writesOf } from "./changes.ts";
+import { type ClusterGroup, type Confirmed, type Goal, Survey } from "./survey.ts";
+
+export interface StagedGroup {
+  readonly group: ClusterGroup;
+  readonly stage: RunningStage;
+}
+
+/** If the cluster refuses a stage for one of these causes, the edit continues without stages. */
+const REFUSALS: readonly (BlockCode | undefined)[] = ["rejected", "conflict", "unsupported"];
+
+/** Far more than an edit needs. Each has new versions, so no backoff would slow a loop of stages. */
+const MAX_STAGES = 40;
+
+export class ClusterStages {
+  readonly #objects: ObjectIndex;
+  readonly #stager = new Stager();
+  #isFirst = true;
+  /** The keys of the objects that were blocked at the last plan. */
+  #wereBlocked: ReadonlySet<string> = new Set();
+  /** The results of {@link editOf} for the edits that continue without stages. */
+  #abandoned = new Set<string>();
+  /** The stages of each running edit, in order, by the result of {@link editOf}. */
+  #history: ReadonlyMap<string, readonly string[]> = new Map();
+  readonly #confirmed = new Map<string, Confirmed>();
+  /** The wanted writes that have had a dry run, each as its key and version. */
+  #tested: ReadonlySet<string> = new Set();
+
+  constructor(objects: ObjectIndex) {
+    this.#objects = objects;
+  }
+
+  /** Returns the groups that are in a stage, and yields after each. Times are in milliseconds. */
+  *find(goal: Goal, pause: number, now: number): Generator<void, StagedGroup[]> {
+    const isFirst = this.#isFirst;
+    this.#isFirst = false;
+    const { recoversAt } = goal;
+    const mayBePrepared = isFirst && recoversAt === undefined;
+    const changed = pause > 0 ? changedRules(goal.planned, goal.review, mayBePrepared) : [];
+    const seeds = new Set([...this.#stager.hosts, ...changed.map(keyOf)]);
+    const survey = seeds.size > 0 ? new Survey(goal, this.#objects, this.#confirmed) : undefined;
+    const isUnblocked = (key: string) => this.#wereBlocked.has(key) && !survey!.blocks.has(key);
+    const staged: StagedGroup[] = [];
+    const abandoned = new Set<string>();
+    for (const seed of seeds) {
+      const group = survey!.groupAround(seed);
+      for (const host of group.hosts) seeds.delete(host);
+      const isAbandoned = this.#abandoned.has(editOf(group));
+      if (isAbandoned) abandoned.add(editOf(group));
+      // The retry of a blocked write has no stages, so it may have just changed a route.
+      const isResumed = isFirst || group.keys.some(isUnblocked);
+      const stage = isAbandoned || group.served.length === 0
+        ? undefined
+        : this.#stager.next(group, { ...group, now, pause, isResumed, recoversAt });
+      const found = stage && { group: this.#withUnusedNames(group, stage), stage };
+      if (found !== undefined && isWritable(found)) staged.push(found);
+      else this.#stager.forget(group.hosts);
+      yield;
+    }
+    this.#wereBlocked = new Set(survey?.blocks.keys());
+    this.#abandoned = abandoned;
+    this.#countStages(staged);
+    const free = new Set(staged.flatMap(({ group }) => [...group.free.keys()]));
+    for (const key of this.#confirmed.keys()) if (!free.has(key)) this.#confirmed.delete(key);
+    return staged;
+  }
+
+  /** A stage may create an object under a temporary name, if no other object has that. */
+  #withUnusedNames(group: ClusterGroup, { objects }: RunningStage): ClusterGroup {
+    const free = new Map(group.free);
+    for (const { kind, resource: { name } } of objects) {
+      const key = keyOf({ kind, name });
+      const isUsed = group.keys.includes(key) || this.#objects.get(kind, name) !== undefined;
+      if (!isUsed) free.set(key, { kind, name, state: "" });
+    }
+    return { ...group, free };
+  }
+
+  #countStages(staged: readonly StagedGroup[]): void {
+    const history = new Map<string, readonly string[]>();
+    for (const { group, stage } of staged) {
+      const edit = editOf(group);
+      const earlier = this.#history.get(edit) ?? [];
+      const current = editOf({ wanted: stage.objects });
+      const stages = earlier.at(-1) === current ? earlier : [...earlier, current];
+      if (stages.length > MAX_STAGES) this.#abandoned.add(edit);
+      history.set(edit, stages);
+    }
+    this.#history = history;
+  }
+
+  /** Returns the dry runs that are still due. An edit that would be rejected must not begin. */
+  takeTests(staged: readonly StagedGroup[]): Step[] {
+    const idOf = (step: Step) => `${keyOf(step)} ${step.target}`;
+    const writes = staged.flatMap(({ group }) => group.writes).filter(({ resource }) => resource);
+    const untested = writes.filter((step) => !this.#tested.has(idOf(step)));
+    this.#tested = new Set(writes.map(idOf));
+    return untested.map((step) => ({ ...step, isDryRun: true }));
+  }
+
+  /**
+   * Takes note of the stages that are served or refused, given their plan and its blocks. Returns
+   * whether {@link find} must be repeated for that.
+   */
+  learn(
+    staged: readonly StagedGroup[],
+    planned: OwnerPlan,
+    blocked: readonly BlockedObject[],
+  ): boolean {
+    const writes = writesOf(planned);
+    const blocks = lastingBlocks(blocked);
+    // An entry that joins a shared one needs no write, but a live one with its name is not that entry.
+    const orphans = new Set(planned.plan.orphans.map(keyOf));
+    let isOutdated = false;
+    for (const { group, stage } of staged) {
+      if (group.free.keys().some((key) => REFUSALS.includes(blocks.get(key)?.code))) {
+        this.#abandoned.add(editOf(group));
+        isOutdated = true;
+      }
+      // Webhooks change objects, and generated WorkloadEntries lack labels, so only a plan can tell.
+      const served = new Set(group.served.map(versionOf));
+      for (const object of stage.objects.filter((one) => !served.has(versionOf(one)))) {
+        const key = keyOfObject(object);
+        const state = group.free.get(key)?.state;
+        if (state === undefined || writes.has(key) || blocks.has(key) || orphans.has(key)) continue;
+        isOutdated ||= this.#confirmed.get(key)?.state !== state;
+        this.#confirmed.set(key, { object, state });
+      }
+    }
+    return isOutdated;
+  }
+}
+
+/** Returns `desired` with the objects of the stages in place of the wanted ones. */
+export function withStages(desired: Collections, staged: readonly StagedGroup[]): Collections {
+  const free = new Map(staged.flatMap(({ group }) => [...group.free]));
+  const objects = staged.flatMap(({ stage }) => stage.objects)
+    .filter((one) => free.has(keyOfObject(one)));
+  const kept = new Set(objects.map(keyOfObject));
+  const absent = [...free.values()].filter((one) => !kept.has(keyOf(one)));
+  return new Map(Array.from(desired, ([kind, collection]) => {
+    const changed = objects.filter((one) => one.kind === kind).map(({ resource }) => resource);
+    const removed = absent.filter((one) => one.kind === kind).map(({ name }) => name);
+    return [kind, collection.patch(changed, removed)];
+  }));
+}
+
+/** Lists what the stages keep back. If a write of a stage fails, the rest waits for that. */
+export function blocksOfStages(
+  staged: readonly StagedGroup[],
+  blocked: readonly BlockedObject[],
+): BlockedObject[] {
+  const blocks = lastingBlocks(blocked);
+  return staged.flatMap(({ group, stage }) => {
+    const failure = group.free.keys().map((key) => blocks.get(key)).find(Boolean);
+    const waiting = stageBlocks(stage, group);
+    if (failure === undefined) return waiting;
+    const { code, reason, remedy, waitsFor = keyOf(failure) } = failure;
+    return waiting.map(({ kind, name }) => ({ kind, name, code, reason, remedy, waitsFor }));
+  });
+}
+
+/** Whether a stage changes only the objects that the owner is free to write. */
+function isWritable({ stage: { objects }, group: { wanted, free } }: StagedGroup): boolean {
+  const staged = new Set(objects.map(versionOf));
+  const final = new Set(wanted.map(versionOf));
+  return [...objects, ...wanted].every((one) =>
+    free.has(keyOfObject(one)) || (staged.has(versionOf(one)) && final.has(versionOf(one)))
+  );
+}
+
+function editOf({ wanted }: Pick<Group, "wanted">): string {
+  return wanted.map(versionOf).sort().join();
+}

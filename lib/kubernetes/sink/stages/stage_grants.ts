@@ -1,0 +1,32 @@
+/** Makes room in a source's quota for a stage, which has the old and the new endpoints at once. */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import { CONFINED_QUOTA } from "../../../sources/grants/quota.ts";
+import type { SourceGrants } from "../../../sources/grants/rights.ts";
+import type { Confinement, GrantsOf } from "../confinement.ts";
+
+/** A source may be above a quota that was lowered, so twice a small one might not be enough. */
+const MIN_ROOM = 100;
+
+/** The wanted objects have passed the quota itself. All other grants apply to a stage unchanged. */
+export function stageGrantsOf(grantsOf: GrantsOf): GrantsOf {
+  return (object) => {
+    const grants = grantsOf(object);
+    return grants && withRoom(grants);
+  };
+}
+
+/** Keeps the room of a stage from the objects that the plan of the wanted state has refused. */
+export function withinGoal(stage: Confinement, goal: Confinement | undefined): Confinement {
+  if (goal === undefined) return stage;
+  const refused = new Map([...stage.refused, ...goal.refused]);
+  return { ...stage, refused, limitsOf: goal.limitsOf };
+}
+
+const withRoom = cachedByIdentity((grants: SourceGrants): SourceGrants => {
+  const limitOf = (measure: keyof typeof CONFINED_QUOTA): number | undefined => {
+    const limit = grants.quota?.[measure] ??
+      (grants.confined ? CONFINED_QUOTA[measure] : undefined);
+    return limit && limit + Math.max(limit, MIN_ROOM);
+  };
+  return { ...grants, quota: { objects: limitOf("objects"), endpoints: limitOf("endpoints") } };
+});

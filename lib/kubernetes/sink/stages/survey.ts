@@ -1,0 +1,123 @@
+/** Finds the groups of one plan, in which blocked objects count as unchanged. Does no I/O. */
+import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import type { Collections } from "../../../core/publish/source_states.ts";
+import type { Surroundings } from "../../../core/safety/stages/edit.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import {
+  type Group,
+  groupsOf,
+  RULE,
+  type StagedObject,
+} from "../../../core/safety/stages/objects.ts";
+import type { StageOptions } from "../../../core/safety/stages/stager.ts";
+import type { ObjectIndex } from "../object_index.ts";
+import type { OwnerPlan } from "../planner.ts";
+import type { Step } from "../step.ts";
+import type { Review } from "../steps_input.ts";
+import { lastingBlocks, removalsOf, writesOf } from "./changes.ts";
+import { OwnerObjects, type Versions } from "./owner_objects.ts";
+
+/** The wanted state of an owner, as it would be written without stages. */
+export interface Goal {
+  readonly desired: Collections;
+  readonly planned: OwnerPlan;
+  readonly review: Review;
+  readonly blocked: () => readonly BlockedObject[];
+  /** An entry may pass although it is blocked, as when it is written inline for lack of WorkloadEntries. */
+  readonly passing: () => readonly ObjectName[];
+  readonly hasFailed: (step: Step) => boolean;
+  /** Set while the sink recovers from an outage, in which it wrote nothing: when that ends. */
+  readonly recoversAt: number | undefined;
+  /** Whether a live object must go at once, because its source may no longer have it. */
+  readonly isWithdrawn: (object: ObjectName) => boolean;
+}
+
+export interface ClusterGroup
+  extends Group, Surroundings, Pick<StageOptions, "routedByOthers" | "areRulesFixed" | "hasEntry"> {
+  /** The keys of its objects. */
+  readonly keys: readonly string[];
+  /** The objects that a stage may replace, by key. Each has the state of its live version. */
+  readonly free: ReadonlyMap<string, ObjectName & { readonly state: string }>;
+  /** The writes of the wanted versions of those. */
+  readonly writes: readonly Step[];
+}
+
+/** An object of a stage, and a state of the cluster in which it needs no write. */
+export interface Confirmed {
+  readonly object: StagedObject;
+  readonly state: string;
+}
+
+interface Sides {
+  readonly served: StagedObject | undefined;
+  readonly wanted: StagedObject | undefined;
+  readonly isFree: boolean;
+}
+
+export class Survey {
+  readonly blocks: ReadonlyMap<string, BlockedObject>;
+  readonly #goal: Goal;
+  readonly #objects: OwnerObjects;
+  readonly #confirmed: ReadonlyMap<string, Confirmed>;
+  readonly #writes: ReadonlyMap<string, readonly Step[]>;
+  readonly #passing: ReadonlySet<string>;
+  readonly #removals: ReadonlySet<string>;
+  readonly #displaced: ReadonlySet<string>;
+
+  constructor(goal: Goal, objects: ObjectIndex, confirmed: ReadonlyMap<string, Confirmed>) {
+    const { planned, review, desired } = this.#goal = goal;
+    this.#objects = new OwnerObjects(planned.plan.owned, desired, objects);
+    this.#confirmed = confirmed;
+    this.#writes = writesOf(planned);
+    const failed = this.#writes.keys().filter((key) => this.#writes.get(key)!.some(goal.hasFailed));
+    this.blocks = lastingBlocks(goal.blocked(), new Set(failed));
+    this.#passing = new Set(goal.passing().map(keyOf));
+    this.#removals = new Set(removalsOf(planned, review).map(keyOf));
+    this.#displaced = new Set([...planned.plan.displaced, ...review.withdrawn ?? []].map(keyOf));
+  }
+
+  groupAround(host: string): ClusterGroup {
+    const members = new Map<Versions, Sides>();
+    const [group] = groupsOf([host], (next) => {
+      const sides = Array.from(this.#objects.having(next), (one) => {
+        if (!members.has(one)) members.set(one, this.#sidesOf(one));
+        return members.get(one)!;
+      });
+      return {
+        served: sides.flatMap(({ served }) => served ?? []),
+        wanted: sides.flatMap(({ wanted }) => wanted ?? []),
+      };
+    });
+    const all = [...members.keys()];
+    const rules = all.filter(({ kind }) => kind === RULE);
+    const free = all.filter((one) => members.get(one)!.isFree)
+      .map((one) => ({ kind: one.kind, name: one.name, state: this.#objects.stateOf(one) }));
+    return {
+      ...group!,
+      keys: all.map(keyOf),
+      free: new Map(free.map((one) => [keyOf(one), one])),
+      writes: free.flatMap((one) => this.#writes.get(keyOf(one)) ?? []),
+      others: this.#objects.othersIn(all),
+      routedByOthers: this.#objects.routedByOthers(all),
+      areRulesFixed: rules.length > 0 && rules.every((one) => this.blocks.has(keyOf(one))),
+      hasEntry: all.some(({ kind, live }) => kind === SERVICE_ENTRY && live !== undefined),
+      mayRetain: ({ kind, resource: { name } }) =>
+        !this.#displaced.has(keyOf({ kind, name })) && !this.#goal.isWithdrawn({ kind, name }),
+    };
+  }
+
+  #sidesOf(versions: Versions): Sides {
+    const { kind, live } = versions;
+    const key = keyOf(versions);
+    const wanted = versions.wanted && { kind, resource: versions.wanted };
+    const isBlocked = this.blocks.has(key) && !this.#passing.has(key);
+    const isChanging = this.#writes.has(key) || this.#removals.has(key) || this.#displaced.has(key);
+    // Without a live version of its own, an identical object of another site serves for it.
+    if (wanted && !isBlocked && !isChanging) return { served: wanted, wanted, isFree: !!live };
+    const confirmed = this.#confirmed.get(key);
+    const isConfirmed = confirmed?.state === this.#objects.stateOf(versions);
+    const served = isConfirmed ? confirmed.object : this.#objects.asSent(versions);
+    if (isBlocked || !isChanging) return { served, wanted: served, isFree: false };
+    return { served, wanted, isFree: true };
+  }
+}

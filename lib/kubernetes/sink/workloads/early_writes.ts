@@ -1,0 +1,25 @@
+/** Keeps generated WorkloadEntries from preceding the write of their entry. Does no I/O. */
+import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { ClusterChange } from "../blocked_objects.ts";
+import type { Step } from "../step.ts";
+
+/** Returns the ServiceEntry that the WorkloadEntry of a step was generated for. */
+export function entryOf({ parent }: Step): ObjectName {
+  return { kind: SERVICE_ENTRY, name: parent! };
+}
+
+/**
+ * Leaves out the writes for the entries among `waiting` that do not exist yet. They would be of no
+ * use, and the old half of a rename could select them beside its own.
+ */
+export function withoutEarlyWrites(
+  generated: readonly Step[],
+  waiting: readonly ClusterChange[],
+): readonly Step[] {
+  const absent = new Set(waiting.filter(({ live }) => !live).map(keyOf));
+  if (absent.size === 0) return generated;
+  return generated.filter((step) =>
+    step.verb === "delete" || step.isOffer || !absent.has(keyOf(entryOf(step)))
+  );
+}

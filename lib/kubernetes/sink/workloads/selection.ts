@@ -1,0 +1,25 @@
+/** Follows the selector between an entry and its generated WorkloadEntries. Does no I/O. */
+import { namespaceOf } from "../../../base/model/resource.ts";
+import { selectorKey, WITHDRAWN, workloadsKey } from "../index_keys.ts";
+import type { ObjectIndex } from "../object_index.ts";
+import { isGone, type LiveObject, parentOf } from "../objects.ts";
+import { SELECTOR_KEY } from "../spec_summary.ts";
+
+/** Returns the entries that select a generated WorkloadEntry, or would if it were not withdrawn. */
+export function entriesSelecting(
+  { name, selectedAs = "" }: Pick<LiveObject, "name" | "selectedAs">,
+  objects: ObjectIndex,
+): LiveObject[] {
+  const key = selectorKey(namespaceOf(name), [SELECTOR_KEY, selectedAs.replace(WITHDRAWN, "")]);
+  return [...objects.find(key)];
+}
+
+/** Yields the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
+export function workloadsFor(
+  objects: ObjectIndex,
+  namespace: string,
+  id: string,
+): IteratorObject<LiveObject> {
+  return objects.find(workloadsKey(namespace, id)).values()
+    .filter((one) => one.owner !== undefined && parentOf(one) !== undefined && !isGone(one));
+}

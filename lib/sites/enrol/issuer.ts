@@ -1,0 +1,185 @@
+/** Decides on requests to join and to renew, and signs certificates with the enrolment CA. */
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import type { EnrolSettings } from "../../base/model/settings.ts";
+import { ENROLMENT_CA_NAME } from "../../core/net/tls/enrolled.ts";
+import { formatCertDate } from "../../core/net/tls/format_date.ts";
+import { certificatesToPem, keyToPem, pemBlocks } from "../../core/net/tls/pem.ts";
+import { createRoot, type KeyPair, requestedKey, signLeaf } from "../../core/net/tls/sign.ts";
+import { certificatesOf, privateKeyOf } from "../../core/net/tls/tls_files.ts";
+import { confirm } from "./confirmed_cas.ts";
+import { EnrolError, RefusalError } from "./error.ts";
+import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
+import type { CertificateRequest } from "./messages.ts";
+import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
+import { BACKDATE } from "../../base/model/certificate_expiry.ts";
+
+/** In milliseconds. The CA alone admits nobody, so an early expiry would protect nothing. */
+const CA_LIFETIME = 30 * 365 * 86_400_000;
+
+/** Bounds the size of a record. */
+const MAX_EARLIER_ISSUERS = 3;
+
+type Credential = NonNullable<SiteRecord["credential"]>;
+
+export interface Outcome {
+  readonly record: SiteRecord;
+  /** Undefined if the site got the certificate that was already issued to it. */
+  readonly event: "joined" | "renewed" | undefined;
+}
+
+/** Returns a new enrolment CA's certificate and key as PEM. */
+export async function createEnrolmentCa(now: number): Promise<string> {
+  const name = `${ENROLMENT_CA_NAME} ${randomBytes(4).toString("hex")}`;
+  const validity = { notBefore: now - BACKDATE, notAfter: now + CA_LIFETIME };
+  const { certificate, key } = await createRoot(name, validity);
+  return certificatesToPem([certificate]) + keyToPem(key);
+}
+
+/**
+ * Ensures that the site's record has a current certificate, or rejects with a {@link RefusalError}.
+ * One write both spends the invitation and names the key, so a request is safe to repeat. A renewal
+ * goes to the record among `known` that has its key, because a damaged certificate names no site.
+ * `cas` are the receiver's current CAs, which the request may confirm.
+ */
+export async function issue(
+  store: SiteStore,
+  request: CertificateRequest,
+  settings: EnrolSettings,
+  now: number,
+  known: readonly SiteRecord[] = [],
+  cas?: string,
+): Promise<Outcome> {
+  const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
+  if (publicKey === undefined) {
+    throw new RefusalError("the request is not signed by a P-256 key", inviteAgain(request.source));
+  }
+  const key = sha256(publicKey);
+  const source = request.type === "join" ? request.source : ownerOf(key, request.source, known);
+  const sign = async (ca: KeyPair): Promise<Omit<Credential, "secretHash">> => {
+    const validity = { notBefore: now - BACKDATE, notAfter: now + Math.round(settings.lifetime) };
+    const names = [{ type: "url", value: source }] as const;
+    const leaf = await signLeaf(ca, publicKey, names, ["client"], validity);
+    return {
+      key,
+      certificate: certificatesToPem([leaf]),
+      issuer: certificatesToPem([ca.certificate]),
+      issued: now,
+      expires: validity.notAfter,
+    };
+  };
+  let event: Outcome["event"];
+  const record = await editRecord(store, source, async (before) => {
+    if (before.revoked?.keys.includes(key)) {
+      throw new RefusalError(`this key of ${source} is revoked`, inviteAgain(source));
+    }
+    const invitation = invitationFor(request, before, now);
+    if (invitation !== undefined) {
+      const { secretHash, grants } = invitation;
+      const credential = { ...await sign(await authorityOf(store)), secretHash };
+      event = "joined";
+      return { ...before, invitation: undefined, grants, credential };
+    }
+    const held = credentialFor(request, before, key);
+    if (now > held.expires + settings.renewAfterExpiry) {
+      throw new RefusalError(
+        `the certificate expired on ${formatCertDate(held.expires)}, too long ago to renew`,
+        `raise receive.enrol.renewAfterExpiry on the receiver, or ${inviteAgain(source)}`,
+      );
+    }
+    const ca = await authorityOf(store);
+    const isRotated = !held.issuer.startsWith(certificatesToPem([ca.certificate]));
+    const isCurrent = !isDue(held, now) && !isRotated;
+    const renewed = isCurrent ? held : await sign(ca);
+    const issuer = renewed.issuer + (isRotated ? earlierIssuers(held) : "");
+    const trusts = request.type === "renew" ? request.trusts : held.trusts;
+    const confirmation = confirm(held, trusts, cas);
+    event = isCurrent ? undefined : "renewed";
+    return { ...before, credential: { ...held, ...renewed, issuer, ...confirmation } };
+  });
+  return { record, event };
+}
+
+function ownerOf(key: string, claimed: string | undefined, known: readonly SiteRecord[]): string {
+  const owners = known
+    .filter(({ credential, revoked }) => credential?.key === key || revoked?.keys.includes(key))
+    .map(({ source }) => source);
+  const owner = owners.find((source) => source === claimed) ?? owners[0] ?? claimed;
+  if (owner === undefined) {
+    throw new RefusalError("no site record names this key", restoreOrInvite(claimed));
+  }
+  return owner;
+}
+
+/**
+ * The edge may never get or save its new certificate, so the CAs of its earlier ones stay until the
+ * next regular renewal. They admit only the recorded key, which could renew anyway.
+ */
+function earlierIssuers({ issuer }: Credential): string {
+  const kept = pemBlocks(issuer, /^CERTIFICATE$/).slice(0, MAX_EARLIER_ISSUERS);
+  return kept.map(({ text }) => `${text}\n`).join("");
+}
+
+/** Only hashes are compared, so the time taken reveals nothing about the secret. */
+function invitationFor(
+  request: CertificateRequest,
+  { invitation }: SiteRecord,
+  now: number,
+): SiteRecord["invitation"] {
+  if (request.type !== "join" || invitation?.secretHash !== sha256(request.secret)) {
+    return undefined;
+  }
+  if (now > invitation.expires) {
+    const message = `the token expired on ${formatCertDate(invitation.expires)}`;
+    throw new RefusalError(message, "get a new one with `pinnace invite`");
+  }
+  if (!request.isRepeat) return invitation;
+  throw new RefusalError(
+    "the folder already has a key and a certificate",
+    "add --force to replace them, or choose another --dir",
+  );
+}
+
+function credentialFor(
+  request: CertificateRequest,
+  { credential, invitation, source }: SiteRecord,
+  key: string,
+): Credential {
+  if (request.type === "renew") {
+    if (credential?.key === key) return credential;
+    throw new RefusalError(`no record of ${source} names this key`, inviteAgain(source));
+  }
+  if (credential?.secretHash !== sha256(request.secret)) {
+    if (invitation?.secretHash === ENDED_BY_RESTORE) {
+      throw new RefusalError(
+        "the invitation expired when the receiver was restored from a backup",
+        "get a new token with `pinnace invite`",
+      );
+    }
+    throw new RefusalError(
+      "the token is unknown, revoked or replaced by a newer one",
+      "get a new one with `pinnace invite`, using the same --store as the receiver",
+    );
+  }
+  if (credential.key === key) return credential;
+  throw new RefusalError(
+    "the token was already used with another key",
+    "repeat the join with the same flags as before; if someone else used it, run `pinnace revoke`",
+  );
+}
+
+/** Renewal is due after 40 to 60% of the lifetime, so that sites that joined together drift apart. */
+function isDue({ key, issued, expires }: Credential, now: number): boolean {
+  const jitter = parseInt(key.slice(0, 4), 16) / 0xffff;
+  const wasClockSetBack = now < issued - BACKDATE;
+  return wasClockSetBack || now >= issued + (expires - issued) * (0.4 + 0.2 * jitter);
+}
+
+async function authorityOf(store: SiteStore): Promise<KeyPair> {
+  const pem = await store.readAuthority();
+  const name = `the enrolment CA in ${store.place}`;
+  if (pem === undefined) {
+    throw new EnrolError(`${name} is missing`, "create one with `pinnace sites rotate-ca`");
+  }
+  return { certificate: certificatesOf(pem, name)[0]!, key: privateKeyOf(pem, name) };
+}

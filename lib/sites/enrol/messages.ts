@@ -1,0 +1,84 @@
+/**
+ * The enrolment protocol: one line of JSON each way, on a TLS connection to the `receive` port. It
+ * has an ALPN name of its own, so that a client without a certificate never reaches HTTP/2.
+ */
+import type { Buffer } from "node:buffer";
+import type { Readable } from "node:stream";
+import * as z from "zod";
+import { namespaceSchema } from "../../core/config/settings/grants.ts";
+import { digestSchema, sourceSchema } from "./record.ts";
+import { secretSchema } from "./token.ts";
+
+export const ENROL_PROTOCOL = "pinnace-enrol/1";
+
+/** In bytes. */
+export const MAX_REQUEST = 4096;
+export const MAX_ANSWER = 256 * 1024;
+
+/** A PKCS #10 request, which shows that the edge holds the key. Its names are ignored. */
+const csr = z.base64().max(2048);
+
+export const requestSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("cas") }),
+  z.object({
+    type: z.literal("join"),
+    source: sourceSchema,
+    csr,
+    secret: secretSchema,
+    /** Only repeats an earlier join, and leaves an unused invitation alone. */
+    isRepeat: z.boolean(),
+  }),
+  z.object({
+    type: z.literal("renew"),
+    /** Since 0.4.0, absent if the edge has lost its certificate. The key identifies the site. */
+    source: sourceSchema.optional(),
+    csr,
+    trusts: digestSchema,
+  }),
+]);
+
+export const answerSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("cas"), cas: z.string() }),
+  z.object({
+    type: z.literal("issued"),
+    cas: z.string(),
+    certificate: z.string(),
+    namespace: namespaceSchema,
+    /** Since 0.4.0: the rules of a shared host are equal with `exportTo: ["*"]` and without it. */
+    acceptsEitherExport: z.boolean().optional(),
+  }),
+  z.object({
+    type: z.enum(["refused", "unavailable"]),
+    message: z.string().max(2000),
+    hint: z.string().max(2000),
+  }),
+]);
+
+export type Request = z.output<typeof requestSchema>;
+export type CertificateRequest = Exclude<Request, { type: "cas" }>;
+export type Answer = z.output<typeof answerSchema>;
+export type Issued = Extract<Answer, { type: "issued" }>;
+
+/** `join` recognizes this answer by its message, which 0.3.0 sends too. */
+export const BUSY = {
+  type: "unavailable",
+  message: "the receiver has too many enrolment requests",
+  hint: "try again in a minute",
+} as const satisfies Answer;
+
+/** Resolves with the first line. Destroys the stream if it ever carries over `limit` bytes. */
+export function readLine(stream: Readable, limit: number): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let text = "";
+    const closed = (): void => reject(new Error("the connection closed before a whole message"));
+    if (stream.destroyed) closed();
+    stream.on("error", reject).once("close", closed).once("end", closed);
+    stream.on("data", (chunk: Buffer) => {
+      text += chunk.toString("latin1");
+      if (text.length > limit) {
+        reject(new Error(`the message exceeds ${limit} bytes`));
+        stream.destroy();
+      } else if (chunk.includes("\n")) resolve(text.slice(0, text.indexOf("\n")));
+    });
+  });
+}

@@ -1,0 +1,179 @@
+/** The stored record of a site, and the interface of the stores that keep it. */
+import { createHash } from "node:crypto";
+import * as z from "zod";
+import { kindNames } from "../../core/config/settings/fields.ts";
+import { grantKeys, namespaceSchema } from "../../core/config/settings/grants.ts";
+import type { SourceRule } from "../../base/model/settings.ts";
+import { EnrolError } from "./error.ts";
+import { packedKeyOf, packGrants, unpackGrants } from "./stored_grants.ts";
+
+export const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
+
+/** The `secretHash` of an invitation that a restore has ended. No secret has it. */
+export const ENDED_BY_RESTORE: string = "0".repeat(64);
+
+/** It has no wildcard, so as a pattern it matches only itself. */
+export const sourceSchema = z.string().max(512).regex(/^spiffe:\/\/[\w.-]+(?:\/[\w.-]+)+$/);
+
+/** Add no key here: 0.3.0 would refuse the record, and with it the site. */
+const storedGrantsSchema = z.strictObject({
+  namespaces: z.array(namespaceSchema).min(1, "is required").max(1000),
+  kinds: kindNames("Kinds that the site may push."),
+  hosts: grantKeys.hosts,
+  addresses: grantKeys.addresses,
+  gateways: grantKeys.gateways,
+  metadata: grantKeys.metadata,
+  quota: grantKeys.quota,
+});
+
+export const grantsSchema = storedGrantsSchema.extend({
+  metadata: grantKeys.metadata.refine(
+    (keys = []) => !keys.some(packedKeyOf),
+    "must be a key, with at most one slash",
+  ),
+  fields: grantKeys.fields,
+  callers: grantKeys.callers,
+  endpointRanges: grantKeys.endpointRanges,
+  allowEndpoints: grantKeys.allowEndpoints,
+  withdrawnHosts: grantKeys.hosts,
+});
+
+const unpackedGrants = storedGrantsSchema.transform(unpackGrants).pipe(grantsSchema);
+
+/** Times are in milliseconds since the epoch. Keys are named by the SHA-256 of their SPKI. */
+const recordSchema = z.object({
+  format: z.literal(1),
+  source: sourceSchema,
+  /** Set by a join. They outlast a revocation, so that the site's objects stay. */
+  grants: unpackedGrants.optional(),
+  /** An invitation that has not been used. */
+  invitation: z.object({ secretHash: digestSchema, expires: z.int(), grants: unpackedGrants })
+    .optional(),
+  credential: z.object({
+    key: digestSchema,
+    /** The invitation that this key used. Only this key may repeat the join. */
+    secretHash: digestSchema,
+    certificate: z.string(),
+    /** The enrolment CA that signed it, then those of earlier certificates that may be in use. */
+    issuer: z.string(),
+    issued: z.int(),
+    expires: z.int(),
+    /** The digest of the receiver's CAs that the edge has reported to trust. */
+    trusts: digestSchema.optional(),
+    /** The CAs with that digest, as PEM. A receiver before 0.5.0 drops them when it writes. */
+    trustedCas: z.string().optional(),
+  }).optional(),
+  /** Never cleared: from then on, no key but that of `credential` is accepted for the name. */
+  revoked: z.object({
+    at: z.int(),
+    keys: z.array(digestSchema),
+    remove: z.boolean(),
+    /** Set if no site was known by the name, which may be mistyped. It is refused all the same. */
+    isUnknown: z.boolean().optional(),
+  }).optional(),
+});
+
+export type SiteGrants = z.output<typeof grantsSchema>;
+export type SiteRecord = z.output<typeof recordSchema>;
+
+/** The text of each record, by {@link recordId}. */
+export type RecordTexts = ReadonlyMap<string, string>;
+
+/** Returns the new text of a record. It runs again if another writer came first. */
+export type TextEdit = (text: string | undefined) => string | Promise<string>;
+
+/** Holds the records and the enrolment CA, for any number of processes. */
+export interface SiteStore {
+  /** Names the store in messages. */
+  readonly place: string;
+  list(): Promise<RecordTexts>;
+  /** Yields all records now and after each change. Ends only by rejecting. */
+  follow(): AsyncIterable<RecordTexts>;
+  /** Changes one record atomically and durably. Writes nothing if the text stays the same. */
+  edit(id: string, change: TextEdit): Promise<void>;
+  /** Returns the CA's certificate and key as PEM, or undefined if there is none. */
+  readAuthority(): Promise<string | undefined>;
+  /** Keeps an existing CA unless `replace` is set. */
+  writeAuthority(pem: string, options: { readonly replace: boolean }): Promise<void>;
+}
+
+/** In bytes. It fits the 256 KiB that Kubernetes allows for annotations. */
+export const MAX_RECORD = 128 * 1024;
+
+export function sha256(data: string | Uint8Array): string {
+  return createHash("sha256").update(data).digest("hex");
+}
+
+/** Returns a name for a file or Lease. It identifies the site even if the content is damaged. */
+export function recordId(source: string): string {
+  return `pinnace-site-${sha256(source).slice(0, 32)}`;
+}
+
+export function sourceOf(name: string, trustDomain: string): string {
+  return `spiffe://${trustDomain}/edge/${name}`;
+}
+
+/** Returns undefined unless the text is JSON that fits the schema. */
+export function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns undefined if the record is damaged, or has a newer format. */
+export function parseRecord(id: string, text: string): SiteRecord | undefined {
+  const record = parseJson(recordSchema, text);
+  return record && recordId(record.source) === id ? record : undefined;
+}
+
+/** Changes a record and returns the result. An unknown site starts from an empty record. */
+export async function editRecord(
+  store: SiteStore,
+  source: string,
+  change: (record: SiteRecord) => SiteRecord | Promise<SiteRecord>,
+  { replacesDamaged = false } = {},
+): Promise<SiteRecord> {
+  const id = recordId(source);
+  const empty: SiteRecord = { format: 1, source };
+  let result = empty;
+  await store.edit(id, async (text) => {
+    const before = text === undefined ? empty : parseRecord(id, text);
+    if (before === undefined && !replacesDamaged) {
+      throw new EnrolError(`the record ${id} in ${store.place} is unreadable`, DAMAGED_HINT);
+    }
+    const parsed = recordSchema.safeParse(storedForm(await change(before ?? empty)));
+    const tooLarge = () =>
+      new EnrolError(`the record of ${source} is too large`, "use patterns in its grants");
+    // Several grants share the limits of `metadata`.
+    if (parsed.error?.issues.some(({ path }) => path.includes("metadata"))) throw tooLarge();
+    if (!parsed.success) throw parsed.error;
+    result = parsed.data;
+    const edited = JSON.stringify(storedForm(result));
+    if (edited.length > MAX_RECORD) throw tooLarge();
+    return edited;
+  });
+  return result;
+}
+
+function storedForm(record: SiteRecord): object {
+  const { grants, invitation } = record;
+  return {
+    ...record,
+    ...(grants && { grants: packGrants(grants) }),
+    ...(invitation && { invitation: { ...invitation, grants: packGrants(invitation.grants) } }),
+  };
+}
+
+export const DAMAGED_HINT = "restore it from a backup, or revoke the site and invite it again";
+
+/** Returns the entry of `receive.from` that a record stands for, once its site has joined. */
+export function ruleOf({ source, grants }: SiteRecord): SourceRule | undefined {
+  return grants && { source, ...grants, confined: true, isInvited: true } as SourceRule;
+}
+
+/** Whether the record shows that a site has, or had, its name. */
+export function isKnownSite({ grants, invitation, revoked }: SiteRecord): boolean {
+  return Boolean(grants ?? invitation ?? (revoked && !revoked.isUnknown));
+}

@@ -1,0 +1,51 @@
+/** Predicts which sites will refuse the receiver's certificate when they next connect. */
+import type { EnrolledSite } from "../fleet/fleet.ts";
+import { trustStore, verifyChain } from "../../core/net/tls/x509/verify_chain.ts";
+import type { Profile } from "./profile.ts";
+import { sha256, type SiteRecord } from "./record.ts";
+
+export class ServedCertificate {
+  readonly #cas: string;
+  /** Computed once, because every site is compared with it each second. */
+  readonly #digest: string;
+  /** The CAs, as PEM, that do not verify the certificate. Most sites share theirs. */
+  readonly #distrusting: ReadonlySet<string>;
+
+  private constructor(cas: string, distrusting: ReadonlySet<string>) {
+    this.#cas = cas;
+    this.#digest = sha256(cas);
+    this.#distrusting = distrusting;
+  }
+
+  /**
+   * Verifies the certificate with the CAs of these records, and with the receiver's, which a site
+   * may confirm next. `now` is the wall clock, in milliseconds since the epoch.
+   */
+  static async verify(
+    { chain, cas }: Pick<Profile, "chain" | "cas">,
+    records: readonly SiteRecord[],
+    now: number,
+  ): Promise<ServedCertificate> {
+    const stored = records.flatMap(({ credential }) => credential?.trustedCas ?? []);
+    const distrusting = new Set<string>();
+    for (const ca of new Set([cas, ...stored])) {
+      const fault = await verifyChain(trustStore(chain), { ca, role: "server", now });
+      if (fault !== undefined) distrusting.add(ca);
+    }
+    return new ServedCertificate(cas, distrusting);
+  }
+
+  /** False for a site whose CAs are unknown, such as one that has not started since it joined. */
+  isUntrustedBy({ credential }: SiteRecord): boolean {
+    const current = credential?.trusts === this.#digest ? this.#cas : undefined;
+    const ca = credential?.trustedCas ?? current;
+    return ca !== undefined && this.#distrusting.has(ca);
+  }
+
+  /** Returns the records for the fleet, with the verdict of each. */
+  assess(records: readonly SiteRecord[]): EnrolledSite[] {
+    return records.map((one) =>
+      this.isUntrustedBy(one) ? { ...one, distrustsReceiver: true } : one
+    );
+  }
+}

@@ -1,0 +1,135 @@
+/** Selects and describes sites, for the command, the API and the pages. */
+import { nearest } from "../../base/util/nearest.ts";
+import { listFirst } from "../../base/util/text.ts";
+import {
+  type Fleet,
+  type FleetSite,
+  type ListedGrants,
+  SITE_STATES,
+  type SiteProblem,
+  type SiteState,
+} from "../../base/model/fleet.ts";
+import { shortName } from "./fleet.ts";
+import type { TunnelStatus } from "../../base/model/tunnel.ts";
+
+/** The version of a site that has sent no report, in filters, counts and metrics. */
+export const UNKNOWN_VERSION = "unknown";
+
+/** The JSON has all values of a grant. */
+const MAX_GRANTED = 20;
+
+/** A site must match every field that is set. */
+export interface FleetFilter {
+  readonly states?: readonly SiteState[] | undefined;
+  readonly version?: string | undefined;
+  /** Text in the source's name, address, HA site, version or problems, in any case. */
+  readonly search?: string | undefined;
+  /** Selects the sites that are disconnected or have a problem. */
+  readonly problems?: boolean | undefined;
+}
+
+export interface FleetCounts {
+  readonly states: Readonly<Record<SiteState, number>>;
+  readonly versions: Readonly<Record<string, number>>;
+}
+
+export function filterFleet(fleet: Fleet, filter: FleetFilter): Fleet {
+  return { ...fleet, sites: fleet.sites.filter((site) => matches(site, filter)) };
+}
+
+function matches(site: FleetSite, { states, version, search, problems }: FleetFilter): boolean {
+  if (states?.length && !states.includes(site.state)) return false;
+  if (version && version !== versionOf(site)) return false;
+  if (problems && site.state !== "disconnected" && site.problems.length === 0) return false;
+  if (!search) return true;
+  const texts = [
+    site.source,
+    site.address,
+    site.memberOf,
+    site.report?.version,
+    ...site.problems.map(problemText),
+  ];
+  return texts.some((text) => text?.toLowerCase().includes(search.toLowerCase()));
+}
+
+export function versionOf({ report }: FleetSite): string {
+  return report?.version ?? UNKNOWN_VERSION;
+}
+
+export function countFleet({ sites }: Fleet): FleetCounts {
+  const byState = Map.groupBy(sites, ({ state }) => state);
+  const states = SITE_STATES.map((state) => [state, byState.get(state)?.length ?? 0]);
+  const versions = Array.from(
+    Map.groupBy(sites, versionOf),
+    ([version, all]) => [version, all.length],
+  );
+  return { states: Object.fromEntries(states), versions: Object.fromEntries(versions) };
+}
+
+/** Returns the JSON of the API and the command: the matching sites, and their counts. */
+export function listFleet(
+  fleet: Fleet,
+  filter: FleetFilter,
+): Fleet & { readonly counts: FleetCounts } {
+  const selected = filterFleet(fleet, filter);
+  return { ...selected, counts: countFleet(selected) };
+}
+
+/** Finds a site by its short or full name. */
+export function findSite({ sites }: Fleet, name: string): FleetSite | undefined {
+  return sites.find((site) => site.source === name || site.name === name);
+}
+
+/** Explains why {@link findSite} found nothing. */
+export function explainMissingSite({ sites, incomplete }: Fleet, name: string): string {
+  const alike = sites.map(({ source }) => source).filter((source) => shortName(source) === name);
+  if (alike.length > 0) return `several sites are named ${name}: ${listFirst(alike, 5)}`;
+  const missing = `no site is named ${name}`;
+  if (incomplete !== undefined) return `${missing}, but the list is incomplete: ${incomplete}`;
+  const similar = nearest(name, sites.map((site) => site.name));
+  return similar === undefined ? missing : `${missing}; did you mean ${similar}?`;
+}
+
+/** Returns `file:line:column: subject: message`, without the parts that are absent. */
+export function problemText({ file, line, column, subject, message }: SiteProblem): string {
+  const place = file && [file, line, column].filter(Boolean).join(":");
+  return [place, subject, message].filter(Boolean).join(": ");
+}
+
+/** Joins the problems that differ only in their subject, so that each cause is explained once. */
+export function mergeProblems(problems: readonly SiteProblem[]): SiteProblem[] {
+  const byCause = Map.groupBy(problems, ({ subject: _, ...cause }) => JSON.stringify(cause));
+  return Array.from(byCause.values(), (alike) => {
+    const subjects = new Set(alike.flatMap(({ subject }) => subject ?? []));
+    return { ...alike[0]!, subject: [...subjects].join(", ") || undefined };
+  });
+}
+
+/** Returns the last error of a site's tunnel, or a reference to the problem that quotes it. */
+export function lastTunnelError({ tunnel, problems }: FleetSite): string | undefined {
+  const error = tunnel?.lastError?.message;
+  const isQuoted = error && problems.some(({ message }) => message.includes(error));
+  return isQuoted ? "see the site's problems" : error;
+}
+
+/** Returns a site's first problem and the number of others, or an empty string. */
+export function summarizeProblems({ problems, report }: FleetSite): string {
+  if (problems[0] === undefined) return "";
+  const more = problems.length - 1 + (report?.omitted ?? 0);
+  return problemText(problems[0]) + (more > 0 ? ` (and ${more} more)` : "");
+}
+
+/** Returns undefined for a site that uses no tunnel. One that has never been open is down. */
+export function tunnelStateOf({ tunnel, report }: FleetSite): TunnelStatus["state"] | undefined {
+  return tunnel?.state ?? (report?.usesTunnel ? "down" : undefined);
+}
+
+/** Returns one `key: values` for each grant that is set. */
+export function grantLines(grants: ListedGrants = {}): string[] {
+  return Object.entries(grants).flatMap(([key, value = []]) => {
+    const items = Array.isArray(value)
+      ? value
+      : Object.entries(value).map(([unit, limit]) => `${limit} ${unit}`);
+    return items.length === 0 ? [] : [`${key}: ${listFirst(items, MAX_GRANTED)}`];
+  });
+}

@@ -1,0 +1,119 @@
+/** The connections that a receiver has recently turned away, by source. No I/O. */
+import { isMapping } from "../../base/util/is_mapping.ts";
+import type { SiteContact, SiteProblem, SiteRefusal } from "../../base/model/fleet.ts";
+import { readText, readTime } from "./report.ts";
+
+export type Refusals = ReadonlyMap<string, SiteRefusal>;
+
+export interface RefusedDial extends Omit<SiteRefusal, "at"> {
+  readonly source: string;
+}
+
+/** Times are in milliseconds. A refused edge dials several times within this one. */
+const LIFETIME = 120_000;
+/** Replicas know the API server's time only to the second. */
+const CLOCK_TOLERANCE = 2000;
+
+const MAX_SOURCES = 2000;
+const MAX_REASON = 300;
+const MAX_ADDRESS = 64;
+/** Kubernetes allows 256 KiB for all annotations of an object. */
+const MAX_BYTES = 200 * 1024;
+
+const CAUSES: readonly SiteRefusal["cause"][] = ["rival", "certificate", "access"];
+
+const RIVAL_REMEDY = "stop one of the two, or give each its own name and key with `pinnace invite`";
+
+export const RIVAL_REFUSAL = {
+  code: "UNAVAILABLE",
+  message: `another running edge has the same identity, and stays served; ${RIVAL_REMEDY}`,
+  isRival: true,
+} as const;
+
+/** Evicts the source that was refused longest ago, if there are too many. */
+export function addRefusal(
+  refusals: Map<string, SiteRefusal>,
+  { source, ...refusal }: RefusedDial,
+  now: number,
+): void {
+  refusals.delete(source);
+  refusals.set(source, readRefusal({ ...refusal, at: new Date(now).toISOString() })!);
+  if (refusals.size > MAX_SOURCES) refusals.delete(refusals.keys().next().value!);
+}
+
+/** Returns the JSON that replicas share: the newest refusal of as many sources as fit. */
+export function formatRefusals(all: readonly Refusals[], now: number): string {
+  const entries = all.flatMap((refusals) => [...refusals])
+    .filter(([, refusal]) => isRecent(refusal, now))
+    .sort(([, a], [, b]) => Date.parse(b.at) - Date.parse(a.at));
+  const kept = new Map<string, SiteRefusal>();
+  let size = 0;
+  for (const [source, refusal] of entries) {
+    if (kept.has(source)) continue;
+    size += new TextEncoder().encode(JSON.stringify([source, refusal])).length;
+    if (size > MAX_BYTES) break;
+    kept.set(source, refusal);
+  }
+  return JSON.stringify(Object.fromEntries(kept));
+}
+
+/** Leaves out malformed entries. */
+export function readRefusals(stored: Readonly<Record<string, unknown>>): Refusals {
+  const refusals = new Map<string, SiteRefusal>();
+  for (const [source, value] of Object.entries(stored)) {
+    const refusal = readRefusal(value);
+    if (refusal !== undefined) refusals.set(source, refusal);
+  }
+  return refusals;
+}
+
+/** Adds the refusals that still apply. A source that has only ever been refused gets a contact. */
+export function withRefusals(
+  contacts: readonly SiteContact[],
+  refusals: Refusals,
+  now: number,
+): SiteContact[] {
+  const bySource = new Map(contacts.map((contact) => [contact.source, contact]));
+  for (const [source, refusal] of refusals) {
+    const contact = bySource.get(source) ?? { source, isConnected: false };
+    if (!isRecent(refusal, now) || isOutdated(refusal, contact)) continue;
+    bySource.set(source, { ...contact, refusal });
+  }
+  return [...bySource.values()];
+}
+
+export function refusalProblems({ refusal, isConnected }: SiteContact): SiteProblem[] {
+  if (refusal === undefined) return [];
+  const { cause, reason, address } = refusal;
+  if (cause === "rival") {
+    const message = `a second edge connects from ${address} with this site's identity: ${reason}`;
+    return [{ kind: "alert", severity: "error", message, remedy: RIVAL_REMEDY }];
+  }
+  const who = isConnected ? "another client with this name" : "the site";
+  return [{
+    kind: cause === "certificate" ? "certificate" : "alert",
+    severity: isConnected ? "warning" : "error",
+    message: `${who} dials from ${address} and is refused: ${reason}`,
+  }];
+}
+
+function isRecent({ at }: SiteRefusal, now: number): boolean {
+  return Math.abs(now - Date.parse(at)) < LIFETIME;
+}
+
+/** Whether the refused client may have been accepted since, after a restart or a renewal. */
+function isOutdated({ cause, at }: SiteRefusal, contact: SiteContact): boolean {
+  const { isConnected, connectedAt = "", lastContact = "" } = contact;
+  if (isConnected) return Date.parse(at) < Date.parse(connectedAt) + CLOCK_TOLERANCE;
+  // A box that has lost its stream stays served while it has its tunnel.
+  return cause === "rival" ? contact.tunnel?.state !== "up" : at < lastContact;
+}
+
+function readRefusal(value: unknown): SiteRefusal | undefined {
+  if (!isMapping(value)) return undefined;
+  const cause = CAUSES.find((one) => one === value.cause);
+  const at = readTime(value.at);
+  if (cause === undefined || at === undefined) return undefined;
+  const reason = readText(value.reason, MAX_REASON);
+  return { cause, reason, address: readText(value.address, MAX_ADDRESS), at };
+}

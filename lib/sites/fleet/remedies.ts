@@ -1,0 +1,68 @@
+/** The remedies of reported problems. Operators follow them, so a site can only choose among these. */
+import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../../base/model/fleet.ts";
+import { LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
+import { LOCAL_ADDRESS_REMEDY, NOT_OFFERED } from "../../base/model/tunnel.ts";
+import { isLoopbackProblem } from "./loopback.ts";
+import { withoutOddKey } from "./redact.ts";
+
+export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
+  config: "run `pinnace validate` on the site's files",
+  blocked: "see `pinnace status` at the receiver, while the site is connected to it",
+  health: "repair the endpoints or the check",
+  registry: "check the registry, and the site's address and credentials for it",
+  certificate: "free disk space at the site, or make its TLS folder writable",
+  tunnel: TUNNEL_DOWN.remedy!,
+  alert: "run `pinnace check` at the site",
+};
+
+export const FILTERED_REMEDY = `${REMEDIES.config}; a filtered sink gets no details`;
+
+const SPECIFIC: readonly string[] = [
+  FILTERED_REMEDY,
+  NOT_OFFERED.remedy,
+  LOCAL_ADDRESS_REMEDY,
+  LOOPBACK_REMEDY,
+];
+
+/** These name one key or variable. */
+const SUGGESTION = /^did you mean `?\w{1,40}`?\?$|^set \w{1,80}, or use a literal value$/;
+
+/** No edge puts a command into a message, where a list of sites would show it like a remedy. */
+const COMMAND = /(?<![\w/.-])(?:pinnace|kubectl|helm|sudo)\s+[a-z-][^`]*/g;
+
+/** Returns the contact with the receiver's remedies in its report. */
+export function withOwnRemedies(contact: SiteContact): SiteContact {
+  const { report } = contact;
+  if (report === undefined || report.problems.length === 0) return contact;
+  return { ...contact, report: { ...report, problems: report.problems.map(withOwnRemedy) } };
+}
+
+/** The receiver's account of the objects that it refuses or warns of replaces that of the report. */
+export function reportedAndObserved({ report, observed = [] }: SiteContact): SiteProblem[] {
+  const seen = new Set(observed.filter(isLoopbackProblem).map(({ subject }) => subject));
+  const reported = (report?.problems ?? [])
+    .filter((problem) => !(isLoopbackProblem(problem) && seen.has(problem.subject)));
+  if (!observed.some(isRefusedObject)) return [...reported, ...observed];
+  const others = reported.filter((problem) => !isRefusedObject(problem));
+  return [
+    ...others.filter(({ kind }) => kind === "config"),
+    ...observed,
+    ...others.filter(({ kind }) => kind !== "config"),
+  ];
+}
+
+function isRefusedObject({ kind, severity }: SiteProblem): boolean {
+  return kind === "blocked" && severity === "error";
+}
+
+function withOwnRemedy(problem: SiteProblem): SiteProblem {
+  const { kind, message, remedy } = problem;
+  const isKnown = remedy === undefined || SPECIFIC.includes(remedy) || SUGGESTION.test(remedy);
+  return {
+    ...problem,
+    // An edge of 0.3.0 quotes every unknown key.
+    message: withoutOddKey(message).replace(COMMAND, "…"),
+    ...(!isKnown && { remedy: REMEDIES[kind] }),
+    isReported: true,
+  };
+}

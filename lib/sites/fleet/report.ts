@@ -1,0 +1,119 @@
+/** The text form of an edge's report, on the wire and in storage. */
+import { escapeControls } from "../../base/util/display.ts";
+import { isMapping } from "../../base/util/is_mapping.ts";
+import { truncate } from "../../base/util/text.ts";
+import { PROBLEM_KINDS, type SiteProblem, type SiteReport } from "../../base/model/fleet.ts";
+import { readBox } from "../../base/model/tunnel.ts";
+
+/** The collection of the MCP message whose `system_version_info` is a report. */
+export const REPORT_COLLECTION = "$report";
+
+export const MAX_REPORT_BYTES = 8192;
+export const MAX_PROBLEMS = 20;
+
+/** In UTF-16 code units. */
+export const MAX_MESSAGE = 400;
+const MAX_NAME = 200;
+
+const MAX_COUNT = 1_000_000_000;
+/** The version becomes a metric label and a filter. */
+const VERSION_SYNTAX = /^\w[\w.+-]{0,39}$/;
+
+/**
+ * Returns undefined unless the text is a report. Unknown fields are dropped, and a problem of an
+ * unknown kind becomes an alert. The result is as {@link boundReport} returns it.
+ */
+export function parseReport(text: string): SiteReport | undefined {
+  if (text.length > MAX_REPORT_BYTES || sizeOf(text) > MAX_REPORT_BYTES) return undefined;
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  if (!isMapping(value)) return undefined;
+  const { version, services, counts, problems, omitted, certificateExpires } = value;
+  if (typeof version !== "string" || !VERSION_SYNTAX.test(version)) return undefined;
+  if (!isMapping(counts) || !Array.isArray(problems)) return undefined;
+  const expires = readTime(certificateExpires);
+  const box = readBox(value["box"]);
+  return boundReport({
+    version,
+    services: readCount(services),
+    ...(expires && { certificateExpires: expires }),
+    ...(value["usesTunnel"] === true && { usesTunnel: true }),
+    ...(box && { box }),
+    counts: {
+      configErrors: readCount(counts["configErrors"]),
+      blockedObjects: readCount(counts["blockedObjects"]),
+      unhealthyEndpoints: readCount(counts["unhealthyEndpoints"]),
+      registryOutages: readCount(counts["registryOutages"]),
+      alerts: readCount(counts["alerts"]),
+    },
+    problems,
+    omitted: readCount(omitted),
+  });
+}
+
+/**
+ * Returns a report whose JSON fits {@link MAX_REPORT_BYTES}, with errors first and control
+ * characters escaped. Problems that are malformed or do not fit are counted in `omitted`.
+ */
+export function boundReport(
+  report: Omit<SiteReport, "problems"> & { readonly problems: readonly unknown[] },
+): SiteReport {
+  const readable = report.problems.flatMap((problem) => readProblem(problem) ?? []);
+  const problems: SiteProblem[] = [];
+  let size = sizeOf(JSON.stringify({ ...report, problems, omitted: MAX_COUNT }));
+  for (const problem of errorsFirst(readable).slice(0, MAX_PROBLEMS)) {
+    size += sizeOf(JSON.stringify(problem)) + ",".length;
+    if (size > MAX_REPORT_BYTES) break;
+    problems.push(problem);
+  }
+  const omitted = readCount(report.omitted + report.problems.length - problems.length);
+  return { ...report, problems, omitted };
+}
+
+export function errorsFirst(problems: readonly SiteProblem[]): SiteProblem[] {
+  const rank = ({ severity }: SiteProblem): number => severity === "error" ? 0 : 1;
+  return problems.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Returns a time in the form of `toISOString`, which sorts as text, or undefined if it is none. */
+export function readTime(value: unknown): string | undefined {
+  const time = typeof value === "string" && /^\d{4}-/.test(value) ? Date.parse(value) : NaN;
+  return Number.isNaN(time) ? undefined : new Date(time).toISOString();
+}
+
+export function readProblem(value: unknown): SiteProblem | undefined {
+  if (!isMapping(value)) return undefined;
+  const message = readText(value["message"], MAX_MESSAGE);
+  if (message === "") return undefined;
+  const subject = readText(value["subject"], MAX_NAME);
+  const file = readText(value["file"], MAX_NAME);
+  const line = readCount(value["line"]);
+  const column = readCount(value["column"]);
+  const remedy = readText(value["remedy"], MAX_MESSAGE);
+  return {
+    kind: PROBLEM_KINDS.find((kind) => kind === value["kind"]) ?? "alert",
+    severity: value["severity"] === "error" ? "error" : "warning",
+    message,
+    ...(subject && { subject }),
+    ...(file && { file }),
+    ...(line > 0 && { line }),
+    ...(column > 0 && { column }),
+    ...(remedy && { remedy }),
+  };
+}
+
+export function readText(value: unknown, maxLength: number): string {
+  return typeof value === "string" ? truncate(escapeControls(value), maxLength).toWellFormed() : "";
+}
+
+function readCount(value: unknown): number {
+  return typeof value === "number" && value > 0 ? Math.min(Math.floor(value), MAX_COUNT) : 0;
+}
+
+function sizeOf(text: string): number {
+  return new TextEncoder().encode(text).length;
+}

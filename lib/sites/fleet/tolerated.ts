@@ -1,0 +1,50 @@
+/** The fleet's warnings about objects that stay served although they exceed their site's grants, or are altered. */
+import { plural } from "../../base/util/text.ts";
+import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
+import type { SiteProblem } from "../../base/model/fleet.ts";
+import { loopbackProblems, MAX_LOOPBACK_PROBLEMS } from "./loopback.ts";
+import { readProblem } from "./report.ts";
+
+/** Bounds the size of a Lease. */
+const MAX_NAMED = 10;
+
+/** The result does not depend on the order of the objects, so an idle replica writes nothing. */
+export function toleratedProblems(objects: readonly Omit<BlockedObject, "code">[]): SiteProblem[] {
+  const named = objects.toSorted((a, b) => orderOf(a) < orderOf(b) ? -1 : 1).slice(0, MAX_NAMED);
+  const problems = named.map((object): SiteProblem => ({
+    kind: "alert",
+    severity: "warning",
+    subject: keyOf(object),
+    message: object.isAltered ? object.reason : `stays served, but needs a grant: ${object.reason}`,
+    remedy: object.remedy,
+  }));
+  const others = objects.length - named.length;
+  if (others > 0) {
+    const message = `a grant is also missing for ${plural(others, "other served object")}`;
+    problems.push({ kind: "alert", severity: "warning", message });
+  }
+  return readTolerated({ problems });
+}
+
+/** An entry can be both tolerated and altered. */
+function orderOf(object: Omit<BlockedObject, "code">): string {
+  return `${keyOf(object)} ${object.reason}`;
+}
+
+/** Returns the JSON that replicas share, or undefined if there is nothing to say. */
+export function formatTolerated(
+  objects: readonly BlockedObject[],
+  withLoopback: readonly string[] = [],
+): string | undefined {
+  // A replica of 0.4.0 reads only as many problems as the tolerated objects can have.
+  const problems = [...toleratedProblems(objects), ...loopbackProblems(withLoopback)];
+  return problems.length === 0 ? undefined : JSON.stringify({ problems });
+}
+
+/** Shortens and escapes the text, which quotes the site's. */
+export function readTolerated({ problems }: Readonly<Record<string, unknown>>): SiteProblem[] {
+  if (!Array.isArray(problems)) return [];
+  return problems.slice(0, MAX_NAMED + 1 + MAX_LOOPBACK_PROBLEMS).flatMap((problem) =>
+    readProblem(problem) ?? []
+  );
+}

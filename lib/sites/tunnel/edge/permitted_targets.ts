@@ -1,0 +1,119 @@
+/** Decides to which targets one receiver may connect. It has no I/O or clock. */
+import { type Blocks, keyOf } from "../../../base/model/blocks.ts";
+import type { TunnelTarget } from "../../../base/model/tunnel.ts";
+import type { RetainedTarget } from "../retained_targets.ts";
+
+export interface Permission {
+  /** Whether the target may be, or resolve to, a loopback or link-local address. */
+  readonly mayBeLocal: boolean;
+}
+
+export type Permissions = ReadonlyMap<TunnelTarget, Permission>;
+
+/** The time that proxies get to learn of a removal that the receiver has applied. Milliseconds. */
+export const REMOVAL_GRACE = 30_000;
+
+/** More than a site can have ports. Beyond it, the oldest removal takes effect unconfirmed. */
+const MAX_REMOVALS = 65_536;
+
+const NONE: ReadonlySet<string> = new Set();
+
+interface Removal {
+  /** The key of the object that had the target. */
+  readonly object: string;
+  /** If that object is gone, those that came with its removal. A stage may keep the target in one. */
+  readonly successors: ReadonlySet<string>;
+  readonly target: TunnelTarget;
+  readonly permission: Permission;
+  confirmedAt: number | undefined;
+  /** The key of the object in which the receiver may keep the target, by its last report. */
+  keptIn?: string | undefined;
+}
+
+/** Permits the targets that the receiver is sent, and removed ones that it may still serve. */
+export class PermittedTargets {
+  #sent: ReadonlyMap<string, Permissions> = new Map();
+  readonly #removals = new Map<string, Removal>();
+  /** Built at the first lookup after a change. */
+  #index: Permissions | undefined;
+
+  /** `retained` are the targets that an earlier tunnel of the sink had to keep. */
+  constructor(retained: readonly RetainedTarget[] = []) {
+    for (const { object, target, mayBeLocal } of retained) {
+      this.#removals.set(`${object} ${target}`, {
+        object,
+        successors: NONE,
+        target,
+        permission: { mayBeLocal },
+        confirmedAt: undefined,
+        keptIn: object,
+      });
+    }
+  }
+
+  /** The removed targets that the receiver reports to need. */
+  get retained(): RetainedTarget[] {
+    return [...this.#removals.values()].flatMap(({ target, permission, keptIn }) =>
+      keptIn === undefined ? [] : { target, mayBeLocal: permission.mayBeLocal, object: keptIn }
+    );
+  }
+
+  lookUp(target: TunnelTarget): Permission | undefined {
+    this.#index ??= this.#buildIndex();
+    return this.#index.get(target);
+  }
+
+  /** Replaces the targets that the receiver is sent, by object key. The maps must not change. */
+  send(sent: ReadonlyMap<string, Permissions>): void {
+    if (sent === this.#sent) return;
+    let added: ReadonlySet<string> | undefined;
+    for (const [object, before] of this.#sent) {
+      const after = sent.get(object);
+      if (after === before) continue;
+      const successors = after ? NONE : added ??= new Set(sent.keys()).difference(this.#sent);
+      for (const [target, permission] of before) {
+        if (after?.has(target)) continue;
+        const removal = { object, successors, target, permission, confirmedAt: undefined };
+        this.#removals.set(`${object} ${target}`, removal);
+      }
+    }
+    for (const [key, { object, target }] of this.#removals) {
+      const isRestored = sent.get(object)?.has(target);
+      if (isRestored || this.#removals.size > MAX_REMOVALS) this.#removals.delete(key);
+    }
+    this.#sent = sent;
+    this.#index = undefined;
+  }
+
+  /** Records that the receiver has accepted all that was sent, apart from these objects. */
+  confirm(blocks: Blocks, now: number): void {
+    const staged = new Set(blocks.listed.filter(({ code }) => code === "staged").map(keyOf));
+    for (const removal of this.#removals.values()) {
+      const { object, successors } = removal;
+      // A verdict may follow the ACK.
+      const mayBeBlocked = blocks.omitted > 0 || blocks.get(object) !== undefined;
+      const [successor] = staged.intersection(successors);
+      removal.keptIn = mayBeBlocked ? object : successor;
+      removal.confirmedAt = removal.keptIn ? undefined : removal.confirmedAt ?? now;
+    }
+  }
+
+  /** Forgets the removed targets whose grace has passed. */
+  expire(now: number): void {
+    for (const [key, { confirmedAt }] of this.#removals) {
+      if (confirmedAt === undefined || now - confirmedAt < REMOVAL_GRACE) continue;
+      this.#removals.delete(key);
+      this.#index = undefined;
+    }
+  }
+
+  #buildIndex(): Permissions {
+    const index = new Map<TunnelTarget, Permission>();
+    const add = (permission: Permission, target: TunnelTarget): void => {
+      if (!index.get(target)?.mayBeLocal) index.set(target, permission);
+    };
+    for (const permissions of this.#sent.values()) permissions.forEach(add);
+    for (const { permission, target } of this.#removals.values()) add(permission, target);
+    return index;
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Remembers, across restarts, the removed targets that receivers still serve. They are targets that
+ * this edge has published, so a receiver can prolong one but never add one.
+ */
+import type { TunnelTarget } from "../../base/model/tunnel.ts";
+import type { StateFile } from "../../core/store/state_file.ts";
+
+export interface RetainedTarget {
+  readonly target: TunnelTarget;
+  readonly mayBeLocal: boolean;
+  /** The key of the staged or blocked object that may have it. */
+  readonly object: string;
+}
+
+/** An item of `retained.state`. */
+export interface StoredTargets {
+  /** A hash of the sink's settings, so that another receiver or a stricter setting gets none. */
+  readonly sink: string;
+  readonly targets: readonly RetainedTarget[];
+}
+
+/** The retained targets of one sink. */
+export interface TargetRecord {
+  get(): readonly RetainedTarget[];
+  set(targets: readonly RetainedTarget[]): void;
+}
+
+type TargetFile = Pick<StateFile<StoredTargets>, "load" | "save">;
+
+export class RetainedTargets {
+  readonly #file: TargetFile;
+  /** The targets of the previous run. Those of a sink that no longer runs are not saved again. */
+  readonly #restored = new Map<string, readonly RetainedTarget[]>();
+  readonly #bySink = new Map<string, readonly RetainedTarget[]>();
+
+  constructor(file: TargetFile) {
+    this.#file = file;
+  }
+
+  /** Await it before a sink starts. */
+  async restore(): Promise<void> {
+    for (const { sink, targets } of await this.#file.load() ?? []) {
+      this.#restored.set(sink, targets);
+    }
+  }
+
+  of(sink: string): TargetRecord {
+    this.#bySink.set(sink, this.#bySink.get(sink) ?? this.#restored.get(sink) ?? []);
+    return { get: () => this.#bySink.get(sink)!, set: (targets) => this.#set(sink, targets) };
+  }
+
+  #set(sink: string, targets: readonly RetainedTarget[]): void {
+    if (JSON.stringify(targets) === JSON.stringify(this.#bySink.get(sink))) return;
+    this.#bySink.set(sink, targets);
+    const stored = Array.from(this.#bySink, ([sink, targets]) => ({ sink, targets }))
+      .filter(({ targets }) => targets.length > 0);
+    void this.#file.save(stored.length > 0 ? stored : undefined);
+  }
+}

@@ -1,0 +1,157 @@
+/** Decides which objects of a source a destination takes, in the same way on every route. */
+import { type Candidate, EndpointChanges } from "./endpoint_changes.ts";
+import type { Claims } from "./claims.ts";
+import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
+import { type BlockCause, type BlockedObject, keyOf } from "../../base/model/blocks.ts";
+import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { WithdrawnHosts } from "./withdrawn_hosts.ts";
+import { refusalFor } from "./remedies.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { EndpointRights } from "./endpoint_rights.ts";
+import { KeptEntries } from "./kept_entries.ts";
+import { QuotaUse } from "./quota.ts";
+import { findWidening } from "./widening.ts";
+import { namesAndHostsOf } from "../../core/safety/references.ts";
+import { Disagreements } from "./disagreements.ts";
+
+export type { Candidate };
+
+export interface Admission {
+  /** By key. */
+  readonly refused: ReadonlyMap<string, BlockCause>;
+  /** The served objects of a confined source that now affect another owner. They must go. */
+  readonly evicted: readonly BlockedObject[];
+  /** The served objects that would be refused if they were new. */
+  readonly tolerated: readonly BlockedObject[];
+  /** Judges the endpoints that a served entry would get from a change that waits. */
+  readonly limitsOf: KeptEntries["limitsOf"];
+}
+
+/** `candidates` has every object of the source. */
+export function admit(
+  candidates: readonly Candidate[],
+  grants: SourceGrants,
+  existing: ExistingHosts,
+): Admission {
+  const disagreements = new Disagreements(candidates, grants, true);
+  const admission = judgeAll(candidates, grants, existing, disagreements);
+  if (!disagreements.isMistaken) return admission;
+  return judgeAll(candidates, grants, existing, new Disagreements(candidates, grants, false));
+}
+
+function judgeAll(
+  candidates: readonly Candidate[],
+  grants: SourceGrants,
+  existing: ExistingHosts,
+  disagreements: Disagreements,
+): Admission {
+  const rights = new Rights(grants, existing);
+  const endpointRights = new EndpointRights(grants, existing);
+  const endpoints = new EndpointChanges(endpointRights, new WithdrawnHosts(rights, candidates));
+  const quota = new QuotaUse(candidates, grants);
+  const declared = new Multimap<Claims>();
+  const delegates = new Set<string>();
+  const refused = new Map<string, BlockCause>();
+  const evicted: BlockedObject[] = [];
+  const tolerated: BlockedObject[] = [];
+  const blockOf = ({ kind, name }: Claims, why: Violation, all?: readonly Violation[]) => ({
+    kind,
+    name,
+    ...refusalFor(why, grants, all),
+  });
+  const check = (claims?: Claims) =>
+    claims
+      ? [...rights.violations(claims, declared, delegates), ...disagreements.violations(claims)]
+      : [];
+  const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
+  let servedEntries: Multimap<Claims> | undefined;
+  // An entry's change may wait for that of its rule, so the rule stays as long as the served entry.
+  const evictionOf = ({ served, wanted, hasSameSpec }: Candidate, all: readonly Violation[]) => {
+    const eviction = all.find(mustGo);
+    if (eviction === undefined || served === wanted || hasSameSpec) return eviction;
+    if (served!.kind === SERVICE_ENTRY) return eviction;
+    servedEntries ??= servedEntriesOf(candidates, declared, evicted);
+    return rights.violations(served!, servedEntries, delegates).find(mustGo);
+  };
+  // The old half of a blocked rename stays, and so may its rules.
+  const renames = new Set(
+    candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
+      .flatMap(({ wanted }) => wanted ? identitiesOf(wanted) : []),
+  );
+  for (const candidate of inOrderOfReference(candidates)) {
+    const { served, wanted, isBlocked } = candidate;
+    if (wanted === undefined) {
+      const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
+      for (const host of isKept ? served.hosts : []) declared.add(host, served!);
+      continue;
+    }
+    const { gained, kept } = endpoints.judge(candidate);
+    const now = check(wanted);
+    now.push(...gained, ...kept);
+    let before = served === wanted ? now : undefined;
+    const checkServed = () => before ??= [...check(served), ...kept];
+    const refusal = now.find(mustGo) ?? findWidening(served, wanted, checkServed, now) ??
+      quota.take(served, wanted);
+    const isKept = refusal !== undefined || isBlocked;
+    const eviction = isKept ? evictionOf(candidate, checkServed()) : undefined;
+    if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants, now));
+    else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!, now));
+    if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
+    const counted = isKept ? served : wanted;
+    if (counted === undefined || eviction !== undefined) continue;
+    disagreements.count(counted);
+    if (isDelegate(counted)) delegates.add(counted.name);
+    if (counted.kind !== SERVICE_ENTRY) continue;
+    for (const host of counted.hosts) declared.add(host, counted);
+  }
+  const { limitsOf } = new KeptEntries({
+    changes: candidates,
+    waiting: (one) => one.isBlocked === true || refused.has(keyOf(one.wanted!)),
+    grants,
+    domain: existing.domain,
+    endpointRights,
+    endpoints,
+    quota,
+    violationsOf: (claims) => [...rights.violations(claims, declared, delegates)],
+  });
+  return { refused, evicted, tolerated, limitsOf };
+}
+
+/** Adds to `declared` the served versions of all entries that are not evicted. */
+function servedEntriesOf(
+  candidates: readonly Candidate[],
+  declared: Multimap<Claims>,
+  evicted: readonly BlockedObject[],
+): Multimap<Claims> {
+  const gone = new Set(evicted.map(keyOf));
+  const byHost = new Multimap<Claims>();
+  for (const host of declared.keys()) for (const one of declared.get(host)) byHost.add(host, one);
+  for (const { served } of candidates) {
+    if (served?.kind !== SERVICE_ENTRY || gone.has(keyOf(served))) continue;
+    for (const host of served.hosts) byHost.add(host, served);
+  }
+  return byHost;
+}
+
+/** Entries decide which hosts the source may route, and delegates what its routes may include. */
+function inOrderOfReference(candidates: readonly Candidate[]): Candidate[] {
+  const entries: Candidate[] = [];
+  const delegates: Candidate[] = [];
+  const others: Candidate[] = [];
+  for (const candidate of candidates) {
+    const claims = candidate.wanted ?? candidate.served;
+    if (claims?.kind === SERVICE_ENTRY) entries.push(candidate);
+    else if (claims && isDelegate(claims)) delegates.push(candidate);
+    else others.push(candidate);
+  }
+  return [...entries, ...delegates, ...others];
+}
+
+function isDelegate({ kind, hosts }: Claims): boolean {
+  return kind === "VirtualService" && hosts.length === 0;
+}
+
+/** Only the rename of an entry keeps hosts declared. */
+function identitiesOf(claims: Claims): readonly string[] {
+  return claims.kind === SERVICE_ENTRY ? namesAndHostsOf(claims) : [];
+}

@@ -1,0 +1,151 @@
+/**
+ * Decides which DNS endpoints are served without their placement: the locality, the network and the
+ * labels by which istiod puts them in separate groups, or hides them from some proxies.
+ *
+ * With `failoverPriority`, istiod 1.31 crashes unless the first group of a DNS cluster has all its
+ * endpoints. Any DestinationRule of the cluster, or the mesh's configuration, can set that field. See
+ * `dnsWrappedLocalityLbEndpoints` in
+ * https://github.com/istio/istio/blob/master/pilot/pkg/networking/core/cluster.go
+ */
+import { matchesAny } from "../../base/util/pattern.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import { decodeEntry } from "../../base/wire/decode_entry.ts";
+import type { WorkloadEntry } from "../../base/wire/messages.ts";
+import { editEntry } from "../../core/snapshot/endpoints.ts";
+import type { SourceGrants } from "./rights.ts";
+
+/** These fields are alike in a decoded message and in Istio's JSON. */
+export interface DnsEndpoint {
+  readonly address?: string;
+  readonly locality?: string;
+  readonly network?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** The DNS endpoints that can end up in one cluster, of all entries and sources. */
+export interface DnsCluster<Endpoint> {
+  readonly wanted: readonly Endpoint[];
+  readonly served: readonly DnsEndpoint[];
+  /** Whether a known DestinationRule for one of its hosts has `failoverPriority`. */
+  readonly hasPriorities: boolean;
+  /** Set if other sources can add endpoints that `wanted` does not show. */
+  readonly isOpen?: boolean;
+  /** Whether the source of an endpoint passes {@link mayPlaceEndpoints}. */
+  readonly isGranted: (endpoint: Endpoint) => boolean;
+}
+
+export interface Grouping<Endpoint> {
+  /** The endpoints that are served without their placement. */
+  readonly leftOut: ReadonlySet<Endpoint>;
+  readonly cause: "priorities" | "grant";
+  /** The endpoints that keep their placement only because it is served already. */
+  readonly tolerated: ReadonlySet<Endpoint>;
+}
+
+/** The item of the grant `fields` that allows every placement. */
+export const PLACEMENT_FIELD = "ServiceEntry.endpoints.locality";
+
+const LOCALITY_LABELS: readonly string[] = ["istio-locality", "topology.istio.io/locality"];
+const HIDING_LABELS: readonly string[] = ["topology.istio.io/network", "istio.io/draining"];
+export const PLACEMENT_LABELS: readonly string[] = [...LOCALITY_LABELS, ...HIDING_LABELS];
+
+export function mayPlaceEndpoints({ confined, fields = [] }: SourceGrants): boolean {
+  return !confined || matchesAny(fields, PLACEMENT_FIELD);
+}
+
+export function groupEndpoints<Endpoint extends DnsEndpoint>(
+  { wanted, served, hasPriorities, isOpen, isGranted }: DnsCluster<Endpoint>,
+): Grouping<Endpoint> {
+  const placed = wanted.filter(isPlaced);
+  if (hasPriorities && (isOpen || isSplit(wanted))) {
+    return { leftOut: new Set(placed), cause: "priorities", tolerated: new Set() };
+  }
+  const ungranted = new Set(placed.filter((one) => !isGranted(one)));
+  const servedKeys = new Set(served.map(keyOf));
+  const { staying = [], added = [] } = Object.groupBy(
+    wanted,
+    (one) => servedKeys.has(keyOf(one)) ? "staying" : "added",
+  );
+  const leftOut = new Set<Endpoint>();
+  const isAddedToServedGroup = staying.length > 0 && !isSplit(wanted);
+  if (!isAddedToServedGroup && !added.every(isGranted)) {
+    // Beside served endpoints in one locality, a new one without a locality would be a second group.
+    const affected = isSplit(staying) ? added : wanted;
+    for (const one of affected) if (ungranted.has(one)) leftOut.add(one);
+  }
+  return { leftOut, cause: "grant", tolerated: ungranted.difference(leftOut) };
+}
+
+export function isPlaced(endpoint: DnsEndpoint): boolean {
+  return placementOf(endpoint).length > 0;
+}
+
+/** Whether istiod may give some proxy less than all of these endpoints in one group. */
+export function isSplit(endpoints: readonly DnsEndpoint[]): boolean {
+  const mayBeHidden = ({ network, labels }: DnsEndpoint): boolean =>
+    Boolean(network) || HIDING_LABELS.some((key) => labels?.[key]);
+  const groups = new Set(endpoints.map((one) => JSON.stringify(placementOf(one))));
+  return groups.size > 1 || endpoints.some(mayBeHidden);
+}
+
+/** Lists the parts of a placement that are set. */
+export function placementOf(
+  { locality, network, labels }: DnsEndpoint,
+): (readonly [name: string, value: string])[] {
+  const parts = [
+    ["locality", locality],
+    ["network", network],
+    ...PLACEMENT_LABELS.map((key) => [`label ${key}`, labels?.[key]]),
+  ];
+  return parts.filter((part): part is [string, string] => Boolean(part[1]));
+}
+
+/** The last result for each entry. Other caches rely on its identity. */
+const grouped = new WeakMap<Resource, { readonly input: string; readonly resource: Resource }>();
+
+/** Returns an entry as it is served. `sent` are its endpoints, as the grouping knows them. */
+export function withGrouping(
+  entry: Resource,
+  sent: readonly WorkloadEntry[],
+  { leftOut }: Grouping<WorkloadEntry>,
+): Resource {
+  if (!sent.some((one) => leftOut.has(one))) return entry;
+  const input = sent.map((one) => Number(leftOut.has(one))).join("");
+  const known = grouped.get(entry);
+  if (known?.input === input) return known.resource;
+  const endpoints = sent.map((one) => leftOut.has(one) ? withoutPlacement(one) : one);
+  // The name of a refused object may not survive encoding.
+  const resource = { ...editEntry(entry, decodeEntry(entry)!, { endpoints }), name: entry.name };
+  grouped.set(entry, { input, resource });
+  return resource;
+}
+
+function withoutPlacement(endpoint: WorkloadEntry): WorkloadEntry {
+  const labels = Object.entries(endpoint.labels)
+    .filter(([key]) => !PLACEMENT_LABELS.includes(key));
+  return { ...endpoint, locality: "", network: "", labels: Object.fromEntries(labels) };
+}
+
+/**
+ * Returns an entry and all that are connected to it by common hosts. istiod joins the endpoints of
+ * the entries that have one host.
+ */
+export function withSiblings<Entry extends { readonly hosts: readonly string[] }>(
+  first: Entry,
+  entriesOf: (host: string) => Iterable<Entry>,
+): Set<Entry> {
+  const entries = new Set([first]);
+  const hosts = new Set(first.hosts);
+  for (const host of hosts) {
+    for (const entry of entriesOf(host)) {
+      if (entries.has(entry)) continue;
+      entries.add(entry);
+      for (const further of entry.hosts) hosts.add(further);
+    }
+  }
+  return entries;
+}
+
+function keyOf(endpoint: DnsEndpoint): string {
+  return JSON.stringify([endpoint.address, placementOf(endpoint)]);
+}

@@ -1,0 +1,72 @@
+/** Tells a source and the operator what `dns_groups.ts` has decided. */
+import { listFirst, plural, truncate } from "../../base/util/text.ts";
+import type { AlteredObject, BlockedObject } from "../../base/model/blocks.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { type DnsEndpoint, type Grouping, PLACEMENT_FIELD, placementOf } from "./dns_groups.ts";
+import { refusalFor } from "./remedies.ts";
+import type { SourceGrants } from "./rights.ts";
+
+export const LEFT_OUT_RULE = "receive/left-out";
+
+/** The values that a message names. The rest are counted. */
+const MAX_NAMED = 4;
+
+/** In characters. */
+const MAX_VALUE = 80;
+
+/** `endpoints` are those that one source has in the entry of that name. */
+export function describeGrouping<Endpoint extends DnsEndpoint>(
+  name: string,
+  endpoints: readonly Endpoint[],
+  { leftOut, cause, tolerated }: Grouping<Endpoint>,
+  grants: SourceGrants,
+): BlockedObject[] {
+  const refusal = (reason: string): BlockedObject => ({
+    kind: SERVICE_ENTRY,
+    name,
+    ...refusalFor({ reason, grant: ["fields", PLACEMENT_FIELD] }, grants),
+  });
+  const risk = "which can crash istiod if a rule of the cluster has failoverPriority";
+  const notes: BlockedObject[] = [];
+  const kept = endpoints.filter((one) => tolerated.has(one));
+  if (kept.length > 0) notes.push(refusal(`it sets ${describePlacements(kept)}, ${risk}`));
+  const altered = endpoints.filter((one) => leftOut.has(one));
+  if (altered.length === 0) return notes;
+  const lead = `it is served without ${describePlacements(altered)}`;
+  const note = { ...refusal(""), isAltered: true };
+  if (cause === "grant") return [...notes, { ...note, reason: `${lead}, ${risk}` }];
+  const reason = `${lead}, which can crash istiod, as a rule for its host has failoverPriority`;
+  const remedy = "list the endpoints by IP address, or do without `failover` and failoverPriority";
+  return [...notes, { ...note, reason, remedy }];
+}
+
+/** Returns the note on a DestinationRule whose `failoverPriority` waits. */
+export function describeWaitingPriorities(name: string): BlockedObject {
+  return {
+    kind: "DestinationRule",
+    name,
+    code: "deferred",
+    isAltered: true,
+    reason: "it is served without failoverPriority, which can crash istiod while DNS endpoints " +
+      "of its host have a locality or network",
+    remedy: "the receiver is removing those; if this lasts, have their source remove them",
+  };
+}
+
+/** `place` names the source or the destination. */
+export function leftOutFinding(
+  { name, reason, remedy }: AlteredObject,
+  place?: string,
+): Finding {
+  const message = place === undefined ? reason : `${reason} (${place})`;
+  return { severity: "warning", rule: LEFT_OUT_RULE, subject: name, message, hint: remedy };
+}
+
+/** Names no address, because that of a tunnelled endpoint would mean nothing to its site. */
+function describePlacements(endpoints: readonly DnsEndpoint[]): string {
+  const parts = endpoints.flatMap(placementOf)
+    .map(([part, value]) => `${part} ${JSON.stringify(truncate(value, MAX_VALUE))}`);
+  const listed = listFirst([...new Set(parts)].sort(), MAX_NAMED);
+  return `the ${listed} of ${plural(endpoints.length, "DNS endpoint")}`;
+}

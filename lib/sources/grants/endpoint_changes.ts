@@ -1,0 +1,82 @@
+/**
+ * Judges where a change would send requests. A served object keeps its endpoints, but gains no
+ * refused one, and none at all while it serves a host whose grant was withdrawn.
+ */
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { type Backend, isAmong } from "../../core/snapshot/backends.ts";
+import type { Claims } from "./claims.ts";
+import type { EndpointRights } from "./endpoint_rights.ts";
+import type { Violation } from "./rights.ts";
+import type { WithdrawnHosts } from "./withdrawn_hosts.ts";
+
+export interface ClaimsChange {
+  readonly served: Claims | undefined;
+  /** The same as `served` if it is unchanged. Undefined if it is removed. */
+  readonly wanted: Claims | undefined;
+  /** Set if `wanted` is another object than `served`, but has the same spec. */
+  readonly hasSameSpec?: boolean;
+  /** Set if other objects hold the endpoints of `served`. */
+  readonly servedBackends?: (() => readonly Backend[]) | undefined;
+}
+
+export interface Candidate extends ClaimsChange {
+  /** Whether something else keeps `wanted` from being served, for now. */
+  readonly isBlocked?: boolean;
+}
+
+export interface EndpointVerdict {
+  /** The violations for which the change is refused. */
+  readonly gained: readonly Violation[];
+  /** Those that the served object has too. */
+  readonly kept: readonly Violation[];
+}
+
+const CLEAN: EndpointVerdict = { gained: [], kept: [] };
+
+export class EndpointChanges {
+  readonly #rights: EndpointRights;
+  readonly #withdrawn: WithdrawnHosts;
+
+  constructor(rights: EndpointRights, withdrawn: WithdrawnHosts) {
+    this.#rights = rights;
+    this.#withdrawn = withdrawn;
+  }
+
+  judge(change: ClaimsChange): EndpointVerdict {
+    const { served, wanted, hasSameSpec } = change;
+    const verdict = wanted === undefined ? CLEAN : this.#judgeBackends(change, wanted);
+    if (served === wanted || (served && hasSameSpec)) return verdict;
+    const redirection = this.#judgeRedirection(change);
+    return redirection ? { ...verdict, gained: [redirection, ...verdict.gained] } : verdict;
+  }
+
+  /** A change that gives up the host passes. */
+  #judgeRedirection(change: ClaimsChange): Violation | undefined {
+    const { served, wanted } = change;
+    if (!served || !this.#withdrawn.affecting(served)) {
+      return wanted && this.#withdrawn.routedTo(wanted);
+    }
+    if (wanted === undefined || !this.#redirects(change, wanted)) return undefined;
+    return this.#withdrawn.affecting(wanted);
+  }
+
+  #judgeBackends(change: ClaimsChange, wanted: Claims): EndpointVerdict {
+    const refused = this.#rights.refusedOf(wanted);
+    if (refused.length === 0) return CLEAN;
+    const isServed = isAmong(servedBackendsOf(change));
+    const gained = refused.find(({ backend }) => !isServed(backend));
+    if (gained === undefined) return { gained: [], kept: [refused[0]!.violation] };
+    return { gained: [gained.violation], kept: [] };
+  }
+
+  #redirects(change: ClaimsChange, wanted: Claims): boolean {
+    if (wanted.kind !== SERVICE_ENTRY) return true;
+    if (wanted.hasSelector && !change.served!.hasSelector) return true;
+    const isServed = isAmong(servedBackendsOf(change));
+    return wanted.backends.some((one) => !isServed(one) && !this.#rights.network.isJudged?.(one));
+  }
+}
+
+function servedBackendsOf({ served, servedBackends }: ClaimsChange): readonly Backend[] {
+  return servedBackends?.() ?? served?.backends ?? [];
+}

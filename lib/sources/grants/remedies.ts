@@ -1,0 +1,104 @@
+/** Gives a refused object its remedy, which is usually the grant that would allow it. */
+import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
+import type { BlockCause } from "../../base/model/blocks.ts";
+import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
+import { leadsToCaller, LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
+
+/** The flags of `pinnace grant`, by the key in `receive.from`. */
+const FLAGS: Readonly<Record<GrantKey, string>> = {
+  namespaces: "--namespace",
+  kinds: "--kind",
+  hosts: "--host",
+  addresses: "--address-range",
+  gateways: "--gateway",
+  metadata: "--metadata",
+  fields: "--field",
+  endpointRanges: "--endpoint-range",
+  allowEndpoints: "--allow-endpoint",
+  objects: "--max-objects",
+  endpoints: "--max-endpoints",
+};
+
+/** The rule of an invited site has its exact name. `pinnace grant` cannot change any other rule. */
+const INVITED_SITE = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/;
+
+/** The characters of the items in one remedy, which must fit into a problem of the fleet. */
+const MAX_ITEMS_LENGTH = 230;
+
+type Grant = Violation["grant"];
+
+/** `all` has every violation of the object. The remedy also covers as many of those as fit. */
+export function refusalFor(
+  { reason, grant, isHostLost }: Violation,
+  grants: SourceGrants,
+  all: readonly Violation[] = [],
+): BlockCause {
+  const refusal = { code: "rejected", reason: `${reason} [receive/grant]` } as const;
+  if (isLoopback(grant)) return { ...refusal, remedy: LOOPBACK_REMEDY };
+  const needed = [grant, ...furtherGrants(grant, all)];
+  const settings = Array.from(
+    Map.groupBy(needed, ([key]) => key),
+    ([key, some]) => `\`${settingFor(key, some.map(([, item]) => item), grants)}\``,
+  );
+  const setting = `${settings.join(" and ")} in the source's entry of receive.from`;
+  const site = INVITED_SITE.exec(grants.source ?? "")?.[1];
+  const command = `\`pinnace grant ${site} ${needed.map(flagFor).join(" ")}\``;
+  const release = isHostLost ? "have that owner give up the host; to share it, " : "";
+  return {
+    ...refusal,
+    ...(isHostLost && { isHostLost }),
+    remedy: `change or remove it, or ${release}have it granted at the receiver: ${
+      grants.isInvited && site ? command : setting
+    }`,
+  };
+}
+
+/** With such a grant, every pod would call itself. */
+function isLoopback([key, item]: Grant): boolean {
+  return (key === "allowEndpoints" || key === "endpointRanges") && leadsToCaller(item);
+}
+
+/** Operators paste the command, and the item is a peer's text. */
+function isPlain([, item]: Grant): boolean {
+  return /^[\w./:*-]+$/.test(item);
+}
+
+function flagFor(grant: Grant): string {
+  return `${FLAGS[grant[0]]} ${isPlain(grant) ? `'${grant[1]}'` : "…"}`;
+}
+
+/** Leaves out the hosts of other owners, because only a reason that says so may offer to share one. */
+function furtherGrants(first: Grant, all: readonly Violation[]): Grant[] {
+  const owned = all.filter(({ isHostLost }) => isHostLost !== undefined);
+  const excluded = new Set([first, ...owned.map(({ grant }) => grant)].map(flagFor));
+  const further: Grant[] = [];
+  let length = first[1].length;
+  for (const { grant } of all) {
+    const flag = flagFor(grant);
+    if (excluded.has(flag) || !isPlain(grant) || isLoopback(grant)) continue;
+    length += flag.length + " ".length;
+    if (length > MAX_ITEMS_LENGTH) break;
+    excluded.add(flag);
+    further.push(grant);
+  }
+  return further;
+}
+
+/** Keeps what the source may do already, because a list that is set allows nothing else. */
+function settingFor(key: GrantKey, items: readonly string[], grants: SourceGrants): string {
+  if (key === "objects" || key === "endpoints") return `quota: { ${key}: ${items[0]} }`;
+  const implied = {
+    namespaces: ["*"],
+    kinds: GENERATED_KINDS,
+    hosts: grants.confined ? [] : ["*"],
+    gateways: grants.confined ? [] : grants.namespaces.map((one) => `${one}/*`),
+    addresses: [],
+    metadata: [],
+    fields: [],
+    endpointRanges: [],
+    allowEndpoints: [],
+  };
+  const current = grants[key]?.length ? grants[key] : implied[key];
+  const shown = current.length > 5 ? ["…"] : current.map((one) => JSON.stringify(one));
+  return `${key}: [${[...shown, ...items.map((one) => JSON.stringify(one))].join(", ")}]`;
+}

@@ -1,0 +1,339 @@
+/** Compares the claims of an object with the grants of its source, and with what others have. */
+import type { MeshNetwork } from "./mesh_network.ts";
+import { matchesAny } from "../../base/util/pattern.ts";
+import {
+  allowedAddresses,
+  allowedGateways,
+  allowedHosts,
+  allowedKinds,
+  allowedNamespaces,
+} from "./allowed.ts";
+import type { Claims } from "./claims.ts";
+import type { Holder, HolderQueries } from "./holders.ts";
+import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
+import type { SourceRule } from "../../base/model/identity_pattern.ts";
+import type { Quota } from "../../base/model/grants.ts";
+import type { BlockCause } from "../../base/model/blocks.ts";
+import { ISTIO_RANGE } from "../../base/model/auto_address.ts";
+import {
+  canonicalHost,
+  isDefaultHost,
+  isDottedServiceHost,
+  SERVICE_DOMAIN,
+  serviceNamespaceOf,
+} from "./hosts.ts";
+import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
+import { namespaceOf } from "../../base/model/resource.ts";
+
+export type SourceGrants = Omit<SourceRule, "source"> & Partial<Pick<SourceRule, "source">>;
+
+export type GrantKey =
+  | "namespaces"
+  | "kinds"
+  | "hosts"
+  | "addresses"
+  | "gateways"
+  | "metadata"
+  | "fields"
+  | "endpointRanges"
+  | "allowEndpoints"
+  | keyof Quota;
+
+export interface Violation extends Pick<BlockCause, "isHostLost"> {
+  /** Identifies it. It never names another source. */
+  readonly reason: string;
+  /** Tells apart violations with one reason. It is not shown. */
+  readonly value?: string;
+  /** The key and the item that would allow it. */
+  readonly grant: readonly [key: GrantKey, item: string];
+  /** Set if it can arise without a change of the object or the grants. */
+  readonly isOwnership?: boolean;
+  /** Set for a host that the source can have got only by a grant. */
+  readonly isHostWithdrawn?: boolean;
+}
+
+export interface ExistingHosts {
+  readonly holders: HolderQueries;
+  /** Tells whether a holder belongs to this source, to another, or to none. */
+  readonly ownerOf: (holder: Holder) => "self" | "source" | "none";
+  /** Whether a holder comes from the receiver's own configuration. */
+  readonly isLocal?: (holder: Holder) => boolean;
+  /** The suffix that completes short hosts. */
+  readonly domain: string;
+  /** Default: only the ranges that every mesh reserves. */
+  readonly network?: MeshNetwork | undefined;
+}
+
+const ISTIO_ADDRESSES = parseRange(ISTIO_RANGE)!;
+const ALL_ADDRESSES = parseRange("0.0.0.0/0")!;
+
+/** Keys without a prefix are private to users, but Helm, Istio and Pinnace read some. */
+const PLAIN_KEY =
+  /^(?!(?:heritage|release|chart|istio(?:-.*)?|pinnace-(?:entry|generated-for))$)[^/]*$/;
+const DESCRIPTIVE_KEY = /^app\.kubernetes\.io\/(?:name|version|component|part-of)$/;
+
+/** Whether anything beyond namespaces and kinds needs to be checked for a source. */
+export function isRestricted(grants: SourceGrants): boolean {
+  const { hosts, addresses, gateways, metadata, quota, endpointRanges } = grants;
+  return isLimited(grants) ||
+    (hosts ?? addresses ?? gateways ?? metadata ?? quota ?? endpointRanges) !== undefined;
+}
+
+/**
+ * Returns the namespaces by which a source ranks in a conflict; empty ranks highest. A confined
+ * source cannot take another's host, so it need not yield its own.
+ */
+export function rankingNamespaces({ confined, namespaces }: SourceGrants): readonly string[] {
+  return confined ? [] : namespaces;
+}
+
+function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): boolean {
+  return confined === true || exceptNamespaces !== undefined ||
+    (namespaces.length > 0 && !namespaces.includes("*"));
+}
+
+/** The rights of a source in one judgement. It remembers what it has read from `existing`. */
+export class Rights {
+  readonly #grants: SourceGrants;
+  readonly #existing: ExistingHosts;
+  readonly #hosts: readonly string[];
+  readonly #ranges: readonly Range[];
+  /** The hosts that a confined source's entries may have, each with the namespace of its entry. */
+  readonly #allowedHosts = new Map<string, string>();
+  /** The results of `#foreignAbove`, by the host without its first label. */
+  readonly #foreignByParent = new Map<string, readonly Holder[]>();
+
+  constructor(grants: SourceGrants, existing: ExistingHosts) {
+    this.#grants = grants;
+    this.#existing = existing;
+    this.#hosts = (grants.hosts ?? []).map((host) => canonicalHost(host, existing.domain));
+    this.#ranges = (grants.addresses ?? []).flatMap((text) => parseRange(text) ?? []);
+  }
+
+  /**
+   * `declared` has the source's own served entries, by host. `delegates` has the names of its
+   * served VirtualServices without hosts.
+   */
+  *violations(
+    claims: Claims,
+    declared: Multimap<Claims>,
+    delegates: ReadonlySet<string>,
+  ): Generator<Violation, void> {
+    const { kind, namespace, exportTo, gateways } = claims;
+    const { confined, metadata } = this.#grants;
+    if (!this.#mayWrite(namespace)) {
+      const allowed = allowedNamespaces(this.#grants);
+      yield {
+        reason: `it is in the namespace ${namespace}, but ${allowed}`,
+        grant: ["namespaces", namespace],
+      };
+    }
+    // Ambient mode ignores the `exportTo` of an entry.
+    const affectsOnlyOwnClients = !confined && kind !== SERVICE_ENTRY && gateways.length === 0 &&
+      this.#grants.hosts === undefined && exportTo.every((to) => to !== "*" && this.#mayWrite(to));
+    if (!affectsOnlyOwnClients) {
+      for (const host of claims.hosts) {
+        const isDeclared = declared.has(host);
+        // Each edit judges the whole set, in which most rules only repeat the host of an entry.
+        if (isDeclared && this.#allowedHosts.get(host) === namespace) continue;
+        const found = [...this.#checkHost(host, claims, isDeclared)];
+        if (found.length > 0) yield* found;
+        else if (confined && kind === SERVICE_ENTRY) this.#allowedHosts.set(host, namespace);
+      }
+      for (const range of claims.addresses) yield* this.#checkRange(range, claims);
+    }
+    for (const gateway of gateways.filter((one) => !this.#mayAttachTo(one))) {
+      const allowed = allowedGateways(this.#grants);
+      yield {
+        reason: `it attaches to the Gateway ${gateway}, but ${allowed}`,
+        grant: ["gateways", gateway],
+      };
+    }
+    for (const key of confined || metadata ? claims.metadataKeys : []) {
+      if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
+      if (matchesAny(metadata ?? [], key)) continue;
+      yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
+    }
+    if (confined) yield* this.#checkConfined(claims, declared);
+    if (confined) yield* this.#checkSharedPorts(claims);
+    if (confined && claims.restricted) yield* this.#checkFields(claims, declared, delegates);
+  }
+
+  /** Finds a host of a confined source's served object whose grant has been withdrawn. */
+  findWithdrawal(claims: Claims): Violation | undefined {
+    for (const host of this.#grants.confined ? claims.hosts : []) {
+      for (const one of this.#checkHost(host, claims, true)) if (one.isHostWithdrawn) return one;
+    }
+    return undefined;
+  }
+
+  *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
+    if (this.#hosts.includes(host) && host !== "*") return;
+    const { confined, hosts } = this.#grants;
+    const { domain } = this.#existing;
+    const grant = ["hosts", host === "*" ? "**" : host] as const;
+    if (host === "*" && this.#hosts.includes("**")) return;
+    const isGranted = matchesAny(this.#hosts, host);
+    const namespace = serviceNamespaceOf(host, domain);
+    const mayNameServices = matchesAny(
+      this.#hosts.filter((one) => one.endsWith(SERVICE_DOMAIN)),
+      host,
+    );
+    if (namespace !== undefined && !this.#mayWrite(namespace) && !mayNameServices) {
+      const reason = `its host ${host} names Services outside the source's namespaces`;
+      yield { reason, grant, isHostWithdrawn: true };
+    } else if (
+      (confined || hosts) && !isGranted &&
+      !isDefaultHost(host, namespace ?? claims.namespace, domain)
+    ) {
+      const allowed = allowedHosts(this.#grants, claims.namespace, domain);
+      yield { reason: `its host ${host} needs a grant: ${allowed}`, grant, isHostWithdrawn: true };
+    } else if (confined && !isGranted && isDottedServiceHost(host)) {
+      // 0.3.0 served such a host without a grant.
+      const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
+        canonicalHost(one, domain)
+      );
+      const reason = `its host ${host} has more than one label before its namespace`;
+      yield { reason, grant, isHostWithdrawn: matchesAny(withdrawn, host) };
+    }
+    if (!isLimited(this.#grants) && hosts === undefined) return;
+    const isEntry = claims.kind === SERVICE_ENTRY;
+    const rival = this.#rivalsFor(host, isEntry, isDeclared)
+      .find(({ isService }) => !(isService && mayNameServices));
+    if (rival !== undefined) {
+      const whose = rival.isService ? "a Kubernetes Service" : "another owner";
+      const isLocal = rival.hosts.includes(host) && this.#existing.isLocal?.(rival);
+      const isOwnership = rival.isService || isLocal || !(isEntry || isDeclared);
+      yield {
+        reason: `its host ${host} belongs to ${whose}`,
+        grant,
+        isOwnership,
+        isHostLost: isEntry,
+        isHostWithdrawn: rival.hosts.includes(host) && this.#existing.ownerOf(rival) === "source",
+      };
+    } else if (confined && !isEntry && !isDeclared && !mayNameServices) {
+      yield { reason: `the source serves no entry for its host ${host}`, grant, isOwnership: true };
+    }
+  }
+
+  *#rivalsFor(host: string, isEntry: boolean, isDeclared: boolean): Generator<Holder, void> {
+    const { holders, ownerOf } = this.#existing;
+    const { confined } = this.#grants;
+    for (const holder of holders.ofHost(host)) {
+      const owner = ownerOf(holder);
+      if (owner === "self") continue;
+      // The rules for conflicts and merging decide between entries with the very same host.
+      const isContest = isEntry && owner === "source" && holder.hosts.includes(host) &&
+        !host.endsWith(SERVICE_DOMAIN);
+      const isShared = this.#mayWrite(holder.namespace) &&
+        (owner === "none" || isEntry || isDeclared);
+      if (confined || !(isContest || isShared)) yield holder;
+    }
+    for (const one of this.#foreignAbove(host)) if (!one.hosts.includes(host)) yield one;
+  }
+
+  /** Returns the entries of other sources with a wildcard that covers a host. */
+  #foreignAbove(host: string): readonly Holder[] {
+    const { holders, ownerOf } = this.#existing;
+    const parent = host.replace(/^[^.]*/, "");
+    const known = this.#foreignByParent.get(parent);
+    if (known !== undefined) return known;
+    const foreign = [...holders.above(host)]
+      .filter((one) => ownerOf(one) === "source" && this.#isForeign(one));
+    this.#foreignByParent.set(parent, foreign);
+    return foreign;
+  }
+
+  *#checkRange(range: Range, { isAllocated, hosts }: Claims): Generator<Violation, void> {
+    if (this.#ranges.some(({ bits }) => bits === range.bits)) return;
+    const { confined, addresses } = this.#grants;
+    const { holders, ownerOf } = this.#existing;
+    const { text } = range;
+    const grant = ["addresses", text] as const;
+    const isGranted = isAllocated || this.#ranges.some((one) => containsRange(one, range));
+    // The sites that share a host also share its address.
+    const isJoined = (one: Holder) =>
+      !one.isService &&
+      one.hosts.every((host) => hosts.includes(host) && this.#hosts.includes(host));
+    const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
+    if (!isGranted && (confined || addresses)) {
+      const allowed = allowedAddresses(this.#grants);
+      yield { reason: `it chooses the address ${text}, but ${allowed}`, grant };
+    } else if (!isGranted && isWide && isLimited(this.#grants)) {
+      yield { reason: `its address ${text} can cover those of other services`, grant };
+    } else if (
+      holders.ofRange(range).some((one) =>
+        ownerOf(one) !== "self" && this.#isForeign(one) && !isJoined(one)
+      )
+    ) {
+      yield { reason: `its address ${text} overlaps that of another owner's service`, grant };
+    }
+  }
+
+  *#checkConfined(claims: Claims, declared: Multimap<Claims>): Generator<Violation, void> {
+    const { kind, hosts, hasSelector, hasTcpRoutes, sharedListener } = claims;
+    const kinds: readonly string[] = this.#grants.kinds ?? GENERATED_KINDS;
+    if (!kinds.includes(kind)) {
+      const allowed = allowedKinds(this.#grants);
+      yield { reason: `its kind is ${kind}, but ${allowed}`, grant: ["kinds", kind] };
+    }
+    if (hasSelector && !kinds.includes("WorkloadEntry")) {
+      yield { reason: "it has a workloadSelector", grant: ["kinds", "WorkloadEntry"] };
+    }
+    // A TCP route ignores the server name, which alone tells hosts apart on a shared TLS listener.
+    const routesAll = hasTcpRoutes &&
+      hosts.some((host) => Iterator.from(declared.get(host)).some((one) => one.sharedListener));
+    const mayCapture = this.#ranges.some((one) => containsRange(one, ALL_ADDRESSES));
+    if ((sharedListener === "tcp" || routesAll) && !mayCapture) {
+      const reason = "it would capture a TCP port on all addresses";
+      yield { reason, grant: ["addresses", ALL_ADDRESSES.text], isOwnership: routesAll };
+    }
+  }
+
+  *#checkSharedPorts({ inspectedPorts }: Claims): Generator<Violation, void> {
+    const { holders, ownerOf } = this.#existing;
+    const field = `${SERVICE_ENTRY}.ports`;
+    for (const port of inspectedPorts) {
+      const isTaken = holders.ofOpaquePort(port).values().some((one) => ownerOf(one) !== "self");
+      if (!isTaken || matchesAny(this.#grants.fields ?? [], field)) continue;
+      const reason = `its port ${port} could stall another owner's TCP service, ` +
+        "which has that port and no address";
+      yield { reason, grant: ["fields", field] };
+    }
+  }
+
+  *#checkFields(
+    claims: Claims,
+    declared: Multimap<Claims>,
+    delegates: ReadonlySet<string>,
+  ): Generator<Violation, void> {
+    const mayRoute = (host: string) =>
+      this.#checkHost(host, claims, declared.has(host)).next().done;
+    for (const { field, reason, identity, reference } of claims.restricted?.() ?? []) {
+      if (matchesAny(this.#grants.fields ?? [], field)) continue;
+      if (reference?.to === "host" && mayRoute(reference.name)) continue;
+      if (reference?.to === "delegate" && delegates.has(reference.name)) continue;
+      yield { reason, value: identity, grant: ["fields", field] };
+    }
+  }
+
+  #isForeign({ namespace }: Holder): boolean {
+    return this.#grants.confined === true || !this.#mayWrite(namespace);
+  }
+
+  #mayAttachTo(gateway: string): boolean {
+    const { confined, gateways } = this.#grants;
+    if (confined || gateways) return matchesAny(gateways ?? [], gateway);
+    return this.#mayWrite(namespaceOf(gateway));
+  }
+
+  /** `*` asks for all namespaces. */
+  #mayWrite(namespace: string): boolean {
+    const { namespaces, exceptNamespaces = [] } = this.#grants;
+    if (namespace === "*") return !isLimited(this.#grants);
+    if (matchesAny(exceptNamespaces, namespace)) return namespaces.includes(namespace);
+    return namespaces.length === 0 || matchesAny(namespaces, namespace);
+  }
+}

@@ -1,0 +1,348 @@
+/**
+ * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
+ * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
+ */
+import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import type { AcceptedPush, ReceivedResource, RefusedObject, SourceSet } from "./received.ts";
+import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import { addMissing, applyPush, withCollections } from "./source_set.ts";
+import { AUTHORIZATION_POLICY, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
+import { Collection } from "../../core/snapshot/collection.ts";
+import { isPolicy } from "../../core/safety/dependence.ts";
+import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
+import { findPlaceholders, type SentObject } from "./placeholders.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import type { KeptObject } from "../../core/safety/resolve/resolve_set.ts";
+import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
+import { findByHost } from "../../core/safety/resolve/host_index.ts";
+import {
+  type Conflicts,
+  judge,
+  type Judgement,
+  refusedHostsOf,
+  removes,
+  resourceOf,
+  type SentChange,
+} from "./judgement.ts";
+
+export interface AppliedPushes {
+  readonly set: SourceSet;
+  readonly blocked: BlockedChanges;
+}
+
+/** An immutable list of the blocked changes of one stream. */
+export class BlockedChanges {
+  static readonly NONE: BlockedChanges = new BlockedChanges([], []);
+  #entries: ReadonlyMap<string, Resource> | undefined;
+
+  private constructor(
+    private readonly changes: readonly SentChange[],
+    readonly objects: readonly BlockedObject[],
+    /** The changes that compete in the union, although they are not in the set. */
+    readonly placeholders: readonly SentObject[] = [],
+  ) {}
+
+  /** An estimate of the memory that the changes take, in bytes. */
+  get byteLength(): number {
+    return this.changes.reduce((sum, one) => sum + 1000 + (resourceOf(one)?.bytes.length ?? 0), 0);
+  }
+
+  get hasConflict(): boolean {
+    return this.objects.some(({ code }) => code === "conflict");
+  }
+
+  /** The blocked versions of ServiceEntries that are valid, by name. */
+  get entries(): ReadonlyMap<string, Resource> {
+    return this.#entries ??= new Map(
+      this.changes.flatMap(({ kind, name, received }) =>
+        kind === SERVICE_ENTRY && received ? [[name, received.resource]] : []
+      ),
+    );
+  }
+
+  /** The objects that validation has refused, by key. */
+  get refused(): ReadonlyMap<string, RefusedObject> {
+    return new Map(
+      this.changes.flatMap((change) =>
+        change.refused ? [[keyOf(change), { ...change.refused, kind: change.kind }]] : []
+      ),
+    );
+  }
+
+  /**
+   * Applies the pushes of one change, and the earlier changes that are no longer blocked. Without
+   * `conflicts`, only refused objects stay out, because the destination judges the rest.
+   */
+  apply(set: SourceSet, pushes: readonly AcceptedPush[], conflicts?: Conflicts): AppliedPushes {
+    let merged: Map<string, SentChange> | undefined;
+    const allSent = (): Map<string, SentChange> => merged ??= this.#merge(set, pushes);
+    const isRemoved = (name: string): boolean => removes(allSent(), name);
+    const isClean = ({ kindName = "", refused, resources }: AcceptedPush) =>
+      !refused &&
+      !resources.some(({ resource }) => conflicts?.predict(kindName, resource, isRemoved));
+    const isFree = this.changes.length === 0 && !conflicts?.lost.length && !conflicts?.restrict;
+    if (isFree && pushes.every(isClean)) {
+      return { set: pushes.reduce(applyPush, set), blocked: this };
+    }
+    const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
+    const judgement: Judgement = conflicts
+      ? judge(set.collections, sent, conflicts)
+      : { kept: onlyRefused(sent) };
+    const { kept, entering = new Set<string>(), closed = [], yielded = [] } = judgement;
+    const waiting: SentChange[] = [];
+    let next = set;
+    for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {
+      const resources: ReceivedResource[] = [];
+      const removed: string[] = [];
+      for (const change of changes) {
+        const object = kept.get(keyOf(change));
+        if (object === undefined || entering.has(keyOf(change))) {
+          if (change.received) resources.push(change.received);
+          else removed.push(change.name);
+          continue;
+        }
+        waiting.push(change);
+        const { served } = object;
+        const isUpdated = [SERVICE_ENTRY, AUTHORIZATION_POLICY].includes(kindName) &&
+          served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
+        if (served && isUpdated) resources.push({ resource: served, upstreamVersion: "" });
+      }
+      next = applyPush(next, { head: { incremental: true }, kindName, resources, removed });
+    }
+    let held: SentChange[] = [];
+    if (conflicts !== undefined) {
+      next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
+      next = withoutReplacedLosers(next, waiting, conflicts);
+      const added = [...entering].map((key) => sent.get(key)!)
+        .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
+      held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
+    }
+    const known = new Set(this.changes);
+    const changes = [...waiting, ...held].map((one) => known.has(one) ? one : copyOf(one));
+    const objects = changes.map((change) => kept.get(keyOf(change))!.block);
+    const placeholders = changes.slice(waiting.length).map(({ kind, name, received }) => {
+      return { kind, name, resource: conflicts!.complete(kind, received!.resource) };
+    });
+    // The `DENY` policy may win at the same moment, so a closed policy is judged again if it wins.
+    for (const { block: { kind, name }, served } of Array.from(closed, (key) => kept.get(key)!)) {
+      placeholders.push({ kind, name, resource: served! });
+    }
+    return {
+      set: without(next, held),
+      blocked: new BlockedChanges(changes, objects, placeholders),
+    };
+  }
+
+  /**
+   * Adds to the set of a site's member the objects of the site that its blocked changes replace, so
+   * that a failover to it removes no service.
+   */
+  inherit(set: SourceSet, ofSite: SourceSet, conflicts: Conflicts): AppliedPushes {
+    const { collections } = addMissing(set, ofSite.collections);
+    const removals = [...collections].flatMap(([kind, all]) =>
+      [...all].filter(({ name }) => !set.collections.get(kind)?.get(name))
+        .map(({ name }) => ({ kind, name }))
+    );
+    if (removals.length === 0) return { set, blocked: this };
+    return new BlockedChanges([...removals, ...this.changes], [])
+      .apply(withCollections(set, collections), [], conflicts);
+  }
+
+  /** Returns the rules in the set that give way because a refused entry has another source's host. */
+  rulesForRefusedHosts({ collections }: SourceSet, { predict }: Conflicts): ObjectName[] {
+    const changes = this.changes
+      .map((change, at) => ({ ...change, desired: resourceOf(change), cause: this.objects[at] }));
+    return refusedHostsOf(changes, collections, predict).storedRules();
+  }
+
+  /** Takes objects out of the set, and judges them as if they had just been sent. */
+  evict(set: SourceSet, objects: readonly ObjectName[], conflicts: Conflicts): AppliedPushes {
+    const collections = new Map(set.collections);
+    const sent = objects.map(({ kind, name }) => {
+      const resource = set.collections.get(kind)!.get(name)!;
+      collections.set(kind, collections.get(kind)!.patch([], [name]));
+      return { kind, name, received: { resource, upstreamVersion: "" } };
+    });
+    return new BlockedChanges([...sent, ...this.changes], [])
+      .apply(withCollections(set, collections), [], conflicts);
+  }
+
+  /**
+   * Takes the changes that the guard holds out of the set again, if one of them has come to lose a
+   * conflict. The union does not know of them, so another source may take their names and hosts.
+   * `accepted` is the set that is served during the hold.
+   */
+  reopen(
+    set: SourceSet,
+    held: readonly ObjectName[],
+    accepted: SourceSet,
+    { predict, complete }: Conflicts,
+  ): AppliedPushes {
+    const servedOf = ({ kind, name }: ObjectName) => accepted.collections.get(kind)?.get(name);
+    const changes = held.map((one) => changeIn(set, one))
+      .filter((one) => resourceOf(one)?.version !== servedOf(one)?.version);
+    const sent = new Map(changes.map((one) => [keyOf(one), one]));
+    const isRemoved = (name: string): boolean => removes(sent, name);
+    const loses = ({ kind, received }: SentChange): boolean =>
+      received !== undefined &&
+      predict(kind, complete(kind, received.resource), isRemoved) !== undefined;
+    if (!changes.some(loses)) return { set, blocked: this };
+    const collections = new Map(set.collections);
+    for (const [kind, own] of Map.groupBy(changes, ({ kind }) => kind)) {
+      const names = own.map(({ name }) => name);
+      const current = collections.get(kind) ?? Collection.empty(MCP_RESOURCE_TYPE_URL);
+      collections.set(kind, current.revert(names, accepted.collections.get(kind)));
+    }
+    const blocked = new BlockedChanges([...changes, ...this.changes], []);
+    return { set: withCollections(set, collections), blocked };
+  }
+
+  #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {
+    const sent = new Map(this.changes.map((change) => [keyOf(change), change]));
+    const add = (change: SentChange) => sent.set(keyOf(change), change);
+    for (const { head, kindName: kind, resources, refused = [], removed } of pushes) {
+      if (kind === undefined) continue;
+      if (!head.incremental) {
+        for (const [key, change] of sent) if (change.kind === kind) sent.delete(key);
+        for (const { name } of set.collections.get(kind) ?? []) add({ kind, name });
+      }
+      for (const name of removed) add({ kind, name });
+      for (const received of resources) add({ kind, name: received.resource.name, received });
+      for (const one of refused) add({ kind, name: one.resource.name, refused: one });
+    }
+    return sent;
+  }
+}
+
+/** A change of any policy has those that have lost their name judged again. */
+function withLostPolicies(
+  sent: ReadonlyMap<string, SentChange>,
+  set: SourceSet,
+  lost: readonly ObjectName[],
+): ReadonlyMap<string, SentChange> {
+  const policies = lost.filter(({ kind }) => kind === AUTHORIZATION_POLICY)
+    .map((one) => changeIn(set, one))
+    .filter(({ received }) => received !== undefined);
+  if (policies.length === 0 || !sent.values().some(isPolicy)) return sent;
+  return new Map([...policies.map((one) => [keyOf(one), one] as const), ...sent]);
+}
+
+/** `set` has the objects of `added`, and the kept versions of `waiting`. */
+function placeholdersAmong(
+  added: readonly ObjectName[],
+  waiting: readonly ObjectName[],
+  { collections }: SourceSet,
+  { complete }: Conflicts,
+): ObjectName[] {
+  if (added.length === 0) return [];
+  const find = ({ kind, name }: ObjectName): SentObject[] => {
+    const resource = collections.get(kind)?.get(name);
+    return resource ? [{ kind, name, resource: complete(kind, resource) }] : [];
+  };
+  return findPlaceholders(added.flatMap(find), waiting.flatMap(find));
+}
+
+/**
+ * Drops the outdated version of a waiting rule that is not served, or has lost or yielded its host.
+ * Nothing keeps the endpoints that it needs, and it would be served as soon as its rival goes.
+ * `before` is the set without the changes that have just entered it.
+ */
+function withoutStrandedRules(
+  set: SourceSet,
+  before: SourceSet,
+  waiting: readonly SentChange[],
+  yielded: readonly string[],
+  { lost, predict, complete }: Conflicts,
+): SourceSet {
+  const lostKeys = new Set(lost.map(keyOf));
+  const entriesFor = ({ collections }: SourceSet, hosts: readonly string[]): Resource[] => {
+    const entries = collections.get(SERVICE_ENTRY);
+    return entries ? hosts.flatMap((one) => findByHost(SERVICE_ENTRY, entries, one)) : [];
+  };
+  const wasLost = ({ name }: Resource): boolean =>
+    lostKeys.has(keyOf({ kind: SERVICE_ENTRY, name }));
+  const isLoser = (entry: Resource): boolean => {
+    const conflict = predict(SERVICE_ENTRY, complete(SERVICE_ENTRY, entry));
+    return conflict !== undefined && !conflict.awaitsOtherSites;
+  };
+  const isStranded = (change: SentChange): boolean => {
+    const { kind, name } = change;
+    if (!RULE_KINDS.includes(kind)) return false;
+    const stored = set.collections.get(kind)?.get(name);
+    if (stored === undefined || stored.version === resourceOf(change)?.version) return false;
+    const hosts = hostsOfRuleSpec(trafficObjectOf(kind, stored).spec);
+    // A delegate has no host to lose.
+    if (hosts.length === 0) return false;
+    if (lostKeys.has(keyOf(change)) || hosts.every((one) => yielded.includes(one))) return true;
+    // The new half of a rename is in the set already if it is blocked for the host.
+    const newest = change.received
+      ? [change.received.resource]
+      : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one));
+    if (newest.some((one) => predict(kind, complete(kind, one))?.drops === name)) return true;
+    const own = entriesFor(set, hosts);
+    if (own.length > 0) return own.every(isLoser);
+    // A rule that equals the winner's is not among the lost ones, although its entry is.
+    const left = entriesFor(before, hosts);
+    return left.length > 0 && left.every(wasLost);
+  };
+  return without(set, waiting.filter(isStranded));
+}
+
+/**
+ * Drops the unserved version of a waiting entry whose edit leaves its hosts to other entries of the
+ * set. Both would be served as soon as the rival goes.
+ */
+function withoutReplacedLosers(
+  set: SourceSet,
+  waiting: readonly SentChange[],
+  { lost }: Conflicts,
+): SourceSet {
+  const entries = set.collections.get(SERVICE_ENTRY);
+  if (entries === undefined || lost.length === 0) return set;
+  const lostKeys = new Set(lost.map(keyOf));
+  const edits = waiting.filter(({ kind }) => kind === SERVICE_ENTRY);
+  const waitingNames = new Set(edits.map(({ name }) => name));
+  const hasOtherEntry = (host: string): boolean =>
+    findByHost(SERVICE_ENTRY, entries, host).some(({ name }) => !waitingNames.has(name));
+  const isReplaced = (change: SentChange): boolean => {
+    const stored = entries.get(change.name);
+    const wanted = resourceOf(change);
+    if (!stored || !wanted || !lostKeys.has(keyOf(change))) return false;
+    return hostsOfEntry(stored)
+      .every((host) => !hostsOfEntry(wanted).includes(host) && hasOtherEntry(host));
+  };
+  return without(set, edits.filter(isReplaced));
+}
+
+/** Returns the change that has brought an object to its state in the set. */
+function changeIn(set: SourceSet, { kind, name }: ObjectName): SentChange {
+  const resource = set.collections.get(kind)?.get(name);
+  if (resource === undefined) return { kind, name };
+  const upstreamVersion = set.upstreamVersions.get(kind)?.get(name) ?? "";
+  return { kind, name, received: { resource, upstreamVersion } };
+}
+
+function without(set: SourceSet, objects: readonly ObjectName[]): SourceSet {
+  const head = { incremental: true };
+  return Map.groupBy(objects, ({ kind }) => kind).entries().reduce((rest, [kindName, all]) => {
+    return applyPush(rest, { head, kindName, resources: [], removed: all.map(({ name }) => name) });
+  }, set);
+}
+
+function onlyRefused(sent: ReadonlyMap<string, SentChange>): Map<string, KeptObject> {
+  const kept = new Map<string, KeptObject>();
+  for (const [key, { kind, name, refused }] of sent) {
+    if (refused) kept.set(key, { block: { kind, name, ...refused.cause }, served: undefined });
+  }
+  return kept;
+}
+
+/** A received resource is a view of its whole push, which must not stay in memory. */
+function copyOf(change: SentChange): SentChange {
+  const { received } = change;
+  if (received === undefined) return change;
+  const resource = { ...received.resource, bytes: new Uint8Array(received.resource.bytes) };
+  return { ...change, received: { ...received, resource } };
+}

@@ -1,0 +1,129 @@
+/** Records what one judgement of a source learns about the others. */
+import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { ExistingHosts } from "../grants/rights.ts";
+import type { TrafficObject } from "../../core/safety/resolve/needs.ts";
+import type { Conflicts } from "./judgement.ts";
+
+/** The queries that a judgement can make about the other sources. */
+export interface OtherSources
+  extends Pick<Conflicts, "lost" | "predict" | "othersFor" | "isServed"> {
+  /** The result adds the keys that it reads to `reads`. */
+  readonly existingHosts: (domain: string, reads: Set<string>) => ExistingHosts;
+}
+
+interface Prediction {
+  readonly kind: string;
+  readonly resource: Resource;
+  /** For each entry that the prediction has asked about, whether it went in the same change. */
+  readonly removed: ReadonlyMap<string, boolean>;
+  readonly refusedHosts: readonly string[] | undefined;
+  readonly conflict: BlockedObject | undefined;
+}
+
+/** The other sources' objects of one kind for a host, as a judgement has read them. */
+interface Surrounding {
+  readonly kind: string;
+  readonly host: string;
+  readonly objects: readonly TrafficObject[];
+}
+
+export class JudgementInputs {
+  /** The keys of its lookups among the hosts and addresses that are served. */
+  readonly keys = new Set<string>();
+  readonly #conflicts: OtherSources;
+  #predictions: Prediction[] = [];
+  /** The objects of which no other source had a copy served. */
+  #unserved: Pick<Prediction, "kind" | "resource">[] = [];
+  /** By kind and host. */
+  readonly #surroundings = new Map<string, Surrounding>();
+
+  constructor(conflicts: OtherSources) {
+    this.#conflicts = conflicts;
+  }
+
+  get lost(): readonly BlockedObject[] {
+    return this.#conflicts.lost;
+  }
+
+  get hasPredictions(): boolean {
+    return this.#predictions.length + this.#surroundings.size > 0;
+  }
+
+  othersFor(kind: string, host: string): readonly TrafficObject[] {
+    const objects = this.#conflicts.othersFor?.(kind, host) ?? [];
+    this.#surroundings.set(`${kind} ${host}`, { kind, host, objects });
+    return objects;
+  }
+
+  isServed(kind: string, resource: Resource): boolean {
+    const isServed = this.#conflicts.isServed?.(kind, resource) === true;
+    if (!isServed) this.#unserved.push({ kind, resource });
+    return isServed;
+  }
+
+  existingHosts(domain: string): ExistingHosts {
+    return this.#conflicts.existingHosts(domain, this.keys);
+  }
+
+  predict(
+    kind: string,
+    resource: Resource,
+    isRemoved?: (name: string) => boolean,
+    refusedHosts?: readonly string[],
+  ): BlockedObject | undefined {
+    // The callback is not kept, because it holds the whole push.
+    const removed = new Map<string, boolean>();
+    const conflict = this.#conflicts.predict(kind, resource, (name) => {
+      removed.set(name, isRemoved?.(name) === true);
+      return removed.get(name)!;
+    }, refusedHosts);
+    this.#predictions.push({ kind, resource, removed, refusedHosts, conflict });
+    return conflict;
+  }
+
+  /**
+   * Drops the predictions for the changes that have entered the set. The union follows those, unless
+   * they depend on refused hosts.
+   */
+  finish(blocked: readonly BlockedObject[]): void {
+    // Only an endpoint that stays for a route can go because another source changes.
+    if (!blocked.some(({ staleEndpoints }) => staleEndpoints)) this.#surroundings.clear();
+    const keys = new Set(blocked.map(keyOf));
+    this.#unserved = this.#unserved.filter(({ kind, resource: { name } }) =>
+      keys.has(keyOf({ kind, name }))
+    );
+    this.#predictions = this.#predictions.filter((
+      { kind, resource: { name }, refusedHosts, conflict },
+    ) => conflict !== undefined || refusedHosts !== undefined || keys.has(keyOf({ kind, name })));
+  }
+
+  /** Whether a rule in the set must now give way, because the source's refused entry has lost a host. */
+  hasDisplacedRule(): boolean {
+    return this.#predictions.some(({ kind, resource, refusedHosts, conflict }) =>
+      refusedHosts !== undefined && conflict === undefined &&
+      this.#conflicts.predict(kind, resource, () => false, refusedHosts) !== undefined
+    );
+  }
+
+  /**
+   * Whether a blocked change now has another conflict or none, or its stale endpoints have other
+   * routes around them. That can depend on what other sites have sent and nothing serves, so no key
+   * stands for it. Asking costs far less than a judgement.
+   */
+  hasOtherConflicts(): boolean {
+    const { isServed, othersFor } = this.#conflicts;
+    const hasChanged = ({ kind, host, objects }: Surrounding): boolean =>
+      JSON.stringify(othersFor?.(kind, host) ?? []) !== JSON.stringify(objects);
+    if (this.#surroundings.values().some(hasChanged)) return true;
+    if (this.#unserved.some(({ kind, resource }) => isServed?.(kind, resource))) return true;
+    return this.#predictions.some(({ kind, resource, removed, refusedHosts, conflict }) => {
+      let hasNewQuestion = false;
+      const now = this.#conflicts.predict(kind, resource, (name) => {
+        hasNewQuestion ||= !removed.has(name);
+        return removed.get(name) === true;
+      }, refusedHosts);
+      return hasNewQuestion || JSON.stringify(now) !== JSON.stringify(conflict);
+    });
+  }
+}

@@ -1,0 +1,60 @@
+/** Counts the resources of a source, and filters them by namespace, kind or name. */
+import { matchesAny } from "../../base/util/pattern.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import type { SourceSet } from "./received.ts";
+
+/** Returns the number of resources by kind. Omits empty kinds. */
+export function countByKind(collections: Collections): Record<string, number> {
+  const counts = [...collections].map(([kind, { size }]) => [kind, size] as const);
+  return Object.fromEntries(counts.filter(([, size]) => size > 0));
+}
+
+/**
+ * Drops the resources outside `namespaces` (empty: all) and `kinds` (absent: all). Returns the same
+ * set if nothing is dropped.
+ */
+export function limitTo(
+  set: SourceSet,
+  namespaces: readonly string[],
+  kinds?: readonly string[],
+): SourceSet {
+  if (namespaces.length === 0 && kinds === undefined) return set;
+  const patterns = namespaces.length === 0 ? ["*"] : namespaces;
+  const collections = new Map(set.collections);
+  const versions = new Map(set.upstreamVersions);
+  for (const [kind, collection] of set.collections) {
+    const outside: string[] = [];
+    const isKindDenied = kinds?.includes(kind) === false;
+    for (const { name } of collection) {
+      if (isKindDenied || !matchesAny(patterns, name.slice(0, name.indexOf("/")))) {
+        outside.push(name);
+      }
+    }
+    if (outside.length === 0) continue;
+    collections.set(kind, collection.patch([], outside));
+    const remaining = new Map(versions.get(kind));
+    for (const name of outside) remaining.delete(name);
+    versions.set(kind, remaining);
+  }
+  const same = [...collections].every(([kind, collection]) =>
+    set.collections.get(kind) === collection
+  );
+  return same ? set : { collections, upstreamVersions: versions };
+}
+
+/** Returns the resources of `collections` whose names are also in `others`. */
+export function limitToNames(collections: Collections, others: Collections): Collections {
+  return new Map([...collections].map(([kind, collection]) => {
+    const other = others.get(kind);
+    const outside: string[] = [];
+    for (const { name } of collection) if (other?.get(name) === undefined) outside.push(name);
+    return [kind, collection.patch([], outside)];
+  }));
+}
+
+/** Whether `collections` has every name that `others` has. */
+export function coversNames(collections: Collections, others: Collections): boolean {
+  return [...others].every(([kind, other]) =>
+    (collections.get(kind)?.diff(other).removed.length ?? other.size) === 0
+  );
+}

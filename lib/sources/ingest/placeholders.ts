@@ -1,0 +1,65 @@
+/**
+ * A new object that loses a conflict enters its source's set, and is served as soon as its rival
+ * goes. Some must not be served on their own, such as the new half of a rename. Such a _placeholder_
+ * stays a blocked change, and only competes in the union while its stream lasts. If it wins, its
+ * source is judged again before anything is published. Does no I/O.
+ */
+import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import { Collection } from "../../core/snapshot/collection.ts";
+import { isPolicy } from "../../core/safety/dependence.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { type References, referencesOfResource } from "../../core/safety/references.ts";
+
+export interface SentObject extends ObjectName {
+  /** With complete hosts. */
+  readonly resource: Resource;
+}
+
+/**
+ * Returns the losers that replace a kept object, the routes for the hosts of kept objects, and the
+ * rules of the entries among the first. A policy is never among them: it must be in the set, because
+ * a failover without it could open access.
+ */
+export function findPlaceholders(
+  losers: readonly SentObject[],
+  kept: readonly SentObject[],
+): SentObject[] {
+  const reserved = new Set<string>();
+  for (const { roles, hosts } of kept.map(referencesOf)) {
+    for (const role of roles) reserved.add(role);
+    for (const host of hosts) reserved.add(`VirtualService for ${host}`);
+  }
+  const isPlaceholder = (loser: SentObject): boolean =>
+    !isPolicy(loser) && referencesOf(loser).roles.some((role) => reserved.has(role));
+  for (const entry of losers.filter((one) => one.kind === SERVICE_ENTRY && isPlaceholder(one))) {
+    for (const rule of referencesOf(entry).needs) reserved.add(rule);
+  }
+  return losers.filter(isPlaceholder);
+}
+
+/** Returns what a source offers to the union. */
+export function withPlaceholders(
+  served: Collections,
+  placeholders: readonly SentObject[],
+): Collections {
+  let offered = served;
+  for (const [kind, all] of Map.groupBy(placeholders, ({ kind }) => kind)) {
+    const own = served.get(kind) ?? Collection.empty(MCP_RESOURCE_TYPE_URL);
+    const added = all.filter(({ name }) => !own.get(name)).map(({ resource }) => resource);
+    offered = new Map(offered).set(kind, own.patch(added, []));
+  }
+  return offered;
+}
+
+export function areSameObjects(a: readonly SentObject[], b: readonly SentObject[]): boolean {
+  const textOf = (all: readonly SentObject[]): string =>
+    all.map((one) => `${keyOf(one)} ${one.resource.version}`).sort().join();
+  return textOf(a) === textOf(b);
+}
+
+function referencesOf({ kind, resource }: SentObject): References {
+  return referencesOfResource(kind, resource);
+}

@@ -1,0 +1,98 @@
+/** The interface between source streams, inbound or pulled, and the registry of their resources. */
+import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
+import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
+import type { SourceGrants } from "../grants/rights.ts";
+
+/** Describes a source that has opened a stream. */
+export interface SourceStreamInfo {
+  readonly name: string;
+  /** The address to display. For an inbound source, its IP address. */
+  readonly address: string;
+  /** The instance name that the source reports, if it is a Pinnace. */
+  readonly instance?: string;
+  /** The ID of the process, if the source is a Pinnace that has dialled. */
+  readonly process?: string | undefined;
+  /** Whether the source declares support for `initial_resource_versions`, as Pinnace does. */
+  readonly resumes?: boolean;
+  /** How the name was established, such as `uri`, `token` or `address`. Absent for a pull. */
+  readonly namedBy?: string;
+  /** Patterns of the namespaces that the source may write to, if the caller has looked them up. */
+  readonly namespaces?: readonly string[];
+  /**
+   * Whether the source counts as connected only after its first response. A server that we dial may
+   * reject every stream.
+   */
+  readonly tentative?: boolean;
+  /** Whether the source asks for a tunnel, and has the certificate that one needs. */
+  readonly tunnels?: boolean;
+  /** Closes the stream with a human-readable reason. Called at most once. */
+  readonly end: (reason: string) => void;
+}
+
+/** The outcome of applying a valid push. */
+export type TakeResult =
+  | { readonly ok: true }
+  /** The push could not be applied or saved. The source may send it again. */
+  | { readonly ok: false; readonly message: string };
+
+/** A source's open stream, as the registry sees it. Dispose it when the stream ends. */
+export interface SourceConnection extends Disposable {
+  readonly name: string;
+  /** Patterns of the namespaces that the source may write to. Empty allows all. */
+  readonly namespaces: readonly string[];
+  /** The source's latest resources, with complete hosts. */
+  readonly collections: SourceSet["collections"];
+  /** Whether to request collections one at a time, as an unsupported one may close the stream. */
+  readonly cautious: boolean;
+  /**
+   * Declares the MCP collections or type URLs that the source must answer to count as synced.
+   * `isReceiving` distinguishes a slow transfer from silence.
+   */
+  requested?(types: readonly string[], isReceiving?: () => boolean): void;
+  /** Returns `initial_resource_versions` for an MCP collection or type URL. */
+  initialVersions(type: string): Readonly<Record<string, string>>;
+  /** The objects of this source that are not served as it sent them. */
+  readonly blocks: Blocks;
+  /** The objects that validation has refused, by key. They are not in `collections`. */
+  readonly refusedObjects: ReadonlyMap<string, RefusedObject>;
+  /** Sets the listener for changes of `blocks` that no push of this source has caused. */
+  onBlocks(listener: () => void): void;
+  /** Records what the cluster of a replica has made of a set. */
+  setDelivered(
+    collections: SourceSet["collections"],
+    blocked: readonly BlockedObject[],
+    tolerated?: readonly BlockedObject[],
+  ): void;
+  readonly grants?: SourceGrants;
+  /** Applies the pushes of one change. Resolves when they are saved or that has failed. Never rejects. */
+  take(pushes: readonly AcceptedPush[], signal: AbortSignal): Promise<TakeResult>;
+  /** Records that a push was rejected. */
+  refused(result: RejectedPush): void;
+}
+
+/** The connection of a source that reports its outages and guards its removals itself. */
+export interface ManagedConnection extends SourceConnection {
+  /** Like `take`, but bypasses the guard and does not mark the source as connected. */
+  patch(result: AcceptedPush, signal: AbortSignal): Promise<TakeResult>;
+  setConnected(isConnected: boolean): void;
+}
+
+export interface SourceRegistry {
+  /** Registers a source's stream, and closes any earlier stream with the same name. */
+  connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
+  /** Returns the reason for which `connect` would refuse the stream, if any. Changes nothing. */
+  refusal?(source: SourceStreamInfo): string | undefined;
+}
+
+/** The registry as the host of the `include` entries sees it. */
+export interface PullRegistry extends SourceRegistry {
+  connect(source: SourceStreamInfo): ManagedConnection | { readonly refused: string };
+  has(name: string): boolean;
+}
+
+/** Whether the registry accepted the source. */
+export function isConnection(
+  result: ReturnType<SourceRegistry["connect"]>,
+): result is SourceConnection {
+  return typeof result.refused !== "string";
+}

@@ -1,0 +1,128 @@
+/** Decides which sources are judged again after a change: those that have read something of it. */
+import type { Clock } from "../../base/util/clock.ts";
+import { Readers } from "../../base/util/indexes/readers.ts";
+import type { JudgementInputs } from "./judgement_inputs.ts";
+import type { UnionChanges } from "./source_context.ts";
+
+/** Milliseconds. Many changes share one review. */
+const REVIEW_DELAY = 200;
+
+/** A review can make another placeholder win. This bounds the delay of a publication. */
+const MAX_ROUNDS = 8;
+
+export interface Reviewed {
+  /** Whether it has objects that are blocked or only tolerated. */
+  readonly hasVerdicts: boolean;
+  /** See `placeholders.ts`. */
+  readonly hasPlaceholders: boolean;
+  readonly hasWinningPlaceholder: boolean;
+  review(): void;
+}
+
+export interface ReviewQueueOptions<Source> {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  readonly takeChanges: () => UnionChanges | undefined;
+  /** Returns the source of that name, and the members of a site. */
+  readonly servedAs: (name: string) => readonly Source[];
+}
+
+export class ReviewQueue<Source extends Reviewed> {
+  readonly #options: ReviewQueueOptions<Source>;
+  readonly #readers = new Readers<Source>();
+  /** The sources whose last judgement has left a change blocked. */
+  readonly #waiting = new Map<Source, JudgementInputs>();
+  /** The names under which a set has changed. */
+  readonly #changed = new Set<string>();
+  readonly #due = new Set<Source>();
+  #isScheduled = false;
+
+  constructor(options: ReviewQueueOptions<Source>) {
+    this.#options = options;
+  }
+
+  /** Records what the last judgement of a source has read. */
+  judged(source: Source, inputs: JudgementInputs | undefined): void {
+    this.#readers.set(source, inputs?.keys ?? new Set());
+    if (inputs?.hasPredictions) this.#waiting.set(source, inputs);
+    else this.#waiting.delete(source);
+  }
+
+  delete(source: Source): void {
+    this.judged(source, undefined);
+    this.#due.delete(source);
+  }
+
+  /** Soon reviews these sources, and all that the changes so far concern. */
+  schedule(sources: Iterable<Source> = []): void {
+    for (const source of sources) this.#due.add(source);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    const { clock, signal } = this.#options;
+    void clock.sleep(REVIEW_DELAY, signal).then(() => {
+      this.#isScheduled = false;
+      if (!signal.aborted) this.#reviewDue();
+    });
+  }
+
+  /** A source without verdicts was judged with its push, and its own set cannot give it any. */
+  changed(name: string): void {
+    this.#changed.add(name);
+    this.schedule();
+  }
+
+  /** Reviews a source ahead of the others, if it is due. */
+  catchUp(source: Source): void {
+    this.#collect();
+    if (this.#due.delete(source) || this.#waiting.get(source)?.hasOtherConflicts()) {
+      source.review();
+    }
+    if (this.#due.size > 0) this.schedule();
+  }
+
+  /**
+   * Reviews at once the sources with an object that the union would serve, but must not: a rule for
+   * the host of a refused entry, or a placeholder.
+   */
+  reviewWinners(): void {
+    for (const [source, inputs] of [...this.#waiting]) {
+      if (inputs.hasDisplacedRule()) source.review();
+    }
+    if (!this.#waiting.keys().some(({ hasPlaceholders }) => hasPlaceholders)) return;
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      this.#collect();
+      const winners = [...this.#due].filter((source) => source.hasWinningPlaceholder);
+      if (winners.length === 0) break;
+      for (const source of winners) {
+        this.#due.delete(source);
+        source.review();
+      }
+    }
+    if (this.#due.size > 0) this.schedule();
+  }
+
+  #reviewDue(): void {
+    this.#collect();
+    for (const [source, inputs] of this.#waiting) {
+      if (inputs.hasOtherConflicts()) this.#due.add(source);
+    }
+    for (const source of [...this.#due]) {
+      if (this.#due.delete(source)) source.review();
+    }
+  }
+
+  #collect(): void {
+    const { takeChanges, servedAs } = this.#options;
+    const { keys = [], sources = [] } = takeChanges() ?? {};
+    for (const [owner, changed] of keys) {
+      // A source is no rival of its own.
+      const rivals = this.#readers.of(changed).difference(new Set(servedAs(owner)));
+      for (const source of rivals) this.#due.add(source);
+    }
+    for (const source of [...sources].flatMap(servedAs)) this.#due.add(source);
+    for (const source of [...this.#changed].flatMap(servedAs)) {
+      if (source.hasVerdicts) this.#due.add(source);
+    }
+    this.#changed.clear();
+  }
+}

@@ -1,0 +1,414 @@
+/** The connection of one source: its stream, its grants, and the admission of its pushes. */
+import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
+import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
+import { ActiveStream } from "./active_stream.ts";
+import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
+import { Expiry } from "./expiry.ts";
+import { countByKind, limitTo } from "./limit_set.ts";
+import type { SourceStatus } from "./source_events.ts";
+import { isSite, siteSourceName, type SourcePolicy } from "./source_rules.ts";
+import { RejectedPushes } from "./rejected_pushes.ts";
+import { byteLengthOf, initialVersions, sizeProblem } from "./source_set.ts";
+import type { SourceConflicts, SourceContext } from "./source_context.ts";
+import { type AppliedPushes, BlockedChanges } from "./blocked_changes.ts";
+import { isRestricted, rankingNamespaces, type SourceGrants } from "../grants/rights.ts";
+import { JudgementInputs } from "./judgement_inputs.ts";
+import { collectionsId } from "../../core/snapshot/snapshot.ts";
+import { matchesAny } from "../../base/util/pattern.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { namespaceOf } from "../../base/model/resource.ts";
+import { canonicalJson } from "../../base/util/canonical_json.ts";
+import { describeGrants } from "../../base/model/grants.ts";
+import { withEarlierHosts } from "../grants/earlier_hosts.ts";
+import { admitPushes, prepareAdmission, surroundingsOfHold } from "./source_admission.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import { DeliveryRecord } from "./delivery_record.ts";
+import { maxBytesOf } from "../grants/quota.ts";
+import { SourceResources } from "./source_resources.ts";
+import { systemSlices } from "../../base/util/slices.ts";
+import { runToCompletion } from "../../base/util/run_to_completion.ts";
+import { screenPush, versionsForTunnel } from "./tunnelled.ts";
+
+/** More objects than this are prepared in time slices, because the thread also carries tunnels. */
+const MAX_AT_ONCE = 100;
+
+/** A registered source, connected or not. */
+export class KnownSource extends SourceResources {
+  readonly #context: SourceContext<KnownSource>;
+  #stream: ActiveStream | undefined;
+  #staleSince: number;
+  #grants: SourceGrants = { namespaces: [] };
+  #keep: number | undefined;
+  readonly #expiry: Expiry;
+  #lastPushAt: number | undefined;
+  readonly #rejected = new RejectedPushes<ActiveStream | undefined>();
+  readonly #record: DeliveryRecord;
+
+  constructor(stored: StoredSource, context: SourceContext<KnownSource>) {
+    super(stored, context);
+    this.#context = context;
+    this.#staleSince = context.clock.now();
+    this.#expiry = new Expiry(context.clock, context.signal, () => context.expired(this));
+    const { name } = this;
+    this.#record = new DeliveryRecord(
+      context.clock,
+      (message) => context.onEvent({ kind: "blocked", name, message }),
+    );
+  }
+
+  /** Whether the source is disconnected and has no resources, so that removing it has no effect. */
+  get isIdle(): boolean {
+    return this.#stream === undefined && !this.isHeld && byteLengthOf(this.set) === 0;
+  }
+
+  /** On a replica, the objects that the cluster has as this source sent them. */
+  get delivered(): SourceSet["collections"] {
+    return this.#record.delivered;
+  }
+
+  get blocked(): BlockedChanges {
+    return this.#stream?.blocked ?? BlockedChanges.NONE;
+  }
+
+  get hasVerdicts(): boolean {
+    return !this.#record.isEmpty;
+  }
+
+  get hasPlaceholders(): boolean {
+    return this.blocked.placeholders.length > 0;
+  }
+
+  get hasWinningPlaceholder(): boolean {
+    if (!this.hasPlaceholders) return false;
+    const lost = new Set(this.#conflicts()?.lost.map(keyOf));
+    return this.blocked.placeholders.some((one) => !lost.has(keyOf(one)));
+  }
+
+  get stream(): ActiveStream | undefined {
+    return this.#stream;
+  }
+
+  get isConnected(): boolean {
+    return this.#stream?.connectedSince !== undefined;
+  }
+
+  /** Whether the current stream has delivered every requested collection, and not only refused objects. */
+  get isSynced(): boolean {
+    const stream = this.#stream;
+    if (stream?.isSynced !== true) return false;
+    return stream.blocked.objects.length === 0 || byteLengthOf(this.set) > 0;
+  }
+
+  override moveTo(site: string | undefined): void {
+    super.moveTo(site);
+    this.#context.outdated(this);
+    // Tunnel ports belong to the site, so the source must send its tunnelled objects again.
+    if (this.#stream?.tunnel) this.end("the site of this source has changed");
+  }
+
+  /** Judges the blocked changes again, after a hold or another source has changed. */
+  review(): void {
+    const stream = this.#stream;
+    const before = this.#record.blocks;
+    const conflicts = this.#conflicts();
+    const dependsOnOthers = isRestricted(this.#grants) || this.blocked.hasConflict ||
+      this.#heldChanges.length > 0;
+    if (conflicts !== undefined && dependsOnOthers) {
+      const { set, blocked } = this.#admit([], conflicts);
+      if (stream !== undefined) stream.blocked = blocked;
+      // An evicted object can return at once. Adopting that would cause the next review.
+      const idOf = ({ collections }: SourceSet) => collectionsId(this.name, collections);
+      if (set !== this.set && idOf(set) !== idOf(this.set)) void this.adopt(set, false);
+      this.offerPlaceholders(this.blocked.placeholders);
+    } else this.#context.judged(this, undefined);
+    this.#updateBlocks();
+    if (this.#record.blocks !== before) stream?.onBlocks?.();
+  }
+
+  mayHave({ kind, name }: ObjectName): boolean {
+    const { namespaces, kinds } = this.#grants;
+    return kinds?.includes(kind) !== false &&
+      (namespaces.length === 0 || matchesAny(namespaces, namespaceOf(name)));
+  }
+
+  /** Drops the resources of namespaces and kinds that are not allowed. */
+  applyPolicy({ keep, ...grants }: SourcePolicy): void {
+    const { namespaces, kinds } = grants;
+    if (describeGrants(grants) !== describeGrants(this.#grants)) {
+      this.end("the grants of this source have changed");
+    }
+    if (!isRestricted(grants)) this.#record.setTolerated([]);
+    if (canonicalJson(grants) !== canonicalJson(this.#grants)) this.#context.outdated(this);
+    this.#grants = grants;
+    this.recordGrantedHosts(grants.hosts);
+    this.#context.allowed(this.name, rankingNamespaces(grants), grants.confined);
+    this.#context.granted?.(this.name, grants);
+    if (keep !== this.#keep) {
+      this.#keep = keep;
+      this.#updateExpiry();
+    }
+    this.limit(limitTo(this.set, namespaces, kinds));
+  }
+
+  /** Registers a new stream and closes the previous one. */
+  connect(info: SourceStreamInfo): ManagedConnection {
+    this.end("replaced by a newer stream from the same source");
+    const stream = new ActiveStream(info, this.#context);
+    this.#stream = stream;
+    this.recordNaming(info.namedBy);
+    if (info.tunnels) stream.tunnel = this.#context.tunnels?.()?.open(this.#servedAs);
+    this.#expiry.stop();
+    if (info.tentative !== true) stream.markConnected();
+    // deno-lint-ignore no-this-alias
+    const source = this;
+    return {
+      name: this.name,
+      get namespaces() {
+        return source.#grants.namespaces;
+      },
+      get grants() {
+        return source.#grants;
+      },
+      get collections() {
+        return source.hosts.complete(source.set.collections);
+      },
+      get blocks() {
+        return source.#record.blocks;
+      },
+      get refusedObjects() {
+        return stream.blocked.refused;
+      },
+      onBlocks: (listener) => stream.onBlocks = listener,
+      setDelivered: (collections, blocked, tolerated = []) => {
+        if (stream !== this.#stream) return;
+        this.#record.confirmed = collections;
+        this.#record.setTolerated(tolerated);
+        this.#record.setBlocked(blocked);
+      },
+      cautious: info.resumes !== true,
+      requested: (types, isReceiving) => stream.trackSync(types, isReceiving, () => this.#synced()),
+      // Includes a set that the guard holds, because the source got an ACK for it.
+      initialVersions: (type) =>
+        (stream.tunnel ? versionsForTunnel : initialVersions)(this.set, type),
+      take: (pushes, signal) => this.#take(stream, pushes, signal),
+      patch: (result, signal) => this.#take(stream, [result], signal, true),
+      setConnected: (is) => stream === this.#stream && this.#setConnected(stream, is),
+      refused: (result) => {
+        if (stream === this.#stream) stream.markConnected();
+        this.#recordRejection(result);
+      },
+      [Symbol.dispose]: () => this.#disconnect(stream),
+    };
+  }
+
+  /** Closes the stream and stops saves and expiry. Called when the source is forgotten. */
+  retire(reason: string): void {
+    this.stopSaving();
+    this.end(reason);
+    this.#expiry.stop();
+    this.#keep = undefined;
+  }
+
+  /** Closes the current stream, if any. */
+  end(reason: string): void {
+    const stream = this.#stream;
+    if (stream === undefined) return;
+    this.#disconnect(stream);
+    stream.info.end(reason);
+  }
+
+  status(): SourceStatus {
+    const { name } = this;
+    const { address, instance } = this.#stream?.info ?? {};
+    const refused = this.#rejected.latest;
+    return {
+      name,
+      state: this.isConnected ? "connected" : "stale",
+      since: this.#stream?.connectedSince ?? this.#staleSince,
+      ...(address === undefined ? {} : { address }),
+      ...(instance === undefined ? {} : { instance }),
+      ...(this.site === undefined ? {} : { site: this.site }),
+      resources: countByKind(this.accepted.collections),
+      streams: this.#stream === undefined ? 0 : 1,
+      ...(this.#lastPushAt === undefined ? {} : { lastPushAt: this.#lastPushAt }),
+      ...this.#record.status(),
+      ...(refused && { refused }),
+      held: this.isHeld,
+      ...(this.saveError === undefined ? {} : { saveError: this.saveError }),
+    };
+  }
+
+  protected override onAdopted(): void {
+    this.#context.changed(this);
+  }
+
+  protected override surroundingsOf(before: Collections, after: Collections): Surroundings {
+    const others = this.#conflicts();
+    if (others === undefined) return {};
+    return surroundingsOfHold(before, after, this.#grantsWithHistory, others, this.hosts);
+  }
+
+  get #grantsWithHistory(): SourceGrants {
+    const ofSite = this.#context.siteOf(this)?.grantedHosts ?? [];
+    return withEarlierHosts(this.#grants, [...this.grantedHosts, ...ofSite]);
+  }
+
+  async #take(
+    stream: ActiveStream,
+    pushes: readonly AcceptedPush[],
+    signal: AbortSignal,
+    isManaged = false,
+  ): Promise<TakeResult> {
+    const count =
+      pushes.flatMap(({ resources, refused = [] }) => [...resources, ...refused]).length;
+    const preparing = this.#prepare(stream, pushes);
+    const isCostly = stream.tunnel !== undefined || isRestricted(this.#grants);
+    const isSliced = isCostly && count > MAX_AT_ONCE && !isManaged;
+    const screened = isSliced ? await systemSlices().finish(preparing) : runToCompletion(preparing);
+    // Only the newest stream of a source may push.
+    if (stream !== this.#stream) return { ok: false, message: "replaced by a newer stream" };
+    if (signal.aborted || this.#context.signal.aborted) {
+      return { ok: false, message: "the stream is closed" };
+    }
+    if (!isManaged) stream.markConnected();
+    const { clock, onEvent, maxSetBytes } = this.#context;
+    this.#lastPushAt = clock.now();
+    for (const { head } of pushes) this.#rejected.accepted(head.type, stream);
+    const before = this.set;
+    const { set, blocked } = this.#admit(screened, isManaged ? undefined : this.#conflicts());
+    const maxBytes = Math.min(maxSetBytes, maxBytesOf(this.#grants));
+    const message = sizeProblem(before, set, maxBytes, blocked.byteLength);
+    if (message !== undefined) {
+      this.#context.outdated(this);
+      for (const { head } of pushes) {
+        this.#recordRejection({ kind: "refused", head, findings: [], message });
+      }
+      return { ok: false, message };
+    }
+    stream.blocked = blocked;
+    // A blocked change may be the agreement that an owner waits for.
+    if (blocked.objects.length > 0) this.#context.outdated(this);
+    const mapping = stream.tunnel?.taken(pushes);
+    for (const { kindName } of pushes) if (kindName) stream.deliveredKinds.add(kindName);
+    this.follow(stream, set);
+    // A trusted offer would release a hold that a change of the settings has caused.
+    const saving = this.adopt(set, isManaged && !this.isHeld, signal);
+    this.offerPlaceholders(blocked.placeholders);
+    if (!isManaged) this.#updateBlocks();
+    for (const { head: { type, version }, kindName = "", resources, removed } of pushes) {
+      if (
+        set.upstreamVersions.get(kindName) === before.upstreamVersions.get(kindName) &&
+        set.collections.get(kindName) === before.collections.get(kindName)
+      ) continue;
+      const counts = { resources: resources.length, removed: removed.length };
+      onEvent({ kind: "pushed", name: this.name, type, version, ...counts, held: this.isHeld });
+    }
+    const problem = saving && await saving;
+    if (mapping !== undefined) {
+      await mapping;
+      this.#updateBlocks();
+    }
+    for (const { head } of pushes) stream.progress?.accepted(head.type);
+    if (problem === undefined) return { ok: true };
+    return {
+      ok: false,
+      message: `the push is ${this.isHeld ? "held" : "served"} but not saved: ${problem}`,
+    };
+  }
+
+  /** Does the work that each object needs on its own. A change of grants ends the stream. */
+  *#prepare(
+    stream: ActiveStream,
+    pushes: readonly AcceptedPush[],
+  ): Generator<void, AcceptedPush[]> {
+    const guard = isRestricted(this.#grants) ? this.#context.tunnels?.() : undefined;
+    const isIpv6Mesh = this.#context.isIpv6Mesh?.() ?? false;
+    const screen = { stream: stream.tunnel, guard, grants: this.#grants };
+    const prepared: AcceptedPush[] = [];
+    for (const push of pushes) {
+      const screened = yield* screenPush(push, screen);
+      prepared.push(yield* prepareAdmission(screened, this.#grants, this.hosts, isIpv6Mesh));
+    }
+    return prepared;
+  }
+
+  #admit(pushes: readonly AcceptedPush[], conflicts: SourceConflicts | undefined): AppliedPushes {
+    const site = this.#context.siteOf(this);
+    const inputs = conflicts && new JudgementInputs(conflicts);
+    const { tolerated, ...applied } = admitPushes({
+      set: this.set,
+      blocked: this.blocked,
+      grants: this.#grantsWithHistory,
+      conflicts: inputs,
+      hosts: this.hosts,
+      served: (site ?? this).accepted,
+      held: this.#heldChanges,
+      site: site?.set,
+    }, pushes);
+    if (tolerated) this.#record.setTolerated(tolerated);
+    if (inputs) this.#context.judged(this, inputs);
+    return applied;
+  }
+
+  /** The changes of its set that the guard holds. A site's are those of the member that it copies. */
+  get #heldChanges(): readonly BlockedObject[] {
+    if (isSite(this.name)) return [];
+    const guarded = this.#context.siteOf(this) ?? this;
+    return guarded.set === this.set ? guarded.heldObjects : [];
+  }
+
+  /** A member of a site is served and judged as its site. */
+  get #servedAs(): string {
+    return this.site === undefined ? this.name : siteSourceName(this.site);
+  }
+
+  #conflicts(): SourceConflicts | undefined {
+    return this.#context.conflictsOf?.(this.#servedAs);
+  }
+
+  #updateBlocks(): void {
+    const conflicts = this.#conflicts();
+    if (conflicts === undefined) return;
+    this.#record.setNotes(conflicts.notes ?? []);
+    this.#record.setBlocked([
+      ...conflicts.undelivered,
+      ...conflicts.lost,
+      ...this.#stream?.blocked.objects ?? [],
+    ]);
+  }
+
+  #recordRejection({ head, message }: RejectedPush): void {
+    this.#lastPushAt = this.#context.clock.now();
+    this.#stream?.progress?.rejected(head.type);
+    this.#rejected.add(head.type, this.#stream, { at: this.#lastPushAt, message });
+    this.#context.onEvent({ kind: "refused", name: this.name, type: head.type, message });
+  }
+
+  #synced(): void {
+    this.#context.changed(this);
+    // A source without resources has no file yet, and a restart would wait for it again.
+    if (byteLengthOf(this.set) === 0) void this.save();
+  }
+
+  #setConnected(stream: ActiveStream, isConnected: boolean): void {
+    if (isConnected) stream.markConnected();
+    else if (stream.markDisconnected()) this.#staleSince = this.#context.clock.now();
+  }
+
+  #disconnect(stream: ActiveStream): void {
+    if (stream !== this.#stream) return;
+    this.#stream = undefined;
+    stream.progress?.[Symbol.dispose]();
+    stream.tunnel?.[Symbol.dispose]();
+    this.#setConnected(stream, false);
+    this.offerPlaceholders([]);
+    this.#context.changed(this);
+    this.#updateExpiry();
+  }
+
+  /** Runs the expiry timer while the source is disconnected, and stops it otherwise. */
+  #updateExpiry(): void {
+    if (this.#keep === undefined || this.#stream !== undefined) this.#expiry.stop();
+    else this.#expiry.start(this.#staleSince + this.#keep);
+  }
+}

@@ -1,0 +1,77 @@
+/** The services that the registry provides to each source. */
+import type { Clock } from "../../base/util/clock.ts";
+import type { HoldEvent, OfferOptions } from "../../core/publish/types.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import type { StoredSource } from "./received.ts";
+import type { SourceEvent } from "./source_events.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
+import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
+import type { SourceGrants } from "../grants/rights.ts";
+import type { SourceTunnels } from "./tunnelled.ts";
+
+export interface SourceConflicts extends OtherSources {
+  /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
+  readonly undelivered: readonly BlockedObject[];
+  /** The entries that the union alters, or serves although they exceed the grants. */
+  readonly notes?: readonly BlockedObject[];
+}
+
+/** The changes to the {@link SourceConflicts} of all sources, except for predictions. */
+export interface UnionChanges {
+  /** The keys under which `existingHosts` now finds something else, by the owner of that. */
+  readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The sources whose objects are lost, or blocked in a cluster, in another way than before. */
+  readonly sources: Iterable<string>;
+}
+
+/** The services that the registry passes on from its owner. */
+export interface SourceServices {
+  readonly clock: Clock;
+  /** Publishes the resources of a source that have passed its guard. See `Publisher.offer`. */
+  readonly offer: (
+    name: string,
+    collections: Collections | undefined,
+    options: OfferOptions,
+  ) => void;
+  /** Returns the share of a set whose loss is held. 1 disables the guard. */
+  readonly guardLimit: () => number;
+  /** Must not throw. */
+  readonly onHold: (event: HoldEvent) => void;
+  /** Suspends publishing until disposed, so that a set is saved first. See `Publisher.pause`. */
+  readonly pause: () => Disposable;
+  /**
+   * Called with the namespace patterns that a source may write to, before its set is offered. Empty
+   * allows all.
+   */
+  readonly allowed: (name: string, namespaces: readonly string[], isConfined?: boolean) => void;
+  /** Called with the grants of a source before its set is offered, and with none when it is forgotten. */
+  readonly granted?: ((name: string, grants: SourceGrants | undefined) => void) | undefined;
+  /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
+  readonly conflictsOf?: (name: string) => SourceConflicts | undefined;
+  /** Returns the changes since the last call. */
+  readonly takeChanges?: () => UnionChanges;
+  /** Returns undefined while tunnels are off. */
+  readonly tunnels?: () => SourceTunnels | undefined;
+  /** Whether the cluster of this pod, or the address of its tunnels, is IPv6. */
+  readonly isIpv6Mesh?: () => boolean;
+  /** Must not throw. */
+  readonly onEvent: (event: SourceEvent) => void;
+}
+
+export interface SourceContext<Source> extends SourceServices {
+  /** Saves a source. Rejects on failure. */
+  readonly save: (source: StoredSource) => Promise<void>;
+  /** Aborted when the registry is closed. */
+  readonly signal: AbortSignal;
+  /** Called when a source has been disconnected for longer than `receive.keep`. */
+  readonly expired: (source: Source) => void;
+  /** Called when the set or connection of a source changes, so that its site can be updated. */
+  readonly changed: (source: Source) => void;
+  /** Called with what a judgement of the source has read, or undefined if it needs none. */
+  readonly judged: (source: Source, inputs: JudgementInputs | undefined) => void;
+  /** Has a source judged again soon, with all that the changes so far concern. */
+  readonly outdated: (source: Source) => void;
+  readonly siteOf: (member: Source) => Source | undefined;
+  /** The maximum size of one source's set, in bytes. */
+  readonly maxSetBytes: number;
+}

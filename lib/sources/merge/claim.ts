@@ -1,0 +1,66 @@
+/** Sources, the resources that they claim a name for, and the interface that settles their claims. */
+import type { MergeObstacle, Minority } from "../hosts/verdict.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { Collection } from "../../core/snapshot/collection.ts";
+import { withEitherExport } from "../../core/snapshot/default_export.ts";
+
+/** A contributor to the union: the local configuration or a remote source. */
+export interface MergeSource {
+  /** The source's name, or `LOCAL_PART` for the local configuration. */
+  readonly name: string;
+  /** The precedence, lowest first. The local configuration has 0. */
+  readonly order: number;
+}
+
+/** A resource and its source. */
+export interface Claim {
+  readonly source: MergeSource;
+  readonly resource: Resource;
+}
+
+/** A claim that is not served, because that of another source is. */
+export interface LostClaim {
+  readonly is: "conflict";
+  readonly claim: Claim;
+  readonly rival: Claim;
+  /** Undefined if the rival has the name. */
+  readonly host: string | undefined;
+  readonly obstacle: MergeObstacle;
+}
+
+/** The ServiceEntries that sources have sent, and that are not in the union. */
+export interface PendingEntries {
+  /** Returns the versions that a source has sent of the entries whose change is blocked, by name. */
+  readonly blocked?: (source: string) => ReadonlyMap<string, Resource>;
+  /** Whether the source in question removes this entry in the same change. */
+  readonly isRemoved?: ((name: string) => boolean) | undefined;
+  /** The hosts of that source's new entries that are refused. It loses them to any other source. */
+  readonly refusedHosts?: readonly string[] | undefined;
+}
+
+/** Gives the resource to serve under a name. A merged one is built when it is first read. */
+export type Served = Pick<Claim, "resource">;
+
+/** The names whose owner or content may have changed. Undefined stands for a removal. */
+export type ServedChanges = ReadonlyMap<string, Served | undefined>;
+
+/** Settles the claims of several sources to the resources of one kind. */
+export interface ClaimTable {
+  /** Forgets everything, and serves these claims. They must all come from one source. */
+  reset(claims: Iterable<Claim>): void;
+  /** Sets or removes a source's resource. Takes effect on the next {@link resolve}. */
+  put(source: MergeSource, name: string, resource: Resource | undefined): void;
+  /** `restored` was served before a restart. If it is given, it tells who the owners are. */
+  resolve(restored?: Collection): ServedChanges;
+  owner(name: string): MergeSource | undefined;
+  /** Returns why a claim would not be served. Changes nothing. */
+  predict(claim: Claim, pending: PendingEntries): LostClaim | Minority | undefined;
+}
+
+/** Whether the rival serves the same content under the same name. */
+export function isCopy(
+  { claim, rival, host }: Pick<LostClaim, "claim" | "rival" | "host">,
+): boolean {
+  return host === undefined &&
+    withEitherExport(claim.resource, ({ version }) => version === rival.resource.version);
+}

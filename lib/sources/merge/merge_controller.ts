@@ -1,0 +1,189 @@
+/** Connects the union of local and remote resources to the publisher, the settings and the log. */
+import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import type { Log } from "../../base/log/log.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import { mergeModeOf, type Settings } from "../../base/model/settings.ts";
+import type { TrafficObject } from "../../core/safety/resolve/needs.ts";
+import { OtherObjects } from "./other_objects.ts";
+import { Origins } from "./origins.ts";
+import { type Hidden, type Overlap, Union } from "./union.ts";
+import type { Merger } from "../../core/publish/source_states.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import { FindingLog } from "../../base/log/finding_log.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import { ServedHolders } from "./served_holders.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
+import { GroupedEntries } from "./grouped_entries.ts";
+import type { ExistingHosts, SourceGrants } from "../grants/rights.ts";
+import type { PendingEntries } from "./claim.ts";
+import type { SharedEntry } from "./shared_entry.ts";
+import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
+
+/** Owns the union, which is created when the publisher requests it. */
+export class MergeController implements Disposable {
+  readonly #findingLog: FindingLog;
+  /** Namespace limits, buffered until the merger is created. */
+  readonly #allowed = new Map<
+    string,
+    readonly [namespaces: readonly string[], isConfined: boolean]
+  >();
+  readonly #holders = new ServedHolders();
+  readonly #grouped = new GroupedEntries();
+  readonly withdrawals: Withdrawals | undefined;
+  #union: Union | undefined;
+  #others: OtherObjects | undefined;
+  #merger: Merger | undefined;
+
+  constructor(log: Log, withdrawals?: WithdrawalOptions) {
+    this.#findingLog = new FindingLog(log, { category: "source" });
+    this.withdrawals = withdrawals && new Withdrawals({
+      ...withdrawals,
+      union: () => this.#union,
+      onChanged: (restored) => {
+        for (const source of restored) {
+          log.logger("source").info("endpoints are no longer withdrawn", { source });
+        }
+        this.logFindings();
+      },
+    });
+  }
+
+  /** Creates the merger. The publisher calls this once. Stored resources keep their owners. */
+  readonly createMerger = (stored: Snapshot | undefined): Merger => {
+    const served = stored === undefined ? {} : { served: stored.collections };
+    const { withdrawals } = this;
+    const presenceOf = withdrawals && ((source: string) => withdrawals.presenceOf(source));
+    const union = new Union({ merge: "refuse", presenceOf, ...served });
+    if (stored !== undefined) setMerge(union, stored.settings);
+    for (const [source, limits] of this.#allowed) union.allow(source, ...limits);
+    this.#allowed.clear();
+    this.#union = union;
+    this.#others = new OtherObjects(union);
+    const origins = new Origins(union);
+    const grouped = this.#grouped;
+    grouped.restore(stored?.collections);
+    return this.#merger = {
+      set: (source, collections) => union.set(source, collections),
+      get collections() {
+        return grouped.update(union, origins.current());
+      },
+      get origins() {
+        return origins.current();
+      },
+    };
+  };
+
+  /**
+   * Sets the namespace patterns that a source may write to, even before the source is added. An
+   * empty list allows all. Returns true if the served resources changed.
+   */
+  allow(source: string, namespaces: readonly string[], isConfined = false): boolean {
+    if (this.#union !== undefined) return this.#union.allow(source, namespaces, isConfined);
+    this.#allowed.set(source, [namespaces, isConfined]);
+    return false;
+  }
+
+  /** Undefined forgets the source. Returns true if the served resources may have changed. */
+  setGrants(source: string, grants: SourceGrants | undefined): boolean {
+    return this.#grouped.setGrants(source, grants);
+  }
+
+  /** Signals that every stored source has been restored. */
+  finishRestore(): void {
+    this.#union?.finishRestore();
+    this.#currentGroups().restore(undefined);
+    this.withdrawals?.update();
+  }
+
+  /** Applies the settings for shared hosts. Returns true if the served resources changed. */
+  configure(settings: Settings): boolean {
+    const before = this.#union?.collections;
+    if (this.#union !== undefined) setMerge(this.#union, settings);
+    this.withdrawals?.configure(settings.receive?.withdrawAfter);
+    return this.#union?.collections !== before;
+  }
+
+  /** Returns the findings for names and hosts that several sources claim. */
+  findings(): readonly Finding[] {
+    return [
+      ...this.#union?.findings() ?? [],
+      ...this.#grouped.findings(),
+      ...this.withdrawals?.findings() ?? [],
+    ];
+  }
+
+  /** See {@link Union.shared}. */
+  sharedEntries(): Iterable<SharedEntry> {
+    return this.#union?.shared.values() ?? [];
+  }
+
+  /** Counts the conflicts by pair of sources. */
+  overlaps(): readonly Overlap[] {
+    return this.#union?.overlaps() ?? [];
+  }
+
+  /** Returns a source's resources that lost a conflict. */
+  hidden(source: string): Iterable<Hidden> {
+    return this.#union?.hidden(source) ?? [];
+  }
+
+  /** See {@link GroupedEntries.notesOf}. */
+  notesOf(source: string): readonly BlockedObject[] {
+    return this.#currentGroups().notesOf(source);
+  }
+
+  /** See {@link Union.predict}. */
+  predict(
+    source: string,
+    kind: string,
+    resource: Resource,
+    pending?: PendingEntries,
+  ): Hidden | undefined {
+    return this.#union?.predict(source, kind, resource, pending);
+  }
+
+  /** A source's own traffic rule does not count, because it may be a placeholder that has just won. */
+  isServed(source: string, kind: string, { name, version }: Resource): boolean {
+    if (RULE_KINDS.includes(kind) && this.#union?.owner(kind, name) === source) return false;
+    return this.#union?.collections.get(kind)?.get(name)?.version === version;
+  }
+
+  /** See {@link OtherObjects.find}. */
+  othersFor(source: string, kind: string, host: string): TrafficObject[] {
+    return this.#others?.find(source, kind, host) ?? [];
+  }
+
+  /** See {@link Union.takeAffected}. */
+  takeAffected(): Iterable<string> {
+    return [...this.#union?.takeAffected() ?? [], ...this.#currentGroups().takeAffected()];
+  }
+
+  existingHostsOf(source: string, domain: string, reads: Set<string>): ExistingHosts {
+    return this.#holders.existingHostsOf(source, this.#merger, domain, reads);
+  }
+
+  /** See {@link ServedHolders.takeChangedKeys}. */
+  takeChangedHolders(): ReadonlyMap<string, ReadonlySet<string>> {
+    return this.#holders.takeChangedKeys(this.#merger);
+  }
+
+  /** Logs the conflicts, skipping those that were already logged and still exist. */
+  logFindings(): void {
+    this.#findingLog.logNow(this.findings());
+  }
+
+  [Symbol.dispose](): void {
+    this.withdrawals?.[Symbol.dispose]();
+    this.#findingLog[Symbol.dispose]();
+  }
+
+  /** Reading the merger's collections brings the groups up to date. */
+  #currentGroups(): GroupedEntries {
+    void this.#merger?.collections;
+    return this.#grouped;
+  }
+}
+
+function setMerge(union: Union, settings: Settings): void {
+  union.setMerge(mergeModeOf(settings), settings.receive?.mergeSameName);
+}

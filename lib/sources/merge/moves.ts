@@ -1,0 +1,88 @@
+/** Reads from the union what {@link mustYield} needs to know of an edit that has lost a host. */
+import { mustYield } from "../hosts/mutual_wait.ts";
+import type { Presence, SiteName } from "../hosts/offer.ts";
+import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
+import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import { withEitherExport } from "../../core/snapshot/default_export.ts";
+import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { Claim, PendingEntries } from "./claim.ts";
+import { canMerge, type EntryClaim } from "./entry_claim.ts";
+import type { HostTable } from "./host_table.ts";
+import type { KindUnion } from "./kind_union.ts";
+
+export interface UnionState {
+  readonly hosts: HostTable;
+  readonly kinds: ReadonlyMap<string, KindUnion>;
+  readonly mergesSameName: boolean;
+  readonly presenceOf: (site: SiteName) => Presence;
+}
+
+/** Returns the claim's previous version, if that must go. */
+export function findYieldingEntry(
+  claim: Claim,
+  state: UnionState,
+  pending: PendingEntries,
+): EntryClaim | undefined {
+  const { source, resource } = claim;
+  const { hosts, kinds, mergesSameName, presenceOf } = state;
+  const { blocked } = pending;
+  const to = hostsOfEntry(resource);
+  // It serves nothing and can get no endpoints for the hosts that it has left. Replicas keep none.
+  const empty = mergesSameName ? hosts.emptyMember(source, resource.name) : undefined;
+  if (empty?.hosts.every((host) => !to.includes(host))) return empty;
+  const named = hosts.servedAs(resource.name);
+  const kept = named?.source === source ? named : findOldHalf(claim, state, pending);
+  if (kept === undefined) return undefined;
+
+  const agrees = (entry: Resource): boolean =>
+    withEitherExport(resource, ({ version }) => version === entry.version) ||
+    (mergesSameName && canMerge(resource, entry));
+  const isKept = (kind: string, object: Claim): boolean => {
+    if (kind === SERVICE_ENTRY) return object.resource.name === kept.resource.name;
+    const hosts = hostsOfRuleSpec(trafficObjectOf(kind, object.resource).spec);
+    return object.source === source && hosts.some((one) => kept.hosts.includes(one));
+  };
+  const unservedOf = (site: SiteName): Resource[] => [
+    ...blocked?.(site).values() ?? [],
+    ...Array.from(kinds.get(SERVICE_ENTRY)!.lost.of(site), ({ claim }) => claim.resource),
+  ];
+  const hasSentIt = (site: SiteName): boolean =>
+    presenceOf(site) === "connected" && unservedOf(site).some(agrees);
+  const isAwaitedBy = (site: SiteName): boolean =>
+    hasSentIt(site) &&
+    [SERVICE_ENTRY, ...RULE_KINDS].some((kind) =>
+      kinds.get(kind)!.lost.of(site).values().some(({ rival }) => isKept(kind, rival))
+    );
+  const yields = mustYield({
+    site: source.name,
+    from: kept.hosts,
+    to,
+    servingSites: () => hosts.shared.get(kept.resource.name)?.sitesWithEndpoints ?? [],
+    isFollowedBy: hasSentIt,
+    ownersOf: (host) => hosts.ownersOf(host),
+    isAwaitedBy,
+  });
+  return yields ? kept : undefined;
+}
+
+/**
+ * An entry that gets a new name and new hosts at once is tied to its old half only by its rules. This
+ * finds that half by the rules for whose names the owners of the new hosts wait.
+ */
+function findOldHalf(
+  { source, resource }: Claim,
+  { hosts, kinds }: UnionState,
+  { isRemoved }: PendingEntries,
+): EntryClaim | undefined {
+  const owners = new Set(hostsOfEntry(resource).flatMap((host) => hosts.ownersOf(host)));
+  const awaitedHosts = (kind: string): string[] =>
+    [...owners].flatMap((site) => [...kinds.get(kind)!.lost.of(site)])
+      .filter(({ rival }) => rival.source === source)
+      .flatMap(({ rival }) => hostsOfRuleSpec(trafficObjectOf(kind, rival.resource).spec));
+  return RULE_KINDS.flatMap(awaitedHosts)
+    .flatMap((host) => [...hosts.servedFor(host)])
+    .find((entry) => entry.source === source && isRemoved?.(entry.resource.name));
+}

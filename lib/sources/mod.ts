@@ -1,7 +1,0 @@
-/**
- * The kinds of source, one line each. The exported name is the key that selects the kind in
- * `include`. The receiver in `mcp/` is not a kind: it owns a port and accepts many sources.
- */
-export { default as consul } from "./consul/mod.ts";
-export { default as nacos } from "./nacos/mod.ts";
-export { default as xds } from "./xds/mod.ts";

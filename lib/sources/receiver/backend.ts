@@ -1,0 +1,133 @@
+/**
+ * The interface between a receiver and the place where its sources' resources go. A single receiver
+ * merges them into its snapshots. A replica has only some sources, so it writes each to its cluster.
+ */
+import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
+import type { Collections } from "../../core/publish/source_states.ts";
+import type { StreamLabel } from "../../core/server/session/duplicate_streams.ts";
+import type { RefusedObject } from "../ingest/received.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
+import type { DryRun } from "../../base/model/dry_run.ts";
+import type { SourceGrants } from "../grants/rights.ts";
+import type { SharedHost, SiteContact, SiteReport } from "../../base/model/fleet.ts";
+import type { TunnelPlacement } from "../../base/model/tunnel.ts";
+import type { SourceConflicts, SourceServices } from "../ingest/source_context.ts";
+import type { ReceiveSettings, SinkSettings } from "../../base/model/settings.ts";
+import type { Sink } from "../../core/plugin/sink.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { RefusedDial } from "../../sites/fleet/refusals.ts";
+
+/** A source that has opened a stream. */
+export interface Claimant {
+  readonly name: string;
+  readonly namedBy: string;
+  /** This and `label` are set if the source is a Pinnace. */
+  readonly instance?: string | undefined;
+  readonly label: StreamLabel | undefined;
+  /** The expiry of its client certificate, in RFC 3339. */
+  readonly certificateExpires?: string | undefined;
+  readonly address?: string | undefined;
+}
+
+export interface StreamRefusal extends EndStatus {
+  /** Set if another process is connected under the same name. */
+  readonly isRival?: true;
+}
+
+/** The resources of one source. */
+export interface DeliveryState {
+  readonly collections: Collections;
+  /** Newer versions that must not be written, by key. The destination keeps what it has of them. */
+  readonly refused: ReadonlyMap<string, RefusedObject>;
+  readonly grants?: SourceGrants | undefined;
+  /** The names of the entries whose endpoint names a tunnel has replaced with its address. */
+  readonly resolvedAtSite?: ReadonlySet<string> | undefined;
+}
+
+/** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
+export type DeliveryReport = readonly BlockedObject[];
+
+/** `tolerated` has the objects that stay although they exceed the source's grants. */
+export type Reporter = (blocked: DeliveryReport, tolerated?: DeliveryReport) => void;
+
+/** The exclusive right to write one source's resources. Disposing it gives up that right. */
+export interface Delivery extends Disposable {
+  /** Resolves with the reason if the right is lost. The stream must then end. */
+  readonly lost: Promise<string>;
+  /**
+   * Replaces the resources. Kinds that are missing are left alone. `report` is called with the
+   * result, and again whenever that may have changed. It may be skipped for a superseded update.
+   */
+  update(state: DeliveryState, report: Reporter): void;
+  /** Shares the source's newest report with all replicas. The caller limits its size and rate. */
+  describe?(report: SiteReport): void;
+}
+
+export interface DryRunRequest {
+  readonly source: string;
+  /** The source, or the site of which it is a member. */
+  readonly owner: string;
+  readonly state: DeliveryState;
+  /** Whether the state has all objects of the source. */
+  readonly isComplete: boolean;
+}
+
+export interface Contacts {
+  readonly contacts: readonly SiteContact[];
+  /** Why some sources may be missing, if they may. */
+  readonly incomplete?: string | undefined;
+}
+
+/** Decides which stream may speak for a source. */
+export interface Admission {
+  /** Records a refusal for the fleet. The client must have proved its name, as far as it has to. */
+  refused?(dial: RefusedDial): void;
+  /** Returns the process that has the source's tunnel here, and whose stream no other may replace. */
+  tunnelProcessOf?(source: string): string | undefined;
+  /**
+   * Returns a delivery, or the status with which to end the stream. Never rejects. The source's
+   * resources must be requested afterwards: only then are they newer than any earlier replica's.
+   * Absent if the newest stream always has that right, and a push is delivered once it is saved.
+   */
+  claim?(claimant: Claimant, signal: AbortSignal): Promise<Delivery | StreamRefusal>;
+  /**
+   * Returns the status that a claim would get for a reason other than another stream of the source.
+   * Changes nothing, and never rejects.
+   */
+  refusal?(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined>;
+}
+
+export interface Backend extends Admission {
+  /** For the status and the metrics. */
+  readonly name: "single" | "replica";
+  /** False if a source that has left this process may be connected to another. */
+  readonly hasAllSources: boolean;
+  /** Whether the sets of sources pass this process's guard, snapshots, pins and tunnel ports. */
+  readonly publishesSources: boolean;
+  /** Replaces these settings of `receive`. */
+  readonly overrides: Pick<ReceiveSettings, "keep" | "warmup">;
+  /** Why edges should not be sent to this process now. */
+  readonly whyNotReady: string | undefined;
+
+  /** Takes the set of a source that has passed the guard. */
+  offer: SourceServices["offer"];
+  /** Returns what runs in place of a configured sink, if the back end delivers through it. */
+  sinkFor(config: SinkSettings): Sink | undefined;
+
+  /** Returns the verdicts on a source's objects, unless its {@link Delivery} reports them. */
+  conflictsOf(source: string): SourceConflicts | undefined;
+  /** Judges objects without writing them. Absent if {@link conflictsOf} has the verdicts. */
+  dryRun?(request: DryRunRequest, signal: AbortSignal): Promise<DryRun>;
+  /** Returns every source of the receiver, connected or not. */
+  contacts(receive: ReceiveSettings): Contacts;
+  /** Returns the entries that several sources serve, with the verdict on each source. */
+  sharedHosts(): readonly SharedHost[];
+  /** Returns the latest time at which a source that is away can have been connected to this store. */
+  leftAt?(source: string): number | undefined;
+  /** Returns the published snapshot with the sources' objects as clients get them. */
+  listed(published: Snapshot): Snapshot;
+
+  placementOf(source: string): TunnelPlacement;
+  /** Resolves, within 23 s, when the mesh no longer needs this process's tunnels. Never rejects. */
+  handOver(): Promise<void>;
+}

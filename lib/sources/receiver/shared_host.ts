@@ -1,0 +1,18 @@
+/** Describes a shared entry of either back end. */
+import type { HostState, SiteName } from "../hosts/offer.ts";
+import type { WithdrawalReason } from "../hosts/verdict.ts";
+import type { HostRole, SharedHost } from "../../base/model/fleet.ts";
+
+export function sharedHostOf(
+  { entry, definition, owner, members }: HostState,
+  withEndpoints: ReadonlySetLike<SiteName>,
+  withdrawn: ReadonlyMap<SiteName, WithdrawalReason>,
+): SharedHost {
+  const roleOf = (site: SiteName): HostRole => {
+    const reason = withdrawn.get(site);
+    if (reason !== undefined) return { state: "withdrawn", reason };
+    return { state: withEndpoints.has(site) ? "serving" : "empty" };
+  };
+  const sites = new Map([owner, ...members].map((site) => [site, roleOf(site)]));
+  return { entry, hosts: definition.hosts, owner, sites };
+}

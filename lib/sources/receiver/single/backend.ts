@@ -1,0 +1,123 @@
+/** The back end of a single receiver, and of every instance that is no receiver: its own snapshots. */
+import type { SourceConflicts } from "../../ingest/source_context.ts";
+import type { Sources } from "../../ingest/sources.ts";
+import type { SharedHost } from "../../../base/model/fleet.ts";
+import type { ReceiveSettings } from "../../../base/model/settings.ts";
+import type { TunnelPlacement } from "../../../base/model/tunnel.ts";
+import type { SharedEntry } from "../../merge/shared_entry.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
+import type { Backend, Contacts } from "../backend.ts";
+import { sharedHostOf } from "../shared_host.ts";
+import type { ReceiverListener } from "../stream/listener.ts";
+import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
+import type { SingleContacts, SingleContactsOptions } from "./contacts.ts";
+import type { LocalRoutes } from "./tunnel/local_routes.ts";
+import type { RefusedDial } from "../../../sites/fleet/refusals.ts";
+
+export interface SingleBackendOptions
+  extends Pick<Backend, "offer">, Pick<SingleContactsOptions, "file" | "streams"> {
+  readonly sources: () => Sources;
+  readonly listener: () => Pick<ReceiverListener, "boxOf">;
+  /** Returns the decisions of the union. */
+  readonly conflictsOf: (source: string) => SourceConflicts;
+  readonly sharedEntries: () => Iterable<SharedEntry>;
+  /** Returns undefined unless tunnels are on, or the store has tunnelled objects. */
+  readonly tunnels: () =>
+    | { readonly hub: TunnelHub | undefined; readonly routes: LocalRoutes }
+    | undefined;
+}
+
+export class SingleBackend implements Backend, AsyncDisposable {
+  readonly name = "single";
+  readonly hasAllSources = true;
+  readonly publishesSources = true;
+  readonly overrides = {};
+  readonly whyNotReady = undefined;
+  readonly offer: Backend["offer"];
+  readonly conflictsOf: Backend["conflictsOf"];
+  readonly #options: SingleBackendOptions;
+  #contacts: SingleContacts | undefined;
+  #isDisposed = false;
+
+  constructor(options: SingleBackendOptions) {
+    this.#options = options;
+    this.offer = options.offer;
+    this.conflictsOf = options.conflictsOf;
+  }
+
+  /** Loads the contact book, which only a receiver needs. The sources must have been loaded. */
+  async startContacts(): Promise<void> {
+    const { SingleContacts } = await import("./contacts.ts");
+    if (this.#contacts !== undefined || this.#isDisposed) return;
+    const { file, streams, sources, tunnels } = this.#options;
+    this.#contacts = new SingleContacts({
+      file,
+      streams,
+      sources: sources(),
+      tunnels: () => tunnels()?.hub?.statuses(),
+    });
+    await this.#contacts.book.start();
+  }
+
+  /** Records the last contact of a stream that has ended. */
+  closed(stream: ReceivedStreamInfo): void {
+    this.#contacts?.book.closed(stream);
+  }
+
+  refused(dial: RefusedDial): void {
+    this.#contacts?.refused(dial);
+  }
+
+  leftAt(source: string): number | undefined {
+    return this.#contacts?.book.leftAt(source);
+  }
+
+  tunnelProcessOf(source: string): string | undefined {
+    return this.#options.tunnels()?.hub?.current(source)?.liveProcess;
+  }
+
+  sinkFor(): undefined {
+    return undefined;
+  }
+
+  addresses(): Map<string, string | undefined> {
+    const entries = this.#contacts?.book.read().values() ?? [];
+    return new Map(Array.from(entries, ({ source, address }) => [source, address]));
+  }
+
+  contacts(receive: ReceiveSettings): Contacts {
+    return { contacts: this.#contacts?.list(receive) ?? [] };
+  }
+
+  sharedHosts(): SharedHost[] {
+    return Array.from(
+      this.#options.sharedEntries(),
+      ({ state, sitesWithEndpoints, withdrawn }) =>
+        sharedHostOf(state, sitesWithEndpoints, withdrawn),
+    );
+  }
+
+  listed(published: Snapshot): Snapshot {
+    return this.#options.tunnels()?.routes.endpoints.of(published) ?? published;
+  }
+
+  /** The box in the last report stands in for one without a stream, also after a restart. */
+  placementOf(source: string): TunnelPlacement {
+    const connected = this.#options.listener().boxOf(source);
+    return {
+      served: connected ?? this.#contacts?.book.find(source)?.report?.box,
+      isPublished: true,
+    };
+  }
+
+  /** No other process could take the tunnels. */
+  handOver(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    await this.#contacts?.book[Symbol.asyncDispose]();
+  }
+}

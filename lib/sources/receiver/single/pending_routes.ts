@@ -1,0 +1,107 @@
+/**
+ * A single receiver acknowledges a push before it publishes it, and so before a stage could be
+ * reported. In between, it lists the changed rules as staged, or `status --wait` at the edge could
+ * return before the first stage. While its istiod is away, it lists every changed object, because
+ * proxies still use the old endpoints.
+ */
+import type { Consumer } from "../../../core/plugin/consumer.ts";
+import type { Clock } from "../../../base/util/clock.ts";
+import { type BlockedObject, type ObjectName, stagedCause } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { Collections } from "../../../core/publish/source_states.ts";
+import type { IstiodStages } from "../../../core/rollout/stages/istiod_stages.ts";
+import { missedChanges } from "../../../core/rollout/stages/missed_changes.ts";
+import { changesOf } from "../../../core/snapshot/changes_of.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { referencesOfResource } from "../../../core/safety/references.ts";
+
+/** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
+const POLL_INTERVAL = 20;
+const OUTAGE_POLL_INTERVAL = 500;
+const SINK_TIMEOUT = 30_000;
+
+const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
+
+export interface PendingRoutesOptions {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Whether any destination applies changes in stages. */
+  readonly hasStages: () => boolean;
+  readonly istiods: Pick<IstiodStages, "isInOutage" | "hasMissedChange" | "isAnswered">;
+  /** Resolves once every offer so far is published. */
+  readonly published: () => Promise<void>;
+  /** Returns the sinks that have stages of their own. */
+  readonly sinks: () => readonly Consumer[];
+  readonly onReport: (source: string) => void;
+}
+
+export class PendingRoutes {
+  readonly #options: PendingRoutesOptions;
+  readonly #offers = new Map<string, Collections>();
+  readonly #pending = new Map<string, readonly BlockedObject[]>();
+
+  constructor(options: PendingRoutesOptions) {
+    this.#options = options;
+  }
+
+  blocksOf(source: string): readonly BlockedObject[] {
+    return this.#pending.get(source) ?? [];
+  }
+
+  /** Call it after each offer to the publisher. */
+  offered(source: string, collections: Collections | undefined): void {
+    const before = this.#offers.get(source);
+    if (collections === undefined) this.#offers.delete(source);
+    else this.#offers.set(source, collections);
+    // Without an earlier service, no request can fail.
+    const hadObjects = before?.values().some(({ size }) => size > 0);
+    if (!hadObjects || collections === undefined || !this.#options.hasStages()) return;
+    const { isInOutage } = this.#options.istiods;
+    const blocks = isInOutage
+      ? missedChanges(before!, collections)
+      : mayBeStaged(before!, collections).map((one) => ({ ...one, ...NOT_STARTED }));
+    if (blocks.length === 0) return;
+    this.#pending.set(source, blocks);
+    void this.#release(source, blocks, isInOutage);
+  }
+
+  async #release(
+    source: string,
+    blocks: readonly BlockedObject[],
+    awaitsIstiod: boolean,
+  ): Promise<void> {
+    const { clock, signal, published, sinks, istiods, onReport } = this.#options;
+    const isNewest = (): boolean => this.#pending.get(source) === blocks;
+    const waitWhile = async (isWaiting: () => boolean, interval: number): Promise<void> => {
+      while (isNewest() && isWaiting() && !signal.aborted) await clock.sleep(interval, signal);
+    };
+    await published();
+    await waitWhile(() => awaitsIstiod && istiods.hasMissedChange, OUTAGE_POLL_INTERVAL);
+
+    const awaited = sinks();
+    const haveReported = (): boolean =>
+      (!awaitsIstiod || istiods.isAnswered) &&
+      awaited.every((sink) => (sink.member?.()?.answered ?? 0) >= (sink.desired?.step ?? 0));
+    const deadline = clock.now() + SINK_TIMEOUT;
+    await waitWhile(() => !haveReported() && clock.now() < deadline, POLL_INTERVAL);
+    if (!isNewest()) return;
+    this.#pending.delete(source);
+    onReport(source);
+  }
+}
+
+/** Returns the changed rules, unless they refer to the same as before and no endpoint changes. */
+function mayBeStaged(from: Collections, to: Collections): ObjectName[] {
+  const keepsEndpoints = [SERVICE_ENTRY, WORKLOAD_ENTRY]
+    .every((kind) => from.get(kind)?.version === to.get(kind)?.version);
+  return RULE_KINDS.flatMap((kind) => {
+    const referencesOf = (rule: Resource | undefined): string =>
+      rule ? JSON.stringify(referencesOfResource(kind, rule)) : "";
+    return [...changesOf(from.get(kind), to.get(kind))]
+      .filter(({ before, after }) =>
+        !keepsEndpoints || referencesOf(before) !== referencesOf(after)
+      )
+      .map(({ name }) => ({ kind, name }));
+  });
+}

@@ -1,0 +1,84 @@
+/** Tells the sources of a single receiver how their objects fare, and for which that has changed. */
+import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
+import type { BlockedObject } from "../../../base/model/blocks.ts";
+import { conflictBlock } from "../../merge/hidden.ts";
+import type { MergeController } from "../../merge/merge_controller.ts";
+import { LOCAL_PART } from "../../../core/publish/source_states.ts";
+import type { MeshNetwork } from "../../grants/mesh_network.ts";
+import type { PendingEntries } from "../../merge/claim.ts";
+
+export interface UnionConflictsOptions {
+  readonly merge: MergeController;
+  readonly network?: () => MeshNetwork;
+  readonly blockedEntries: NonNullable<PendingEntries["blocked"]>;
+  /** The objects that the sinks without a stream have not written. */
+  readonly sinkBlocks: () => readonly BlockedObject[];
+  /** Returns the source of a published object. */
+  readonly sourceOf: (kind: string, name: string) => string | undefined;
+  /** Returns the objects of a source that lack a tunnel port or wait for a confirmation. */
+  readonly waiting: (source: string) => readonly BlockedObject[];
+}
+
+/** The key under which a judgement depends on the mesh's ranges. No host has a space. */
+const NETWORK_KEY = "mesh network";
+
+type BlocksBySource = ReadonlyMap<string | undefined, readonly BlockedObject[]>;
+
+export class UnionConflicts {
+  readonly #options: UnionConflictsOptions;
+  /** As of the last {@link takeChanges}. */
+  #inCluster: BlocksBySource = new Map();
+  #network: MeshNetwork | undefined;
+
+  constructor(options: UnionConflictsOptions) {
+    this.#options = options;
+  }
+
+  of(source: string): SourceConflicts {
+    const { merge, blockedEntries, waiting, network } = this.#options;
+    return {
+      undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
+      notes: merge.notesOf(source),
+      lost: Array.from(merge.hidden(source), conflictBlock),
+      othersFor: (kind, host) => merge.othersFor(source, kind, host),
+      isServed: (kind, resource) => merge.isServed(source, kind, resource),
+      existingHosts: (domain, reads) => {
+        reads.add(NETWORK_KEY);
+        return { ...merge.existingHostsOf(source, domain, reads), network: network?.() };
+      },
+      predict: (kind, resource, isRemoved, refusedHosts) => {
+        const conflict = merge.predict(source, kind, resource, {
+          blocked: blockedEntries,
+          isRemoved,
+          refusedHosts,
+        });
+        if (conflict === undefined) return undefined;
+        const block = conflictBlock(conflict);
+        const { drops, yieldedHosts, dropsCopy } = conflict;
+        return drops === undefined ? block : { ...block, drops, yieldedHosts, dropsCopy };
+      },
+    };
+  }
+
+  takeChanges(): UnionChanges {
+    const { merge } = this.#options;
+    const sources = [...merge.takeAffected(), ...this.#takeChangedInCluster()];
+    const keys = new Map(merge.takeChangedHolders());
+    const network = this.#options.network?.();
+    if (network !== this.#network) {
+      keys.set(LOCAL_PART, new Set(keys.get(LOCAL_PART)).add(NETWORK_KEY));
+    }
+    this.#network = network;
+    return { keys, sources };
+  }
+
+  #takeChangedInCluster(): string[] {
+    const { sinkBlocks, sourceOf } = this.#options;
+    const before = this.#inCluster;
+    const now = Map.groupBy(sinkBlocks(), ({ kind, name }) => sourceOf(kind, name));
+    this.#inCluster = now;
+    return [...new Set([...before.keys(), ...now.keys()])]
+      .filter((source) => source !== undefined)
+      .filter((source) => JSON.stringify(before.get(source)) !== JSON.stringify(now.get(source)));
+  }
+}

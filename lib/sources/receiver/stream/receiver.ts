@@ -1,0 +1,423 @@
+/** The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams. */
+import { RESOURCE_SINK_PATH } from "../../../core/server/services/method_paths.ts";
+import {
+  ADMISSION_PATH,
+  type AdmissionReport,
+  DRY_RUN_PATH,
+  MAX_DRY_RUN_BYTES,
+  type ServingReport,
+} from "../../../core/server/services/admission.ts";
+import { respond } from "../../../core/net/grpc/one_request.ts";
+import {
+  FEATURES_WITH_TUNNEL,
+  hasFeature,
+  INSTANCE_HEADER,
+} from "../../../base/model/stream_headers.ts";
+import { scopeKey } from "../../../base/model/access.ts";
+import { formatHostPort, unmapAddress } from "../../../base/util/host_port.ts";
+import { kindByCollection } from "../../../base/model/kind.ts";
+import type { PushValidator } from "../../ingest/received.ts";
+import type { Clock } from "../../../base/util/clock.ts";
+import type { Admission, Delivery, StreamRefusal } from "../backend.ts";
+import { labelOf, relationOf } from "../../../core/server/session/duplicate_streams.ts";
+import { type InboxLimits, InboxPool } from "../../../base/util/inbox.ts";
+import type { EndStatus, PushStream } from "../../../core/net/grpc/push_stream.ts";
+import type { ReceivedStreamInfo, ReceiverObserver } from "./receiver_observer.ts";
+import { type DryRunJudge, DryRuns } from "./dry_runs.ts";
+import { PushBatches } from "./push_batches.ts";
+import { ReceiverStream } from "./receiver_stream.ts";
+import type { Sender } from "../../../core/net/grpc/sender.ts";
+import type { PushServer } from "../../../core/net/grpc/server.ts";
+import {
+  nameInCertificate,
+  nameSource,
+  type NamingOptions,
+  type SourceNaming,
+} from "./source_name.ts";
+import { announceSlowClaim } from "./slow_claim.ts";
+import { SourceHistory } from "./source_history.ts";
+import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
+import { type RefusedDial, RIVAL_REFUSAL } from "../../../sites/fleet/refusals.ts";
+import type { Box } from "../../../base/model/tunnel.ts";
+import { isAuthenticated } from "../../ingest/source_rules.ts";
+
+export interface ReceiverOptions {
+  /** The node id that is sent to sources. */
+  readonly instance: string;
+  readonly naming: NamingOptions;
+  /** The MCP collections to request. */
+  readonly collections: readonly string[];
+  readonly registry: SourceRegistry;
+  /** Returns the current back end. Default: one that accepts every stream at once. */
+  readonly backend?: (() => Admission) | undefined;
+  readonly offersTunnels?: boolean;
+  readonly validate: PushValidator;
+  readonly sender: Sender;
+  readonly observer: ReceiverObserver;
+  readonly clock: Clock;
+  /**
+   * The limits of a stream's validation queue. Default: 64 MiB, and two messages per collection
+   * plus 16.
+   */
+  readonly inbox?: Partial<InboxLimits>;
+  /** The total size of all validation queues, in bytes. Default: four times that of one stream. */
+  readonly maxQueuedBytes?: number;
+  /** The size limit of a push, in bytes, as reported to `pinnace check`. */
+  readonly maxMessage?: number;
+  /** Returns the state of a source's resources, as reported to `pinnace check`. */
+  readonly serving?: ((source: string) => ServingReport | undefined) | undefined;
+  /** Judges the objects of `pinnace check`. */
+  readonly dryRun?: DryRunJudge | undefined;
+  /** Called when a stream leaves {@link Receiver.list}. */
+  readonly onClosed?: ((stream: ReceivedStreamInfo) => void) | undefined;
+}
+
+/** The maximum number of source histories. The least recently connected is evicted first. */
+const MAX_HISTORIES = 1000;
+
+const NAMING_METHODS = `certificate, token or the ${INSTANCE_HEADER} header`;
+
+/** Serves ResourceSink. Disposing it closes every stream and waits for pushes in progress. */
+export class Receiver implements AsyncDisposable {
+  readonly #options: ReceiverOptions;
+  readonly #inbox: InboxLimits;
+  readonly #limiter: InboxPool;
+  readonly #live = new Map<PushStream, ReceiverStream>();
+  /** The newest live stream of each source. */
+  readonly #bySource = new Map<string, PushStream>();
+  readonly #batches = new PushBatches();
+  /** The permissions with which each stream was accepted. */
+  readonly #permissions = new WeakMap<PushStream, string>();
+  readonly #running = new Set<Promise<void>>();
+  readonly #histories = new Map<string, SourceHistory>();
+  readonly #dryRuns: DryRuns | undefined;
+  #keys = 0;
+  #disposed = false;
+
+  constructor(options: ReceiverOptions) {
+    this.#options = options;
+    this.#inbox = {
+      messages: 2 * options.collections.length + 16,
+      bytes: 64 * 1024 * 1024,
+      ...options.inbox,
+    };
+    this.#limiter = new InboxPool(options.maxQueuedBytes ?? 4 * this.#inbox.bytes);
+    this.#dryRuns = options.dryRun && new DryRuns({ ...options, judge: options.dryRun });
+  }
+
+  /** Adds ResourceSink to a server. */
+  serveOn(server: PushServer): void {
+    server.addStream(RESOURCE_SINK_PATH, (stream) => this.open(stream), { outbound: true });
+    server.addCall(ADMISSION_PATH, (stream) => void this.#reportAdmission(stream));
+    if (this.#dryRuns === undefined) return;
+    const limit = { maxRequestBytes: MAX_DRY_RUN_BYTES };
+    server.addCall(DRY_RUN_PATH, (stream, request) => this.#dryRun(stream, request), limit);
+  }
+
+  /** Returns the open streams, oldest first. */
+  list(): ReceivedStreamInfo[] {
+    return [...this.#live.values()];
+  }
+
+  /** Returns the box that has the open stream of a source. */
+  boxOf(source: string): Box | undefined {
+    const stream = this.#bySource.get(source);
+    const label = stream && labelOf(stream);
+    const report = stream && this.#live.get(stream)?.contact.report;
+    return label && { process: label.process, digest: report?.box?.digest };
+  }
+
+  /** Accepts a stream that a source opened, or closes it with the reason for the rejection. */
+  open(stream: PushStream): void {
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return this.#refuse(stream, naming);
+    const history = this.#histories.get(naming.name) ?? new SourceHistory();
+    if (this.#isRival(stream, naming, history)) {
+      return this.#refuseRival(stream, naming, RIVAL_REFUSAL);
+    }
+    if (!this.#claim(stream, naming, history)) return;
+    const backend = this.#options.backend?.();
+    if (backend?.claim === undefined) return this.#accept(stream, naming, history);
+    const claiming = this.#acceptClaimed(stream, naming, history, backend.claim.bind(backend))
+      .finally(() => this.#running.delete(claiming));
+    this.#running.add(claiming);
+  }
+
+  /** Identifies a stream's source, or returns the status that rejects it. Changes nothing. */
+  #authorize(stream: PushStream): NamedSource | EndStatus {
+    if (this.#disposed) return { code: "UNAVAILABLE", message: "shutting down" };
+    // A connection that has already closed has no address, which may be the source's only name.
+    if (stream.peer.address === "") {
+      return { code: "UNAVAILABLE", message: "the connection is closed" };
+    }
+    const naming = nameSource(stream, this.#options.naming);
+    if (naming.kind === "denied") return naming;
+    const { name, by, kinds } = naming;
+    if (this.#collectionsOf(kinds).length === 0) {
+      return denial(`none of the kinds that ${name} may push is in receive.collections`);
+    }
+    if (!this.#histories.get(name)?.authenticated || isAuthenticated(by)) return naming;
+    return denial(
+      `source name ${name} requires a certificate or token, because it has authenticated before`,
+    );
+  }
+
+  /** Tells a caller how its stream would be received, without registering it as a source. */
+  async #reportAdmission(stream: PushStream): Promise<void> {
+    const { instance: receiver, registry, backend, maxMessage } = this.#options;
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return stream.end(naming);
+    const { name, by: namedBy, instance, namespaces, kinds } = naming;
+    const refused = registry.refusal?.(this.#infoOf(stream, naming));
+    const refusal = refused === undefined
+      ? await backend?.().refusal?.({ name, namedBy, label: undefined }, stream.signal)
+      : denial(refused);
+    if (refusal !== undefined) return stream.end(refusal);
+    const other = this.list().find((live) => live.source === name && live.instance !== instance);
+    const report: AdmissionReport = {
+      ...{ receiver, source: name, namedBy, namespaces, maxMessage },
+      collections: this.#collectionsOf(kinds),
+      usedBy: other && (other.instance ?? other.address),
+      hasDryRun: this.#dryRuns !== undefined,
+      serving: this.#options.serving?.(name),
+    };
+    if (this.#mayTunnel(namedBy)) stream.sendHeaders?.(FEATURES_WITH_TUNNEL);
+    respond(stream, new TextEncoder().encode(JSON.stringify(report)));
+  }
+
+  #dryRun(stream: PushStream, request: Uint8Array): void {
+    const naming = this.#authorize(stream);
+    if ("code" in naming) return stream.end(naming);
+    const refused = this.#options.registry.refusal?.(this.#infoOf(stream, naming));
+    if (refused !== undefined) return stream.end(denial(refused));
+    const { name, by: namedBy, namespaces, kinds } = naming;
+    const rights = { collections: this.#collectionsOf(kinds), mayTunnel: this.#mayTunnel(namedBy) };
+    void this.#dryRuns!.serve(stream, { name, namedBy, namespaces, ...rights }, request);
+  }
+
+  /** Accepts a stream once it has the right to write its source's resources. */
+  async #acceptClaimed(
+    stream: PushStream,
+    naming: NamedSource,
+    history: SourceHistory,
+    claim: NonNullable<Admission["claim"]>,
+  ): Promise<void> {
+    const { name, by: namedBy, instance } = naming;
+    const certificateExpires = stream.peer.identity?.expires;
+    const address = unmapAddress(stream.peer.address);
+    const claimant = {
+      name,
+      namedBy,
+      instance,
+      label: labelOf(stream),
+      certificateExpires,
+      address,
+    };
+    const headers = this.#mayTunnel(namedBy) ? FEATURES_WITH_TUNNEL : {};
+    using _ = announceSlowClaim(stream, headers, this.#options.clock);
+    const result = await claim(claimant, stream.signal);
+    if ("code" in result && result.isRival) return this.#refuseRival(stream, naming, result);
+    if ("code" in result) return this.#refuse(stream, result);
+    if (this.#disposed || stream.signal.aborted) {
+      result[Symbol.dispose]();
+      return stream.end({ code: "UNAVAILABLE", message: "shutting down" });
+    }
+    this.#accept(stream, naming, history, result);
+    this.#recheck(stream); // its permissions may have changed meanwhile
+  }
+
+  #accept(
+    stream: PushStream,
+    naming: NamedSource,
+    history: SourceHistory,
+    delivery?: Delivery,
+  ): void {
+    const { name, by } = naming;
+    const connection = this.#options.registry.connect(this.#infoOf(stream, naming));
+    if (!isConnection(connection)) {
+      delivery?.[Symbol.dispose]();
+      return this.#refuse(stream, denial(connection.refused));
+    }
+    this.#storeHistory(name, history);
+    history.authenticated ||= isAuthenticated(by);
+    history.accepted(labelOf(stream)?.process);
+    history.opened(addressOf(stream), this.#options.clock.now());
+    this.#permissions.set(stream, scopeKey(naming));
+    if (this.#mayTunnel(by)) stream.sendHeaders?.(FEATURES_WITH_TUNNEL);
+    this.#start(stream, naming, { connection, history, delivery });
+  }
+
+  /** Closes streams whose identity or permissions changed. Call it when tokens or rules change. */
+  recheck(): void {
+    for (const stream of this.#live.keys()) this.#recheck(stream);
+  }
+
+  #recheck(stream: PushStream): void {
+    const handler = this.#live.get(stream);
+    if (handler === undefined) return;
+    const naming = nameSource(stream, this.#options.naming);
+    if (naming.kind === "denied" && naming.code === "PERMISSION_DENIED") handler.end(naming);
+    else if (naming.kind === "denied" || naming.name !== handler.source) {
+      const message = `the token of ${handler.source} was replaced or revoked`;
+      handler.end({ code: "UNAUTHENTICATED", message });
+    } else if (scopeKey(naming) !== this.#permissions.get(stream)) {
+      handler.end({
+        code: "UNAVAILABLE",
+        message: "the permissions of this source have changed; reconnect",
+      });
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#disposed = true;
+    this.#dryRuns?.[Symbol.dispose]();
+    this.endAll("shutting down");
+    await Promise.all(this.#running);
+  }
+
+  /** Makes every source reconnect. */
+  endAll(message: string): void {
+    for (const handler of this.#live.values()) handler.end({ code: "UNAVAILABLE", message });
+  }
+
+  #refuse(stream: PushStream, { code, message }: EndStatus): void {
+    if (code === "UNAUTHENTICATED" || code === "PERMISSION_DENIED") {
+      this.#options.observer.denied(addressOf(stream), message);
+      const certified = stream.peer.identity && nameInCertificate(stream.peer.identity);
+      if (certified !== undefined && "name" in certified) {
+        this.#record(stream, { source: certified.name, cause: "access", reason: message });
+      }
+    }
+    stream.end({ code, message });
+  }
+
+  #refuseRival(
+    stream: PushStream,
+    { name, instance }: NamedSource,
+    { code, message }: StreamRefusal,
+  ): void {
+    const reason = `${instance === undefined ? "it" : `the instance ${instance}`} is turned away`;
+    this.#record(stream, { source: name, cause: "rival", reason });
+    const named = message.includes(name) ? message : `source ${name}: ${message}`;
+    this.#options.observer.denied(addressOf(stream), named);
+    stream.end({ code, message });
+  }
+
+  #record({ peer }: PushStream, dial: Omit<RefusedDial, "address">): void {
+    this.#options.backend?.().refused?.({ ...dial, address: unmapAddress(peer.address) });
+  }
+
+  /** Whether another process has the source's tunnel, or has taken its stream back. */
+  #isRival(stream: PushStream, { name }: NamedSource, history: SourceHistory): boolean {
+    const process = labelOf(stream)?.process;
+    const withTunnel = this.#options.backend?.().tunnelProcessOf?.(name);
+    if (withTunnel !== undefined) return withTunnel !== process;
+    return history.isRival(process, this.boxOf(name)?.process);
+  }
+
+  /** Returns whether the stream may use its name. Closes the stream if not. */
+  #claim(stream: PushStream, naming: NamedSource, history: SourceHistory): boolean {
+    const { name } = naming;
+    const live = this.#bySource.get(name);
+    if (live === undefined) return true;
+    const relation = relationOf(stream, live);
+    if (relation.kind === "duplicate") {
+      stream.end(relation.status);
+      return false;
+    }
+    if (relation.kind === "replacement" || addressOf(live) === addressOf(stream)) return true;
+    if (history.tryTakeover(this.#options.clock.now())) return true;
+    const message =
+      `source ${name} is already connected from ${addressOf(live)}, and the two keep ` +
+      `replacing each other; give each its own name by ${NAMING_METHODS}; ` +
+      "if it is one edge that dials two addresses of this receiver, upgrade it";
+    this.#refuseRival(stream, naming, denial(message));
+    return false;
+  }
+
+  #mayTunnel(by: NamedSource["by"]): boolean {
+    return this.#options.offersTunnels === true && (by === "uri" || by === "dns");
+  }
+
+  #infoOf(stream: PushStream, { name, by, instance, resumes, namespaces }: NamedSource) {
+    return {
+      name,
+      namedBy: by,
+      address: stream.peer.address,
+      ...(instance === undefined ? {} : { instance }),
+      process: labelOf(stream)?.process,
+      resumes,
+      namespaces,
+      ...(this.#mayTunnel(by) && hasFeature(stream.metadata, "tunnel") && { tunnels: true }),
+      end: (reason: string) => this.#replace(stream, reason),
+    };
+  }
+
+  /** Returns the collections to request. Pushes of any other are rejected without validation. */
+  #collectionsOf(kinds: readonly string[] | undefined): readonly string[] {
+    return this.#options.collections.filter((one) =>
+      kinds?.includes(kindByCollection(one)?.kind ?? "") ?? true
+    );
+  }
+
+  #start(
+    stream: PushStream,
+    { by, instance, resumes, kinds }: NamedSource,
+    session: SourceSession,
+  ): void {
+    const { instance: nodeId, validate, sender, observer, clock } = this.#options;
+    const collections = this.#collectionsOf(kinds);
+    const { connection, history, delivery } = session;
+    const { skip } = history;
+    const cautious = connection.cautious || history.cautious;
+    const key = ++this.#keys;
+    const handler = new ReceiverStream({
+      ...{ key, stream, connection, skip, cautious, namedBy: by, instance, resumes, nodeId },
+      ...{ collections, delivery, answered: (collection) => history.answered(collection) },
+      ...{ validate, sender, observer, clock, unsaved: history.unsaved, batches: this.#batches },
+      inbox: (onEvicted) => this.#limiter.open(this.#inbox, onEvicted),
+    });
+    const running = handler.done.finally(() => this.#running.delete(running));
+    this.#running.add(running);
+    if (stream.signal.aborted) return;
+    this.#live.set(stream, handler);
+    this.#bySource.set(connection.name, stream);
+    stream.signal.addEventListener("abort", () => {
+      this.#live.delete(stream);
+      this.#options.onClosed?.(handler);
+      if (this.#bySource.get(connection.name) === stream) this.#bySource.delete(connection.name);
+      history.end(handler.describeEnd(), clock.now());
+    }, { once: true });
+  }
+
+  #replace(stream: PushStream, reason: string): void {
+    const handler = this.#live.get(stream);
+    if (handler === undefined) stream.end({ code: "ABORTED", message: reason });
+    else handler.replaced(reason);
+  }
+
+  /** Stores a source's history. Only for accepted sources, so that others cannot evict one. */
+  #storeHistory(name: string, history: SourceHistory): void {
+    this.#histories.delete(name);
+    this.#histories.set(name, history);
+    if (this.#histories.size <= MAX_HISTORIES) return;
+    this.#histories.delete(this.#histories.keys().next().value!);
+  }
+}
+
+type NamedSource = Extract<SourceNaming, { readonly kind: "named" }>;
+
+/** The state of a source when its stream starts. */
+interface SourceSession {
+  readonly connection: SourceConnection;
+  readonly history: SourceHistory;
+  readonly delivery: Delivery | undefined;
+}
+
+function denial(message: string): EndStatus {
+  return { code: "PERMISSION_DENIED", message };
+}
+
+function addressOf({ peer: { address, port } }: PushStream): string {
+  return formatHostPort(address, port);
+}

@@ -1,0 +1,28 @@
+/**
+ * Keeps an edge waiting while its claim is queued, as when a replica takes over from another. An
+ * edge gives up on a silent stream after 5 s, but allows its heartbeat on top for a message that
+ * has begun to arrive. A whole message would not do: an edge takes a receiver that has answered
+ * and requested nothing for current, and would release the next wave.
+ */
+import type { Clock } from "../../../base/util/clock.ts";
+import type { PushStream } from "../../../core/net/grpc/push_stream.ts";
+import { labelOf } from "../../../core/server/session/duplicate_streams.ts";
+
+/** A claim that takes this long is announced. Milliseconds. */
+export const SLOW_CLAIM = 1000;
+
+/** Begins the first message, with these response headers, unless it is disposed in time. */
+export function announceSlowClaim(
+  stream: PushStream,
+  headers: Readonly<Record<string, string>>,
+  clock: Clock,
+): Disposable {
+  const timer = new AbortController();
+  void clock.sleep(SLOW_CLAIM, timer.signal).then(() => {
+    const isEdge = labelOf(stream) !== undefined;
+    if (timer.signal.aborted || stream.signal.aborted || !isEdge) return;
+    stream.sendHeaders?.(headers);
+    stream.beginMessage?.();
+  });
+  return { [Symbol.dispose]: () => timer.abort(null) };
+}

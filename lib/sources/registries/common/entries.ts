@@ -1,0 +1,152 @@
+/** Converts one service of a registry to ServiceEntries. */
+import { allocateAddress } from "../../../base/model/auto_address.ts";
+import { isOpaque } from "../../../base/model/opaque_protocol.ts";
+import {
+  OUT_OF_SERVICE_ANNOTATION,
+  SHARED_ADDRESS_ANNOTATION,
+} from "../../../base/model/registry_annotation.ts";
+import type { SourceService } from "../../plugin/source_service.ts";
+import type { RegistryService } from "./feed.ts";
+import { isHostName, toEndpoints } from "./instances.ts";
+import { haveAllPorts, servingRows, shareAddress } from "./machines.ts";
+import { type EntryOptions, keysFor } from "./options.ts";
+import { type Origin, readOrigin, writeOrigin } from "./origin.ts";
+import type { Port } from "./ports.ts";
+import { portsOfService, type ServedPort, type ServicePorts } from "./service_ports.ts";
+import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
+
+const MAX_HOST_LENGTH = 253;
+
+export interface Conversion extends Omit<ServicePorts, "ports"> {
+  /** Empty if the service has never had a usable instance, so that its port is unknown. */
+  readonly entries: readonly SourceService[];
+  /** The number of endpoints above `maxEndpoints`. */
+  readonly excess: number;
+  /** The further ports that share the host in entries of their own, which not all clients reach. */
+  readonly separate: readonly number[];
+}
+
+/** An entry before its endpoints are chosen. */
+interface Part {
+  readonly name: string;
+  readonly host: string;
+  readonly ports: readonly ServedPort[];
+}
+
+/** `isFree` tells whether no other service has a host. */
+export function toEntries(
+  service: RegistryService,
+  host: string,
+  previous: readonly Port[],
+  options: EntryOptions,
+  maxEndpoints: number,
+  isFree: (host: string) => boolean = () => true,
+): Conversion {
+  const { namespace, location, exportTo, filter, addresses: range } = options;
+  const keys = keysFor(options, service.names);
+  const { ports, ...remarks } = portsOfService(service, host, previous, keys, options);
+  let room = maxEndpoints;
+  let excess = 0;
+  const parts = partsOf(host, ports, keys.portHosts === true, isFree).map((part) => {
+    const byPort = part.ports.map(({ instances }) => instances);
+    const all = servingRows(byPort);
+    const rows = all.slice(0, room);
+    room -= rows.length;
+    excess += all.length - rows.length;
+    return { ...part, rows, isShared: shareAddress(byPort) };
+  });
+  // Istio combines the entries of a host only if they have the same resolution.
+  const usesDns = parts.some(({ rows }) => rows.some(([one]) => isHostName(one!.address)));
+  const isRegistered = ports.some(({ instances }) => instances.length > 0);
+  const needsAddress = (host: string) =>
+    parts.some((part) => part.host === host && part.ports.some((one) => isOpaque(one.protocol)));
+  const entries = parts
+    // With resolution DNS, an entry without endpoints would resolve its own host.
+    .filter(({ rows }) => !usesDns || rows.length > 0)
+    .map((part): SourceService => {
+      const names = part.ports.map((one) => portName(one, ports));
+      const annotations = writeOrigin({
+        ...service,
+        filter,
+        port: keys.port,
+        ports: portOrigins(part.ports),
+        of: part.host === host ? undefined : host,
+      });
+      if (part.rows.length === 0 && isRegistered) annotations[OUT_OF_SERVICE_ANNOTATION] = "true";
+      if (part.isShared) annotations[SHARED_ADDRESS_ANNOTATION] = "true";
+      if (keys.tunnel === false) annotations[TUNNEL_ANNOTATION] = "false";
+      const hasAddress = range !== undefined && needsAddress(part.host);
+      return {
+        name: part.name,
+        namespace,
+        hosts: [part.host],
+        addresses: hasAddress ? [allocateAddress(range, namespace, part.host)] : [],
+        ports: part.ports.map(({ number, protocol }, at) => ({
+          name: names[at]!,
+          number,
+          protocol,
+        })),
+        resolution: usesDns ? "DNS" : "STATIC",
+        location,
+        exportTo,
+        annotations,
+        endpoints: toEndpoints(part.rows, names),
+      };
+    });
+  const separate = parts.filter((part) => part.name !== part.host)
+    .map((part) => part.ports[0]!.number);
+  return { ...remarks, entries, excess, separate };
+}
+
+/**
+ * Prefers one entry. Of several with one host, ambient mode keeps only the oldest, and each gets
+ * its own virtual IP, so a further port is then also served under a host of its own.
+ */
+function partsOf(
+  host: string,
+  ports: readonly ServedPort[],
+  onlyPortHosts: boolean,
+  isFree: (host: string) => boolean,
+): Part[] {
+  const isOne = ports[0]?.isMain && !onlyPortHosts &&
+    haveAllPorts(ports.map(({ instances }) => instances));
+  if (isOne) return [{ name: host, host, ports }];
+  return ports.flatMap((port) => {
+    if (port.isMain) return [{ name: host, host, ports: [port] }];
+    // No host ends in a number, so the names of different services differ.
+    const shared = { name: `${host}.${port.number}`, host, ports: [port] };
+    const name = portHost(host, port.number);
+    if (name.length > MAX_HOST_LENGTH || !isFree(name)) return [shared];
+    const own = { name, host: name, ports: [port] };
+    return onlyPortHosts ? [own] : [shared, own];
+  });
+}
+
+export function portHost(host: string, port: number): string {
+  return `port-${port}.${host}`;
+}
+
+function portName(port: Port, all: readonly Port[]): string {
+  const name = port.protocol.toLowerCase();
+  const isFirst = all.find(({ protocol }) => protocol === port.protocol) === port;
+  return isFirst ? name : `${name}-${port.number}`;
+}
+
+function portOrigins(ports: readonly Port[]): Origin["ports"] {
+  const notable = ports.filter(({ by, role }) => by !== undefined || role !== undefined);
+  if (notable.length === 0) return undefined;
+  return Object.fromEntries(notable.map(({ number, by, role }) => [number, { by, role }]));
+}
+
+/** Returns the ports of a service's entries from {@link toEntries}, each once. */
+export function portsOf(entries: readonly SourceService[]): Port[] {
+  const found = new Map<number, Port>();
+  for (const { name, hosts, ports, annotations } of entries) {
+    const origin = readOrigin(annotations);
+    for (const [at, { number, protocol }] of ports.entries()) {
+      const isMain = at === 0 && name === (origin?.of ?? hosts[0]);
+      found.set(number, { ...origin?.ports?.[number], number, protocol, isMain });
+    }
+  }
+  return [...found.values()];
+}

@@ -1,0 +1,149 @@
+/** The findings of a registry source. docs/rules.md explains each rule. */
+import { duration } from "../../../base/util/display.ts";
+import { listFirst, plural, truncate } from "../../../base/util/text.ts";
+import { quote } from "../../../core/convert/rules/names.ts";
+import type { Finding } from "../../../base/model/finding.ts";
+import { portHost } from "./entries.ts";
+
+/** The findings of one rule that are listed. The rest are counted. */
+const MAX_LISTED = 20;
+const MAX_REASON_LENGTH = 300;
+
+/** The findings of one rule, at most one per service. */
+export class FindingList {
+  readonly #rule: string;
+  readonly #hint: string;
+  readonly #messages = new Map<string, string>();
+  #version = 0;
+
+  constructor(rule: string, hint: string) {
+    this.#rule = rule;
+    this.#hint = hint;
+  }
+
+  /** Increases with each change. */
+  get version(): number {
+    return this.#version;
+  }
+
+  get size(): number {
+    return this.#messages.size;
+  }
+
+  has(id: string): boolean {
+    return this.#messages.has(id);
+  }
+
+  /** Sets or clears the finding of a service. `message` follows its name. */
+  set(id: string, message?: string): void {
+    if (this.#messages.get(id) === message) return;
+    if (message === undefined) this.#messages.delete(id);
+    else this.#messages.set(id, message);
+    this.#version++;
+  }
+
+  clear(): void {
+    if (this.#messages.size > 0) this.#version++;
+    this.#messages.clear();
+  }
+
+  list(limit: number): Finding[] {
+    const messages = this.#messages.entries().take(limit)
+      .map(([id, message]) => `service ${quote(id)} ${message}`).toArray();
+    const more = this.#messages.size - limit;
+    if (more > 0) messages.push(`the same applies to ${plural(more, "more service")}`);
+    return messages.map((message) => warning(this.#rule, message, this.#hint));
+  }
+}
+
+export class RegistryFindings {
+  readonly collisions = new FindingList(
+    "pinnace/registry-collision",
+    "rename one of them, leave one out with `services`, or add variables to `host`",
+  );
+  readonly instances = new FindingList(
+    "pinnace/registry-instance",
+    "correct the registration; `port` applies to instances that have none",
+  );
+  readonly limits = new FindingList(
+    "pinnace/registry-limit",
+    "select fewer services, or divide them among several entries of `include`",
+  );
+  readonly unreadable = new FindingList(
+    "pinnace/registry-unreadable",
+    "check the registry's log, and the permissions of the credentials",
+  );
+  readonly protocols = new FindingList(
+    "pinnace/registry-protocol",
+    "set `defaults: { addresses: auto }` to serve it as TCP; if it does speak HTTP, set " +
+      "`overrides: { NAME: { protocol: http } }` in the registry's entry",
+  );
+  readonly ports = new FindingList(
+    "pinnace/registry-ports",
+    "let clients call that host, and keep it with `overrides: { NAME: { portHosts: true } }` in " +
+      "the registry's entry; or register every port on every machine",
+  );
+  readonly doubts = new FindingList(
+    "pinnace/registry-ambiguous",
+    "write such keys in the registry's entry, as `overrides: { NAME: { … } }`",
+  );
+
+  /** The lists whose findings go with the instances of their service. */
+  get ofInstances(): FindingList[] {
+    return [this.collisions, this.instances, this.limits, this.protocols, this.ports, this.doubts];
+  }
+
+  get #lists(): FindingList[] {
+    return [...this.ofInstances, this.unreadable];
+  }
+
+  /** Increases with each change. */
+  get version(): number {
+    return this.#lists.reduce((sum, { version }) => sum + version, 0);
+  }
+
+  list(limit = MAX_LISTED): Finding[] {
+    return this.#lists.flatMap((list) => list.list(limit));
+  }
+}
+
+export function describeInstances(problems: readonly string[]): string | undefined {
+  if (problems.length === 0) return undefined;
+  return `has ${plural(problems.length, "invalid instance")}: ${listFirst(problems.toSorted(), 3)}`;
+}
+
+export function describeWithheld(ports: ReadonlySet<number>): string | undefined {
+  if (ports.size === 0) return undefined;
+  const first = ports.values().reduce((a, b) => Math.min(a, b));
+  return `seems to speak plain TCP on port ${first}, but is served as HTTP, because TCP without ` +
+    "an address would capture that port in every sidecar";
+}
+
+export function describeSeparate(host: string, ports: readonly number[]): string | undefined {
+  if (ports.length === 0) return undefined;
+  const hosts = listFirst(ports.map((port) => `${portHost(host, port)}:${port}`), 3);
+  return `has machines that lack some of its ports, so ambient mode serves only its first port ` +
+    `at ${host}, and TCP may fail there with DNS capture; the others are also at ${hosts}`;
+}
+
+export function describeUnreadable(reason: string): string {
+  return `cannot be read, and keeps its last state: ${truncate(reason, MAX_REASON_LENGTH)}`;
+}
+
+export function emptyFinding(hint: string): Finding {
+  const message = "the registry lists no instances of the selected services";
+  return warning("pinnace/registry-empty", message, hint);
+}
+
+export function missingFinding(example: string, grace: number): Finding {
+  return warning(
+    "pinnace/registry-missing",
+    `services such as ${quote(example)} are missing from the registry, and keep their last ` +
+      `endpoints for up to ${duration(grace)}`,
+    "no action is needed if their instances register again; `grace` sets the time",
+  );
+}
+
+function warning(rule: string, message: string, hint: string): Finding {
+  return { severity: "warning", rule, message, hint };
+}

@@ -1,0 +1,145 @@
+/**
+ * The keys that every registry's entry has. Each thread that reads a configuration loads this
+ * file, so it must stay small.
+ */
+import type * as z from "zod";
+import { matchesAny } from "../../../base/util/pattern.ts";
+import type { SchemaTools } from "../../../core/config/settings/kinds.ts";
+import { type Location, LOCATIONS } from "../../../base/model/service.ts";
+import type { ClientTlsSettings } from "../../../base/model/settings.ts";
+import { templateProblem } from "./host_template.ts";
+
+/** The keys that can be set for all services of an entry, and for some in `overrides`. */
+export interface ServiceKeys {
+  readonly port?: number | undefined;
+  /** Upper case, as Istio writes it. */
+  readonly protocol?: string | undefined;
+  /** Whether each further port is always, and only, served under a host of its own. */
+  readonly portHosts?: boolean | undefined;
+  /** True pools instances whatever their tags. False confirms that tags tell ports apart. */
+  readonly pool?: boolean | undefined;
+  /** False sends the real addresses to a sink that has a tunnel. */
+  readonly tunnel?: boolean | undefined;
+}
+
+export interface RegistryKeys extends ServiceKeys {
+  /** Patterns of service names. Empty selects all. */
+  readonly services: readonly string[];
+  readonly namespace: string | undefined;
+  /** The host template. */
+  readonly host: string;
+  /** By pattern of service names. */
+  readonly overrides?: Readonly<Record<string, ServiceKeys>> | undefined;
+  readonly location: Location;
+  readonly tls?: ClientTlsSettings | undefined;
+  /** Milliseconds. */
+  readonly grace: number;
+}
+
+export interface HostOptions {
+  /** The default template. */
+  readonly host: string;
+  /** The keys of `RegistryService.names`, which include `service`. */
+  readonly variables: readonly string[];
+}
+
+/** The protocols that a registry's service can have, keyed by their spellings in lower case. */
+export const PROTOCOLS: ReadonlyMap<string, string> = new Map([
+  ...["HTTP", "HTTP2", "GRPC", "GRPC-WEB", "HTTPS", "TLS", "TCP", "MONGO", "MYSQL", "REDIS"]
+    .map((name) => [name.toLowerCase(), name] as const),
+  ["tri", "GRPC"],
+  ["triple", "GRPC"],
+  ["dubbo", "TCP"],
+]);
+
+const MAX_ADDRESSES = 32;
+const MAX_OVERRIDES = 1000;
+
+/** Returns the schemas of {@link RegistryKeys}, to be spread into a kind's `keys`. */
+export function registryKeys(
+  tools: SchemaTools,
+  { host, variables }: HostOptions,
+): { readonly [Key in keyof RegistryKeys]-?: z.ZodType<RegistryKeys[Key]> } {
+  const { z, text, rules, orEmpty, duration, portNumber, dialKeys } = tools;
+  const protocols = [...PROTOCOLS.keys()];
+  const serviceKeys = {
+    port: portNumber("Port that clients use. Default: the port of the first instances.").optional(),
+    protocol: z.string().regex(
+      new RegExp(`^(?:${protocols.map(inAnyCase).join("|")})$`),
+      `must be one of ${protocols.join(", ")}`,
+    ).meta({
+      description: "Protocol of the services. Default: as their registrations show, or HTTP.",
+      examples: ["HTTP", "GRPC", "TCP"],
+    }).transform((name) => PROTOCOLS.get(name.toLowerCase())!).optional(),
+    pool: z.boolean()
+      .describe(
+        "Whether instances with different tags and ports are replicas. Default: by their tags.",
+      ).optional(),
+    tunnel: z.boolean()
+      .describe("`false` sends the real addresses to a sink that has `tunnel`. Default: true.")
+      .optional(),
+    portHosts: z.boolean()
+      .describe("Serves each port but the first only under a host of its own, port-NUMBER.HOST.")
+      .optional(),
+  };
+  return {
+    services: orEmpty(
+      rules(text("A service name, with * as a wildcard."))
+        .min(1, "must not be empty; list services, or omit it to select all")
+        .describe("Services to take, named as in the registry. Default: all."),
+    ),
+    namespace: z.string()
+      .regex(/^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/, "must be a Kubernetes namespace name")
+      .describe("Namespace of the generated ServiceEntries. Default: defaults.namespace.")
+      .optional(),
+    host: tools.advised(
+      z.string().superRefine((template, context) => {
+        const problem = templateProblem(template, variables);
+        if (problem === undefined) return;
+        const [message, hint] = [`\`host\` ${problem.message}`, problem.hint];
+        context.addIssue({ code: "custom", message, params: { rule: "config/value", hint } });
+      }),
+      (value) => typeof value === "object" ? `quote the template: host: "${host}"` : undefined,
+    ).describe(`Host template. Variables: ${variables.map((one) => `{${one}}`).join(", ")}.`)
+      .default(host),
+    ...serviceKeys,
+    overrides: z.record(z.string().min(1), tools.mapping(serviceKeys))
+      .refine(
+        (all) => Object.keys(all).length <= MAX_OVERRIDES,
+        `must have at most ${MAX_OVERRIDES} items; use * in names`,
+      )
+      .describe("Keys for single services, by name as in the registry, with * as a wildcard.")
+      .optional(),
+    location: z.enum(LOCATIONS).describe("Whether the services are part of the mesh.")
+      .default("MESH_EXTERNAL"),
+    tls: dialKeys.tls,
+    grace: duration(
+      "How long a missing service keeps its entry, and after a reconnect its endpoints.",
+      "1s",
+      "24h",
+    ).prefault("5m"),
+  };
+}
+
+/** Returns the schema of a kind's own key: one address, or a list. Its value is always a list. */
+export function addressList(
+  { z }: SchemaTools,
+  address: z.ZodString,
+  description: string,
+): z.ZodType<readonly string[]> {
+  const list = z.array(address).min(1, "must list at least one address")
+    .max(MAX_ADDRESSES, `must have at most ${MAX_ADDRESSES} items`);
+  return z.union([address, list]).describe(description).transform((value) => [value].flat());
+}
+
+/** Whether `services` selects this name. */
+export function selectsService(
+  { services }: Pick<RegistryKeys, "services">,
+  name: string,
+): boolean {
+  return services.length === 0 || matchesAny(services, name);
+}
+
+function inAnyCase(word: string): string {
+  return word.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+}

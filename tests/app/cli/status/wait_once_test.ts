@@ -1,0 +1,25 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { waitForSync } from "../../../../lib/app/cli/status/wait.ts";
+import { Blocks } from "../../../../lib/base/model/blocks.ts";
+
+Deno.test("status --wait: prints each refusal once, on a line of its own", async () => {
+  const objects = ["a", "b"].map((name) => ({
+    ...{ kind: "ServiceEntry", name: `shop/${name}`, code: "rejected" },
+    ...{ reason: `its host ${name}.example.org needs a grant`, remedy: "have it granted" },
+  }));
+  const message = `sink hub: ${Blocks.NONE.next(objects, 0).describe()}`;
+  const waitingFor = [{ kind: "sink", subject: "hub", message }];
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => Response.json({ synced: false, waitingFor, sinks: 1, peers: 0 }),
+  );
+  let now = 0;
+  let text = "";
+  const clock = { now: () => now, sleep: () => Promise.resolve(void (now += 30_000)) };
+  const screen = { write: (more: string) => Promise.resolve(void (text += more)) };
+  const admin = `127.0.0.1:${server.addr.port}`;
+  const options = { admin, format: "text", timeout: 60_000, minPeers: 0 };
+  assertEquals(await waitForSync(options, { out: screen, err: screen }, clock), 1);
+  assertEquals(text.match(/^ {4}ServiceEntry shop\/\w: /gm)?.length, 2, text);
+  assertStringIncludes(text, "\n  sink hub: see above\n");
+});

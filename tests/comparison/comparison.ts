@@ -1,0 +1,287 @@
+/**
+ * Gives a single receiver and a replica the same events, and checks both after each.
+ *
+ * @module
+ */
+import { keyOf } from "../../lib/base/model/blocks.ts";
+import { type BackEnd, WITHDRAW_AFTER } from "./back_end.ts";
+import {
+  checkOwnership,
+  checkRestart,
+  compare,
+  type ReceiverName,
+  type Views,
+  type Violation,
+} from "./checks.ts";
+import {
+  applyEvent,
+  type Case,
+  type Event,
+  formatCase,
+  HOSTS,
+  type SiteName,
+  type Sites,
+} from "./events.ts";
+import {
+  covers,
+  type Exception,
+  type Excuse,
+  excusesAfter,
+  WRITE_EXCEPTIONS,
+} from "./exceptions.ts";
+import { type Cluster, Replica } from "./replica.ts";
+import type { Time } from "./simulation.ts";
+import { Single } from "./single.ts";
+import { SiteStream } from "./streams.ts";
+import {
+  holdersOf,
+  hostsOf,
+  isRuleFor,
+  objectsOf,
+  sourceOf,
+  type View,
+  withdrawnOf,
+} from "./view.ts";
+
+export interface Outcome {
+  /** The number of events that were run. The last has caused the violations, if there are any. */
+  readonly length: number;
+  readonly violations: readonly Violation[];
+  readonly views: Views;
+  /** The exceptions whose cause holds now. */
+  readonly excuses: readonly Excuse[];
+  /** Those that have excused a difference so far. */
+  readonly used: ReadonlySet<Exception>;
+}
+
+export interface Surroundings {
+  readonly time: Time;
+  readonly cluster: Cluster;
+  /** How long a failed check is repeated, in milliseconds. Real time cannot tell slow from quiet. */
+  readonly patience: number;
+}
+
+const RECEIVERS: readonly ReceiverName[] = ["single", "replica"];
+
+/** All in milliseconds. A receiver is quiet after a period without activity. */
+const QUIET_PERIOD = 2000;
+const MAX_UNREST = 120_000;
+const REFUSAL_PERIOD = 8000;
+const LONGEST_RETRY_DELAY = 10_000;
+
+/** Far more than any event needs, retries included. */
+const MAX_WRITES = 150;
+
+const ENDLESS_WRITES: Violation = {
+  check: "replica stops writing",
+  message: `the event has caused more than ${MAX_WRITES} writes`,
+};
+
+/** Stops at the first event with a violation that `isRelevant` accepts. */
+export async function runCase(
+  one: Case,
+  surroundings: Surroundings,
+  isRelevant: (violation: Violation) => boolean = () => true,
+): Promise<Outcome> {
+  await using comparison = new Comparison(one, surroundings);
+  let outcome = await comparison.start();
+  for (const event of one.events) {
+    outcome = await comparison.step(outcome, event);
+    const violations = outcome.violations.filter(isRelevant);
+    outcome = { ...outcome, violations };
+    if (violations.length > 0) break;
+  }
+  return outcome;
+}
+
+class Comparison implements AsyncDisposable {
+  readonly #case: Case;
+  readonly #surroundings: Surroundings;
+  readonly #time: Time;
+  readonly #replica: Replica;
+  readonly #backEnds: Readonly<Record<ReceiverName, BackEnd>>;
+  readonly #streams = new Map<SiteName, Record<ReceiverName, SiteStream>>();
+  #sites: Sites = new Map();
+
+  constructor(one: Case, surroundings: Surroundings) {
+    const { time, cluster } = this.#surroundings = surroundings;
+    this.#case = one;
+    this.#time = time;
+    this.#replica = new Replica(time, one.mode, cluster);
+    this.#backEnds = { single: new Single(time, one.mode), replica: this.#replica };
+  }
+
+  async start(): Promise<Outcome> {
+    for (const name of RECEIVERS) await this.#backEnds[name].start();
+    return { length: 0, violations: [], views: await this.#views(), excuses: [], used: new Set() };
+  }
+
+  async step(last: Outcome, event: Event): Promise<Outcome> {
+    const before = this.#sites;
+    const sites = this.#sites = applyEvent(before, event);
+    const duringWrites: Violation[] = [];
+    const ruleWriters = new Set<string>();
+    this.#replica.onWrite = (objects, write) => {
+      if (duringWrites.length > 0) return;
+      for (const [key, site] of holdersOf(objects)) {
+        const host = HOSTS.find((one) => write.endsWith(key) && isRuleFor(key, one));
+        if (host !== undefined) ruleWriters.add(`${site} ${host}`);
+      }
+      const now = hostsOf(objects);
+      const state = { event, before: last.views.replica, now, ruleWriters, sites };
+      const faults = HOSTS.flatMap((host) => {
+        const excusing = WRITE_EXCEPTIONS.filter((one) => one.applies(state, host));
+        return checkOwnership("replica", state.before.hosts, state.now, sites, [host])
+          .filter(({ check }) => !excusing.some(({ checks }) => checks.test(check)));
+      });
+      duringWrites.push(...faults.map((one) => ({ ...one, message: `${one.message} (${write})` })));
+    };
+    this.#replica.maxActivity = this.#replica.activity + MAX_WRITES;
+    await this.#perform(event, before);
+    for (let waited = 0;; waited += QUIET_PERIOD) {
+      await this.#awaitQuiet();
+      const outcome = this.#judge(last, event, before, await this.#views());
+      if (this.#isLooping) return { ...outcome, violations: [ENDLESS_WRITES] };
+      if (outcome.violations.length > 0 && waited < this.#surroundings.patience) continue;
+      return { ...outcome, violations: [...duringWrites, ...outcome.violations] };
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await using _single = this.#backEnds.single;
+    await using _replica = this.#backEnds.replica;
+    for (const site of this.#streams.keys()) this.#disconnect(site);
+  }
+
+  get #isLooping(): boolean {
+    return this.#replica.activity > this.#replica.maxActivity;
+  }
+
+  #judge(last: Outcome, event: Event, sitesBefore: Sites, views: Views): Outcome {
+    const violations = RECEIVERS.flatMap((name) => [
+      ...checkOwnership(name, last.views[name].hosts, views[name].hosts, this.#sites),
+      ...event.do === "restart" ? checkRestart(name, last.views[name], views[name]) : [],
+    ]);
+    const step = {
+      mode: this.#case.mode,
+      before: last.views,
+      now: views,
+      sitesBefore,
+      sites: this.#sites,
+    };
+    const excuses = excusesAfter(last.excuses, step);
+    const used = new Set(last.used);
+    for (const difference of compare(views, this.#sites)) {
+      const excuse = excuses.find((one) => covers(one, difference));
+      if (excuse === undefined) violations.push(difference);
+      else used.add(excuse.exception);
+    }
+    return { length: last.length + 1, violations, views, excuses, used };
+  }
+
+  async #perform(event: Event, before: Sites): Promise<void> {
+    const { activity } = this.#replica;
+    this.#replica.refusing = event.refusing;
+    let unforgotten: SiteName | undefined;
+    if (event.do === "restart") await this.#restart();
+    else if (event.do !== "forget") this.#update(event.site);
+    else if (before.has(event.site) && !await this.#forget(event.site)) unforgotten = event.site;
+
+    const mayWithdraw = event.do === "restart" || event.do === "disconnect";
+    if (mayWithdraw && this.#case.mode === "withdraw") await this.#time.sleep(WITHDRAW_AFTER);
+    if (event.refusing === undefined) return;
+    await this.#time.sleep(REFUSAL_PERIOD);
+    this.#replica.refusing = undefined;
+    if (unforgotten !== undefined) await this.#replica.forget(sourceOf(unforgotten));
+    if (this.#replica.activity > activity) await this.#time.sleep(LONGEST_RETRY_DELAY);
+  }
+
+  /** Makes the streams of a site follow its state. */
+  #update(site: SiteName): void {
+    const { isConnected, file } = this.#sites.get(site) ?? {};
+    if (!isConnected) return this.#disconnect(site);
+    const { namespace } = this.#surroundings.cluster;
+    const objects = objectsOf(site, file, { namespace, ports: this.#case.ports ?? 1 });
+    const open = this.#streams.get(site);
+    if (open !== undefined) {
+      for (const name of RECEIVERS) open[name].publish(objects);
+      return;
+    }
+    const connect = (name: ReceiverName) => {
+      const stream = new SiteStream(sourceOf(site), objects);
+      this.#backEnds[name].process.accept(stream);
+      return stream;
+    };
+    this.#streams.set(site, { single: connect("single"), replica: connect("replica") });
+  }
+
+  #disconnect(site: SiteName): void {
+    for (const stream of Object.values(this.#streams.get(site) ?? {})) stream.leave();
+    this.#streams.delete(site);
+  }
+
+  async #forget(site: SiteName): Promise<boolean> {
+    this.#disconnect(site);
+    await this.#backEnds.single.forget(sourceOf(site));
+    return await this.#replica.forget(sourceOf(site));
+  }
+
+  /** The sites return in the reverse order, so that arriving first cannot pass for seniority. */
+  async #restart(): Promise<void> {
+    const connected = [...this.#streams.keys()].reverse();
+    for (const name of RECEIVERS) await this.#backEnds[name].process.stop();
+    for (const site of connected) this.#disconnect(site);
+    for (const name of RECEIVERS) await this.#backEnds[name].start();
+    for (const site of connected) this.#update(site);
+  }
+
+  async #awaitQuiet(): Promise<void> {
+    const streams = [...this.#streams.values()].flatMap((both) => Object.values(both));
+    const isAcknowledged = () => streams.every((stream) => stream.isAcknowledged());
+    const activity = () => `${RECEIVERS.map((name) => this.#backEnds[name].activity)}`;
+    await this.#time.until("every push is acknowledged", isAcknowledged);
+    for (let waited = 0; waited < MAX_UNREST; waited += QUIET_PERIOD) {
+      const before = activity();
+      await this.#time.sleep(QUIET_PERIOD);
+      if (this.#isLooping || (activity() === before && isAcknowledged())) return;
+    }
+    throw new Error(`a receiver is still writing after ${MAX_UNREST / 1000} s`);
+  }
+
+  async #views(): Promise<Views> {
+    return { single: await this.#view("single"), replica: await this.#view("replica") };
+  }
+
+  async #view(name: ReceiverName): Promise<View> {
+    const backEnd = this.#backEnds[name];
+    const objects = await backEnd.objects();
+    const { findings } = JSON.parse(await backEnd.process.admin("GET", "/api/v1/status"));
+    const holders = holdersOf(objects);
+    const blocked = [...this.#streams].flatMap(([site, streams]) =>
+      // See `UNREPORTED_REMOVALS`.
+      streams[name].blocks.listed
+        .filter((block) =>
+          block.waitsFor === undefined || (streams[name].has(block) && !holders.has(keyOf(block)))
+        )
+        .map((block) => `${site}: ${keyOf(block)} ${block.code}`)
+    );
+    const outvoted = [...this.#streams].filter(([, streams]) =>
+      streams[name].blocks.listed.some(({ reason }) => /only \d+ of its \d+ sites/.test(reason))
+    );
+    return {
+      hosts: hostsOf(objects),
+      withdrawn: withdrawnOf(objects, findings),
+      holders,
+      blocked: blocked.sort(),
+      outvoted: outvoted.map(([site]) => site),
+      versions: objects.map((object) => `${keyOf(object)} ${object.version}`),
+    };
+  }
+}
+
+/** Describes the violations of a case, with its events in the form of `cases.ts`. */
+export function describeFailure(failed: Case, { length, violations }: Outcome): string {
+  const lines = violations.map(({ check, message }) => `- ${check}: ${message}`);
+  const events = failed.events.slice(0, length);
+  return [...lines, "after the last event of", formatCase({ ...failed, events })].join("\n");
+}

@@ -1,8 +1,0 @@
-/**
- * A file watcher worker like the daemon's.
- *
- * @module
- */
-import { startWatching, type WatchScope } from "../../../lib/config/watch/watch_thread.ts";
-
-startWatching(globalThis as unknown as WatchScope);

@@ -1,0 +1,64 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { allocateAddress, AUTO_RANGE } from "../../../../lib/base/model/auto_address.ts";
+import { readConfig } from "../../../../lib/app/cli/read_config.ts";
+import { folder, pinnace } from "../../../app/cli/command.ts";
+import { malformed, normalise } from "../testdata/settings_input.ts";
+
+const AUTO = "defaults: { addresses: auto }\n";
+
+Deno.test("defaults.addresses: an address is stable, and inside the range", () => {
+  assertEquals(allocateAddress(AUTO_RANGE, "shop", "DB.test"), "250.78.191.85");
+  const all = Array.from({ length: 50 }, (_, n) => allocateAddress("198.18.0.5/30", "a", `h${n}`));
+  assertEquals(new Set(all), new Set(["198.18.0.5", "198.18.0.6"]));
+});
+
+Deno.test("defaults.addresses: is absent unless set, and refuses unusable ranges", () => {
+  assert(!("addresses" in normalise("{}").defaults));
+  const ipv6 = ["fd00::/124", "2001:2::/64", "fe80::/64", "0::ffff:0:0/96", "fd00::%a/64"];
+  for (const range of ["240.0.0.0/4", "240.240.1.0/24", "10.0.0.0/28", "true", ...ipv6]) {
+    assertMatch(
+      malformed(`defaults: { addresses: ${range} }`).join(),
+      /`addresses` .*write `auto`/,
+    );
+  }
+});
+
+Deno.test("defaults.addresses: applies to opaque TCP that a virtual IP can reach", async () => {
+  await using dir = await folder({
+    "p.yaml": `${AUTO}services:
+  - { name: a, ports: 5432, endpoints: 192.0.2.1 }
+  - { name: b, ports: [80/HTTP, 5432/MYSQL], endpoints: 192.0.2.2 }
+  - { name: c, ports: [80/HTTP, 443/TLS], endpoints: 192.0.2.2 }
+  - { name: d, ports: 1, endpoints: 192.0.2.2, addresses: [] }
+  - { name: e, ports: 2, hosts: "*.e.test", endpoints: 192.0.2.2 }
+  - { name: f, ports: 3, hosts: f.test, resolution: NONE }
+`,
+  });
+  const { services, findings } = readConfig(dir.path);
+  assertEquals(services.map(({ service }) => service.addresses.length), [1, 1, 0, 0, 0, 0]);
+  assert(findings.every(({ rule }) => rule !== "pinnace/tcp-port-taken"));
+});
+
+Deno.test("defaults.addresses: directly served clients reach a service as before", async () => {
+  const render = async (defaults: string, kind: string): Promise<string> => {
+    await using dir = await folder({
+      "p.yaml": `${defaults}services: [{ name: a, ports: 5432, endpoints: 192.0.2.1 }]\n`,
+    });
+    return (await pinnace("render", "--config", dir.path, "--as", kind)).stdout;
+  };
+  for (const defaults of [AUTO, "defaults: { addresses: 198.18.0.0/15 }\n"]) {
+    // Its own chain keeps its connections open when another service joins the port.
+    const ownChain = /^ {2}- filterChainMatch:\n +prefixRanges:\n(?: {4}.*\n)+/m;
+    const envoy = await render(defaults, "envoy");
+    assertMatch(envoy, ownChain);
+    assertEquals(envoy.replace(ownChain, ""), await render("", "envoy"));
+    assertMatch(await render(defaults, "grpc"), /name: "?a.default.svc.cluster.local:5432/);
+  }
+});
+
+Deno.test("defaults.addresses: takes an IPv6 range", () => {
+  const { addresses } = normalise("defaults: { addresses: fd00::/64 }").defaults;
+  assertMatch(allocateAddress(addresses!, "shop", "db.test"), /^fd00::\w+:\w+:\w+$/);
+  const all = Array.from({ length: 50 }, (_, n) => allocateAddress("fd00::5/126", "a", `h${n}`));
+  assertEquals(new Set(all), new Set(["fd00::5", "fd00::6"]));
+});

@@ -1,0 +1,92 @@
+import { assertEquals } from "@std/assert";
+import {
+  Analysis,
+  ANALYSIS_RULES,
+  type AnalysisInput,
+} from "../../../../lib/core/convert/analysis/analyse.ts";
+import { REVISION_LABEL } from "../../../../lib/base/model/resource.ts";
+import { type KindName, specCodec } from "../../../../lib/base/wire/istio.ts";
+import fc from "../../../fast_check.ts";
+import { FULL, runs } from "../../../scale.ts";
+import { CONTEXT } from "./findings.ts";
+import { encodeResource } from "../../../../lib/base/wire/encode_resource.ts";
+
+const one = fc.constantFrom;
+const listOf = <T>(item: fc.Arbitrary<T>, minLength = 1) =>
+  fc.array(item, { minLength, maxLength: 1 });
+const host = one("x.test", "y.test", "*.test", "orders.a.svc.cluster.local", "order");
+const labels = fc.dictionary(one("app", "tier"), one("1", "2"));
+const port = fc.record({ number: one(80, 81), protocol: one("HTTP", "TCP") });
+const exportTo = one([], [], ["."]);
+const destination = fc.record({
+  host,
+  subset: one("", "v1", "v2"),
+  port: fc.record({ number: one(80, 81) }),
+});
+
+const SPECS: Partial<Record<KindName, fc.Arbitrary<object>>> = {
+  ServiceEntry: fc.tuple(
+    fc.record({ hosts: listOf(host), ports: listOf(port), exportTo }),
+    fc.oneof(
+      fc.record({ workloadSelector: fc.record({ labels }) }),
+      fc.record({ resolution: one("STATIC"), endpoints: listOf(fc.record({ labels })) }),
+    ),
+  ).map((parts) => Object.assign({}, ...parts)),
+  WorkloadEntry: fc.record({ address: one("10.0.0.1", "10.0.0.2"), labels }),
+  WorkloadGroup: fc.record({ template: fc.record({ labels }) }),
+  VirtualService: fc.record({
+    hosts: listOf(host, 0),
+    gateways: listOf(one("p", "mesh"), 0),
+    exportTo,
+    http: listOf(fc.oneof(
+      fc.record({ route: listOf(fc.record({ destination })) }),
+      fc.record({ delegate: fc.record({ name: one("p", "q") }) }),
+    )),
+  }),
+  DestinationRule: fc.record({ host, subsets: listOf(fc.record({ name: one("v1"), labels })) }),
+  Gateway: fc.record({
+    servers: listOf(fc.record({ port, hosts: listOf(host), tls: one({ credentialName: "c" }) })),
+  }),
+  Sidecar: fc.record({ workloadSelector: fc.record({ labels }) }),
+};
+
+const objects = fc.oneof(
+  ...Object.entries(SPECS).map(([name, spec]) => {
+    const kind = name as KindName;
+    const revision = fc.option(one("r1", "r2"), { freq: 2 });
+    return fc.tuple(one("p", "q"), one("a", "a", "b"), revision, spec).map(
+      ([name, namespace, revision, spec]): AnalysisInput => {
+        const labels = revision === null || name === "p" ? {} : { [REVISION_LABEL]: revision };
+        const metadata = { name, namespace, labels, annotations: {} };
+        return { kind, resource: encodeResource(metadata, specCodec(kind).pack(spec)) };
+      },
+    );
+  }),
+);
+
+Deno.test("analysis: gives the same findings after any earlier runs", () => {
+  const edits = fc.array(fc.tuple(objects, one("put", "put", "put", "move", "remove"), fc.nat()), {
+    maxLength: 80,
+    size: "max",
+  });
+  const reported = new Set<string>();
+  const property = fc.property(edits, (edits) => {
+    const analysis = new Analysis();
+    let list: AnalysisInput[] = [];
+    for (const [object, action, pick] of edits) {
+      const at = list.findIndex(({ kind, resource }) =>
+        kind === object.kind && resource.name === object.resource.name
+      );
+      const rest = list.filter((_, index) => index !== at);
+      const to = at >= 0 && action === "put" ? at : pick % (rest.length + 1);
+      const placed = action === "move" ? list[at] ?? object : object;
+      list = action === "remove" ? rest : rest.toSpliced(to, 0, placed);
+      const found = analysis.run(list, CONTEXT);
+      assertEquals(found, new Analysis().run(list, CONTEXT));
+      for (const { finding } of found) reported.add(finding.rule);
+    }
+  });
+  fc.assert(property, runs(200));
+  // A rule that never reports would hide a mistake in its `reads`.
+  if (FULL) assertEquals(reported, new Set(ANALYSIS_RULES.map(({ id }) => id)));
+});

@@ -1,0 +1,119 @@
+import { assert, assertEquals, assertFalse } from "@std/assert";
+import { IstiodStages } from "../../../../lib/core/rollout/stages/istiod_stages.ts";
+import { ISTIOD_TIMEOUT, OUTAGE_TIMEOUT } from "../../../../lib/core/rollout/stages/istiods.ts";
+import { WaveStages } from "../../../../lib/core/rollout/stages/wave_stages.ts";
+import { FakeClock } from "../../../base/util/fake_clock.ts";
+import { snapshotOf } from "../../view/istio_objects.ts";
+
+const HOST = "web.example.org";
+const PAUSE = 2000;
+
+function stagesOf(clock, snapshot, options = {}) {
+  const refresh = () => stages.follow(new Map([[1, snapshot()]]));
+  const stages = new IstiodStages({
+    file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+    clock,
+    refresh,
+    isWithdrawn: () => false,
+    onUnconfirmed() {},
+    onReport() {},
+    ...options,
+  });
+  return Object.assign(stages, { refresh });
+}
+
+function release(version, address) {
+  const labels = { version };
+  const ports = [{ name: "http", number: 80, protocol: "HTTP" }];
+  const endpoints = [{ address, labels }];
+  const route = [{ destination: { host: HOST, subset: version }, weight: 100 }];
+  return snapshotOf({
+    ServiceEntry: { "shop/web": { hosts: [HOST], ports, resolution: "STATIC", endpoints } },
+    DestinationRule: { "shop/web": { host: HOST, subsets: [{ name: version, labels }] } },
+    VirtualService: { "shop/web": { hosts: [HOST], http: [{ route }] } },
+  });
+}
+
+Deno.test("stages: one is overdue only if its time runs out without an ACK", () => {
+  const stages = new WaveStages(release("blue", "192.0.2.1"));
+  stages.advance(release("green", "192.0.2.2"), { now: 0, pause: PAUSE, isWithdrawn: () => false });
+  assertFalse(stages.isOverdue(ISTIOD_TIMEOUT));
+  assert(stages.isOverdue(ISTIOD_TIMEOUT + PAUSE));
+  stages.confirm(() => true, 1000);
+  assertFalse(stages.isOverdue(ISTIOD_TIMEOUT + PAUSE));
+});
+
+Deno.test("stages: an edit stays staged for a while after the only istiod has gone", async () => {
+  const clock = new FakeClock();
+  let snapshot = release("blue", "192.0.2.1");
+  let warnings = 0;
+  using stages = stagesOf(clock, () => snapshot, { onUnconfirmed: () => warnings++ });
+  const istiod = { wave: 1 };
+  stages.serves(istiod);
+  stages.closed(istiod);
+  snapshot = release("green", "192.0.2.2");
+  stages.refresh();
+
+  await clock.advance(OUTAGE_TIMEOUT - 1000);
+  assertEquals([stages.isInterrupted, warnings], [true, 0]);
+  await clock.advance(2000);
+  assertEquals([stages.blocks(), warnings], [[], 1]);
+});
+
+Deno.test("stages: proxies get 30 s for a change that istiod has missed, and none for another", async () => {
+  const clock = new FakeClock();
+  let snapshot = release("blue", "192.0.2.1");
+  using stages = stagesOf(clock, () => snapshot);
+  const istiod = { wave: 1, isAnswered: true };
+  const edit = (address) => {
+    snapshot = release("blue", address);
+    stages.refresh();
+  };
+  stages.serves(istiod);
+  edit("192.0.2.2");
+  stages.closed(istiod);
+  assertFalse(stages.isInterrupted);
+
+  edit("192.0.2.3");
+  await clock.advance(60_000);
+  stages.serves(istiod);
+  await clock.advance(29_000);
+  assert(stages.isInterrupted);
+  const [{ listed }] = stages.blocks();
+  assertEquals(
+    listed.map(({ kind, name, code }) => ({ kind, name, code })),
+    [{ kind: "ServiceEntry", name: "shop/web", code: "staged" }],
+  );
+  await clock.advance(1000);
+  assertFalse(stages.isInterrupted);
+  assertEquals(stages.blocks(), []);
+
+  stages.closed(istiod);
+  edit("192.0.2.4");
+  await clock.advance(OUTAGE_TIMEOUT + 1000);
+  assertFalse(stages.isInterrupted);
+});
+
+Deno.test("stages: a burst of istiods is counted once, and not for each that comes or goes", async () => {
+  const clock = new FakeClock();
+  const snapshot = release("blue", "192.0.2.1");
+  const savedCounts = [];
+  const save = (stored) => Promise.resolve(void savedCounts.push(stored[0].istiods));
+  const file = { load: () => Promise.resolve(undefined), save };
+  using stages = stagesOf(clock, () => snapshot, { file });
+  let reads = 0;
+  const istiods = Array.from({ length: 1000 }, () => ({
+    isAnswered: true,
+    get wave() {
+      reads++;
+      return 1;
+    },
+  }));
+  for (const istiod of istiods) stages.serves(istiod);
+  await clock.advance(1000);
+  for (const istiod of istiods.slice(2)) stages.closed(istiod);
+  await clock.advance(1000);
+
+  assertEquals(savedCounts, [1, 1000, 2]);
+  assert(reads < 30 * istiods.length, `the streams were read ${reads} times`);
+});

@@ -1,4 +1,0 @@
-/** Entry point of the validation worker for tests. */
-import { startValidationWorker } from "../../../lib/ingest/validate/worker.ts";
-
-startValidationWorker(self as never);

@@ -1,0 +1,59 @@
+import { assertEquals } from "@std/assert";
+import { recordOf } from "../../../../lib/kubernetes/replica/lease_records.ts";
+import { TunnelHolder } from "../../../../lib/kubernetes/replica/tunnel/holder.ts";
+import { ClusterPorts } from "../../../../lib/kubernetes/replica/tunnel/ports.ts";
+import { tunnelLeaseName } from "../../../../lib/kubernetes/replica/tunnel/records.ts";
+import { ObjectIndex } from "../../../../lib/kubernetes/sink/object_index.ts";
+
+const SOURCES = ["a", "b", "c"];
+const UP = { state: "up", since: "2026-01-01T00:00:00Z", connections: 0 };
+
+Deno.test("replica tunnels: the holder examines only the tunnels that have changed", async () => {
+  let now = 0;
+  let version = 0;
+  const examined = new Set();
+  const statuses = new Map(SOURCES.map((source) => [source, UP]));
+  const records = new Map();
+  const hub = {
+    statuses: () => statuses,
+    status: (source) => (examined.add(source), statuses.get(source)),
+    current: () => ({ id: 1, isSubstitute: false }),
+    presumeDead: () => {},
+    setRoutes: () => Promise.resolve(new Map()),
+  };
+  const store = (lease) => {
+    const stored = { ...lease, metadata: { ...lease.metadata, resourceVersion: `${++version}` } };
+    records.set(stored.metadata.name, recordOf(stored));
+    return Promise.resolve(stored);
+  };
+  const leases = { store, namespace: "pinnace" };
+  const cluster = { signal: AbortSignal.any([]), objects: new ObjectIndex() };
+  const ports = new ClusterPorts(leases, () => {});
+  const holder = new TunnelHolder(hub, { address: "10.0.0.5" }, "one", { now: () => now });
+  const context = { cluster, leases, directory: { records }, onProblems: () => {} };
+  holder.connect(context, { isLate: false }, () => false);
+  const examinedAt = async (time) => {
+    now = time;
+    examined.clear();
+    await holder.sync(ports);
+    return [...examined];
+  };
+  const recorded = (source) => records.get(tunnelLeaseName(source)).tunnel;
+
+  assertEquals(await examinedAt(0), SOURCES);
+  assertEquals(await examinedAt(10_000), SOURCES);
+  assertEquals(await examinedAt(10_250), []);
+  await ports.store({ port: 7, site: "a", target: "x:80" }, undefined, cluster.signal);
+  assertEquals(await examinedAt(10_500), ["a"]);
+  assertEquals(recorded("a").listening, [7]);
+  assertEquals(await examinedAt(19_000), ["a"]);
+
+  statuses.set("b", { ...UP, state: "down" });
+  assertEquals(await examinedAt(19_250), ["b"]);
+  assertEquals([recorded("b").status.state, recorded("b").holder], ["down", holder.identity]);
+  records.delete(tunnelLeaseName("c"));
+  assertEquals(await examinedAt(19_500), ["b", "c"]);
+  assertEquals(recorded("c").holder, holder.identity);
+  assertEquals(await examinedAt(22_000), SOURCES);
+  assertEquals(recorded("b").holder, undefined);
+});
