@@ -6,8 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { REPORT_COLLECTION } from "../lib/sites/fleet/report.ts";
-import type { SiteReport } from "../lib/base/model/fleet.ts";
+import { REPORT_COLLECTION, type SiteReport } from "../lib/base/model/fleet.ts";
 import { FEATURES_OFFER, FEATURES_WITH_TUNNEL } from "../lib/base/model/stream_headers.ts";
 import { TimeoutError } from "../lib/core/net/connect_error.ts";
 import { MIN_COMPRESSED_SIZE } from "../lib/core/net/grpc/compressed_write.ts";

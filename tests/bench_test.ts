@@ -141,7 +141,7 @@ fullTest(
     assert(built.ok, built.output);
     // The bundler puts a comment before each module. The excepted files only declare config keys or detect their use.
     const comment =
-      /^\/\/ (lib\/(?:sinks\/kubernetes|health|plugin\/registry|sources\/(?:nacos|consul))\/(?!(?:mod|keys|config|servers|host_template|mistakes|check_marker)\.ts)\S+)$/gm;
+      /^\/\/ (lib\/(?:kubernetes\/(?:sink|api)|app\/health|sources\/registries\/\w+)\/(?!(?:mod|keys|config|servers|host_template|mistakes|check_marker)\.ts)\S+)$/gm;
     for (const { name } of Deno.readDirSync(folder.at("bundle"))) {
       const path = folder.at(`bundle/${name}`);
       const traced = Deno.readTextFileSync(path).replace(comment, 'console.error("evaluated $1");');

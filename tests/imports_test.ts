@@ -1,22 +1,39 @@
 import { assert, assertEquals } from "@std/assert";
 import { type Import, imports, ROOT, sources } from "./source_files.ts";
 
-/** A folder imports only from lower layers, types included. docs/contributing/architecture.md explains them. */
+/**
+ * The groups of `lib/`, each with its folders in layers. A folder imports only from the groups before
+ * its own, and from the earlier layers of its own group. That includes types.
+ */
+const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  base: [["util"], ["model"], ["wire", "log"]],
+  core: [
+    ["config", "convert", "snapshot"],
+    ["safety", "net", "view"],
+    ["store", "protocol"],
+    ["publish"],
+    ["rollout"],
+    ["server"],
+    ["plugin"],
+    ["dialout"],
+  ],
+  sites: [["fleet", "tunnel"], ["enrol"]],
+  sources: [
+    ["grants", "hosts"],
+    ["merge"],
+    ["ingest"],
+    ["plugin", "receiver"],
+    ["xds", "registries"],
+  ],
+  kubernetes: [["api"], ["sink"], ["replica"]],
+  app: [["admin", "kinds"], ["health"], ["daemon"], ["cli"]],
+};
+
 const LAYERS = [
-  ["base", "proto"],
-  ["model"],
-  ["wire", "log", "fleet"],
-  ["config", "convert", "snapshot"],
-  ["store", "view", "protocol", "net"],
-  ["hosts"],
-  ["publish", "tunnel"],
-  ["rollout", "ingest"],
-  ["server", "admin"],
-  ["plugin", "enrol"],
-  ["sources", "sinks", "health"],
-  ["receiver"],
-  ["daemon"],
-  ["cli"],
+  ["proto"],
+  ...Object.entries(GROUPS).flatMap(([group, layers]) =>
+    layers.map((layer) => layer.map((folder) => `lib/${group}/${folder}`))
+  ),
   ["main.ts"],
 ];
 
@@ -28,8 +45,8 @@ const FOR_TESTS = [
 
 const all: readonly Import[] = [...sources("lib"), ...sources("main.ts")].flatMap(imports);
 
-/** `lib/base/wire/hash.ts` → `wire`. */
-const folderOf = (path: string) => path.split("/")[path.startsWith("lib/") ? 1 : 0]!;
+/** `lib/base/wire/hash.ts` → `lib/base/wire`. */
+const folderOf = (path: string) => path.split("/", path.startsWith("lib/") ? 3 : 1).join("/");
 const layerOf = (path: string) => LAYERS.findIndex((layer) => layer.includes(folderOf(path)));
 
 const PURE_MODULES = [
@@ -42,14 +59,14 @@ const PURE_MODULES = [
 
 function allowed({ from, to, typesOnly }: Import): boolean {
   if (folderOf(from) === folderOf(to)) {
-    // Kinds do not import each other; only mod.ts lists them.
-    const [here, there] = [from, to].map((path) => path.split("/")[2]);
-    return !["sources", "sinks"].includes(folderOf(from)) || here === there || here === "mod.ts";
+    // Registries import only what they have in common, and not each other.
+    const [here, there] = [from, to].map((path) => path.split("/")[3]);
+    return folderOf(from) !== "lib/sources/registries" || [here, "common"].includes(there);
   }
   if (layerOf(to) >= layerOf(from)) return false;
   // State machines run only pure code, so that they have no I/O, clock or randomness.
-  if (folderOf(from) === "protocol" && !typesOnly) {
-    return folderOf(to) === "model" || PURE_MODULES.includes(to);
+  if (folderOf(from) === "lib/core/protocol" && !typesOnly) {
+    return folderOf(to) === "lib/base/model" || PURE_MODULES.includes(to);
   }
   return true;
 }
@@ -58,6 +75,15 @@ Deno.test("imports: folders import only from lower layers", () => {
   const inside = all.filter(({ to }) => /^(lib|proto)\/|^main\.ts$/.test(to));
   assert(inside.length > 30, "the scan finds the program's imports");
   assertEquals(inside.filter((one) => !allowed(one)).map(({ from, to }) => `${from} → ${to}`), []);
+});
+
+Deno.test("imports: the core imports nothing optional", () => {
+  const ofCore = all.filter(({ from, to }) =>
+    /^lib\/(base|core)\//.test(from) && /^lib\//.test(to)
+  );
+  assert(ofCore.length > 30, "the scan finds the core's imports");
+  const optional = ofCore.filter(({ to }) => !/^lib\/(base|core)\//.test(to));
+  assertEquals(optional.map(({ from, to }) => `${from} → ${to}`), []);
 });
 
 Deno.test("imports: every folder has a layer", () => {
@@ -135,7 +161,8 @@ Deno.test("imports: the layer check rejects forbidden imports", () => {
   assert(!one("lib/core/protocol/xds/sotw.ts", "lib/base/util/clock.ts"));
   assert(one("lib/core/protocol/xds/sotw.ts", "lib/core/snapshot/collection.ts"));
   assert(one("lib/core/protocol/xds/sotw.ts", "lib/core/snapshot/snapshot.ts", true));
-  assert(!one("lib/sources/xds/link.ts", "lib/sources/registries/consul/mod.ts", true));
+  assert(!one("lib/sources/registries/nacos/mod.ts", "lib/sources/registries/consul/mod.ts"));
+  assert(!one("lib/core/dialout/link.ts", "lib/sites/tunnel/edge/view_marker.ts", true));
   assert(!one("lib/kubernetes/sink/run.ts", "lib/kubernetes/replica/replica.ts"));
   assert(one("lib/app/kinds/sinks.ts", "lib/app/kinds/mcp/mod.ts"));
   assert(one("lib/app/cli/run/run.ts", "lib/app/daemon/daemon.ts"));

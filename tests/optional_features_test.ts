@@ -49,7 +49,7 @@ Deno.test("optional features: a sink, `check` and `validate` load the edge's tun
   const loaded = new Set([
     "lib/app/daemon/daemon.ts",
     "lib/app/daemon/worker.ts",
-    "lib/core/dialout/dialer.ts",
+    "lib/app/kinds/mcp/run.ts",
     "lib/app/kinds/mcp/diagnose.ts",
     "lib/app/cli/validate/validate.ts",
   ]);

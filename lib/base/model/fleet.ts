@@ -196,3 +196,6 @@ export interface ReportAudience {
   readonly tunnelProblems?: readonly SiteProblem[] | undefined;
   readonly box?: Box | undefined;
 }
+
+/** The collection of the MCP message whose `system_version_info` is a report. */
+export const REPORT_COLLECTION = "$report";

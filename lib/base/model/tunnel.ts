@@ -150,3 +150,23 @@ export const NOT_OFFERED = {
 
 export const LOCAL_ADDRESS_REMEDY =
   "register another address, or set `tunnel: { allowLocal: true }` on the sink";
+
+export interface Permission {
+  /** Whether the target may be, or resolve to, a loopback or link-local address. */
+  readonly mayBeLocal: boolean;
+}
+
+export type Permissions = ReadonlyMap<TunnelTarget, Permission>;
+
+export interface RetainedTarget {
+  readonly target: TunnelTarget;
+  readonly mayBeLocal: boolean;
+  /** The key of the staged or blocked object that may have it. */
+  readonly object: string;
+}
+
+/** The retained targets of one sink. */
+export interface TargetRecord {
+  get(): readonly RetainedTarget[];
+  set(targets: readonly RetainedTarget[]): void;
+}

@@ -33,7 +33,7 @@ export function filesId(paths: readonly string[], loadedAt: number): string {
   return createHash("sha256").update(lines.join("\n")).digest("hex");
 }
 
-function programPaths(): string[] {
+export function programPaths(): string[] {
   if (Deno.build.standalone) return [Deno.execPath()];
   const module = fileURLToPath(import.meta.url);
   const isSource = module.endsWith(".ts");

@@ -12,24 +12,27 @@ import { NameLookup } from "../net/dns/lookup.ts";
 import type { SinkContext, SinkStatus } from "../plugin/sink.ts";
 import type { Lag } from "../plugin/sink_member.ts";
 import { whyDown } from "../../base/model/tunnel.ts";
-import { blamesCertificate } from "./failure.ts";
 import { isUnroutedFamily } from "./lag.ts";
 import { type LinkContext, SinkLink, type SinkTarget } from "./link.ts";
-import { systemClock } from "../../base/util/clock.ts";
-import { mayBeEnrolled } from "../net/tls/enrolled.ts";
-import type { Tunnelling } from "../../sites/tunnel/edge/tunnelling.ts";
+import type { TunnelHooks } from "./tunnel_hooks.ts";
 
 /** Delay before the next lookup after a success and after a failure, in milliseconds. */
 const LOOKUP_INTERVAL = 30_000;
 const LOOKUP_RETRY = 2000;
 
-/** How often to look for a certificate from `pinnace join`, in milliseconds. */
-const ENROLLED_INTERVAL = 60_000;
+/** What a site adds to a plain sink. */
+export interface DialOptions {
+  /** Called only for a sink that has `tunnel`. */
+  readonly openTunnels: (target: SinkTarget) => Promise<TunnelHooks>;
+  /** Keeps the sink's client certificate valid, until the sink's run is aborted. */
+  readonly renewCertificate: (target: SinkTarget, dialer: SinkDialer) => Promise<void>;
+}
 
-/** Implements `Sink.run`. */
-export async function run(
+/** Pushes to an MCP ResourceSink until `signal` is aborted. */
+export async function dialOut(
   config: McpSinkSettings,
   context: SinkContext,
+  { openTunnels, renewCertificate }: DialOptions,
   signal: AbortSignal,
 ): Promise<void> {
   signal.throwIfAborted();
@@ -42,49 +45,27 @@ export async function run(
     wave,
     tunnel,
   };
-  const tunnelling = tunnel &&
-    new (await import("../../sites/tunnel/edge/tunnelling.ts")).Tunnelling(target, context);
+  const tunnelling = tunnel && await openTunnels(target);
   await using dialer = new SinkDialer(target, { ...context, ...context.streams }, tunnelling);
   context.report(() => dialer.status());
-  renewIfEnrolled(target, dialer, context, signal).catch((error) =>
+  renewCertificate(target, dialer).catch((error) =>
     context.log.error("cannot renew certificates; restart Pinnace", { reason: errorMessage(error) })
   );
   await whenAborted(signal);
-}
-
-async function renewIfEnrolled(
-  target: SinkTarget,
-  dialer: SinkDialer,
-  { log, streams: { storeFolder } }: SinkContext,
-  signal: AbortSignal,
-): Promise<void> {
-  while (target.tls !== undefined && !signal.aborted) {
-    if (await mayBeEnrolled(target.tls.files)) {
-      const { keepRenewed } = await import("../../sites/enrol/renewal.ts");
-      await keepRenewed(target, {
-        log: log.with({ sink: target.name }),
-        clock: systemClock,
-        storeFolder,
-        isRefused: () => dialer.failures().some(blamesCertificate),
-        onChanged: () => dialer.retryNow(),
-      }, signal);
-    }
-    await systemClock.sleep(ENROLLED_INTERVAL, signal);
-  }
 }
 
 /** Dials one sink until disposed. */
 export class SinkDialer implements AsyncDisposable {
   readonly #target: SinkTarget;
   readonly #context: LinkContext;
-  readonly #tunnelling: Tunnelling | undefined;
+  readonly #tunnelling: TunnelHooks | undefined;
   readonly #createdAt: number;
   readonly #abort = new AbortController();
   readonly #links: Supervisor<string, SinkLink>;
   readonly #done: Promise<void>;
   #unresolved: string | undefined;
 
-  constructor(target: SinkTarget, context: LinkContext, tunnelling?: Tunnelling) {
+  constructor(target: SinkTarget, context: LinkContext, tunnelling?: TunnelHooks) {
     this.#tunnelling = tunnelling;
     this.#target = target;
     this.#context = context;

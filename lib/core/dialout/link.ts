@@ -36,13 +36,11 @@ import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
 import { PulledObjectFilter } from "./pulled_objects.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { audienceOf, sendReports } from "./report_sender.ts";
-import type { SiteProblem, SiteReport } from "../../base/model/fleet.ts";
+import type { SiteReport } from "../../base/model/fleet.ts";
 import { Blocks } from "../../base/model/blocks.ts";
-import { type Box, NOT_OFFERED, type SinkTunnelSettings } from "../../base/model/tunnel.ts";
-import type { SlicedMarker } from "../../sites/tunnel/edge/sliced_marker.ts";
-import type { MarkedView } from "../../sites/tunnel/edge/view_marker.ts";
-import type { TunnelLink } from "../../sites/tunnel/edge/sink_tunnels.ts";
+import { NOT_OFFERED, type SinkTunnelSettings } from "../../base/model/tunnel.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
+import type { MarkedView, TunnelHooks, TunnelLink } from "./tunnel_hooks.ts";
 
 /** Milliseconds between redials of a standby address, which may by then lead to another replica. */
 const STANDBY_CHECK_INTERVAL = 30_000;
@@ -60,15 +58,6 @@ export interface SinkTarget extends DialTarget {
   /** The rollout wave. */
   readonly wave: number;
   readonly tunnel?: SinkTunnelSettings | undefined;
-}
-
-/** The tunnels of a sink, as its links use them. */
-export interface LinkTunnelling {
-  newMarker(signal: AbortSignal, onReady: () => void): SlicedMarker;
-  /** Makes the tunnels read {@link SinkLink.asTunnelLink} again. */
-  changed(): void;
-  problemsOf(link: TunnelLink): readonly SiteProblem[];
-  boxOf(link: TunnelLink): Box;
 }
 
 export interface LinkContext extends SinkStreams, Timing {
@@ -110,7 +99,7 @@ export class SinkLink implements AsyncDisposable {
   readonly #context: LinkContext;
   readonly #group: LinkGroup;
   readonly #target: SinkTarget;
-  readonly #tunnelling: LinkTunnelling | undefined;
+  readonly #tunnelling: TunnelHooks | undefined;
   readonly #abort = new AbortController();
   readonly #loop: ReconnectLoop;
   readonly #lag: LagTracker;
@@ -130,7 +119,7 @@ export class SinkLink implements AsyncDisposable {
   /** With a tunnel, the newest view of the link's own stream. */
   #marked: MarkedView | undefined;
 
-  constructor(target: SinkTarget, host: string, context: LinkContext, tunnelling?: LinkTunnelling) {
+  constructor(target: SinkTarget, host: string, context: LinkContext, tunnelling?: TunnelHooks) {
     const { sessions, observer, clock } = context;
     const { signal } = this.#abort;
     this.host = host;

@@ -1,8 +1,7 @@
 /** Sends the edge's report on one stream: when the receiver has answered, and after each change. */
 import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
-import { REPORT_COLLECTION } from "../../sites/fleet/report.ts";
-import type { ReportAudience, SiteReport } from "../../base/model/fleet.ts";
+import { REPORT_COLLECTION, type ReportAudience, type SiteReport } from "../../base/model/fleet.ts";
 import { kindByName } from "../../base/model/kind.ts";
 import type { Session } from "../server/session/session.ts";
 import { composeMcp } from "../../base/wire/compose.ts";

@@ -1,5 +1,4 @@
 /** The Sink interface, and the code that gives each sink its status, backoff and wave. */
-import type { RetainedTargets } from "../../sites/tunnel/retained_targets.ts";
 import type { Consumer } from "./consumer.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { SinkSettings } from "../../base/model/settings.ts";
@@ -17,7 +16,7 @@ import type { Hold } from "../publish/types.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { ReportAudience, SiteReport } from "../../base/model/fleet.ts";
 import type { ConnectionLog } from "../../base/log/connection_log.ts";
-import type { BackendCounts, SinkTunnelStatus } from "../../base/model/tunnel.ts";
+import type { BackendCounts, SinkTunnelStatus, TargetRecord } from "../../base/model/tunnel.ts";
 import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
 
 /** A destination for the published resources: an entry of `sinks`. */
@@ -64,7 +63,7 @@ export interface SinkStreams {
   readonly storeFolder: string;
   /** The connection limit of the process, which tunnelled connections count against. */
   readonly limiter?: ConnectionLimiter;
-  readonly retainedTargets?: Pick<RetainedTargets, "of">;
+  readonly retainedTargets?: { of(sink: string): TargetRecord };
   readonly connectionLog?: Pick<ConnectionLog, "record">;
   /** Maps MCP collections to kinds, under the current settings. */
   readonly collections: () => Resolver;

@@ -10,10 +10,10 @@ import { namespaceOf } from "../../base/model/resource.ts";
 import { endpointOf, expectsPriorities, isDnsEntry } from "../sink/dns_endpoints.ts";
 import { type LiveObject, ownerNameOf } from "../sink/objects.ts";
 import { Writer } from "../sink/writer.ts";
-import { isPlaced, PLACEMENT_LABELS } from "../../sources/grants/dns_groups.ts";
 import type { ReplicaContext } from "./delivery.ts";
 import { workloadsOf } from "./sharing/members.ts";
 import type { SharedEntry } from "./sharing/withdrawal.ts";
+import { isPlaced, PLACEMENT_LABELS } from "../../core/safety/dns_placement.ts";
 
 const WITHOUT_PLACEMENT = {
   spec: {

@@ -2,12 +2,12 @@
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { coveringHosts } from "../../core/convert/analysis/visibility_index.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
-import type { DnsEndpoint } from "../../sources/grants/dns_groups.ts";
 import { workloadsKey } from "./index_keys.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import { isGone, type LiveObject } from "./objects.ts";
 import { mappings, SELECTOR_KEY } from "./spec_summary.ts";
 import { liveRulesFor } from "./workloads/label_users.ts";
+import type { DnsEndpoint } from "../../core/safety/dns_placement.ts";
 
 /**
  * The annotation of a DestinationRule whose `failoverPriority` waits. It has the other sites of a

@@ -5,7 +5,6 @@ import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { editEntry } from "../../core/snapshot/endpoints.ts";
 import {
-  type DnsEndpoint,
   groupEndpoints,
   mayPlaceEndpoints,
   withGrouping,
@@ -23,6 +22,7 @@ import { dnsEntriesKey, workloadsKey } from "./index_keys.ts";
 import { type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
 import { mayBePlaced, type PlacementIndex } from "./placement_index.ts";
 import type { PlanInput } from "./plan.ts";
+import type { DnsEndpoint } from "../../core/safety/dns_placement.ts";
 
 export interface GroupingOptions {
   readonly grantsOf: GrantsOf | undefined;

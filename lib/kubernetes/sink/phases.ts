@@ -2,7 +2,6 @@
 import { AUTHORIZATION_POLICY } from "../../base/model/kind.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { decodeObject } from "../../core/snapshot/decode_object.ts";
-import { type DnsEndpoint, placementOf } from "../../sources/grants/dns_groups.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { RULE } from "../../core/safety/resolve/host_changes.ts";
 import { added, removed } from "../../core/safety/dependence.ts";
@@ -10,6 +9,7 @@ import { type ClusterChange, withReferences } from "./blocked_objects.ts";
 import type { Departure } from "./departure.ts";
 import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
 import type { Change } from "./retries.ts";
+import { type DnsEndpoint, placementOf } from "../../core/safety/dns_placement.ts";
 
 export interface PhasedStep extends Change, ClusterChange {
   /** Set if the write is only tested, because other writes must not precede its rejection. */

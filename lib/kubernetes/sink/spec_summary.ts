@@ -5,7 +5,6 @@ import type { StringMap } from "../../base/wire/messages/common.ts";
 import { contentHash } from "../../base/wire/hash.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
-import { isPlaced } from "../../sources/grants/dns_groups.ts";
 import { opaquePortsOf } from "../../sources/grants/shared_ports.ts";
 import { hasPriorities } from "../../core/safety/priorities.ts";
 import { isOpaque } from "../../base/model/opaque_protocol.ts";
@@ -14,6 +13,7 @@ import { isMapping } from "../../base/util/is_mapping.ts";
 import { intern, internValues } from "../../base/util/intern.ts";
 import { bareHost } from "../../base/model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
+import { isPlaced } from "../../core/safety/dns_placement.ts";
 
 /** The label by which an entry selects its generated WorkloadEntries. Registrants cannot set it. */
 export const SELECTOR_KEY = "pinnace-entry";

@@ -8,7 +8,6 @@ import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { bareHost, fullHost } from "../../base/model/full_host.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { decodeObject } from "../../core/snapshot/decode_object.ts";
-import { type DnsEndpoint, isPlaced, isSplit } from "../../sources/grants/dns_groups.ts";
 import { describeWaitingPriorities } from "../../sources/grants/dns_notes.ts";
 import { withoutPriorities } from "../../core/safety/priorities.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -21,6 +20,7 @@ import type { GroupingOptions } from "./grouped_entries.ts";
 import { summarizeDesired } from "./objects.ts";
 import type { PlanInput } from "./plan.ts";
 import { liveRulesFor } from "./workloads/label_users.ts";
+import { type DnsEndpoint, isPlaced, isSplit } from "../../core/safety/dns_placement.ts";
 
 const RULE = "DestinationRule";
 

@@ -5,9 +5,6 @@ import { truncate } from "../../base/util/text.ts";
 import { PROBLEM_KINDS, type SiteProblem, type SiteReport } from "../../base/model/fleet.ts";
 import { readBox } from "../../base/model/tunnel.ts";
 
-/** The collection of the MCP message whose `system_version_info` is a report. */
-export const REPORT_COLLECTION = "$report";
-
 export const MAX_REPORT_BYTES = 8192;
 export const MAX_PROBLEMS = 20;
 

@@ -2,27 +2,14 @@
  * Remembers, across restarts, the removed targets that receivers still serve. They are targets that
  * this edge has published, so a receiver can prolong one but never add one.
  */
-import type { TunnelTarget } from "../../base/model/tunnel.ts";
+import type { RetainedTarget, TargetRecord } from "../../base/model/tunnel.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
-
-export interface RetainedTarget {
-  readonly target: TunnelTarget;
-  readonly mayBeLocal: boolean;
-  /** The key of the staged or blocked object that may have it. */
-  readonly object: string;
-}
 
 /** An item of `retained.state`. */
 export interface StoredTargets {
   /** A hash of the sink's settings, so that another receiver or a stricter setting gets none. */
   readonly sink: string;
   readonly targets: readonly RetainedTarget[];
-}
-
-/** The retained targets of one sink. */
-export interface TargetRecord {
-  get(): readonly RetainedTarget[];
-  set(targets: readonly RetainedTarget[]): void;
 }
 
 type TargetFile = Pick<StateFile<StoredTargets>, "load" | "save">;

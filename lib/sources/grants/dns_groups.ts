@@ -1,26 +1,17 @@
-/**
- * Decides which DNS endpoints are served without their placement: the locality, the network and the
- * labels by which istiod puts them in separate groups, or hides them from some proxies.
- *
- * With `failoverPriority`, istiod 1.31 crashes unless the first group of a DNS cluster has all its
- * endpoints. Any DestinationRule of the cluster, or the mesh's configuration, can set that field. See
- * `dnsWrappedLocalityLbEndpoints` in
- * https://github.com/istio/istio/blob/master/pilot/pkg/networking/core/cluster.go
- */
+/** Decides which DNS endpoints lose their placement. `core/safety/dns_placement.ts` says why. */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../base/wire/messages.ts";
 import { editEntry } from "../../core/snapshot/endpoints.ts";
 import type { SourceGrants } from "./rights.ts";
-
-/** These fields are alike in a decoded message and in Istio's JSON. */
-export interface DnsEndpoint {
-  readonly address?: string;
-  readonly locality?: string;
-  readonly network?: string;
-  readonly labels?: Readonly<Record<string, string>>;
-}
+import {
+  type DnsEndpoint,
+  isPlaced,
+  isSplit,
+  PLACEMENT_LABELS,
+  placementOf,
+} from "../../core/safety/dns_placement.ts";
 
 /** The DNS endpoints that can end up in one cluster, of all entries and sources. */
 export interface DnsCluster<Endpoint> {
@@ -44,10 +35,6 @@ export interface Grouping<Endpoint> {
 
 /** The item of the grant `fields` that allows every placement. */
 export const PLACEMENT_FIELD = "ServiceEntry.endpoints.locality";
-
-const LOCALITY_LABELS: readonly string[] = ["istio-locality", "topology.istio.io/locality"];
-const HIDING_LABELS: readonly string[] = ["topology.istio.io/network", "istio.io/draining"];
-export const PLACEMENT_LABELS: readonly string[] = [...LOCALITY_LABELS, ...HIDING_LABELS];
 
 export function mayPlaceEndpoints({ confined, fields = [] }: SourceGrants): boolean {
   return !confined || matchesAny(fields, PLACEMENT_FIELD);
@@ -74,30 +61,6 @@ export function groupEndpoints<Endpoint extends DnsEndpoint>(
     for (const one of affected) if (ungranted.has(one)) leftOut.add(one);
   }
   return { leftOut, cause: "grant", tolerated: ungranted.difference(leftOut) };
-}
-
-export function isPlaced(endpoint: DnsEndpoint): boolean {
-  return placementOf(endpoint).length > 0;
-}
-
-/** Whether istiod may give some proxy less than all of these endpoints in one group. */
-export function isSplit(endpoints: readonly DnsEndpoint[]): boolean {
-  const mayBeHidden = ({ network, labels }: DnsEndpoint): boolean =>
-    Boolean(network) || HIDING_LABELS.some((key) => labels?.[key]);
-  const groups = new Set(endpoints.map((one) => JSON.stringify(placementOf(one))));
-  return groups.size > 1 || endpoints.some(mayBeHidden);
-}
-
-/** Lists the parts of a placement that are set. */
-export function placementOf(
-  { locality, network, labels }: DnsEndpoint,
-): (readonly [name: string, value: string])[] {
-  const parts = [
-    ["locality", locality],
-    ["network", network],
-    ...PLACEMENT_LABELS.map((key) => [`label ${key}`, labels?.[key]]),
-  ];
-  return parts.filter((part): part is [string, string] => Boolean(part[1]));
 }
 
 /** The last result for each entry. Other caches rely on its identity. */

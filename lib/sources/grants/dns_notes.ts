@@ -3,9 +3,10 @@ import { listFirst, plural, truncate } from "../../base/util/text.ts";
 import type { AlteredObject, BlockedObject } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
-import { type DnsEndpoint, type Grouping, PLACEMENT_FIELD, placementOf } from "./dns_groups.ts";
+import { type Grouping, PLACEMENT_FIELD } from "./dns_groups.ts";
 import { refusalFor } from "./remedies.ts";
 import type { SourceGrants } from "./rights.ts";
+import { type DnsEndpoint, placementOf } from "../../core/safety/dns_placement.ts";
 
 export const LEFT_OUT_RULE = "receive/left-out";
 

@@ -3,12 +3,13 @@ import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
-import { groupEndpoints, isPlaced, mayPlaceEndpoints, withGrouping } from "../grants/dns_groups.ts";
+import { groupEndpoints, mayPlaceEndpoints, withGrouping } from "../grants/dns_groups.ts";
 import { describeGrouping } from "../grants/dns_notes.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
 import { isResolvedByDns } from "../../base/wire/entry_head.ts";
 import type { WorkloadEntry } from "../../base/wire/messages.ts";
+import { isPlaced } from "../../core/safety/dns_placement.ts";
 
 export interface DnsEntry {
   readonly resource: Resource;

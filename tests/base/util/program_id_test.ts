@@ -1,5 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { filesId, programId } from "../../../lib/base/util/program_id.ts";
+import { relative } from "node:path";
+import { ROOT } from "../../source_files.ts";
+import { filesId, programId, programPaths } from "../../../lib/base/util/program_id.ts";
 import { folder } from "../../app/cli/command.ts";
 import { until } from "../../interop/lib/wait.ts";
 
@@ -26,4 +28,6 @@ Deno.test("program ID: changes with any file, even if its size and date are kept
 
 Deno.test("program ID: is known for a run from source", () => {
   assertEquals(programId().length, 64);
+  const names = programPaths().map((path) => relative(ROOT, path));
+  assertEquals(names, ["deno.json", "deno.lock", "lib", "proto", "vendor"]);
 });

@@ -4,7 +4,7 @@ import type { Sink } from "../../../core/plugin/sink.ts";
 
 const sink: Sink<McpSinkSettings> = {
   streaming: true,
-  run: async (...args) => await (await import("../../../core/dialout/dialer.ts")).run(...args),
+  run: async (...args) => await (await import("./run.ts")).run(...args),
   diagnose: async (...args) => await (await import("./diagnose.ts")).diagnose(...args),
 };
 

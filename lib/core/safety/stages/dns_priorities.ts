@@ -1,9 +1,9 @@
-/** Keeps stages from crashing istiod. `grants/dns_groups.ts` explains how they could. */
+/** Keeps stages from crashing istiod. `../dns_placement.ts` explains how they could. */
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
-import { isSplit } from "../../../sources/grants/dns_groups.ts";
 import { hasPriorities } from "../priorities.ts";
 import { type Edit, entryHosts } from "./edit.ts";
 import type { Stage } from "./next_stage.ts";
+import { isSplit } from "../dns_placement.ts";
 
 /**
  * Returns a stage whose DNS endpoints are in one group wherever `failoverPriority` may apply. They

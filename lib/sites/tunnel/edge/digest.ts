@@ -3,8 +3,8 @@ import { keyOf } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { readEntryHead } from "../../../base/wire/entry_head.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
-import type { Permissions } from "./permitted_targets.ts";
-import type { MarkedView } from "./view_marker.ts";
+import type { Permissions } from "../../../base/model/tunnel.ts";
+import type { MarkedView } from "../../../core/dialout/tunnel_hooks.ts";
 
 const ENTRY_PREFIX = keyOf({ kind: SERVICE_ENTRY, name: "" });
 

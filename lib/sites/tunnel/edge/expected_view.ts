@@ -4,9 +4,9 @@ import type { PeerRule } from "../../../base/model/settings.ts";
 import type { SinkContext } from "../../../core/plugin/sink.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { SlicedMarker } from "./sliced_marker.ts";
-import type { MarkedView } from "./view_marker.ts";
 import type { SinkTarget } from "../../../core/dialout/link.ts";
 import { PulledObjectFilter } from "../../../core/dialout/pulled_objects.ts";
+import type { MarkedView } from "../../../core/dialout/tunnel_hooks.ts";
 
 /** It never has more than a stream would, because the receiver may connect to all of it. */
 export class ExpectedView {

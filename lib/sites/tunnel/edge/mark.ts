@@ -3,6 +3,8 @@ import type { Finding } from "../../../base/model/finding.ts";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../../base/model/registry_annotation.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import {
+  type Permission,
+  type Permissions,
   type SinkTunnelSettings,
   TUNNEL_ANNOTATION,
   type TunnelTarget,
@@ -28,7 +30,6 @@ import {
   type Unsupported,
 } from "../targets.ts";
 import { isOwn, optsOut, ownTargetsOfEntry } from "./own_objects.ts";
-import type { Permission, Permissions } from "./permitted_targets.ts";
 import { isIP } from "node:net";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { isMarked } from "../marks.ts";

@@ -1,14 +1,11 @@
 /** Decides to which targets one receiver may connect. It has no I/O or clock. */
 import { type Blocks, keyOf } from "../../../base/model/blocks.ts";
-import type { TunnelTarget } from "../../../base/model/tunnel.ts";
-import type { RetainedTarget } from "../retained_targets.ts";
-
-export interface Permission {
-  /** Whether the target may be, or resolve to, a loopback or link-local address. */
-  readonly mayBeLocal: boolean;
-}
-
-export type Permissions = ReadonlyMap<TunnelTarget, Permission>;
+import type {
+  Permission,
+  Permissions,
+  RetainedTarget,
+  TunnelTarget,
+} from "../../../base/model/tunnel.ts";
 
 /** The time that proxies get to learn of a removal that the receiver has applied. Milliseconds. */
 export const REMOVAL_GRACE = 30_000;

@@ -7,8 +7,6 @@ import { BackendCounters } from "./backend_counters.ts";
 import { digestOf } from "./digest.ts";
 import { LOCAL_ADDRESS_RULE } from "./mark.ts";
 import { PermittedTargets, REMOVAL_GRACE } from "./permitted_targets.ts";
-import type { TargetRecord } from "../retained_targets.ts";
-import type { MarkedView } from "./view_marker.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { monotonicTimeOf, timestampOf } from "../../../base/util/monotonic_time.ts";
 import type { Logger } from "../../../base/log/log.ts";
@@ -20,6 +18,7 @@ import {
   type ClosedConnection,
   NOT_OFFERED,
   type SinkTunnelStatus,
+  type TargetRecord,
   type TunnelStatus,
   type TunnelTarget,
   whyDown,
@@ -27,25 +26,7 @@ import {
 import type { DialTarget } from "../../../core/net/dial/dial_target.ts";
 import type { TunnelClient, TunnelClientOptions } from "../transport/client.ts";
 import { suppressedField, Throttle } from "../../../base/log/throttle.ts";
-
-/** One address of the sink. */
-export interface TunnelLink {
-  readonly host: string;
-  /** Equal for links that were last seen to share a receiver. */
-  readonly receiver: string | undefined;
-  /** Set while the link's own stream is up and has a view. */
-  readonly sent: MarkedView | undefined;
-  /** Set while the receiver has accepted all of `sent`, apart from these objects. */
-  readonly acceptedExcept: Blocks | undefined;
-  /** Whether the stream of another sink serves this receiver. That sink then has the tunnel. */
-  readonly isServedElsewhere: boolean;
-  /** Whether the receiver offered no tunnel when it last answered. */
-  readonly lacksTunnel: boolean;
-  /** Whether its last stream or dial has failed. */
-  readonly hasFailed: boolean;
-  /** Ends the backoff of its stream. */
-  retryNow(): void;
-}
+import type { MarkedView, TunnelLink } from "../../../core/dialout/tunnel_hooks.ts";
 
 type Client = Pick<TunnelClient, "host" | "isInUse" | "isEmpty" | "status" | "release" | "drain">;
 

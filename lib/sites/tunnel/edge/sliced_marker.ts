@@ -1,7 +1,8 @@
 /** Marks views in time slices, because the same thread carries the edge's tunnels. */
 import { type Slices, systemSlices } from "../../../base/util/slices.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
-import type { MarkedView, ViewMarker } from "./view_marker.ts";
+import type { ViewMarker } from "./view_marker.ts";
+import type { MarkedView } from "../../../core/dialout/tunnel_hooks.ts";
 
 export class SlicedMarker {
   readonly #marker: ViewMarker;

@@ -1,16 +1,17 @@
 /** Connects the links of a sink that has `tunnel` to its tunnels. Only such a sink loads this file. */
 import type { SinkContext, SinkStatus } from "../../../core/plugin/sink.ts";
-import { groupOf, type LinkTunnelling, type SinkTarget } from "../../../core/dialout/link.ts";
+import { groupOf, type SinkTarget } from "../../../core/dialout/link.ts";
 import { ExpectedView } from "./expected_view.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { SiteProblem } from "../../../base/model/fleet.ts";
 import type { Box } from "../../../base/model/tunnel.ts";
 import type { Sessions } from "../../../core/server/session/sessions.ts";
-import { SinkTunnels, type TunnelLink } from "./sink_tunnels.ts";
+import { SinkTunnels } from "./sink_tunnels.ts";
 import { SlicedMarker } from "./sliced_marker.ts";
 import { ViewMarker } from "./view_marker.ts";
 import { TunnelClient, type TunnelClientOptions } from "../transport/client.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
+import type { TunnelHooks, TunnelLink } from "../../../core/dialout/tunnel_hooks.ts";
 
 /** Times are in milliseconds. */
 const FOLLOW_INTERVAL = 1000;
@@ -28,7 +29,7 @@ interface SharedTunnels {
 const shared = new WeakMap<Sessions, Map<string, SharedTunnels>>();
 
 /** Lasts for one run of a sink. Disposing it drains the tunnels, unless the next run takes them. */
-export class Tunnelling implements LinkTunnelling, AsyncDisposable {
+export class Tunnelling implements TunnelHooks {
   readonly #target: SinkTarget;
   readonly #context: SinkContext;
   readonly #key: string;
@@ -71,7 +72,6 @@ export class Tunnelling implements LinkTunnelling, AsyncDisposable {
     shared.set(sessions, byKey.set(this.#key, this.#shared));
   }
 
-  /** Follows these links until it is disposed. */
   async follow(links: () => readonly TunnelLink[]): Promise<void> {
     const { signal } = this.#abort;
     this.#links = links;

@@ -4,7 +4,7 @@ import { keyOf } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import { kindByName } from "../../../base/model/kind.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import type { SinkTunnelSettings } from "../../../base/model/tunnel.ts";
+import type { Permissions, SinkTunnelSettings } from "../../../base/model/tunnel.ts";
 import type { Collection } from "../../../core/snapshot/collection.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -12,14 +12,7 @@ import { NO_MANIFESTS, NO_ORIGINS, type Snapshot } from "../../../core/snapshot/
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import { type MarkedObject, markEntry, markWorkload } from "./mark.ts";
-import type { Permissions } from "./permitted_targets.ts";
-
-/** The maps are by object key. */
-export interface MarkedView {
-  readonly view: Snapshot;
-  readonly permissions: ReadonlyMap<string, Permissions>;
-  readonly findings: ReadonlyMap<string, Finding>;
-}
+import type { MarkedView } from "../../../core/dialout/tunnel_hooks.ts";
 
 /** The parts of the next {@link MarkedView}. */
 interface Draft {

@@ -1,8 +1,8 @@
 /** Takes the reports of one stream. They bypass the queue of pushes, and get no answer. */
 import type { Clock } from "../../../base/util/clock.ts";
 import { TokenBucket } from "../../../base/util/token_bucket.ts";
-import { MAX_REPORT_BYTES, parseReport, REPORT_COLLECTION } from "../../../sites/fleet/report.ts";
-import type { SiteReport } from "../../../base/model/fleet.ts";
+import { MAX_REPORT_BYTES, parseReport } from "../../../sites/fleet/report.ts";
+import { REPORT_COLLECTION, type SiteReport } from "../../../base/model/fleet.ts";
 import { readResourcesHead } from "../../../base/wire/resources_head.ts";
 
 /** Above the rate at which an edge sends. */

@@ -2,11 +2,12 @@ import { assertEquals } from "@std/assert";
 import { posix } from "node:path";
 import { imports, sources } from "../../../source_files.ts";
 
-const ISSUING = /^lib\/(cli\/(certs|init|sites)\/(?!flags|defaults)|enrol\/|net\/tls\/sign\.ts)/;
+const ISSUING =
+  /^lib\/(app\/cli\/(certs|init|sites)\/(?!flags|defaults)|sites\/enrol\/|core\/net\/tls\/sign\.ts)/;
 
 Deno.test("X.509: is imported only through its lazy loader, or by the commands that issue certificates", () => {
   const isLazy = (path: string) =>
-    /^lib\/net\/tls\/(x509\/|identity\.ts)|^@peculiar\/|^@noble\/|^asn1js/.test(path);
+    /^lib\/core\/net\/tls\/(x509\/|identity\.ts)|^@peculiar\/|^@noble\/|^asn1js/.test(path);
   const entries = sources("lib").flatMap(imports).filter(({ from, to, typesOnly }) =>
     !typesOnly && isLazy(to) && !isLazy(from) && !ISSUING.test(from)
   );
@@ -18,7 +19,7 @@ Deno.test("X.509: a plain instance loads none of the code that issues certificat
   const loaded = new Set([
     "lib/app/cli/command_line.ts",
     "lib/app/cli/run/run.ts",
-    "lib/core/dialout/dialer.ts",
+    "lib/app/kinds/mcp/run.ts",
   ]);
   for (const path of loaded) {
     const statics = (texts.get(path) ?? "").matchAll(

@@ -1,7 +1,7 @@
 /** Tests when an edge opens and closes tunnels, and for how long their targets are permitted. */
 import { assert, assertEquals } from "@std/assert";
 import { BackendCounters } from "../../../../lib/sites/tunnel/edge/backend_counters.ts";
-import { SinkTunnels, type TunnelLink } from "../../../../lib/sites/tunnel/edge/sink_tunnels.ts";
+import { SinkTunnels } from "../../../../lib/sites/tunnel/edge/sink_tunnels.ts";
 import { monotonicNow, timestampOf } from "../../../../lib/base/util/monotonic_time.ts";
 import { systemClock } from "../../../../lib/base/util/clock.ts";
 import type { Logger } from "../../../../lib/base/log/log.ts";
@@ -15,6 +15,7 @@ import { TUNNEL_DOWN } from "../../../../lib/base/model/fleet.ts";
 import { buildFleet } from "../../../../lib/sites/fleet/fleet.ts";
 import { tunnelStateOf } from "../../../../lib/sites/fleet/query.ts";
 import { parseReport } from "../../../../lib/sites/fleet/report.ts";
+import type { TunnelLink } from "../../../../lib/core/dialout/tunnel_hooks.ts";
 
 /** The tunnels of a sink, with clients that never connect. */
 class Bench {

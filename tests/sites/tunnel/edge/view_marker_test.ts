@@ -6,11 +6,12 @@ import { targetsOf } from "../../../../lib/sites/tunnel/targets.ts";
 import { TempFolder } from "../../../core/net/tls/certificates.ts";
 import { readConfig } from "../../../../lib/app/cli/read_config.ts";
 import { NO_ORIGINS, type Snapshot } from "../../../../lib/core/snapshot/snapshot.ts";
-import { type MarkedView, ViewMarker } from "../../../../lib/sites/tunnel/edge/view_marker.ts";
+import { ViewMarker } from "../../../../lib/sites/tunnel/edge/view_marker.ts";
 import { Slices } from "../../../../lib/base/util/slices.ts";
 import { SlicedMarker } from "../../../../lib/sites/tunnel/edge/sliced_marker.ts";
 import { MisdirectedTraffic } from "../../../../lib/app/daemon/misdirected_traffic.ts";
 import { privateAddressSteps } from "../../../../lib/app/kinds/mcp/diagnose_tunnel.ts";
+import type { MarkedView } from "../../../../lib/core/dialout/tunnel_hooks.ts";
 
 async function load(...documents: object[]): Promise<Snapshot> {
   await using folder = await TempFolder.create();

@@ -1,5 +1,4 @@
 import { assertEquals } from "@std/assert";
-import { REPORT_COLLECTION } from "../../../../lib/sites/fleet/report.ts";
 import { FEATURES_OFFER } from "../../../../lib/base/model/stream_headers.ts";
 import { sendReports } from "../../../../lib/core/dialout/report_sender.ts";
 import { ReportInbox } from "../../../../lib/sources/receiver/stream/report_inbox.ts";
@@ -7,6 +6,7 @@ import { resourcesCodec } from "../../../../lib/base/wire/messages.ts";
 import { reportWith } from "../../../sites/fleet/reports.ts";
 import { FakeClock } from "../../../core/net/fakes.ts";
 import { Bench, ENTRIES, RawSource } from "./receiver_bench.ts";
+import { REPORT_COLLECTION } from "../../../../lib/base/model/fleet.ts";
 
 const message = (systemVersionInfo: string) =>
   resourcesCodec.encode({ collection: REPORT_COLLECTION, systemVersionInfo });
