@@ -11,7 +11,6 @@ import type { Resource } from "../../base/model/resource.ts";
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import { ListenError } from "../../core/net/listen/listener.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { Overlay } from "../../core/rollout/overlay.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
 import { TUNNEL_KINDS } from "../../sites/tunnel/marks.ts";
@@ -25,6 +24,7 @@ import { endpointsOf } from "../../sites/tunnel/targets.ts";
 import { TunnelHub, type TunnelHubOptions } from "../../sites/tunnel/transport/hub.ts";
 import type { SharedParts } from "./shared_parts.ts";
 import type { Backend } from "../../sources/receiver/backend.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** The parts of the daemon, other than the sources, that tunnels use. */
 export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache" | "telemetry"> {

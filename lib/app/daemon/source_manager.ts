@@ -14,7 +14,6 @@ import type { Overlap } from "../../sources/merge/union.ts";
 import { Warmup, type WarmupOptions } from "../../sources/ingest/warmup.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
 import type { HeldCandidate, Hold } from "../../core/publish/types.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { resourceCount, type Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { ListenerStatus } from "../../core/net/listen/listeners.ts";
 import { Supervisor } from "../../base/util/supervisor.ts";
@@ -36,7 +35,7 @@ import type { DryRunJudge } from "../../sources/receiver/stream/dry_runs.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 import type { SourceConflicts, UnionChanges } from "../../sources/ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../../core/snapshot/tls_targets.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import { ownershipAlerts } from "../../sources/ingest/ownership_alerts.ts";
@@ -160,7 +159,7 @@ export class SourceManager implements AsyncDisposable {
     const { validate } = this.#validator;
     this.#listener = new ReceiverListener({
       ...options,
-      registry: this.sources,
+      connector: this.sources,
       validate,
       backend: () => this.backend,
       onClosed: (stream) => this.#backends.closed(stream),
@@ -168,7 +167,7 @@ export class SourceManager implements AsyncDisposable {
       dryRun: (...call) => this.#dryRun(options, ...call),
     });
     const { folder, sender, pullLog: log } = options;
-    const streams = { ...options.streams, registry: this.sources, validate, sender };
+    const streams = { ...options.streams, connector: this.sources, validate, sender };
     const guardLimit = () => this.#guardLimit;
     const host = { folder, log, streams, guardLimit, clock: monotonicClock, random: Math.random };
     this.#pulls = new Supervisor(({ config, ...settings }) => {

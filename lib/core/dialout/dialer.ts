@@ -21,7 +21,7 @@ const LOOKUP_INTERVAL = 30_000;
 const LOOKUP_RETRY = 2000;
 
 /** What a site adds to a plain sink. */
-export interface DialOptions {
+export interface SiteFeatures {
   /** Called only for a sink that has `tunnel`. */
   readonly openTunnels: (target: SinkTarget) => Promise<TunnelHooks>;
   /** Keeps the sink's client certificate valid, until the sink's run is aborted. */
@@ -32,7 +32,7 @@ export interface DialOptions {
 export async function dialOut(
   config: McpSinkSettings,
   context: SinkContext,
-  { openTunnels, renewCertificate }: DialOptions,
+  { openTunnels, renewCertificate }: SiteFeatures,
   signal: AbortSignal,
 ): Promise<void> {
   signal.throwIfAborted();

@@ -4,20 +4,24 @@
  * Such a box has the name, and often the `instance`, of the one that it replaces. Only the process
  * tells it from a running edge that has emptied its file, which follows the guard's limit.
  */
-import type { Collections } from "./source_states.ts";
+import type { Collections } from "../snapshot/collection.ts";
 
 /** Stands in for the sender while an empty start is held. No process has this ID. */
 const HELD = "started-empty";
+
+/**
+ * - `unproven`: the guard has passed no resources of this process or stream.
+ * - `startedEmpty`: the same, and the hold of an earlier stream goes on.
+ * - `known`: the guard has passed some, so a loss follows its usual limit.
+ */
+type State = "unproven" | "startedEmpty" | "known";
 
 /** Follows one stream of a source. */
 export class EmptyStart {
   readonly #process: string | undefined;
   readonly #heardKinds = new Set<string>();
   #sender: string | undefined;
-  /** Whether the guard has passed resources of this process, or of this stream. */
-  #isKnown: boolean;
-  /** Whether the hold of an earlier stream goes on. */
-  #continuesHold: boolean;
+  #state: State = "unproven";
   #areFirstPushesEmpty = true;
   #isEmpty = true;
 
@@ -28,8 +32,8 @@ export class EmptyStart {
   constructor(process: string | undefined, sender: string | undefined) {
     this.#process = process;
     this.#sender = sender;
-    this.#isKnown = process !== undefined && process === sender;
-    this.#continuesHold = sender === HELD;
+    if (process !== undefined && process === sender) this.#state = "known";
+    else if (sender === HELD) this.#state = "startedEmpty";
   }
 
   /** The process whose resources have last passed the guard. Store it with the resources. */
@@ -39,8 +43,8 @@ export class EmptyStart {
 
   /** The value of `startedEmpty` for the guard's next check. */
   get holdsAnyLoss(): boolean {
-    if (this.#isKnown) return false;
-    return this.#continuesHold || (this.#heardKinds.size > 0 && this.#areFirstPushesEmpty);
+    if (this.#state !== "unproven") return this.#state === "startedEmpty";
+    return this.#heardKinds.size > 0 && this.#areFirstPushesEmpty;
   }
 
   /**
@@ -58,11 +62,10 @@ export class EmptyStart {
 
   /** Takes the result of the guard's check. A confirmed loss counts as passed. */
   checked(result: "passed" | "held"): void {
-    if (result === "passed") {
-      this.#continuesHold = false;
-      this.#isKnown ||= !this.#isEmpty;
+    if (result === "passed" && this.#state !== "known") {
+      this.#state = this.#isEmpty ? "unproven" : "known";
     }
-    if (this.#isKnown) this.#sender = this.#process;
+    if (this.#state === "known") this.#sender = this.#process;
     else if (result === "held" && this.holdsAnyLoss) this.#sender = HELD;
     else if (this.#sender === HELD) this.#sender = undefined;
   }

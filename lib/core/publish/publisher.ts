@@ -20,7 +20,7 @@ import { isRoutineSnapshot } from "../safety/routine_change.ts";
 import { DeferredSaves } from "./deferred_saves.ts";
 import { LocalConfigState, mergePending, type PendingChange } from "./local_config_state.ts";
 import { PortOrders } from "./ports/port_orders.ts";
-import { type Collections, LOCAL_PART, localOnlyMerger, type Merger } from "./source_states.ts";
+import { LOCAL_PART, localOnlyMerger, type Merger } from "./source_states.ts";
 import type {
   Hold,
   Load,
@@ -33,6 +33,7 @@ import { describePublishing, SAVE_TIMEOUT } from "./publisher_status.ts";
 import { type SaveOutcome, Saver } from "../store/saver.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 import { prioritizeChange } from "../../base/util/change_priority.ts";
+import type { Collections } from "../snapshot/collection.ts";
 
 export { SAVE_TIMEOUT as SAVE_BUDGET } from "./publisher_status.ts";
 export type { HeldCandidate, Load, PublisherEvent, PublisherStatus, TakeOptions } from "./types.ts";

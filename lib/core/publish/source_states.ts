@@ -2,7 +2,6 @@
  * The states of a source's resources: held by its guard, served, and merged with those of others.
  * Each source has its own guard, so a faulty source does not block the others.
  */
-import type { Collection } from "../snapshot/collection.ts";
 import { isLargeLoss, isRoutineChange } from "../safety/routine_change.ts";
 import { collectionsId } from "../snapshot/snapshot.ts";
 import {
@@ -16,9 +15,7 @@ import type { HeldCandidate, HoldEvent } from "./types.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { Surroundings } from "../safety/resolve/resolve_set.ts";
 import { holdLosses, listLosses } from "../safety/loss.ts";
-
-/** Collections by Kubernetes kind. */
-export type Collections = ReadonlyMap<string, Collection>;
+import type { Collections } from "../snapshot/collection.ts";
 
 /** The part name that stands for the local configuration. */
 export const LOCAL_PART = "";

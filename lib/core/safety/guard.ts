@@ -4,10 +4,10 @@
  * confirmation.
  */
 import { plural } from "../../base/util/text.ts";
-import type { Collection } from "../snapshot/collection.ts";
 import { countLosses, listLosses, LOSS_WINDOW } from "./loss.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
 import { plainCommand } from "../../base/util/shell.ts";
+import type { Collections } from "../snapshot/collection.ts";
 
 /** Minimum resource count for the limit to apply. Small configurations change in large steps. */
 export const GUARD_MIN_RESOURCES = 20;
@@ -54,8 +54,6 @@ export interface GuardOptions {
 export interface Tally extends Pick<Verdict, "removed" | "of"> {
   readonly kind: string;
 }
-
-type Collections = ReadonlyMap<string, Collection>;
 
 /** The accepted resources before a recent loss. */
 interface Baseline {

@@ -8,7 +8,7 @@ import {
   readEntryHead,
 } from "../../base/wire/entry_head.ts";
 import { WireError } from "../../base/wire/wire_error.ts";
-import type { Collection } from "../snapshot/collection.ts";
+import type { Collection, Collections } from "../snapshot/collection.ts";
 import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../snapshot/instances.ts";
 import { type ResolvedSet, resolveSet, type Surroundings } from "./resolve/resolve_set.ts";
 import { ChangeSet, type Outline, type OutlineChange, type Selections } from "./loss_rules.ts";
@@ -20,8 +20,6 @@ import {
 
 /** Removals within this many milliseconds count as one loss. */
 export const LOSS_WINDOW = 60_000;
-
-type Collections = ReadonlyMap<string, Collection>;
 
 /** Returns the names of the {@link ChangeSet.losses} by kind, omitting kinds with no losses. */
 export function listLosses(

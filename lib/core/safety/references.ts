@@ -100,7 +100,7 @@ export function referencesOf(
     provides: identities.concat(roles, provides),
     needs: needs.concat(kind === "VirtualService" ? subsetHosts(spec, namespace) : []),
     uses: needs.concat(endpointLabels(spec.subsets), ruledEntries),
-    hosts: (kind === "VirtualService" ? [...new Set(hostsOfSubsets(needs))] : hosts).slice(),
+    hosts: (kind === "VirtualService" ? [...new Set(hostsOfSubsets(spec))] : hosts).slice(),
     selector,
     denies: spec.action === "DENY",
   };
@@ -126,11 +126,6 @@ export function subsetsAmong(references: readonly string[]): string[] {
   return references.filter((one) => one.startsWith("subset "));
 }
 
-/** Returns the host of each subset among these references. */
-export function hostsOfSubsets(references: readonly string[]): string[] {
-  return subsetsAmong(references).map((one) => one.split(" ")[1]!);
-}
-
 function* routeNeeds(
   { gateways = [], http = [], tls = [], tcp = [] }: ReferringSpec,
   namespace: string,
@@ -152,14 +147,16 @@ function* routeNeeds(
  * moved to its namespace would therefore fail every request.
  * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
  */
-function subsetHosts(
-  { http = [], tls = [], tcp = [] }: ReferringSpec,
-  namespace: string,
-): string[] {
+function subsetHosts(spec: ReferringSpec, namespace: string): string[] {
+  return hostsOfSubsets(spec).map((host) => `host ${namespace} ${host}`);
+}
+
+/** Returns the host of each subset that a route names, in lower case. */
+function hostsOfSubsets({ http = [], tls = [], tcp = [] }: ReferringSpec): string[] {
   return [...http, ...tls, ...tcp]
     .flatMap(({ route = [] }) => route)
     .filter(({ destination }) => destination?.subset)
-    .map(({ destination }) => `host ${namespace} ${destination!.host?.toLowerCase()}`);
+    .map(({ destination }) => destination!.host?.toLowerCase() ?? "");
 }
 
 const decoded = new WeakMap<Resource, References>();

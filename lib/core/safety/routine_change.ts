@@ -4,12 +4,10 @@
  */
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { differsOnlyInEndpoints } from "../../base/wire/entry_head.ts";
-import type { Collection } from "../snapshot/collection.ts";
+import type { Collection, Collections } from "../snapshot/collection.ts";
 import { isOfRegistry } from "../snapshot/instances.ts";
 import { countLosses } from "./loss.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
-
-type Collections = ReadonlyMap<string, Collection>;
 
 /** A loss is not routine if it reaches both this count and this share of the resources. */
 const LARGE_LOSS = { count: 20, share: 0.1 };

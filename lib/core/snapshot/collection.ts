@@ -430,3 +430,6 @@ function lowerBound(items: readonly { readonly name: string }[], name: string): 
   }
   return low;
 }
+
+/** The resources of a snapshot or a source, by kind. */
+export type Collections = ReadonlyMap<string, Collection>;

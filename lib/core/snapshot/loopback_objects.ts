@@ -11,18 +11,16 @@ import {
 import type { Resource } from "../../base/model/resource.ts";
 import { isResolvedByDns, readEndpointAddresses } from "../../base/wire/entry_head.ts";
 import { changesOf } from "./changes_of.ts";
-import type { Collection } from "./collection.ts";
 import { decodeObject } from "./decode_object.ts";
 import { backendsOf } from "./backends.ts";
 import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "./instances.ts";
+import type { Collections } from "./collection.ts";
 
 export interface LoopbackObject extends ObjectName {
   readonly resource: Resource;
   /** The first such endpoint. */
   readonly address: string;
 }
-
-type Collections = ReadonlyMap<string, Collection>;
 
 /** Follows successive states, and reads only the objects that have changed. */
 export class LoopbackObjects {

@@ -6,7 +6,7 @@ import type { Resource } from "../../base/model/resource.ts";
 import { xdsType, type XdsTypeName } from "../../base/model/xds_type.ts";
 import type { ResourceUpdates, ViewFinding } from "./translator.ts";
 
-interface Claim {
+interface NameClaim {
   readonly key: string;
   readonly resource: Resource;
 }
@@ -14,9 +14,9 @@ interface Claim {
 /** Tracks the resources of one type that belong to a single service. */
 export class ResourceClaims {
   readonly #type: XdsTypeName;
-  readonly #winners = new Map<string, Claim>();
+  readonly #winners = new Map<string, NameClaim>();
   /** The other claims to each name that has several, sorted by key. */
-  readonly #losers = new Map<string, readonly Claim[]>();
+  readonly #losers = new Map<string, readonly NameClaim[]>();
   /** The names whose winner may have changed. */
   readonly #touched = new Set<string>();
 
@@ -62,13 +62,13 @@ export class ResourceClaims {
     );
   }
 
-  #claimsOfOthers(key: string, name: string): Claim[] {
+  #claimsOfOthers(key: string, name: string): NameClaim[] {
     const winner = this.#winners.get(name);
     if (winner === undefined) return [];
     return [winner, ...this.#losers.get(name) ?? []].filter((claim) => claim.key !== key);
   }
 
-  #set(name: string, [winner, ...losers]: readonly Claim[]): void {
+  #set(name: string, [winner, ...losers]: readonly NameClaim[]): void {
     if (winner === undefined) this.#winners.delete(name);
     else this.#winners.set(name, winner);
     if (losers.length === 0) this.#losers.delete(name);

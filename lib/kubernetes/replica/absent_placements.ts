@@ -38,7 +38,7 @@ export class AbsentPlacements {
     for (const entry of entries) {
       const { name, hosts } = entry.live;
       const absent = [...this.#placedBySite(entry)]
-        .filter(([site]) => directory.siteRecord(site)?.isConnected === false);
+        .filter(([site]) => directory.siteFacts(site)?.isConnected === false);
       if (absent.length === 0) continue;
       await cluster.watch({ kind: "DestinationRule", namespace: namespaceOf(name) });
       if (!hosts.some((host) => expectsPriorities(cluster.objects, host, domain))) continue;

@@ -17,7 +17,7 @@ import {
   stateOf,
 } from "./lease_records.ts";
 import { leaseName, type LeaseObject } from "./lease_rules.ts";
-import type { SiteRecord } from "./sharing/offers.ts";
+import type { SiteFacts } from "./sharing/offers.ts";
 
 /** The time before a forbidden watch is tried again, in milliseconds. */
 const RETRY_AFTER = 10_000;
@@ -116,7 +116,7 @@ export class LeaseDirectory {
     return new Set(replicas.flatMap((record) => this.holderOf(record) ?? []));
   }
 
-  siteRecord(owner: string): SiteRecord | undefined {
+  siteFacts(owner: string): SiteFacts | undefined {
     const record = this.#isWatching ? this.#records.get(leaseName(owner)) : undefined;
     if (record === undefined) return undefined;
     const { createdAt: firstSeen, offers } = record;
@@ -127,7 +127,7 @@ export class LeaseDirectory {
     return this.#offering.size > 0;
   }
 
-  /** Returns the owners whose offers have this mark. Each has a {@link siteRecord}. */
+  /** Returns the owners whose offers have this mark. Each has a {@link siteFacts}. */
   sitesOffering(mark: string): ReadonlySet<string> {
     return this.#offering.get(mark);
   }

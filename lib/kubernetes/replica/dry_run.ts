@@ -28,9 +28,9 @@ export async function dryRunOnReplica(
   const { collections } = select === undefined ? all : new SnapshotViews().of(select, all);
   const state = await withDraftPorts(context, source, { ...sent, collections });
   using followed = new FollowedSites(directory, () => {});
-  const sites = sitePlanner((site) => followed.siteRecord(site));
+  const sites = sitePlanner((site) => followed.siteFacts(site));
   const limits = grants && isRestricted(grants) ? grants : undefined;
-  const recorded = () => directory.siteRecord(owner)?.offers?.marks;
+  const recorded = () => directory.siteFacts(owner)?.offers?.marks;
   return await dryRunInCluster(
     {
       ...{ cluster, owner, settings, isComplete },

@@ -1,14 +1,14 @@
 /** Gives plans the records of other sites, and tells when one of those returns or changes its offers. */
 import type { LeaseDirectory } from "./directory.ts";
 import { leaseName } from "./lease_rules.ts";
-import type { SiteRecord } from "./sharing/offers.ts";
+import type { SiteFacts } from "./sharing/offers.ts";
 
 export class FollowedSites implements Disposable {
   readonly #directory: LeaseDirectory;
   readonly #onChange: () => void;
   readonly #subscriptions = new Map<string, Disposable>();
   /** The records as a plan last read them. */
-  readonly #seen = new Map<string, SiteRecord>();
+  readonly #seen = new Map<string, SiteFacts>();
 
   constructor(directory: LeaseDirectory, onChange: () => void) {
     this.#directory = directory;
@@ -19,8 +19,8 @@ export class FollowedSites implements Disposable {
     return this.#directory.sitesOffering(mark);
   }
 
-  siteRecord(site: string): SiteRecord | undefined {
-    const record = this.#directory.siteRecord(site);
+  siteFacts(site: string): SiteFacts | undefined {
+    const record = this.#directory.siteFacts(site);
     if (record === undefined) return undefined;
     this.#seen.set(site, record);
     if (!this.#subscriptions.has(site)) {
@@ -36,7 +36,7 @@ export class FollowedSites implements Disposable {
 
   #check(site: string): void {
     const seen = this.#seen.get(site)!;
-    const record = this.#directory.siteRecord(site);
+    const record = this.#directory.siteFacts(site);
     const hasReturned = !seen.isConnected && record?.isConnected !== false;
     if (!hasReturned && record?.offers === seen.offers) return;
     this.#subscriptions.get(site)![Symbol.dispose]();

@@ -5,8 +5,8 @@
  * next stream's guard would let it pass.
  */
 import { isExcessive } from "../../core/safety/guard.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { ClusterHold } from "../sink/deletion_guard.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export class LastingHold {
   #stored: string | undefined;

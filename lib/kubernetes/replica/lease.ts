@@ -8,13 +8,13 @@ import { ApiError, hasStatus } from "../api/errors.ts";
 import {
   ANNOTATIONS,
   type Annotations,
-  type Claim,
   claimedName,
   decide,
   effectiveSpec,
   holderOf,
   instanceOf,
   LEASE_SECONDS,
+  type LeaseClaim,
   leaseName,
   type LeaseObject,
   leasesPath,
@@ -115,7 +115,7 @@ export class Leases {
 
   /** Takes the Lease for a claim, if {@link decide} allows it. */
   async take(
-    claim: Claim,
+    claim: LeaseClaim,
     signal: AbortSignal,
     seconds: number = LEASE_SECONDS,
   ): Promise<LeaseObject | "standby" | EndStatus> {
@@ -131,13 +131,13 @@ export class Leases {
   }
 
   /** Whether a standby would now get the Lease. */
-  async isAvailable(claim: Claim, signal: AbortSignal): Promise<boolean> {
+  async isAvailable(claim: LeaseClaim, signal: AbortSignal): Promise<boolean> {
     const lease = await this.get(claimedName(claim), signal);
     return await this.#decide(lease, claim, signal) === "take";
   }
 
   /** Reads the holder's own Lease only if it matters whether the holder is alive. */
-  async #decide(lease: LeaseObject | undefined, claim: Claim, signal: AbortSignal) {
+  async #decide(lease: LeaseObject | undefined, claim: LeaseClaim, signal: AbortSignal) {
     const now = this.client.serverTime;
     const renewed = lease && { ...lease, spec: { ...lease.spec, renewTime: microTime(now) } };
     if (decide(renewed, claim, now) === "take") return "take";
@@ -173,7 +173,7 @@ export class Leases {
 /** A Lease that this process has taken. Its methods reject with a LeaseLostError once it is lost. */
 export class HeldLease implements NamespaceRecord {
   readonly #leases: Leases;
-  readonly #claim: Claim;
+  readonly #claim: LeaseClaim;
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   readonly #updating = new Semaphore(1);
@@ -181,7 +181,13 @@ export class HeldLease implements NamespaceRecord {
   /** Milliseconds. */
   #lastFenceDuration = 0;
 
-  constructor(leases: Leases, claim: Claim, lease: LeaseObject, clock: Clock, signal: AbortSignal) {
+  constructor(
+    leases: Leases,
+    claim: LeaseClaim,
+    lease: LeaseObject,
+    clock: Clock,
+    signal: AbortSignal,
+  ) {
     this.#leases = leases;
     this.#claim = claim;
     this.#lease = lease;

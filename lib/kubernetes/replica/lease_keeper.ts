@@ -5,9 +5,9 @@ import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
 import {
   ANNOTATIONS,
   type Annotations,
-  type Claim,
   claimedName,
   LEASE_SECONDS,
+  type LeaseClaim,
   type LeaseObject,
 } from "./lease_rules.ts";
 
@@ -22,7 +22,7 @@ type KeeperContext = Pick<ReplicaContext, "cluster" | "leases" | "directory" | "
 export class LeaseKeeper {
   readonly lease: HeldLease;
   readonly #context: KeeperContext;
-  readonly #claim: Claim;
+  readonly #claim: LeaseClaim;
   readonly #name: string;
   readonly #signal: AbortSignal;
   readonly #wanted: Record<string, string | undefined> = {};
@@ -31,7 +31,7 @@ export class LeaseKeeper {
   #idle = new AbortController();
   #needsRead = false;
 
-  constructor(context: KeeperContext, claim: Claim, taken: LeaseObject, signal: AbortSignal) {
+  constructor(context: KeeperContext, claim: LeaseClaim, taken: LeaseObject, signal: AbortSignal) {
     this.lease = new HeldLease(context.leases, claim, taken, context.cluster.clock, signal);
     this.#context = context;
     this.#claim = claim;

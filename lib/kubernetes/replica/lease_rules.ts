@@ -92,7 +92,7 @@ export const LEASE_SECONDS = 15;
 const SYNC_TIMEOUT = 20_000;
 
 /** A stream that wants the Lease of an owner. */
-export interface Claim extends Claimant {
+export interface LeaseClaim extends Claimant {
   readonly owner: string;
   /** Identifies the process: its `instance`, a slash and a random string. */
   readonly replica: string;
@@ -110,7 +110,7 @@ export function leaseName(owner: string): string {
   return `pinnace-${ownerSlug(owner)}`;
 }
 
-export function claimedName({ owner, memberOf }: Pick<Claim, "owner" | "memberOf">): string {
+export function claimedName({ owner, memberOf }: Pick<LeaseClaim, "owner" | "memberOf">): string {
   return memberOf === undefined ? leaseName(owner) : `pinnace-member-${ownerSlug(owner)}`;
 }
 
@@ -179,7 +179,7 @@ export function instanceOf(holder: string): string {
   return holder.split("/")[0]!;
 }
 
-/** Returns the {@link Claim.replica} in a holder identity. */
+/** Returns the {@link LeaseClaim.replica} in a holder identity. */
 export function replicaOf(holder: string): string {
   return holder.slice(0, holder.lastIndexOf("/"));
 }
@@ -200,7 +200,7 @@ export function denialOf(lease: LeaseObject | undefined, claim: Claimant): EndSt
  */
 export function decide(
   lease: LeaseObject | undefined,
-  claim: Claim,
+  claim: LeaseClaim,
   now: number,
 ): "take" | "standby" | StreamRefusal {
   const { annotations = {} } = lease?.metadata ?? {};
@@ -225,7 +225,7 @@ export function decide(
 /** Returns the Lease as held by the claim. */
 export function taken(
   lease: LeaseObject | undefined,
-  claim: Claim,
+  claim: LeaseClaim,
   now: number,
   seconds: number = LEASE_SECONDS,
 ): LeaseObject {

@@ -1,9 +1,10 @@
 /** Gives the admin routes of a replica the objects that it has delivered. It publishes none. */
-import type { Collections, Merger } from "../../core/publish/source_states.ts";
+import type { Merger } from "../../core/publish/source_states.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { MergeController } from "../../sources/merge/merge_controller.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { Settings } from "../../base/model/settings.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** Merges the sources' sets only when they are asked for, so that a push does not pay for it. */
 export class ReplicaListing {

@@ -8,7 +8,7 @@ import type { DeliveryState, Reporter } from "../../sources/receiver/backend.ts"
 import type { Problems } from "../../core/plugin/problem_report.ts";
 import { describeEnd, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
-import type { Claim, LeaseObject } from "./lease_rules.ts";
+import type { LeaseClaim, LeaseObject } from "./lease_rules.ts";
 import { formatRefused } from "../../sites/fleet/blocked.ts";
 
 export class MemberDelivery implements RunningDelivery {
@@ -18,7 +18,12 @@ export class MemberDelivery implements RunningDelivery {
   readonly #keeper: LeaseKeeper;
 
   /** `claim` and `taken` are those of the member's own Lease. */
-  constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject, site: RunningDelivery) {
+  constructor(
+    context: ReplicaContext,
+    claim: LeaseClaim,
+    taken: LeaseObject,
+    site: RunningDelivery,
+  ) {
     const abort = new AbortController();
     this.#site = site;
     this.#keeper = new LeaseKeeper(context, claim, taken, abort.signal);

@@ -11,7 +11,13 @@ import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
 import type { Cluster } from "../sink/cluster.ts";
 import { NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import { Leases } from "./lease.ts";
-import { type Claim, claimedName, denialOf, leaseName, type LeaseObject } from "./lease_rules.ts";
+import {
+  claimedName,
+  denialOf,
+  type LeaseClaim,
+  leaseName,
+  type LeaseObject,
+} from "./lease_rules.ts";
 import { SourceDelivery } from "./source_delivery.ts";
 import { StandbyDelivery } from "./standby_delivery.ts";
 import { LeaseDirectory } from "./directory.ts";
@@ -94,7 +100,7 @@ function leaseAccess(message: string, namespace: string): Finding {
 }
 
 /** Returns the claim of a site's member to its own Lease. */
-function memberClaimOf(claim: Claim): Claim | undefined {
+function memberClaimOf(claim: LeaseClaim): LeaseClaim | undefined {
   const { name, owner } = claim;
   return owner === name ? undefined : { ...claim, owner: name, memberOf: owner };
 }
@@ -151,7 +157,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     const claim = this.#claimOf(claimant);
     try {
       const either = AbortSignal.any([signal, cluster.signal]);
-      const denial = async (one: Claim) =>
+      const denial = async (one: LeaseClaim) =>
         denialOf(await leases.get(claimedName(one), either), one);
       const member = memberClaimOf(claim);
       return await denial(claim) ?? (member && await denial(member));
@@ -214,7 +220,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return `${this.#context.liveness.problem} ${this.#tunnels?.obstacle?.reason}`;
   }
 
-  #claimOf(claimant: Claimant): Claim {
+  #claimOf(claimant: Claimant): LeaseClaim {
     const { site } = policyOf(claimant, this.#context.settings()) ?? {};
     return {
       ...claimant,
@@ -235,7 +241,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return result;
   }
 
-  async #take(claim: Claim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
+  async #take(claim: LeaseClaim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
     const { leases, liveness } = this.#context;
     const member = memberClaimOf(claim);
     const duplicate = this.#knownDuplicate(member ?? claim);
@@ -255,7 +261,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
    * An edge keeps checking its standby addresses, which must cost no reads. If this answer is
    * outdated, the edge asks to replace the stream that it names, and the Lease is read.
    */
-  #knownDuplicate(claim: Claim): EndStatus | undefined {
+  #knownDuplicate(claim: LeaseClaim): EndStatus | undefined {
     const { directory } = this.#context;
     const record = directory.records.get(claimedName(claim));
     if (record?.renewedThrough === undefined || claim.label?.replaces !== undefined) {
@@ -266,11 +272,11 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return relation.kind === "duplicate" ? relation.status : undefined;
   }
 
-  async #takeOwner(claim: Claim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
+  async #takeOwner(claim: LeaseClaim, signal: AbortSignal): Promise<RunningDelivery | EndStatus> {
     const { leases, liveness } = this.#context;
     const result = await leases.take(claim, signal, liveness.seconds);
     if (result === "standby") return new StandbyDelivery(this.#context, claim);
-    return "code" in result ? result : new SourceDelivery(this.#context, claim, result);
+    return "code" in result ? result : SourceDelivery.start(this.#context, claim, result);
   }
 
   /** Waits for the deliveries, which end with the cluster's signal, to release their Leases. */

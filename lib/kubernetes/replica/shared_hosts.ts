@@ -83,7 +83,7 @@ export class SharedHosts {
     const mayBeAbsent = after !== undefined && !isActive;
     const mayStayWithdrawn = (site: string, why: WithdrawalReason): boolean =>
       !restoresAll && (why === "absent" || mayBeAbsent) &&
-      !directory.siteRecord(site)?.isConnected;
+      !directory.siteFacts(site)?.isConnected;
     const away = sites.filter(({ disconnectedAt }) => disconnectedAt !== undefined);
     const state = JSON.stringify([
       after,

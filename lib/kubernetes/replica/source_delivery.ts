@@ -4,7 +4,6 @@ import { policyOf } from "../../sources/ingest/source_rules.ts";
 import { mergeModeOf, type Settings } from "../../base/model/settings.ts";
 import type { DeliveryState, Reporter } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { emptySnapshot } from "../../core/snapshot/snapshot.ts";
 import { boundedFindings } from "../../base/model/bounded_findings.ts";
 import {
@@ -13,22 +12,18 @@ import {
   LoopbackObjects,
 } from "../../core/snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../core/view/select.ts";
-import { type ClusterHold, DeletionGuard, describeClusterHold } from "../sink/deletion_guard.ts";
 import type { Plan } from "../sink/plan.ts";
-import { RecentLosses } from "../sink/recent_losses.ts";
 import { Reconciler } from "../sink/reconciler.ts";
 import type { Outcome } from "../sink/steps.ts";
 import type { Review } from "../sink/steps_input.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import {
   ANNOTATIONS,
-  type Claim,
-  leaseName,
+  type LeaseClaim,
   type LeaseObject,
   offersIn,
   roleEpoch,
 } from "./lease_rules.ts";
-import type { Hold } from "../../core/publish/types.ts";
 import { isRestricted, rankingNamespaces, type SourceGrants } from "../../sources/grants/rights.ts";
 import { LeaseKeeper } from "./lease_keeper.ts";
 import { rememberHosts, withEarlierHosts } from "../../sources/grants/earlier_hosts.ts";
@@ -40,120 +35,65 @@ import { forfeitsRoute } from "./sharing/forfeited_routes.ts";
 import { withOwnerStages } from "./sharing/owner_stages.ts";
 import { SourceRivals } from "./sharing/rivals.ts";
 import { formatOffers } from "./lease_offers.ts";
-import { EmptyStart } from "../../core/publish/empty_start.ts";
 import { formatRefused } from "../../sites/fleet/blocked.ts";
-import type { ObjectName } from "../../base/model/blocks.ts";
+import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import { FollowedSites } from "./followed_sites.ts";
-import { LastingHold } from "./lasting_hold.ts";
 import { isWithdrawn, withWithdrawnKinds } from "./withdrawn.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
+import { type GuardedState, SourceGuard } from "./source_guard.ts";
 
-interface State extends DeliveryState {
-  /** Whether the source has objects, but the `peers` rule or validation has left none. */
-  readonly isFilteredOut: boolean;
+interface State extends DeliveryState, GuardedState {
   readonly report: Reporter;
   readonly isWithdrawn: (object: ObjectName) => boolean;
 }
 
 export class SourceDelivery implements RunningDelivery {
-  readonly lost: Promise<string>;
-  readonly done: Promise<void>;
+  /** Both are set by {@link start}. */
+  lost!: Promise<string>;
+  done!: Promise<void>;
   problems: Problems = NO_PROBLEMS;
   readonly #context: ReplicaContext;
-  readonly #claim: Claim;
+  readonly #claim: LeaseClaim;
   readonly #abort = new AbortController();
+  readonly #signal: AbortSignal;
   readonly #keeper: LeaseKeeper;
-  readonly #start: EmptyStart;
-  readonly #lasting: LastingHold;
-  readonly #recent: RecentLosses;
-  readonly #guard: DeletionGuard;
+  readonly #guard: SourceGuard;
+  readonly #followed: FollowedSites;
   readonly #reconciler: Reconciler<State>;
-  readonly #ports: SourcePorts<State> | undefined;
   readonly #loopback = new LoopbackObjects();
   readonly #views = new SnapshotViews();
-  /** Whether the guard has passed a state of this stream. */
-  #hasPassed = false;
+  #ports: SourcePorts<State> | undefined;
   #hasEntries = false;
   /** The marks of the last plan. */
   #offers: ReadonlySet<string> = new Set();
   #inOwnerStages: Plan["inOwnerStages"];
 
-  constructor(context: ReplicaContext, claim: Claim, taken: LeaseObject) {
-    const { cluster, settings } = this.#context = context;
-    const { owner } = this.#claim = claim;
-    const signal = AbortSignal.any([cluster.signal, this.#abort.signal]);
-    this.#keeper = new LeaseKeeper(context, claim, taken, signal);
-    const { lease } = this.#keeper;
-    this.#start = new EmptyStart(claim.label?.process, lease.annotation("sender"));
-    this.#lasting = new LastingHold(lease.annotation("held"));
-    const { client } = context.leases;
-    this.#recent = new RecentLosses(lease.annotation("losses"), () => client.serverTime);
-    const log = context.log.with({ source: claim.name });
-    if (this.#recent.wasDamaged) {
-      log.warn("the Lease's record of recent removals is damaged; the guard counts from now");
-    }
-    this.#guard = new DeletionGuard(owner, this.#recent);
-    const followed = new FollowedSites(context.directory, () => this.#reconciler.wake());
-    const sites = sitePlanner((site) => followed.siteRecord(site));
-    this.#reconciler = new Reconciler<State>({
-      cluster,
-      owner,
-      settings,
-      describeHold: (hold) => {
-        const { message: reason, alternative } = this.#toHold(hold);
-        return { code: "held", reason, remedy: `if the removal is intended, run: ${alternative}` };
-      },
-      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
-      rivals: new SourceRivals({
-        sites: context.directory,
-        followed,
-        recorded: () => offersIn(lease.stored)?.marks,
-      }),
-      forfeits: (route, write) => forfeitsRoute(route, write, context.directory),
-      namespaces: lease,
-      fence: () => lease.fence(),
-      mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
-      log,
-      review: (plan, state) => this.#review(plan, state),
-      saveReview: (review) => this.#saveGuard(review),
-      grantsIn: ({ grants }) => {
-        if (grants === undefined || !isRestricted(grants)) return undefined;
-        const withHistory = withEarlierHosts(grants, this.#recordGrantedHosts(grants));
-        return () => withHistory;
-      },
-      onOutcome: (state, planned, tolerated) => {
-        const outcome = withOwnerStages(planned, this.#inOwnerStages);
-        const loopback = this.#loopback.writtenIn(state.collections, outcome.blocked);
-        this.#setProblems(outcome, loopback);
-        const withLoopback = loopback.map(({ name }) => name);
-        this.#keeper.annotate("tolerated", formatTolerated(tolerated, withLoopback));
-        this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
-        state.report(outcome.blocked, tolerated);
-      },
-    });
-    const tasks = [this.#reconciler.run(signal), this.#keeper.run((id) => this.#confirm(id))];
-    this.#ports = context.tunnels()?.portsFor(
-      claim.name,
-      roleEpoch(taken) ?? claim.holder,
-      (state: State) => this.#reconciler.set(state),
-      signal,
-    );
-    if (this.#ports !== undefined) tasks.push(this.#ports.run(signal));
-    this.lost = Promise.race(tasks).catch(describeEnd);
-    this.done = this.lost.then(async () => {
-      this.#abort.abort();
-      await Promise.allSettled(tasks);
-      followed[Symbol.dispose]();
-      await this.#keeper.release();
-    });
+  /** `taken` is the Lease as the claim has just written it. */
+  static start(context: ReplicaContext, claim: LeaseClaim, taken: LeaseObject): SourceDelivery {
+    const delivery = new SourceDelivery(context, claim, taken);
+    const tasks = delivery.#startTasks(taken);
+    delivery.lost = Promise.race(tasks).catch(describeEnd);
+    delivery.done = delivery.lost.then(() => delivery.#stop(tasks));
+    return delivery;
+  }
+
+  private constructor(context: ReplicaContext, claim: LeaseClaim, taken: LeaseObject) {
+    this.#context = context;
+    this.#claim = claim;
+    this.#signal = AbortSignal.any([context.cluster.signal, this.#abort.signal]);
+    this.#keeper = new LeaseKeeper(context, claim, taken, this.#signal);
+    this.#guard = new SourceGuard(context, claim, this.#keeper);
+    this.#followed = new FollowedSites(context.directory, () => this.#reconciler.wake());
+    this.#reconciler = this.#newReconciler();
   }
 
   update({ collections: all, refused, grants }: DeliveryState, report: State["report"]): void {
     const { select, settings } = this.#context;
-    this.#start.received(all);
+    this.#guard.received(all);
     // A member of a site that sends nothing valid, or that started empty, must yield to another.
     const entries = all.get("ServiceEntry");
     this.#hasEntries = entries !== undefined && (entries.size > 0 || refused.size === 0);
-    if (!isEmpty(all) || !this.#start.holdsAnyLoss) this.#markSynced();
+    if (!isEmpty(all) || !this.#guard.holdsAnyLoss) this.#markSynced();
     const view = select &&
       this.#views.of(select, { ...emptySnapshot(settings()), collections: all });
     const next = this.#ports ?? this.#reconciler;
@@ -177,46 +117,92 @@ export class SourceDelivery implements RunningDelivery {
     this.#abort.abort();
   }
 
-  #review(plan: Plan, { collections, isFilteredOut, isWithdrawn }: State): Review {
-    const { cluster, settings } = this.#context;
-    const { instance } = this.#claim;
-    const isOtherInstance = (this.#keeper.lease.annotation("instance") ?? instance) !== instance;
-    const hold = this.#guard.check({
-      plan,
-      owned: plan.owned,
-      passedEarlierGuard: () => false,
-      limit: settings().push.guard,
-      isUnproven: !this.#hasPassed && (isFilteredOut || isOtherInstance),
-      startedEmpty: this.#start.holdsAnyLoss,
-      heldFrom: this.#lasting.heldFrom(collections),
-      now: cluster.clock.now(),
+  #newReconciler(): Reconciler<State> {
+    const context = this.#context;
+    const followed = this.#followed;
+    const { cluster, settings } = context;
+    const { owner, name } = this.#claim;
+    const { lease } = this.#keeper;
+    const sites = sitePlanner((site) => followed.siteFacts(site));
+    return new Reconciler<State>({
+      cluster,
+      owner,
+      settings,
+      describeHold: (hold) => {
+        const { message: reason, alternative } = this.#guard.describe(hold);
+        return { code: "held", reason, remedy: `if the removal is intended, run: ${alternative}` };
+      },
+      sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
+      rivals: new SourceRivals({
+        sites: context.directory,
+        followed,
+        recorded: () => offersIn(lease.stored)?.marks,
+      }),
+      forfeits: (route, write) => forfeitsRoute(route, write, context.directory),
+      namespaces: lease,
+      fence: () => lease.fence(),
+      mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
+      log: context.log.with({ source: name }),
+      review: (plan, state) => this.#review(plan, state),
+      saveReview: (review) => this.#saveReview(review),
+      grantsIn: ({ grants }) => {
+        if (grants === undefined || !isRestricted(grants)) return undefined;
+        const withHistory = withEarlierHosts(grants, this.#recordGrantedHosts(grants));
+        return () => withHistory;
+      },
+      onOutcome: (state, planned, tolerated) => this.#report(state, planned, tolerated),
     });
+  }
+
+  /** Each task resolves with the reason why the delivery must end. */
+  #startTasks(taken: LeaseObject): Promise<string>[] {
+    const signal = this.#signal;
+    const tasks = [this.#reconciler.run(signal), this.#keeper.run((id) => this.#confirm(id))];
+    this.#ports = this.#context.tunnels()?.portsFor(
+      this.#claim.name,
+      roleEpoch(taken) ?? this.#claim.holder,
+      (state: State) => this.#reconciler.set(state),
+      signal,
+    );
+    if (this.#ports !== undefined) tasks.push(this.#ports.run(signal));
+    return tasks;
+  }
+
+  async #stop(tasks: readonly Promise<string>[]): Promise<void> {
+    this.#abort.abort();
+    await Promise.allSettled(tasks);
+    this.#followed[Symbol.dispose]();
+    await this.#keeper.release();
+  }
+
+  #report(state: State, planned: Outcome, tolerated: readonly BlockedObject[]): void {
+    const outcome = withOwnerStages(planned, this.#inOwnerStages);
+    const loopback = this.#loopback.writtenIn(state.collections, outcome.blocked);
+    this.#setProblems(outcome, loopback);
+    const withLoopback = loopback.map(({ name }) => name);
+    this.#keeper.annotate("tolerated", formatTolerated(tolerated, withLoopback));
+    this.#keeper.annotate("blocked", formatRefused(outcome.blocked));
+    state.report(outcome.blocked, tolerated);
+  }
+
+  #review(plan: Plan, state: State): Review {
+    const hold = this.#guard.check(plan, state);
     this.#offers = plan.offers!;
     this.#inOwnerStages = plan.inOwnerStages;
-    this.#lasting.checked(hold, collections);
-    this.#start.checked(hold === undefined ? "passed" : "held");
-    this.#keeper.annotate("sender", this.#start.sender);
     if (hold === undefined) this.#markSynced();
-    this.#hasPassed ||= hold === undefined;
-    if (this.#hasPassed) this.#keeper.annotate("instance", instance);
     const { withdrawn = [], removable = [] } = Object.groupBy(
       plan.orphans,
-      (one) => hold === undefined && isWithdrawn(one) ? "withdrawn" : "removable",
+      (one) => hold === undefined && state.isWithdrawn(one) ? "withdrawn" : "removable",
     );
     return { hold, removable, withdrawn, problems: [] };
   }
 
-  /**
-   * The next stream must know of every loss that was carried out, and every hold that was shown. Other
-   * sources must know the offers before this one is acknowledged, because it may then go offline.
-   */
-  #saveGuard({ hold }: Review): Promise<void> {
+  /** Other sources must know the offers before this one is acknowledged: it may then go offline. */
+  #saveReview({ hold }: Review): Promise<void> {
     const { leaseTransitions: term = 0 } = this.#keeper.lease.stored.spec ?? {};
     return this.#keeper.save({
       [ANNOTATIONS.offers]: formatOffers(term, { isCurrent: true, marks: this.#offers }),
-      [ANNOTATIONS.held]: this.#lasting.stored,
-      [ANNOTATIONS.losses]: this.#recent.stored,
-      ...(hold && { [ANNOTATIONS.sender]: this.#start.sender }),
+      ...this.#guard.annotationsAfter(hold),
     });
   }
 
@@ -237,7 +223,7 @@ export class SourceDelivery implements RunningDelivery {
 
   #setProblems({ problems: planned, hold }: Outcome, loopback: readonly LoopbackObject[]): void {
     const problems = [...planned, ...boundedFindings(loopback.map(loopbackFinding))];
-    const held = hold && this.#toHold(hold);
+    const held = hold && { ...this.#guard.describe(hold), confirm: () => this.#confirm(hold.id) };
     const before = this.problems;
     this.problems = held === undefined && problems.length === 0 ? NO_PROBLEMS : {
       findings: problems.map((one) => ({
@@ -247,20 +233,6 @@ export class SourceDelivery implements RunningDelivery {
       holds: held ? [held] : [],
     };
     if (this.problems !== before) this.#context.onProblems();
-  }
-
-  #toHold(hold: ClusterHold): Hold {
-    const { name, owner } = this.#claim;
-    return {
-      id: hold.id,
-      verdict: hold.verdict,
-      since: hold.since,
-      part: name,
-      message: `source ${name} ${describeClusterHold(hold)}`,
-      alternative: `kubectl annotate --overwrite -n ${this.#context.leases.namespace} lease ` +
-        `${leaseName(owner)} ${ANNOTATIONS.confirm}=${hold.id}`,
-      confirm: () => this.#confirm(hold.id),
-    };
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type ReplicaContext,
   type RunningDelivery,
 } from "./delivery.ts";
-import { type Claim, leaseName } from "./lease_rules.ts";
+import { type LeaseClaim, leaseName } from "./lease_rules.ts";
 
 export class StandbyDelivery implements RunningDelivery {
   readonly lost: Promise<string>;
@@ -21,7 +21,7 @@ export class StandbyDelivery implements RunningDelivery {
   #hasData = false;
   #isEmpty = true;
 
-  constructor(context: ReplicaContext, claim: Claim) {
+  constructor(context: ReplicaContext, claim: LeaseClaim) {
     const signal = AbortSignal.any([context.cluster.signal, this.#abort.signal]);
     this.lost = this.#awaitTurn(context, claim, signal).catch(describeEnd);
     this.done = this.lost.then(() => {});
@@ -39,7 +39,7 @@ export class StandbyDelivery implements RunningDelivery {
 
   async #awaitTurn(
     { cluster, leases, directory }: ReplicaContext,
-    claim: Claim,
+    claim: LeaseClaim,
     signal: AbortSignal,
   ) {
     while (true) {

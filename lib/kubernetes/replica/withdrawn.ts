@@ -3,8 +3,7 @@ import { matchesAny } from "../../base/util/pattern.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import type { SourceGrants } from "../../sources/grants/rights.ts";
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);

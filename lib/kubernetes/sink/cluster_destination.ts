@@ -3,7 +3,6 @@ import { MAX_ENDPOINTS } from "../../core/convert/crd/field_limits.ts";
 import { renderResource } from "../../core/convert/render.ts";
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
 import type { References } from "../../core/safety/references.ts";
 import type { Change, Destination, EndpointLimits } from "../../core/safety/resolve/destination.ts";
@@ -18,6 +17,7 @@ import { isGone, type LiveObject, summarizeDesired } from "./objects.ts";
 import { SELECTOR_KEY } from "./spec_summary.ts";
 import type { Progress, Step } from "./step.ts";
 import { entriesSelecting } from "./workloads/selection.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface ClusterView {
   readonly desired: Collections;

@@ -1,8 +1,7 @@
 /** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { describeHold, Guard, STARTED_EMPTY, type Verdict } from "../../core/safety/guard.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { contentHash } from "../../base/wire/hash.ts";
 import { isCreatedDuringHold, type LiveObject } from "./objects.ts";

@@ -1,10 +1,10 @@
 /** Finds the desired objects that decide how istiod groups DNS endpoints. Does no I/O. */
 import type { Resource } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { KeyIndex } from "../../core/snapshot/key_index.ts";
 import { RULE } from "../../core/safety/resolve/host_changes.ts";
 import { summarizeDesired } from "./objects.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 const MATCH = "match";
 

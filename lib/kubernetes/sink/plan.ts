@@ -1,7 +1,6 @@
 /** Compares the resources of one owner with the cluster. Does no I/O. */
 import { withEitherExport } from "../../core/snapshot/default_export.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { type Scope, SERVICE } from "../api/resources.ts";
 import {
   addressConflict,
@@ -32,6 +31,7 @@ import {
 import { type BlockCause, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import type { RefusedObject } from "../../sources/ingest/received.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** Creates an object, or updates it if `live` is set. */
 export interface Write {

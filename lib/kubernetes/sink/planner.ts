@@ -1,7 +1,6 @@
 /** Makes the plans of one owner: applies its grants, shapes its entries, and compares. No I/O. */
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import type { Settings } from "../../base/model/settings.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { Scope } from "../api/resources.ts";
 import type { Cluster } from "./cluster.ts";
 import { withoutLosersRules } from "./lost_hosts.ts";
@@ -30,6 +29,7 @@ import { serviceRangesOf } from "./service_ranges.ts";
 import { withinGoal } from "./stages/stage_grants.ts";
 import { withSafeGroups } from "./safe_groups.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;

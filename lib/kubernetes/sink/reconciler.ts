@@ -2,7 +2,6 @@
 import { inBatches } from "../../base/util/slices.ts";
 import type { Logger } from "../../base/log/log.ts";
 import type { NamespaceRecord } from "../../core/plugin/sink_host.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { RecoveryDelays } from "./recovery_delays.ts";
@@ -25,6 +24,7 @@ import { type GuardInput, RouteGuard } from "./route_guard.ts";
 import { withStaleMarks } from "./stale_endpoints.ts";
 import { findBrokenForeignRoutes } from "./foreign_routes.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface ReconcilerOptions<State> extends PlannerOptions {
   readonly log: Logger;

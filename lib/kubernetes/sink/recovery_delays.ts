@@ -10,7 +10,6 @@ import { renderResource } from "../../core/convert/render.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { added, removed } from "../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { referencesOfResource, subsetsAmong } from "../../core/safety/references.ts";
@@ -21,6 +20,7 @@ import { isGone, type LiveObject, summarizeDesired } from "./objects.ts";
 import type { Plan } from "./plan.ts";
 import { RECOVERY_TIME } from "./recovery.ts";
 import { mappings, SELECTOR_KEY } from "./spec_summary.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 const RECOVERING: BlockCause = {
   code: "deferred",

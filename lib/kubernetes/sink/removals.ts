@@ -1,11 +1,11 @@
 /** Decides which objects the sink of a single owner may delete. Does no I/O. */
 import { listFirst } from "../../base/util/text.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
 import { type Problem, problem, removalDeferred, RULES } from "./findings.ts";
 import type { LiveObject } from "./objects.ts";
 import type { Review } from "./steps_input.ts";
 import { keyOf } from "../../base/model/blocks.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface RemovalInput extends Omit<GuardInput, "passedEarlierGuard"> {
   readonly desired: Collections;

@@ -3,7 +3,6 @@ import { forEachConcurrently } from "../../base/util/semaphore.ts";
 import { isKubernetesLabel } from "../../core/convert/rules/names.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import type { NamespaceRecord } from "../../core/plugin/sink_host.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
 import { type Scope, SERVICE } from "../api/resources.ts";
@@ -12,6 +11,7 @@ import { CANNOT_SEARCH, type Problem, scopeProblem } from "./findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "./plan.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** Returns the scopes that have resources, by `kind/namespace`. Omits impossible namespaces. */
 export function scopesOf(desired: Collections): ReadonlyMap<string, Scope> {

@@ -5,7 +5,7 @@ import {
   type Settings,
 } from "../../base/model/settings.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
-import { type Collections, LOCAL_PART } from "../../core/publish/source_states.ts";
+import { LOCAL_PART } from "../../core/publish/source_states.ts";
 import type { DesiredState } from "../../core/server/session/membership.ts";
 import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
 import { hasStatus } from "../api/errors.ts";
@@ -21,6 +21,7 @@ import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import type { GrantsOf } from "./confinement.ts";
 import { isRestricted, type SourceGrants } from "../../sources/grants/rights.ts";
 import { isPulled, policyOf } from "../../sources/ingest/source_rules.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 interface State {
   readonly collections: Collections;

@@ -1,6 +1,5 @@
 /** The planner's inputs for an owner that is one of a receiver's sources. */
 import type { BlockedObject } from "../../base/model/blocks.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { GrantsOf, OwnerHistory } from "./confinement.ts";
 import type { ObjectIndex } from "./object_index.ts";
 import type { LiveObject } from "./objects.ts";
@@ -8,6 +7,7 @@ import type { Membership, Plan, PlanInput } from "./plan.ts";
 import type { WorkloadGenerator } from "./workloads/generate.ts";
 import type { ShapeInput } from "./workloads/changes.ts";
 import type { Shaped } from "./workloads/shapes.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface SharingInput extends ShapeInput {
   /** Whether the site may add its endpoints to another owner's entry. */

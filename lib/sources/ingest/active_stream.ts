@@ -1,5 +1,5 @@
 /** The state of a source's current stream. */
-import type { SourceStreamInfo } from "./registry.ts";
+import type { SourceStreamInfo } from "./source_connection.ts";
 import type { SourceContext } from "./source_context.ts";
 import { SyncProgress } from "./sync_progress.ts";
 import { BlockedChanges } from "./blocked_changes.ts";

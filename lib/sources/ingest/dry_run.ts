@@ -2,7 +2,6 @@
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
 import { Guard } from "../../core/safety/guard.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { maxBytesOf } from "../grants/quota.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -12,6 +11,7 @@ import { JudgementInputs, type OtherSources } from "./judgement_inputs.ts";
 import type { AcceptedPush } from "./received.ts";
 import { admitPushes } from "./source_admission.ts";
 import { emptySet, sizeProblem, withCollections } from "./source_set.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface DryRunInput {
   /** The set that the receiver has of the source, or of its site. */

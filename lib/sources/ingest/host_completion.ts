@@ -5,8 +5,7 @@
 import { isDomain } from "../../core/convert/rules/names.ts";
 import { completeShortHosts } from "../../core/convert/short_hosts.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
-import type { Collection } from "../../core/snapshot/collection.ts";
+import type { Collection, Collections } from "../../core/snapshot/collection.ts";
 import { specCodec } from "../../base/wire/istio.ts";
 import { keepUnknownFields } from "../../base/wire/keep_unknown_fields.ts";
 import { mcpResourceCodec } from "../../base/wire/messages.ts";

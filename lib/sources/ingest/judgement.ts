@@ -5,7 +5,6 @@ import {
   keyOf,
   type ObjectName,
 } from "../../base/model/blocks.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { ReceivedResource, RefusedResource } from "./received.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
@@ -22,6 +21,7 @@ import {
   type Surroundings,
 } from "../../core/safety/resolve/resolve_set.ts";
 import type { Admission } from "../grants/admission.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** The newest state of an object at its source. It is removed if both fields are absent. */
 export interface SentChange extends ObjectName {

@@ -1,7 +1,7 @@
 /** Counts the resources of a source, and filters them by namespace, kind or name. */
 import { matchesAny } from "../../base/util/pattern.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { SourceSet } from "./received.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** Returns the number of resources by kind. Omits empty kinds. */
 export function countByKind(collections: Collections): Record<string, number> {

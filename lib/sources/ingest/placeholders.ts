@@ -7,8 +7,7 @@
 import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { isPolicy } from "../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type References, referencesOfResource } from "../../core/safety/references.ts";

@@ -5,11 +5,11 @@
 import type { BlockCause, BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { addedHosts } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../core/safety/references.ts";
 import { findByHost } from "../../core/safety/resolve/host_index.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface JudgedChange extends ObjectName {
   readonly desired: Resource | undefined;

@@ -1,11 +1,11 @@
 /** The sets that sources take from the snapshot which a restart has restored. */
-import type { Collections } from "../../core/publish/source_states.ts";
 import { limitToNames } from "./limit_set.ts";
 import type { SourceSet } from "./received.ts";
 import type { KnownSource } from "./source.ts";
 import { addMissing } from "./source_set.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
-/** The parts of a restored snapshot that the registry needs. */
+/** The parts of a restored snapshot that the table of sources needs. */
 export interface Restored {
   /** All resources of the snapshot, by kind. */
   readonly served: Collections;

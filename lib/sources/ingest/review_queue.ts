@@ -65,7 +65,10 @@ export class ReviewQueue<Source extends Reviewed> {
     });
   }
 
-  /** A source without verdicts was judged with its push, and its own set cannot give it any. */
+  /**
+   * Schedules a review of this source, if it has blocked objects. Any other was judged with its push,
+   * and a change of its own set cannot block it.
+   */
   changed(name: string): void {
     this.#changed.add(name);
     this.schedule();

@@ -22,7 +22,7 @@ export class Sites {
   /** By the source name of their site. */
   readonly #members = new Multimap<KnownSource>();
 
-  /** `sources` is the live registry, sites included; `create` adds an empty site to it. */
+  /** `sources` is the live table, sites included; `create` adds an empty site to it. */
   constructor(
     sources: ReadonlyMap<string, KnownSource>,
     create: (name: string) => KnownSource,
@@ -47,7 +47,7 @@ export class Sites {
     return [...this.#members.get(site.name)].sort((a, b) => a.firstSeen - b.firstSeen);
   }
 
-  /** Call it for each source that enters the registry. */
+  /** Call it for each source that enters the table of sources. */
   add(source: KnownSource): void {
     if (source.site !== undefined) this.#members.add(siteSourceName(source.site), source);
   }

@@ -2,7 +2,7 @@
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
 import { ActiveStream } from "./active_stream.ts";
-import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./registry.ts";
+import type { ManagedConnection, SourceStreamInfo, TakeResult } from "./source_connection.ts";
 import { Expiry } from "./expiry.ts";
 import { countByKind, limitTo } from "./limit_set.ts";
 import type { SourceStatus } from "./source_events.ts";
@@ -21,13 +21,13 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { describeGrants } from "../../base/model/grants.ts";
 import { withEarlierHosts } from "../grants/earlier_hosts.ts";
 import { admitPushes, prepareAdmission, surroundingsOfHold } from "./source_admission.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { DeliveryRecord } from "./delivery_record.ts";
 import { maxBytesOf } from "../grants/quota.ts";
 import { SourceResources } from "./source_resources.ts";
 import { systemSlices } from "../../base/util/slices.ts";
 import { runToCompletion } from "../../base/util/run_to_completion.ts";
 import { screenPush, versionsForTunnel } from "./tunnelled.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** More objects than this are prepared in time slices, because the thread also carries tunnels. */
 const MAX_AT_ONCE = 100;

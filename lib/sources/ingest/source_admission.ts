@@ -1,6 +1,5 @@
 /** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
 import { type Admission, admit, type Candidate } from "../grants/admission.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { AppliedPushes } from "./blocked_changes.ts";
 import type { Conflicts } from "./judgement.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
@@ -16,6 +15,7 @@ import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface AdmissionInput extends AppliedPushes {
   readonly grants: SourceGrants;

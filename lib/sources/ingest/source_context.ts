@@ -1,13 +1,13 @@
-/** The services that the registry provides to each source. */
+/** The services that the table of sources provides to each source. */
 import type { Clock } from "../../base/util/clock.ts";
 import type { HoldEvent, OfferOptions } from "../../core/publish/types.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { StoredSource } from "./received.ts";
 import type { SourceEvent } from "./source_events.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import type { SourceTunnels } from "./tunnelled.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface SourceConflicts extends OtherSources {
   /** The objects that wait for a confirmation, or that this instance's cluster does not take. */
@@ -24,7 +24,7 @@ export interface UnionChanges {
   readonly sources: Iterable<string>;
 }
 
-/** The services that the registry passes on from its owner. */
+/** The services that the table of sources passes on from its owner. */
 export interface SourceServices {
   readonly clock: Clock;
   /** Publishes the resources of a source that have passed its guard. See `Publisher.offer`. */
@@ -61,7 +61,7 @@ export interface SourceServices {
 export interface SourceContext<Source> extends SourceServices {
   /** Saves a source. Rejects on failure. */
   readonly save: (source: StoredSource) => Promise<void>;
-  /** Aborted when the registry is closed. */
+  /** Aborted when the table of sources is closed. */
   readonly signal: AbortSignal;
   /** Called when a source has been disconnected for longer than `receive.keep`. */
   readonly expired: (source: Source) => void;

@@ -1,4 +1,4 @@
-/** Removes sources from the registry, from what is served, and from the store. */
+/** Removes sources from the table of sources, from what is served, and from the store. */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import type { Outcome } from "../../core/publish/types.ts";
 import { countByKind } from "./limit_set.ts";

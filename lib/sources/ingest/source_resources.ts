@@ -5,7 +5,7 @@ import { HostCompletion } from "./host_completion.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { Cause } from "../../base/model/cause.ts";
 import type { GuardOptions } from "../../core/safety/guard.ts";
-import { type Collections, GuardedSet } from "../../core/publish/source_states.ts";
+import { GuardedSet } from "../../core/publish/source_states.ts";
 import type { HeldCandidate } from "../../core/publish/types.ts";
 import { isAuthenticated } from "./source_rules.ts";
 import { areSameObjects, type SentObject, withPlaceholders } from "./placeholders.ts";
@@ -15,7 +15,7 @@ import type { SourceContext } from "./source_context.ts";
 import { withoutMarked } from "./tunnelled.ts";
 import { EmptyStart } from "../../core/publish/empty_start.ts";
 import type { ActiveStream } from "./active_stream.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { rememberHosts } from "../grants/earlier_hosts.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 

@@ -1,14 +1,13 @@
 /**
- * The source registry: tracks each source's permissions, resources and connection. Resources
+ * Tracks each source's permissions, resources and connection. Resources
  * survive disconnections and restarts. A source that is dropped from the configuration is removed,
  * subject to the guard.
  */
 import type { Suggest } from "../../base/util/shell.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { Hold, Outcome } from "../../core/publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../merge/origins.ts";
-import type { ManagedConnection, PullRegistry, SourceStreamInfo } from "./registry.ts";
+import type { ManagedConnection, PullConnector, SourceStreamInfo } from "./source_connection.ts";
 import { ownedBefore, rebuiltSet, type Restored } from "./restored.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
@@ -25,6 +24,7 @@ import type { Resource } from "../../base/model/resource.ts";
 import { ReviewQueue } from "./review_queue.ts";
 import { waitAtMost } from "../../base/util/clock.ts";
 import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -43,8 +43,8 @@ export const EVICTION_SIZE = 1000;
 /** How long disposal waits for pending saves, in milliseconds. */
 const CLOSE_TIMEOUT = 2000;
 
-/** The registry of sources. Disposal stops timers and saves sets; owners must close streams. */
-export class Sources implements PullRegistry, AsyncDisposable {
+/** The table of all sources. Disposal stops timers and saves sets; owners must close streams. */
+export class Sources implements PullConnector, AsyncDisposable {
   readonly #options: SourcesOptions;
   readonly #context: SourceContext<KnownSource>;
   readonly #sources = new Map<string, KnownSource>();

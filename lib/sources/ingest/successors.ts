@@ -3,9 +3,9 @@
  * An `xds` entry is exempt, because the next server need not answer for every kind.
  */
 import type { SourceSettings } from "../../base/model/settings.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import { coversNames } from "./limit_set.ts";
 import type { KnownSource } from "./source.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 type Predecessor = Pick<KnownSource, "name" | "accepted" | "leaving">;
 

@@ -8,7 +8,7 @@ import { kindByCollection } from "../../base/model/kind.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import { refuseUnknownFields } from "./unknown_fields.ts";
 
-/** The receiver's tunnels, as the registry of sources sees them. */
+/** The receiver's tunnels, as the table of sources sees them. */
 export interface SourceTunnels {
   /** `site` owns the ports: the source itself, or the site of which it is a member. */
   open(site: string): TunnelStream;

@@ -13,7 +13,7 @@ export interface MergeSource {
 }
 
 /** A resource and its source. */
-export interface Claim {
+export interface MergeClaim {
   readonly source: MergeSource;
   readonly resource: Resource;
 }
@@ -21,8 +21,8 @@ export interface Claim {
 /** A claim that is not served, because that of another source is. */
 export interface LostClaim {
   readonly is: "conflict";
-  readonly claim: Claim;
-  readonly rival: Claim;
+  readonly claim: MergeClaim;
+  readonly rival: MergeClaim;
   /** Undefined if the rival has the name. */
   readonly host: string | undefined;
   readonly obstacle: MergeObstacle;
@@ -39,7 +39,7 @@ export interface PendingEntries {
 }
 
 /** Gives the resource to serve under a name. A merged one is built when it is first read. */
-export type Served = Pick<Claim, "resource">;
+export type Served = Pick<MergeClaim, "resource">;
 
 /** The names whose owner or content may have changed. Undefined stands for a removal. */
 export type ServedChanges = ReadonlyMap<string, Served | undefined>;
@@ -47,14 +47,14 @@ export type ServedChanges = ReadonlyMap<string, Served | undefined>;
 /** Settles the claims of several sources to the resources of one kind. */
 export interface ClaimTable {
   /** Forgets everything, and serves these claims. They must all come from one source. */
-  reset(claims: Iterable<Claim>): void;
+  reset(claims: Iterable<MergeClaim>): void;
   /** Sets or removes a source's resource. Takes effect on the next {@link resolve}. */
   put(source: MergeSource, name: string, resource: Resource | undefined): void;
   /** `restored` was served before a restart. If it is given, it tells who the owners are. */
   resolve(restored?: Collection): ServedChanges;
   owner(name: string): MergeSource | undefined;
   /** Returns why a claim would not be served. Changes nothing. */
-  predict(claim: Claim, pending: PendingEntries): LostClaim | Minority | undefined;
+  predict(claim: MergeClaim, pending: PendingEntries): LostClaim | Minority | undefined;
 }
 
 /** Whether the rival serves the same content under the same name. */

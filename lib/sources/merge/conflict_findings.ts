@@ -12,7 +12,7 @@ import {
 } from "../hosts/findings.ts";
 import type { MergeObstacle } from "../hosts/verdict.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
-import { type Claim, isCopy, type LostClaim } from "./claim.ts";
+import { isCopy, type LostClaim, type MergeClaim } from "./claim.ts";
 import type { LostClaims } from "./lost_claims.ts";
 import type { BlockedRule } from "./member_rules.ts";
 import type { SharedEntry } from "./shared_entry.ts";
@@ -103,7 +103,7 @@ function hostFinding({ claim, rival, host, obstacle }: LostClaim): Finding {
   };
 }
 
-function reasonText({ source }: Claim, obstacle: MergeObstacle): string {
+function reasonText({ source }: MergeClaim, obstacle: MergeObstacle): string {
   switch (obstacle.is) {
     case "off":
     case "ungranted":
@@ -166,7 +166,7 @@ function sourceText(name: string): string {
 }
 
 /** Formats the losing sources. The local configuration never loses, so it needs no special case. */
-function listSources(claims: readonly Claim[]): string {
+function listSources(claims: readonly MergeClaim[]): string {
   const names = claims.map(({ source }) => JSON.stringify(source.name));
   return `${names.length === 1 ? "source" : "sources"} ${formatNames(names)}`;
 }

@@ -9,9 +9,9 @@ import { RESOLVED_AT_SITE_ANNOTATION } from "../../base/model/tunnel.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../base/wire/messages.ts";
-import type { Claim } from "./claim.ts";
+import type { MergeClaim } from "./claim.ts";
 
-export interface EntryClaim extends Claim {
+export interface EntryClaim extends MergeClaim {
   /** In lower case, each once. None if the entry cannot be decoded. */
   readonly hosts: readonly string[];
 }
@@ -55,7 +55,7 @@ const summarize = cachedByIdentity((resource: Resource): Summary => {
   return { wanted, endpoints: healthOf(entry.endpoints) };
 });
 
-export function entryClaimOf({ source, resource }: Claim): EntryClaim {
+export function entryClaimOf({ source, resource }: MergeClaim): EntryClaim {
   return { source, resource, hosts: hostsOfEntry(resource) };
 }
 
@@ -95,7 +95,7 @@ export function offerOf(claim: EntryClaim, presence: Presence): ClaimOffer {
 }
 
 /** Returns the state of an entry that is served without members. */
-export function stateOf({ source, resource }: Claim): HostState {
+export function stateOf({ source, resource }: MergeClaim): HostState {
   const definition = definitionOf(resource);
   return { owner: source.name, entry: resource.name, definition, members: new Set() };
 }

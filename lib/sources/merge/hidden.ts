@@ -4,7 +4,7 @@ import type { Minority } from "../hosts/verdict.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
-import type { Claim, LostClaim } from "./claim.ts";
+import type { LostClaim, MergeClaim } from "./claim.ts";
 import type { BlockedRule } from "./member_rules.ts";
 
 const FORGET =
@@ -49,7 +49,7 @@ export function hiddenClaim(kind: string, lost: LostClaim, mayJoin: boolean): Hi
   return { ...hidden, cause: { reason, remedy } };
 }
 
-export function hiddenChange({ source, resource }: Claim, minority: Minority): Hidden {
+export function hiddenChange({ source, resource }: MergeClaim, minority: Minority): Hidden {
   const cause = describeMinority(minority, FORGET);
   return {
     kind: SERVICE_ENTRY,

@@ -17,10 +17,10 @@ import {
 import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import {
-  type Claim,
   type ClaimTable,
   isCopy,
   type LostClaim,
+  type MergeClaim,
   type MergeSource,
   type PendingEntries,
   type Served,
@@ -78,7 +78,7 @@ export class HostTable implements ClaimTable {
     return this.#shared;
   }
 
-  reset(claims: Iterable<Claim>): void {
+  reset(claims: Iterable<MergeClaim>): void {
     for (const claim of this.#contested) this.#setVerdict(claim, undefined);
     this.#index = new ClaimIndex();
     this.#ownersByHost = new Multimap();
@@ -175,7 +175,7 @@ export class HostTable implements ClaimTable {
     return served?.source === source ? undefined : served?.source;
   }
 
-  predict(sent: Claim, pending: PendingEntries): LostClaim | Minority | undefined {
+  predict(sent: MergeClaim, pending: PendingEntries): LostClaim | Minority | undefined {
     const claim = entryClaimOf(sent);
     const known = this.#index.named(claim.source, claim.resource.name);
     const isKnown = known?.resource.version === claim.resource.version;
@@ -385,6 +385,9 @@ class Changes {
   readonly served = new Map<string, Served | undefined>();
 }
 
-function lostClaimOf(claim: Claim, { rival, host, obstacle }: Conflict<ClaimOffer>): LostClaim {
+function lostClaimOf(
+  claim: MergeClaim,
+  { rival, host, obstacle }: Conflict<ClaimOffer>,
+): LostClaim {
   return { is: "conflict", claim, rival: rival.claim, host, obstacle };
 }

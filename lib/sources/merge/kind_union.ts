@@ -3,10 +3,10 @@ import type { Minority } from "../hosts/verdict.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import {
-  type Claim,
   type ClaimTable,
   isCopy,
   type LostClaim,
+  type MergeClaim,
   type MergeSource,
   type PendingEntries,
   type Served,
@@ -64,7 +64,7 @@ export class KindUnion {
   }
 
   /** Returns why a claim would not be served. The first call may build the indexes. */
-  predict(claim: Claim, pending: PendingEntries): LostClaim | Minority | undefined {
+  predict(claim: MergeClaim, pending: PendingEntries): LostClaim | Minority | undefined {
     if (!this.indexRivalsOf(claim.source)) return undefined;
     const cause = this.#table.predict(claim, pending);
     return cause?.is === "conflict" && isCopy(cause) ? undefined : cause;

@@ -1,9 +1,9 @@
 /** Keeps the lost claims of one kind, so that reading those of a source costs what it has. */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
-import { type Claim, isCopy, type LostClaim, type MergeSource } from "./claim.ts";
+import { isCopy, type LostClaim, type MergeClaim, type MergeSource } from "./claim.ts";
 
 export class LostClaims {
-  readonly #byClaim = new Map<Claim, LostClaim>();
+  readonly #byClaim = new Map<MergeClaim, LostClaim>();
   readonly #bySource = new Multimap<LostClaim>();
   /** The claims that have lost their name. */
   readonly #byName = new Multimap<LostClaim>();
@@ -23,7 +23,7 @@ export class LostClaims {
     this.#onChange = onChange;
   }
 
-  get(claim: Claim): LostClaim | undefined {
+  get(claim: MergeClaim): LostClaim | undefined {
     return this.#byClaim.get(claim);
   }
 
@@ -37,7 +37,7 @@ export class LostClaims {
   }
 
   /** Undefined means that the claim is served, or gone. */
-  set(claim: Claim, lost: LostClaim | undefined): void {
+  set(claim: MergeClaim, lost: LostClaim | undefined): void {
     const before = this.#byClaim.get(claim);
     const hasNewRival = this.#followsRivals && before?.rival !== lost?.rival;
     if (before === lost || (before && lost && !hasNewRival && isSameLoss(before, lost))) return;

@@ -15,12 +15,12 @@ import {
   type TrafficSpec,
 } from "../../core/safety/resolve/needs.ts";
 import { contentHash } from "../../base/wire/hash.ts";
-import { type Claim, isCopy, type MergeSource } from "./claim.ts";
+import { isCopy, type MergeClaim, type MergeSource } from "./claim.ts";
 import type { LostClaims } from "./lost_claims.ts";
 import type { RuleOwners } from "./rule_owners.ts";
 
 /** A member's rule that the owner of its host lacks, or a route to a subset that its source has lost. */
-export interface BlockedRule extends Claim {
+export interface BlockedRule extends MergeClaim {
   readonly kind: string;
   readonly host: string;
   readonly owner: MergeSource;
@@ -91,7 +91,7 @@ export class MemberRules {
 
   /** `winnerOf` gives the owners of further hosts that the source has lost. */
   judge(
-    { source, resource }: Claim,
+    { source, resource }: MergeClaim,
     winnerOf?: (host: string) => MergeSource | undefined,
   ): RuleVerdict<MergeSource> {
     if (!this.#owners.isMember(source) && winnerOf === undefined) return { is: "own" };
@@ -142,7 +142,7 @@ export class MemberRules {
    * Whether an owner has a rule that equals a member's, and has not given way to another source's.
    * The member's previous version does not count, because that gives up its name with this one.
    */
-  #isServedFor(owner: MergeSource, { source, resource: rule }: Claim): boolean {
+  #isServedFor(owner: MergeSource, { source, resource: rule }: MergeClaim): boolean {
     const { specHash } = this.#summarize(rule);
     const equal = this.#bySpecHash(this.#sent.get(owner) ?? EMPTY).get(specHash);
     if (equal === undefined) return false;

@@ -2,7 +2,7 @@
 import type { Resource } from "../../base/model/resource.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../../base/wire/messages.ts";
 import { type DecodedEntry, decodeEntry } from "../../base/wire/decode_entry.ts";
-import type { Claim, MergeSource } from "./claim.ts";
+import type { MergeClaim, MergeSource } from "./claim.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import { editEntry } from "../../core/snapshot/endpoints.ts";
 import {
@@ -18,7 +18,10 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 export type EndpointsBySource = ReadonlyMap<MergeSource, readonly WorkloadEntry[]>;
 
 /** The entries must have one definition. */
-export function collectEndpoints(first: Claim, others: readonly Claim[]): EndpointsBySource {
+export function collectEndpoints(
+  first: MergeClaim,
+  others: readonly MergeClaim[],
+): EndpointsBySource {
   const { ports, endpoints } = decode(first).entry;
   const bySource = new Map([[first.source, [...endpoints]]]);
   for (const other of others) {
@@ -34,7 +37,7 @@ export function collectEndpoints(first: Claim, others: readonly Claim[]): Endpoi
  * `isIsolated` keeps each source from affecting the endpoints and the share of the others.
  */
 export function mergeEndpoints(
-  first: Claim,
+  first: MergeClaim,
   bySource: EndpointsBySource,
   { resolution, isIsolated }: { readonly resolution: string; readonly isIsolated: boolean },
 ): Resource {
@@ -106,7 +109,7 @@ export function placeOf(endpoint: WorkloadEntry, ports: readonly ServiceEntryPor
   return JSON.stringify([endpoint.network, endpoint.address, targets]);
 }
 
-function decode({ resource }: Claim): DecodedEntry {
+function decode({ resource }: MergeClaim): DecodedEntry {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) throw new TypeError(`cannot merge ${resource.name}: decoding failed`);
   return decoded;

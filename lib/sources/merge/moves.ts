@@ -8,7 +8,7 @@ import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { Claim, PendingEntries } from "./claim.ts";
+import type { MergeClaim, PendingEntries } from "./claim.ts";
 import { canMerge, type EntryClaim } from "./entry_claim.ts";
 import type { HostTable } from "./host_table.ts";
 import type { KindUnion } from "./kind_union.ts";
@@ -22,7 +22,7 @@ export interface UnionState {
 
 /** Returns the claim's previous version, if that must go. */
 export function findYieldingEntry(
-  claim: Claim,
+  claim: MergeClaim,
   state: UnionState,
   pending: PendingEntries,
 ): EntryClaim | undefined {
@@ -40,7 +40,7 @@ export function findYieldingEntry(
   const agrees = (entry: Resource): boolean =>
     withEitherExport(resource, ({ version }) => version === entry.version) ||
     (mergesSameName && canMerge(resource, entry));
-  const isKept = (kind: string, object: Claim): boolean => {
+  const isKept = (kind: string, object: MergeClaim): boolean => {
     if (kind === SERVICE_ENTRY) return object.resource.name === kept.resource.name;
     const hosts = hostsOfRuleSpec(trafficObjectOf(kind, object.resource).spec);
     return object.source === source && hosts.some((one) => kept.hosts.includes(one));
@@ -73,7 +73,7 @@ export function findYieldingEntry(
  * finds that half by the rules for whose names the owners of the new hosts wait.
  */
 function findOldHalf(
-  { source, resource }: Claim,
+  { source, resource }: MergeClaim,
   { hosts, kinds }: UnionState,
   { isRemoved }: PendingEntries,
 ): EntryClaim | undefined {

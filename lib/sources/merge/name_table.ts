@@ -7,20 +7,20 @@ import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import { withEitherExport } from "../../core/snapshot/default_export.ts";
-import type { Claim, ClaimTable, LostClaim, MergeSource, ServedChanges } from "./claim.ts";
+import type { ClaimTable, LostClaim, MergeClaim, MergeSource, ServedChanges } from "./claim.ts";
 import type { LostClaims } from "./lost_claims.ts";
 
 export class NameTable implements ClaimTable {
   readonly #lost: LostClaims;
-  #claims = new Multimap<Claim>();
-  readonly #owners = new Map<string, Claim>();
+  #claims = new Multimap<MergeClaim>();
+  readonly #owners = new Map<string, MergeClaim>();
   readonly #changed = new Set<string>();
 
   constructor(lost: LostClaims) {
     this.#lost = lost;
   }
 
-  reset(claims: Iterable<Claim>): void {
+  reset(claims: Iterable<MergeClaim>): void {
     this.#claims = new Multimap();
     this.#owners.clear();
     this.#changed.clear();
@@ -42,7 +42,7 @@ export class NameTable implements ClaimTable {
   }
 
   resolve(restored?: Collection): ServedChanges {
-    const changes = new Map<string, Claim | undefined>();
+    const changes = new Map<string, MergeClaim | undefined>();
     for (const name of this.#changed) {
       const claims = [...this.#claims.get(name)].sort((a, b) => a.source.order - b.source.order);
       const owner = chooseOwner(claims, this.#owners.get(name), restored?.get(name)?.version);
@@ -59,7 +59,7 @@ export class NameTable implements ClaimTable {
     return this.#owners.get(name)?.source;
   }
 
-  predict(claim: Claim): LostClaim | undefined {
+  predict(claim: MergeClaim): LostClaim | undefined {
     const rival = this.#owners.get(claim.resource.name);
     if (rival === undefined || rival.source === claim.source) return undefined;
     return { is: "conflict", claim, rival, host: undefined, obstacle: { is: "off" } };
@@ -68,16 +68,16 @@ export class NameTable implements ClaimTable {
 
 /** `claims` are in source order. `restored` is the version that was served before a restart. */
 function chooseOwner(
-  claims: readonly Claim[],
-  current: Claim | undefined,
+  claims: readonly MergeClaim[],
+  current: MergeClaim | undefined,
   restored: string | undefined,
-): Claim | undefined {
+): MergeClaim | undefined {
   const [first] = claims;
   if (first === undefined || first.source.order === 0) return first;
   const asRestored = claims.filter(({ resource }) => resource.version === restored);
   const candidates = asRestored.length > 0 ? asRestored : claims;
   if (current === undefined) return candidates[0];
-  const isIdentical = ({ resource }: Claim): boolean =>
+  const isIdentical = ({ resource }: MergeClaim): boolean =>
     withEitherExport(resource, ({ version }) => version === current.resource.version);
   const staying = candidates.find(({ source }) => source === current.source);
   return staying ?? candidates.find(isIdentical) ?? candidates[0];

@@ -1,8 +1,8 @@
 /** Tracks each served resource's source. Snapshots store this, so ownership survives a restart. */
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import { type Collections, LOCAL_PART } from "../../core/publish/source_states.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { LOCAL_PART } from "../../core/publish/source_states.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { ORIGINS_ANY_TYPE } from "../../core/snapshot/snapshot.ts";
 
 const EMPTY = Collection.empty(ORIGINS_ANY_TYPE);

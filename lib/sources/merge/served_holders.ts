@@ -1,11 +1,11 @@
 /** Keeps an index of the union's ServiceEntries, from its first use. */
 import { type Holder, Holders, keysOfHolder } from "../grants/holders.ts";
-import { Collection } from "../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { ExistingHosts } from "../grants/rights.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { claimsOfResource } from "../grants/claims.ts";
-import { type Collections, LOCAL_PART, type Merger } from "../../core/publish/source_states.ts";
+import { LOCAL_PART, type Merger } from "../../core/publish/source_states.ts";
 import { changesOf } from "../../core/snapshot/changes_of.ts";
 import { sourceOf } from "../../core/snapshot/snapshot.ts";
 

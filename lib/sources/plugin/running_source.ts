@@ -1,6 +1,6 @@
 /** Gives each source its status, backoff, findings and persistence. */
 import type { Suggest } from "../../base/util/shell.ts";
-import type { ManagedConnection, PullRegistry } from "../ingest/registry.ts";
+import type { ManagedConnection, PullConnector } from "../ingest/source_connection.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { kindByName } from "../../base/model/kind.ts";
 import type { SourceSettings } from "../../base/model/settings.ts";
@@ -15,7 +15,7 @@ import type { Alert } from "../../base/model/alerts.ts";
 const ALERT_AFTER = 60_000;
 
 export interface SourceHost extends PluginContext {
-  readonly streams: Omit<SourceStreams, "registry"> & { readonly registry: PullRegistry };
+  readonly streams: Omit<SourceStreams, "connector"> & { readonly connector: PullConnector };
   readonly defaults: SourceDefaults;
   readonly guardLimit: () => number;
 }
@@ -130,7 +130,7 @@ export class RunningSource implements AsyncDisposable {
     const { StoredServices } = await import("./service_set.ts");
     attempt.signal.throwIfAborted();
     // A source without stored services is not registered before it answers, so it shows as waiting.
-    if (this.#host.streams.registry.has(this.#task.name)) this.#connect(attempt);
+    if (this.#host.streams.connector.has(this.#task.name)) this.#connect(attempt);
     return attempt.services ??= new StoredServices({
       current: () => attempt.connection,
       connect: () => this.#connect(attempt),
@@ -159,7 +159,7 @@ export class RunningSource implements AsyncDisposable {
     attempt.signal.throwIfAborted();
     if (attempt.connection !== undefined) return attempt.connection;
     const task = this.#task;
-    const connection = this.#host.streams.registry.connect({
+    const connection = this.#host.streams.connector.connect({
       name: task.name,
       get address() {
         return task.address;

@@ -4,7 +4,7 @@
  */
 import { systemSlices } from "../../base/util/slices.ts";
 import type { AcceptedPush, PushHead } from "../ingest/received.ts";
-import type { ManagedConnection, TakeResult } from "../ingest/registry.ts";
+import type { ManagedConnection, TakeResult } from "../ingest/source_connection.ts";
 import { describeFinding, FindingCollector } from "../ingest/validate/finding_collector.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { kindByName } from "../../base/model/kind.ts";

@@ -1,6 +1,6 @@
 /** The Source interface. `running_source.ts` runs it. */
 import type { PushValidator } from "../ingest/received.ts";
-import type { SourceRegistry, TakeResult } from "../ingest/registry.ts";
+import type { SourceConnector, TakeResult } from "../ingest/source_connection.ts";
 import type { DefaultSettings, SourceSettings } from "../../base/model/settings.ts";
 import type { Dial, Resolve } from "../../core/net/dial/dial_target.ts";
 import type { Sender } from "../../core/net/grpc/sender.ts";
@@ -70,7 +70,7 @@ export interface PatchResult {
 
 /** The services for sources that speak MCP or xDS. */
 export interface SourceStreams {
-  readonly registry: SourceRegistry;
+  readonly connector: SourceConnector;
   readonly validate: PushValidator;
   readonly sender: Sender;
   readonly dial: Dial;

@@ -3,7 +3,6 @@
  * merges them into its snapshots. A replica has only some sources, so it writes each to its cluster.
  */
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
-import type { Collections } from "../../core/publish/source_states.ts";
 import type { StreamLabel } from "../../core/server/session/duplicate_streams.ts";
 import type { RefusedObject } from "../ingest/received.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
@@ -16,6 +15,7 @@ import type { ReceiveSettings, SinkSettings } from "../../base/model/settings.ts
 import type { Sink } from "../../core/plugin/sink.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { RefusedDial } from "../../sites/fleet/refusals.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** A source that has opened a stream. */
 export interface Claimant {

@@ -12,7 +12,7 @@ import { NameLookup } from "../../core/net/dns/lookup.ts";
 import { explainTooLarge } from "../../core/net/grpc/too_large.ts";
 import { ServerCapabilities } from "./server_capabilities.ts";
 import { whenAborted } from "../../base/util/until_aborted.ts";
-import type { SourceConnection } from "../ingest/registry.ts";
+import type { SourceConnection } from "../ingest/source_connection.ts";
 import type { XdsSourceSettings } from "../../base/model/settings.ts";
 import type { DialTarget } from "../../core/net/dial/dial_target.ts";
 import { targetOf } from "../../core/net/dial/targets.ts";
@@ -187,9 +187,9 @@ export class PullLink implements AsyncDisposable {
     capabilities: ServerCapabilities,
     signal: AbortSignal,
   ): Promise<Disconnect> {
-    const { registry, clock } = this.#context;
+    const { connector, clock } = this.#context;
     let end = (reason: string) => dialled.stream.end({ code: "CANCELLED", message: reason });
-    const source = registry.connect({
+    const source = connector.connect({
       name: this.target.url,
       address: this.#address!,
       tentative: true,

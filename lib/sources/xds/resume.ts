@@ -2,7 +2,7 @@
  * Chooses the form of `initial_resource_versions` on one delta stream. The client speaks first, so
  * it learns only from the response headers whether the server accepts a digest.
  */
-import type { SourceConnection } from "../ingest/registry.ts";
+import type { SourceConnection } from "../ingest/source_connection.ts";
 import { digestOf, listDifferences, type Versions } from "../../core/protocol/resume/digest.ts";
 import { VERSION_LENGTH } from "../../base/wire/hash.ts";
 

@@ -12,7 +12,7 @@ import {
   type AdsTypeStatus,
 } from "../../core/protocol/xds/ads_client.ts";
 import type { AcceptedPush, PushValidator, RejectedPush } from "../ingest/received.ts";
-import type { SourceConnection } from "../ingest/registry.ts";
+import type { SourceConnection } from "../ingest/source_connection.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import type { Message } from "../../base/wire/compose.ts";
 import { type DiscoveryHead, readDiscoveryHead } from "../../base/wire/discovery_head.ts";

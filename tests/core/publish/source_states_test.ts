@@ -1,12 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
-import {
-  type Collections,
-  GuardedSet,
-  type Merger,
-} from "../../../lib/core/publish/source_states.ts";
+import { GuardedSet, type Merger } from "../../../lib/core/publish/source_states.ts";
 import { Publisher } from "../../../lib/core/publish/publisher.ts";
-import { Collection } from "../../../lib/core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../../lib/core/snapshot/collection.ts";
 import { SnapshotCache } from "../../../lib/core/snapshot/cache.ts";
 import { resource, SETTINGS, snapshotOf } from "../snapshot/snapshots.ts";
 import { FakeClock, settle } from "../../base/util/fake_clock.ts";

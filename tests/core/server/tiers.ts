@@ -109,7 +109,7 @@ export class Downstream implements AsyncDisposable {
     this.pulls = new TaskSet((target) =>
       new PullLink(target, {
         instance,
-        registry: this.registry,
+        connector: this.registry,
         validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
         sender: this.#sender,
         clock: systemClock,

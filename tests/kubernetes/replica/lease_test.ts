@@ -8,8 +8,8 @@ import {
 } from "../../../lib/kubernetes/replica/lease_offers.ts";
 import {
   ANNOTATIONS,
-  type Claim,
   decide,
+  type LeaseClaim,
   type LeaseObject,
   offersIn,
   taken,
@@ -23,7 +23,7 @@ const [PROCESS, FIRST, SECOND] = ["a", "b", "c"].map((digit) => digit.repeat(36)
 ];
 const { signal } = new AbortController();
 
-function claimOf(replica: string, more: Partial<Claim> = {}): Claim {
+function claimOf(replica: string, more: Partial<LeaseClaim> = {}): LeaseClaim {
   const label = { process: PROCESS, id: FIRST, replaces: undefined };
   return {
     name: "fra",
@@ -38,7 +38,7 @@ function claimOf(replica: string, more: Partial<Claim> = {}): Claim {
 
 const successor = claimOf("r2", { label: { process: PROCESS, id: SECOND, replaces: FIRST } });
 
-function decision(claim: Claim, now = 0, holder = claimOf("r1")) {
+function decision(claim: LeaseClaim, now = 0, holder = claimOf("r1")) {
   const result = decide(taken(undefined, holder, 0), claim, now);
   return typeof result === "string" ? result : result.code;
 }
@@ -122,7 +122,7 @@ function server() {
     return Promise.resolve(state.lease = JSON.parse(JSON.stringify({ ...body, metadata })));
   };
   const leases = new Leases({ call, serverTime: 0 } as never, "pinnace");
-  const hold = async (claim: Claim) =>
+  const hold = async (claim: LeaseClaim) =>
     new HeldLease(leases, claim, await leases.take(claim, signal) as LeaseObject, clock, signal);
   return { clock, state, hold };
 }
@@ -163,7 +163,7 @@ Deno.test("lease: an operator's annotation survives a renewal, and namespaces a 
 });
 
 Deno.test("lease: a takeover reads the holder's own Lease only if its life matters", async () => {
-  const requestsOf = async (claim: Claim) => {
+  const requestsOf = async (claim: LeaseClaim) => {
     const held = taken(undefined, claimOf("r1"), 0, 900);
     const lease = { ...held, metadata: { ...held.metadata, resourceVersion: "1" } };
     const replica = { spec: { holderIdentity: "r1", renewTime: new Date(990_000).toISOString() } };

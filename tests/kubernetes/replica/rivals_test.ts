@@ -23,7 +23,7 @@ function displacedBeside(...live: LiveObject[]): string[] {
     clusterDomain: "svc.cluster.local",
     mayWrite: (owner, namespace) => owner !== "edge" || namespace === "shop",
   };
-  const sites = { hasOffers: false, siteRecord: () => undefined, sitesOffering: () => [] };
+  const sites = { hasOffers: false, siteFacts: () => undefined, sitesOffering: () => [] };
   const rivals = new SourceRivals({ sites, followed: sites, recorded: () => undefined });
   return names(
     rivals.settle(plan(input), { ...input, problemOf: () => undefined }, undefined).displaced,

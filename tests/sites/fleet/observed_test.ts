@@ -51,7 +51,7 @@ Deno.test("fleet: the shared form of refused objects ignores their order and del
 });
 
 Deno.test("fleet: a refusal is shown until the site is accepted, or stops dialling", () => {
-  const show = (cause: SiteRefusal["cause"], age: number, ...contacts: SiteContact[]): string => {
+  const show = (cause: SiteRefusal["cause"], age: number, ...contacts: SiteContact[]) => {
     const refusals = new Map([["fra", {
       cause,
       reason: "no",
@@ -59,19 +59,18 @@ Deno.test("fleet: a refusal is shown until the site is accepted, or stops dialli
       at: ago(age),
     }]]);
     return buildFleet(withRefusals(contacts, refusals, NOW), [], NOW).sites
-      .flatMap(({ state, problems }) => [state, ...problems.map(({ severity }) => severity)])
-      .join();
+      .map(({ state, problems }) => ({ state, severities: problems.map((one) => one.severity) }));
   };
   const connected = { source: "fra", isConnected: true, connectedAt: ago(60) };
   const away = { source: "fra", isConnected: false, lastContact: ago(60) };
-  assertEquals(show("rival", 10, connected), "error,error");
-  assertEquals(show("rival", 61, connected), "ok");
-  assertEquals(show("rival", 10, away), "disconnected");
-  assertEquals(show("certificate", 10, connected), "ok,warning");
-  assertEquals(show("certificate", 10, away), "disconnected,error");
-  assertEquals(show("certificate", 61, away), "disconnected");
-  assertEquals(show("access", 10), "disconnected,error");
-  assertEquals(show("access", 120), "");
+  assertEquals(show("rival", 10, connected), [{ state: "error", severities: ["error"] }]);
+  assertEquals(show("rival", 61, connected), [{ state: "ok", severities: [] }]);
+  assertEquals(show("rival", 10, away), [{ state: "disconnected", severities: [] }]);
+  assertEquals(show("certificate", 10, connected), [{ state: "ok", severities: ["warning"] }]);
+  assertEquals(show("certificate", 10, away), [{ state: "disconnected", severities: ["error"] }]);
+  assertEquals(show("certificate", 61, away), [{ state: "disconnected", severities: [] }]);
+  assertEquals(show("access", 10), [{ state: "disconnected", severities: ["error"] }]);
+  assertEquals(show("access", 120), []);
 });
 
 Deno.test("fleet: a joined site's invitation is shown until it expires, without its secret", () => {

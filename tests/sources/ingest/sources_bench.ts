@@ -10,12 +10,15 @@ import type {
   StoredSource,
   ValidationResult,
 } from "../../../lib/sources/ingest/received.ts";
-import type { SourceConnection, SourceStreamInfo } from "../../../lib/sources/ingest/registry.ts";
+import type {
+  SourceConnection,
+  SourceStreamInfo,
+} from "../../../lib/sources/ingest/source_connection.ts";
 import type { SourceEvent } from "../../../lib/sources/ingest/source_events.ts";
 import { Sources } from "../../../lib/sources/ingest/sources.ts";
-import type { Collections } from "../../../lib/core/publish/source_states.ts";
 import { FakeClock, settle } from "../../base/util/fake_clock.ts";
 import { resource } from "../../core/snapshot/snapshots.ts";
+import type { Collections } from "../../../lib/core/snapshot/collection.ts";
 
 export const TYPE = "istio/networking/v1alpha3/serviceentries";
 

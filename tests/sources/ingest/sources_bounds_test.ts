@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { ValidationResult } from "../../../lib/sources/ingest/received.ts";
-import type { SourceConnection } from "../../../lib/sources/ingest/registry.ts";
+import type { SourceConnection } from "../../../lib/sources/ingest/source_connection.ts";
 import { MemorySourceStore } from "../../../lib/sources/ingest/store/memory_source_store.ts";
 import { MAX_SOURCES } from "../../../lib/sources/ingest/store/source_store.ts";
 import { EVICTION_SIZE, Sources } from "../../../lib/sources/ingest/sources.ts";

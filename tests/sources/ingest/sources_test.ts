@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
-import type { SourceConnection } from "../../../lib/sources/ingest/registry.ts";
+import type { SourceConnection } from "../../../lib/sources/ingest/source_connection.ts";
 import type { Restored } from "../../../lib/sources/ingest/sources.ts";
 import { MAX_SOURCES } from "../../../lib/sources/ingest/store/source_store.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";

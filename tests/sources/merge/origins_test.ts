@@ -8,9 +8,9 @@ import type { MergeMode } from "../../../lib/base/model/settings.ts";
 import { limitToNames } from "../../../lib/sources/ingest/limit_set.ts";
 import { Origins, servedBySource } from "../../../lib/sources/merge/origins.ts";
 import { Union } from "../../../lib/sources/merge/union.ts";
-import type { Collections } from "../../../lib/core/publish/source_states.ts";
 import { entries, entry } from "./entries.ts";
 import { runs } from "../../scale.ts";
+import type { Collections } from "../../../lib/core/snapshot/collection.ts";
 
 /** Returns the source of each served resource, except local ones. */
 function owners(origins: Collections): Record<string, string> {

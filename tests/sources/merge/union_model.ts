@@ -19,7 +19,7 @@ export const MERGED = 2;
 /** Each round of a step starts from the owners that the one before has chosen. */
 const ROUNDS = 4;
 
-interface Claim {
+interface MergeClaim {
   readonly part: string;
   readonly entry: Entry;
 }
@@ -35,7 +35,7 @@ export class Model {
   #parts: { name: string; entries: ReadonlyMap<string, Entry> }[] = [
     { name: "", entries: new Map() },
   ];
-  leaders = new Map<string, Claim>();
+  leaders = new Map<string, MergeClaim>();
   #merges = false;
   /** The claims that were identical to a leader after the last step. */
   #copies = new Set<string>();
@@ -65,13 +65,13 @@ export class Model {
     this.#copies = new Set(this.#claims().filter((one) => this.#isCopy(one)).map(describe));
   }
 
-  #claims(): Claim[] {
+  #claims(): MergeClaim[] {
     return this.#parts.flatMap(({ name: part, entries }) =>
       [...entries.keys()].sort().map((name) => ({ part, entry: entries.get(name)! }))
     );
   }
 
-  #isCopy({ part, entry }: Claim): boolean {
+  #isCopy({ part, entry }: MergeClaim): boolean {
     const leader = this.leaders.get(entry.name);
     if (leader === undefined || leader.part === part) return false;
     return JSON.stringify(leader.entry) === JSON.stringify(entry);
@@ -80,17 +80,17 @@ export class Model {
   #decide(merge: MergeMode): void {
     const claims = this.#claims();
     const roles = new Map(claims.map((claim) => [claim, this.#role(claim, claims)]));
-    const strength = (claim: Claim) =>
+    const strength = (claim: MergeClaim) =>
       ROLES.indexOf(roles.get(claim)!) + (this.#overreaches(claim, claims) ? ROLES.length : 0);
-    const isEmptyMember = (claim: Claim) =>
+    const isEmptyMember = (claim: MergeClaim) =>
       Number(roles.get(claim) === "member" && claim.entry.addresses.length === 0);
-    const isCopy = (claim: Claim) =>
+    const isCopy = (claim: MergeClaim) =>
       Number(roles.get(claim) === "newcomer" && this.#copies.has(describe(claim)));
     const ranked = claims.toSorted((a, b) =>
       strength(a) - strength(b) || isEmptyMember(a) - isEmptyMember(b) || isCopy(b) - isCopy(a)
     );
-    const leaders: Claim[] = [];
-    const names = new Map<string, Claim>();
+    const leaders: MergeClaim[] = [];
+    const names = new Map<string, MergeClaim>();
     for (const claim of ranked) {
       if (names.has(claim.entry.name)) continue;
       const leads = !leaders.some((leader) => contend(leader, claim));
@@ -98,7 +98,7 @@ export class Model {
       const keepsName = merge === "endpoints" && roles.get(claim) === "member";
       if (leads || keepsName) names.set(claim.entry.name, claim);
     }
-    const members = new Map(leaders.map((leader) => [leader, [] as Claim[]]));
+    const members = new Map(leaders.map((leader) => [leader, [] as MergeClaim[]]));
     const targets = claims.filter((claim) => leaders.includes(claim))
       .sort((a, b) => Number(this.#overreaches(a, claims)) - Number(this.#overreaches(b, claims)));
     this.refused = [];
@@ -121,11 +121,11 @@ export class Model {
     }
   }
 
-  #role(claim: Claim, claims: readonly Claim[]): string {
+  #role(claim: MergeClaim, claims: readonly MergeClaim[]): string {
     const { part, entry } = claim;
     if (part === "") return "local";
     const leaders = [...this.leaders.values()];
-    const has = (one: Claim, key: string) => keysOf(one).includes(key);
+    const has = (one: MergeClaim, key: string) => keysOf(one).includes(key);
     const owners = keysOf(claim)
       .filter((key) => [...claims, ...leaders].some((one) => one.part !== part && has(one, key)))
       .flatMap((key) => leaders.find((one) => has(one, key))?.part ?? []);
@@ -139,7 +139,7 @@ export class Model {
   }
 
   /** An entry whose name another source keeps displaces nobody, nor does an empty member. */
-  #overreaches(claim: Claim, all: readonly Claim[]): boolean {
+  #overreaches(claim: MergeClaim, all: readonly MergeClaim[]): boolean {
     const claims = all.filter(({ part, entry: { name } }) => {
       const owner = this.leaders.get(name)?.part ?? part;
       return owner === part || !all.some((one) => one.part === owner && one.entry.name === name);
@@ -150,7 +150,7 @@ export class Model {
     );
   }
 
-  #joinsEmpty(claim: Claim): boolean {
+  #joinsEmpty(claim: MergeClaim): boolean {
     const { part, entry } = claim;
     if (!this.#merges || part === "" || entry.addresses.length > 0) return false;
     return this.leaders.values().some((one) =>
@@ -161,15 +161,15 @@ export class Model {
 
 const ROLES = ["local", "owner", "member", "partOwner", "newcomer"];
 
-function describe(claim: Claim): string {
+function describe(claim: MergeClaim): string {
   return JSON.stringify(claim);
 }
 
-function keysOf({ entry }: Claim): string[] {
+function keysOf({ entry }: MergeClaim): string[] {
   return [...entry.hosts, entry.name];
 }
 
-function serve(claims: readonly Claim[]): Served {
+function serve(claims: readonly MergeClaim[]): Served {
   const addresses = new Map<string, string>();
   for (const { part, entry: { addresses: own } } of claims) {
     const label = claims.length === 1 ? "" : part === "" ? "local" : part;
@@ -179,11 +179,11 @@ function serve(claims: readonly Claim[]): Served {
   return { part: claims[0]!.part, addresses: texts.sort() };
 }
 
-function contend(a: Claim, b: Claim): boolean {
+function contend(a: MergeClaim, b: MergeClaim): boolean {
   return a.part !== b.part && a.entry.hosts.some((host) => b.entry.hosts.includes(host));
 }
 
-function haveEqualHosts(a: Claim, b: Claim): boolean {
+function haveEqualHosts(a: MergeClaim, b: MergeClaim): boolean {
   const [one, two] = [a, b].map(({ entry }) => [...entry.hosts].sort().join());
   return one === two;
 }

@@ -45,7 +45,7 @@ class Host extends Bench {
       clock: this.clock,
       random: () => 0,
       log: { info: write, warn: write, error: write } as unknown as Logger,
-      streams: { registry: this.sources, observer },
+      streams: { connector: this.sources, observer },
     } as unknown as SourceHost;
     const run = (_: unknown, context: SourceContext, signal: AbortSignal) => {
       this.context = context;

@@ -10,10 +10,10 @@ import { validatePush } from "../../../lib/sources/ingest/validate/validate_push
 import type { ValidationResult } from "../../../lib/sources/ingest/received.ts";
 import type {
   SourceConnection,
-  SourceRegistry,
+  SourceConnector,
   SourceStreamInfo,
   TakeResult,
-} from "../../../lib/sources/ingest/registry.ts";
+} from "../../../lib/sources/ingest/source_connection.ts";
 import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
 import { type PullContext, PullLink, type PullTarget } from "../../../lib/sources/xds/link.ts";
 import type { PushStream } from "../../../lib/core/net/grpc/push_stream.ts";
@@ -45,7 +45,7 @@ export const TARGET: PullTarget = {
 type Accepted = Extract<ValidationResult, { kind: "accepted" }>;
 
 /** Stores each source's resources by kind, as a map from name to upstream version. */
-export class MemoryRegistry implements SourceRegistry {
+export class MemoryRegistry implements SourceConnector {
   readonly sets = new Map<string, Map<string, Map<string, string>>>();
   readonly log: string[] = [];
   readonly introductions: SourceStreamInfo[] = [];
@@ -168,7 +168,7 @@ export class PullBench implements AsyncDisposable {
   constructor(options: Partial<PullContext> = {}) {
     this.pulls = new TaskSet((target) =>
       new PullLink(target, {
-        registry: this.registry,
+        connector: this.registry,
         validate: (bytes, options) => Promise.resolve(validatePush(bytes, options)),
         sender: this.sender,
         clock: this.clock,

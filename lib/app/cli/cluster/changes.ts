@@ -2,7 +2,6 @@
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
 import { type Problem, RULES } from "../../../kubernetes/sink/findings.ts";
 import { ObjectIndex } from "../../../kubernetes/sink/object_index.ts";
@@ -35,6 +34,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { resolve } from "../../../core/safety/resolve/resolve.ts";
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { Shapes } from "../../../kubernetes/sink/workloads/shapes.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export interface ChangesInput {
   readonly owner: string;

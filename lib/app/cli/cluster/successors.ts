@@ -7,7 +7,7 @@ import {
   unfinishedHandovers,
 } from "../../../kubernetes/replica/sharing/handover.ts";
 import { findCopyHeirs } from "../../../kubernetes/replica/sharing/copy_heirs.ts";
-import type { SiteRecord } from "../../../kubernetes/replica/sharing/offers.ts";
+import type { SiteFacts } from "../../../kubernetes/replica/sharing/offers.ts";
 import type { Departure } from "../../../kubernetes/sink/departure.ts";
 import { SERVICE_DOMAIN } from "../../../sources/grants/hosts.ts";
 
@@ -39,7 +39,7 @@ export function findSuccessors(
     for (const live of departure?.handedOver ?? []) departures.set(live, departure!);
   }
   const sites = {
-    siteRecord: input.records,
+    siteFacts: input.records,
     sitesOffering: (mark: string) =>
       records.keys().filter((site) => records.get(site)?.offers?.marks.has(mark)),
   };
@@ -47,7 +47,7 @@ export function findSuccessors(
   return new Map([...departures, ...findCopyHeirs(rest, { objects, sites, keptHosts: new Set() })]);
 }
 
-function recordOf({ leases: [lease] }: Owner): SiteRecord | undefined {
+function recordOf({ leases: [lease] }: Owner): SiteFacts | undefined {
   if (lease === undefined) return undefined;
   const { holder, createdAt: firstSeen, offers } = lease;
   return { isConnected: holder !== undefined, firstSeen, offers };

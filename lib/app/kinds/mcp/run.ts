@@ -1,7 +1,7 @@
 /** Gives the core's dialler the features of a site. Each is loaded only by a sink that uses it. */
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import { systemClock } from "../../../base/util/clock.ts";
-import { type DialOptions, dialOut, type SinkDialer } from "../../../core/dialout/dialer.ts";
+import { dialOut, type SinkDialer, type SiteFeatures } from "../../../core/dialout/dialer.ts";
 import { blamesCertificate } from "../../../core/dialout/failure.ts";
 import type { SinkTarget } from "../../../core/dialout/link.ts";
 import { mayBeEnrolled } from "../../../core/net/tls/enrolled.ts";
@@ -16,7 +16,7 @@ export function run(
   context: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const options: DialOptions = {
+  const options: SiteFeatures = {
     async openTunnels(target) {
       const { Tunnelling } = await import("../../../sites/tunnel/edge/tunnelling.ts");
       return new Tunnelling(target, context);

@@ -3,7 +3,7 @@ import type { Path } from "../rules/rule.ts";
 import type { AnalysedObject } from "./analysis_index.ts";
 import { audienceOf } from "../../../base/model/audience.ts";
 
-export interface Claim {
+export interface KeyClaim {
   readonly member: AnalysedObject;
   /** Relative to the object's spec. */
   readonly path: Path;
@@ -14,15 +14,15 @@ export interface Claim {
 /** A claim and another claim that conflicts with it. */
 export interface ClaimConflict {
   readonly key: string;
-  readonly claim: Claim;
-  readonly conflicting: Claim;
+  readonly claim: KeyClaim;
+  readonly conflicting: KeyClaim;
 }
 
 /** Indexes claims by key. Finding conflicts is linear in the claims and their export namespaces. */
 export class ClaimIndex {
   readonly #byKey = new Map<string, KeyClaims>();
 
-  add(key: string, claim: Claim): void {
+  add(key: string, claim: KeyClaim): void {
     const keyClaims = this.#byKey.get(key) ?? new KeyClaims();
     this.#byKey.set(key, keyClaims);
     keyClaims.add(claim);
@@ -42,13 +42,13 @@ export class ClaimIndex {
 
 /** All claims on one key. */
 class KeyClaims {
-  readonly claims: Claim[] = [];
+  readonly claims: KeyClaim[] = [];
   // Two claims with different discriminators per list suffice: any claim differs from one of them.
-  readonly #public: Claim[] = [];
-  readonly #restricted: Claim[] = [];
-  readonly #byNamespace = new Map<string, Claim[]>();
+  readonly #public: KeyClaim[] = [];
+  readonly #restricted: KeyClaim[] = [];
+  readonly #byNamespace = new Map<string, KeyClaim[]>();
 
-  add(claim: Claim): void {
+  add(claim: KeyClaim): void {
     this.claims.push(claim);
     const audience = audienceOf(claim.member.facts);
     if (audience === "*") return keepTwo(this.#public, claim);
@@ -60,8 +60,8 @@ class KeyClaims {
     }
   }
 
-  findConflict({ discriminator, member }: Claim): Claim | undefined {
-    const other = (claims: readonly Claim[] = []) =>
+  findConflict({ discriminator, member }: KeyClaim): KeyClaim | undefined {
+    const other = (claims: readonly KeyClaim[] = []) =>
       claims.find((one) => one.discriminator !== discriminator);
     const audience = audienceOf(member.facts);
     if (audience === "*") return other(this.#public) ?? other(this.#restricted);
@@ -76,7 +76,7 @@ class KeyClaims {
   }
 }
 
-function keepTwo(kept: Claim[], claim: Claim): void {
+function keepTwo(kept: KeyClaim[], claim: KeyClaim): void {
   if (kept.length < 2 && kept.every(({ discriminator }) => discriminator !== claim.discriminator)) {
     kept.push(claim);
   }

@@ -6,10 +6,8 @@ import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
-import type { Snapshot } from "../../snapshot/snapshot.ts";
 import { hostsOf, STAGED_KINDS, type StagedObject } from "../../safety/stages/objects.ts";
-
-export type Collections = Snapshot["collections"];
+import type { Collections } from "../../snapshot/collection.ts";
 
 export class ConnectionIndex {
   /** The names of the objects of each kind, by host. */

@@ -2,8 +2,8 @@
 import type { BlockCause, BlockedObject } from "../../../base/model/blocks.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { STAGED_KINDS } from "../../safety/stages/objects.ts";
-import type { Collections } from "./connection_index.ts";
 import { OUTAGE_TIMEOUT } from "./istiods.ts";
+import type { Collections } from "../../snapshot/collection.ts";
 
 const ISTIOD_AWAY: BlockCause = {
   code: "staged",

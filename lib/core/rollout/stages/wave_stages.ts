@@ -18,9 +18,10 @@ import {
 import { withoutParts } from "../../safety/stages/parts.ts";
 import { stageBlocks } from "../../safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../safety/stages/stager.ts";
-import { type Collections, ConnectionIndex } from "./connection_index.ts";
+import { ConnectionIndex } from "./connection_index.ts";
 import { ISTIOD_TIMEOUT } from "./istiods.ts";
 import type { Substitute } from "./stored.ts";
+import type { Collections } from "../../snapshot/collection.ts";
 
 /** Times are in milliseconds. */
 export interface StageInput {

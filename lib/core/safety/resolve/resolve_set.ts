@@ -7,7 +7,7 @@ import {
 } from "../../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { Collection } from "../../snapshot/collection.ts";
+import { Collection, type Collections } from "../../snapshot/collection.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
 import { workloadIndexes } from "../../snapshot/selection_indexes.ts";
@@ -17,8 +17,6 @@ import { findByHost } from "./host_index.ts";
 import { hasStaleEndpoints } from "./listed_endpoints.ts";
 import type { TrafficObject } from "./needs.ts";
 import { resolve } from "./resolve.ts";
-
-type Collections = ReadonlyMap<string, Collection>;
 
 export interface ResourceChange extends ObjectName, Pick<Change, "cause" | "hasRefusedEndpoints"> {
   readonly delivered: Resource | undefined;

@@ -75,7 +75,7 @@ function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName
 
 /** `site` must come from {@link OtherSites.sitesOffering}. */
 export function offeringOf(site: SiteName, sites: OtherSites): Offering {
-  return { site, marks: sites.siteRecord(site)!.offers!.marks };
+  return { site, marks: sites.siteFacts(site)!.offers!.marks };
 }
 
 /**
@@ -100,7 +100,7 @@ function followsOwner(
 function heirOfEntry(entry: LiveObject, input: HeirInput): SiteName | undefined {
   if (entry.hosts.some((host) => input.keptHosts.has(host))) return undefined;
   const holders = holdersOf(entry, input);
-  return holders.find((site) => input.sites.siteRecord(site)!.isConnected) ?? holders[0];
+  return holders.find((site) => input.sites.siteFacts(site)!.isConnected) ?? holders[0];
 }
 
 /**

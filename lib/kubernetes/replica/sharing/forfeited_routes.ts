@@ -14,7 +14,7 @@ export function forfeitsRoute(
   sites: OtherSites,
 ): boolean {
   const { kind, name, resource } = write;
-  const marks = sites.siteRecord(ownerNameOf(route)!)?.offers?.marks;
+  const marks = sites.siteFacts(ownerNameOf(route)!)?.offers?.marks;
   if (marks === undefined) return false;
   const claims = claimMarksOf({ kind, name, hosts: summarizeDesired(resource).hosts });
   return claims.some((mark) => marks.has(mark)) &&

@@ -10,12 +10,12 @@ import { isGone, type LiveObject, ownerNameOf } from "../../sink/objects.ts";
 import { isShareable } from "./definition.ts";
 import { isFailingSplit } from "./failing_split.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
-import { readSites, REPLICA_POLICY, type SiteRecords } from "./offers.ts";
+import { type FactsOfSite, readSites, REPLICA_POLICY } from "./offers.ts";
 
 export interface HandoverInput {
   readonly objects: ObjectIndex;
   readonly clusterDomain: string;
-  readonly records: SiteRecords;
+  readonly records: FactsOfSite;
 }
 
 /** Returns how the owner of an entry leaves it, or undefined if no other site serves it. */

@@ -86,7 +86,7 @@ function yields(
       .filter((rule) => hostsOfRule(rule).some((host) => kept.hosts.includes(host)));
     const names = merges ? [entry.name, ...rules.map(keyOf)] : [];
     const marks = [...marksOfSent(entry), ...joinMarksOf(entry, names)];
-    return offersNow(sites.siteRecord(rival), marks);
+    return offersNow(sites.siteFacts(rival), marks);
   };
   return mustYield({
     site: owner,
@@ -94,7 +94,7 @@ function yields(
     to: summarizeDesired(entry).hosts,
     servingSites: () => new Set(workloadsOf(objects, kept).map((one) => ownerNameOf(one)!)),
     isFollowedBy: (site) =>
-      offersNow(sites.siteRecord(site), [definitionMark(definitionOf(entry).id)]),
+      offersNow(sites.siteFacts(site), [definitionMark(definitionOf(entry).id)]),
     ownersOf: (host) => objects.find(host).values().filter((one) => !isGone(one)).map(ownerNameOf),
     isAwaitedBy,
   });

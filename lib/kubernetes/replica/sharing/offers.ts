@@ -22,7 +22,7 @@ export interface ClusterOffer extends Offer {
 }
 
 /** The facts that a site's Lease holds. */
-export interface SiteRecord {
+export interface SiteFacts {
   readonly isConnected: boolean;
   /** In milliseconds since the epoch. */
   readonly firstSeen: number;
@@ -31,7 +31,7 @@ export interface SiteRecord {
 }
 
 /** Returns undefined if the site has no Lease that can be read. */
-export type SiteRecords = (site: SiteName) => SiteRecord | undefined;
+export type FactsOfSite = (site: SiteName) => SiteFacts | undefined;
 
 /** A shared entry with the offers that its objects stand for. */
 export interface EntryOffers {
@@ -75,7 +75,7 @@ export function readOwner(entry: LiveObject): EntryOffers {
 export function readSites(
   objects: ObjectIndex,
   entry: LiveObject,
-  records: SiteRecords,
+  records: FactsOfSite,
   proposed: readonly Definition[] = [],
 ): EntryOffers {
   const { state, owner } = readOwner(entry);
@@ -130,7 +130,7 @@ export function readSites(
 }
 
 /** Whether a site's present stream has sent this vote. For an earlier release, its objects must do. */
-function confirms(record: SiteRecord | undefined, vote: string): boolean {
+function confirms(record: SiteFacts | undefined, vote: string): boolean {
   const offers = record?.offers;
   return offers === undefined || (offers.isCurrent && offers.marks.has(vote));
 }
@@ -142,7 +142,7 @@ export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, Live
 /** Without a Lease, a site's oldest endpoint and its withdrawal stand in. */
 function describeSite(
   workloads: readonly LiveObject[],
-  record: SiteRecord | undefined,
+  record: SiteFacts | undefined,
 ): Pick<Offer, "seniority" | "endpoints" | "presence"> {
   const endpoints = healthOf(workloads);
   const seniority = record?.firstSeen ??

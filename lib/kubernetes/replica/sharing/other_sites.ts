@@ -1,22 +1,22 @@
 /** Reads the other sources from their Leases. Does no I/O. */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
-import type { SiteRecord } from "./offers.ts";
+import type { SiteFacts } from "./offers.ts";
 
 /** The Leases of all sources. */
 export interface OtherSites {
-  siteRecord(site: SiteName): SiteRecord | undefined;
+  siteFacts(site: SiteName): SiteFacts | undefined;
   /** Returns the sites whose offers have this mark. */
   sitesOffering(mark: string): Iterable<SiteName>;
 }
 
 /** Orders sites by when they first connected. One whose Lease is not known yet comes last. */
 export function compareSites(a: SiteName, b: SiteName, sites: OtherSites): number {
-  const firstSeen = (site: SiteName): number => sites.siteRecord(site)?.firstSeen ?? Infinity;
+  const firstSeen = (site: SiteName): number => sites.siteFacts(site)?.firstSeen ?? Infinity;
   return firstSeen(a) - firstSeen(b) || (a < b ? -1 : 1);
 }
 
 /** Whether a site is connected, and its present stream has one of these marks. */
-export function offersNow(record: SiteRecord | undefined, marks: readonly string[]): boolean {
+export function offersNow(record: SiteFacts | undefined, marks: readonly string[]): boolean {
   const { isConnected, offers } = record ?? {};
   if (!isConnected || !offers?.isCurrent) return false;
   return marks.some((mark) => offers.marks.has(mark));
@@ -25,6 +25,6 @@ export function offersNow(record: SiteRecord | undefined, marks: readonly string
 /** Returns the sites for which {@link offersNow} holds, the earliest first. */
 export function waitingSites(marks: readonly string[], sites: OtherSites): SiteName[] {
   return [...new Set(marks.flatMap((mark) => [...sites.sitesOffering(mark)]))]
-    .filter((site) => offersNow(sites.siteRecord(site), marks))
+    .filter((site) => offersNow(sites.siteFacts(site), marks))
     .sort((a, b) => compareSites(a, b, sites));
 }

@@ -34,7 +34,7 @@ export function findRulesInStages(
 ): Set<string> {
   const isInStages = (rule: Write): boolean =>
     entriesFor(rule, input).some((entry) =>
-      offersNow(sites.siteRecord(ownerNameOf(entry)!), exportForms(rule.resource).map(markOf))
+      offersNow(sites.siteFacts(ownerNameOf(entry)!), exportForms(rule.resource).map(markOf))
     );
   const rules = refused
     .filter(({ kind, cause }) => RULE_KINDS.includes(kind) && cause?.code === "conflict");

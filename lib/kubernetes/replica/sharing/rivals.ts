@@ -76,7 +76,7 @@ export class SourceRivals implements Rivals {
     const isIdentical = (sent: Resource, live: LiveObject): boolean =>
       marksOfSent(sent).includes(markOfLive(live, input.objects));
     const lostHosts = findLostHosts(planned, input, isIdentical);
-    const records = (name: SiteName) => this.#options.followed.siteRecord(name);
+    const records = (name: SiteName) => this.#options.followed.siteFacts(name);
     const rules = lostHosts.size > 0 ? planRules(input, lostHosts, records) : undefined;
     const judged = rules ? withRules(planned, rules, input) : planned;
     const plan = this.#withKeptCopies(judged, lostHosts, input);
@@ -181,7 +181,7 @@ export class SourceRivals implements Rivals {
     const staying = owned.filter((live) => !removed.has(live));
     const rivals = staying.flatMap((live) => this.#rivalsFor(live, objects));
     const absent = [...new Set(rivals)]
-      .filter((site) => site !== owner && !sites.siteRecord(site)!.isConnected);
+      .filter((site) => site !== owner && !sites.siteFacts(site)!.isConnected);
     if (absent.length === 0) return [];
     // Heirs are chosen by the second outlook. Without it, two of them could pass a rule back and forth.
     const outlooks = [{ objects }, { objects, deleted: removed, updates: updatesOf(writes) }];

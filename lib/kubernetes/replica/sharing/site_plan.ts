@@ -6,7 +6,7 @@ import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
 import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
 import { failingSplits, inheritedRules } from "./inherited_entries.ts";
-import type { SiteRecords } from "./offers.ts";
+import type { FactsOfSite } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
 import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
 import { type GrantsOf, liveClaims } from "../../sink/confinement.ts";
@@ -18,14 +18,14 @@ import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { existingWorkloads } from "../../sink/workloads/changes.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { definitionOf, isShareable, sharedIdOf } from "./definition.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import { ObjectIndex } from "../../sink/object_index.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { blockCauseOf, type Problem } from "../../sink/findings.ts";
 import { hideSiblings } from "../../sink/sibling_entries.ts";
 import type { Departure } from "../../sink/departure.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
-export function sitePlanner(records: SiteRecords): SitePlanner {
+export function sitePlanner(records: FactsOfSite): SitePlanner {
   return {
     entriesToShare,
     joinRule,

@@ -14,7 +14,7 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { marksOfSent } from "./copies.ts";
 import { differentRule } from "./findings.ts";
 import { hostsOfRule } from "./handover.ts";
-import type { SiteRecords } from "./offers.ts";
+import type { FactsOfSite } from "./offers.ts";
 import { offersNow } from "./other_sites.ts";
 
 export interface RulePlan {
@@ -33,7 +33,7 @@ export interface RulePlan {
 export function planRules(
   input: PlanInput,
   byHost: ReadonlyMap<string, LiveObject>,
-  records: SiteRecords,
+  records: FactsOfSite,
 ): RulePlan {
   const { objects, desired, refused, owner, clusterDomain } = input;
   const ownerOf = (host: string): LiveObject | undefined => byHost.get(host);

@@ -13,14 +13,14 @@ import { entriesWithHosts, hasMembers } from "./members.ts";
 import {
   type ClusterOffer,
   type EntryOffers,
+  type FactsOfSite,
   readOwner,
   readSites,
   REPLICA_POLICY,
-  type SiteRecords,
 } from "./offers.ts";
 
 export interface SiteInput extends SharingInput {
-  readonly records: SiteRecords;
+  readonly records: FactsOfSite;
 }
 
 export interface DecidedEntry {

@@ -2,7 +2,7 @@
 import type { Box } from "../../../base/model/tunnel.ts";
 import { parseLabel } from "../../../core/server/session/duplicate_streams.ts";
 import type { LeaseRecord, LeaseRecords } from "../lease_records.ts";
-import { type Claim, claimedName } from "../lease_rules.ts";
+import { claimedName, type LeaseClaim } from "../lease_rules.ts";
 import { tunnelLeaseName } from "./records.ts";
 
 export function servedBox(records: LeaseRecords, source: string): Box | undefined {
@@ -16,7 +16,7 @@ export function servedBox(records: LeaseRecords, source: string): Box | undefine
 }
 
 /** Whether another process has the source's tunnel. */
-export function isRival(records: LeaseRecords, { name, label }: Claim): boolean {
+export function isRival(records: LeaseRecords, { name, label }: LeaseClaim): boolean {
   const { holder, process } = records.get(tunnelLeaseName(name))?.tunnel ?? {};
   return holder !== undefined && process !== undefined && process !== label?.process;
 }

@@ -20,7 +20,7 @@ import { ReplicaLease } from "../replica_lease.ts";
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { DeliveryState } from "../../../sources/receiver/backend.ts";
-import type { Claim } from "../lease_rules.ts";
+import type { LeaseClaim } from "../lease_rules.ts";
 import { isRival } from "./served_box.ts";
 import { Throttle } from "../../../base/log/throttle.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
@@ -165,7 +165,7 @@ export class ReplicaTunnels {
     return ports;
   }
 
-  isRival(claim: Claim): boolean {
+  isRival(claim: LeaseClaim): boolean {
     return isRival(this.#context.directory.records, claim);
   }
 

@@ -3,7 +3,6 @@
  * guard and the grants have judged the wanted objects by then. Does no I/O.
  */
 import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import { type Group, keyOfObject, versionOf } from "../../../core/safety/stages/objects.ts";
 import { stageBlocks } from "../../../core/safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts";
@@ -12,6 +11,7 @@ import type { OwnerPlan } from "../planner.ts";
 import type { Step } from "../step.ts";
 import { changedRules, lastingBlocks, writesOf } from "./changes.ts";
 import { type ClusterGroup, type Confirmed, type Goal, Survey } from "./survey.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export interface StagedGroup {
   readonly group: ClusterGroup;

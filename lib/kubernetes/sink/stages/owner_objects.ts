@@ -5,7 +5,6 @@ import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { MEAN_WEIGHT, SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import { type EntryFields, targetOf } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { routedSubsets, type SubsetName } from "../../../core/safety/resolve/needs.ts";
@@ -22,6 +21,7 @@ import { foldEntry, resourceOfLive } from "../live_resources.ts";
 import type { ObjectIndex } from "../object_index.ts";
 import { isGone, type LiveObject, parentOf, summarizeDesired } from "../objects.ts";
 import { SELECTOR_KEY } from "../spec_summary.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** The two versions of an object. At least one exists. */
 export interface Versions extends ObjectName {

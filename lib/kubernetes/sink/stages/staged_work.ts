@@ -1,7 +1,6 @@
 /** Chooses the requests for one owner: those of its wanted state, or those of the current stages. */
 import { keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import { keyOfObject } from "../../../core/safety/stages/objects.ts";
 import type { ClusterChange } from "../blocked_objects.ts";
 import type { Cluster } from "../cluster.ts";
@@ -14,6 +13,7 @@ import { reviewOfStage, withHeirsOf } from "./changes.ts";
 import { blocksOfStages, ClusterStages, type StagedGroup, withStages } from "./cluster_stages.ts";
 import { StalledWrites, type Work } from "./stalled_writes.ts";
 import type { Goal } from "./survey.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 type CauseOf = NonNullable<StepsInput["delayOf"]>;
 

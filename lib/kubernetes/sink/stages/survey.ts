@@ -1,6 +1,5 @@
 /** Finds the groups of one plan, in which blocked objects count as unchanged. Does no I/O. */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import type { Surroundings } from "../../../core/safety/stages/edit.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import {
@@ -16,6 +15,7 @@ import type { Step } from "../step.ts";
 import type { Review } from "../steps_input.ts";
 import { lastingBlocks, removalsOf, writesOf } from "./changes.ts";
 import { OwnerObjects, type Versions } from "./owner_objects.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** The wanted state of an owner, as it would be written without stages. */
 export interface Goal {

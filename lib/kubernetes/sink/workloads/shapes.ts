@@ -17,7 +17,6 @@ import {
   selectsGenerated,
   summarizeDesired,
 } from "../objects.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { foldEntry } from "../live_resources.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
@@ -45,6 +44,7 @@ import {
 import { type Generated, type Parent, WorkloadGenerator } from "./generate.ts";
 import { keptEntry, newestVersionsOf } from "./kept_entries.ts";
 import { mayOverflow, withoutWeights } from "./weights.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export interface Shaped {
   /** The desired state, in which some entries have a selector. It has no generated WorkloadEntry. */

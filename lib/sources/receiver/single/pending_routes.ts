@@ -9,12 +9,12 @@ import type { Clock } from "../../../base/util/clock.ts";
 import { type BlockedObject, type ObjectName, stagedCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
 import type { IstiodStages } from "../../../core/rollout/stages/istiod_stages.ts";
 import { missedChanges } from "../../../core/rollout/stages/missed_changes.ts";
 import { changesOf } from "../../../core/snapshot/changes_of.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
 const POLL_INTERVAL = 20;

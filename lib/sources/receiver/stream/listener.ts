@@ -7,7 +7,7 @@ import { boundsOf } from "../../../base/model/bounds.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import type { LimitSettings, ReceiveSettings, Settings } from "../../../base/model/settings.ts";
 import type { PushValidator } from "../../ingest/received.ts";
-import type { SourceRegistry } from "../../ingest/registry.ts";
+import type { SourceConnector } from "../../ingest/source_connection.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
 import { ListenError } from "../../../core/net/listen/listener.ts";
 import type { Receiver, ReceiverOptions } from "./receiver.ts";
@@ -35,7 +35,7 @@ export interface ReceiverListenerOptions
     Omit<ListenersOptions, "server">,
     SourceAccessOptions,
     Pick<ReceiverOptions, "backend" | "serving" | "dryRun" | "onClosed"> {
-  readonly registry: SourceRegistry;
+  readonly connector: SourceConnector;
   readonly validate: PushValidator;
   readonly sender: Sender;
   /** The state that health checks report. */
@@ -142,7 +142,7 @@ export class ReceiverListener implements AsyncDisposable {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
-    const { registry, backend, validate, sender, observer, state } = this.#options;
+    const { connector, backend, validate, sender, observer, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
     const { admit } = access.authorizer;
@@ -159,7 +159,7 @@ export class ReceiverListener implements AsyncDisposable {
         instance,
         naming: access,
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
-        registry: rejectSelf(registry, instance),
+        connector: rejectSelf(connector, instance),
         backend,
         offersTunnels: tunnels !== undefined,
         serving: this.#options.serving,
@@ -191,13 +191,13 @@ export class ReceiverListener implements AsyncDisposable {
 const ALL_COLLECTIONS: readonly string[] = KINDS.map(({ collection }) => collection);
 
 /** Rejects a source with our own instance name, because looped resources would never be deleted. */
-function rejectSelf(registry: SourceRegistry, instance: string): SourceRegistry {
+function rejectSelf(connector: SourceConnector, instance: string): SourceConnector {
   const refused =
     `the source is this Pinnace itself, or another with the same \`instance\` (${instance}); ` +
     "give each Pinnace its own `instance`";
   return {
-    connect: (source) => source.instance === instance ? { refused } : registry.connect(source),
-    refusal: (source) => source.instance === instance ? refused : registry.refusal?.(source),
+    connect: (source) => source.instance === instance ? { refused } : connector.connect(source),
+    refusal: (source) => source.instance === instance ? refused : connector.refusal?.(source),
   };
 }
 

@@ -1,11 +1,10 @@
 /** Answers the accepted pushes of a stream. On a replica, that waits for the cluster. */
 import type { Status } from "../../../base/wire/messages.ts";
 import type { Delivery } from "../backend.ts";
-import type { Collections } from "../../../core/publish/source_states.ts";
-import type { SourceConnection } from "../../ingest/registry.ts";
+import type { SourceConnection } from "../../ingest/source_connection.ts";
 import { MAX_NACK_LENGTH, VerdictReports } from "../../ingest/verdict_reports.ts";
 import type { PushHead } from "../../ingest/received.ts";
-import { Collection } from "../../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../../core/snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL, shortTypeName } from "../../../base/model/kind.ts";
 import { retainedNack } from "../../../core/protocol/verdicts.ts";
 import { truncate } from "../../../base/util/text.ts";

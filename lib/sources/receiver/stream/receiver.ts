@@ -36,7 +36,11 @@ import {
 } from "./source_name.ts";
 import { announceSlowClaim } from "./slow_claim.ts";
 import { SourceHistory } from "./source_history.ts";
-import { isConnection, type SourceConnection, type SourceRegistry } from "../../ingest/registry.ts";
+import {
+  isConnection,
+  type SourceConnection,
+  type SourceConnector,
+} from "../../ingest/source_connection.ts";
 import { type RefusedDial, RIVAL_REFUSAL } from "../../../sites/fleet/refusals.ts";
 import type { Box } from "../../../base/model/tunnel.ts";
 import { isAuthenticated } from "../../ingest/source_rules.ts";
@@ -47,7 +51,7 @@ export interface ReceiverOptions {
   readonly naming: NamingOptions;
   /** The MCP collections to request. */
   readonly collections: readonly string[];
-  readonly registry: SourceRegistry;
+  readonly connector: SourceConnector;
   /** Returns the current back end. Default: one that accepts every stream at once. */
   readonly backend?: (() => Admission) | undefined;
   readonly offersTunnels?: boolean;
@@ -164,11 +168,11 @@ export class Receiver implements AsyncDisposable {
 
   /** Tells a caller how its stream would be received, without registering it as a source. */
   async #reportAdmission(stream: PushStream): Promise<void> {
-    const { instance: receiver, registry, backend, maxMessage } = this.#options;
+    const { instance: receiver, connector, backend, maxMessage } = this.#options;
     const naming = this.#authorize(stream);
     if ("code" in naming) return stream.end(naming);
     const { name, by: namedBy, instance, namespaces, kinds } = naming;
-    const refused = registry.refusal?.(this.#infoOf(stream, naming));
+    const refused = connector.refusal?.(this.#infoOf(stream, naming));
     const refusal = refused === undefined
       ? await backend?.().refusal?.({ name, namedBy, label: undefined }, stream.signal)
       : denial(refused);
@@ -188,7 +192,7 @@ export class Receiver implements AsyncDisposable {
   #dryRun(stream: PushStream, request: Uint8Array): void {
     const naming = this.#authorize(stream);
     if ("code" in naming) return stream.end(naming);
-    const refused = this.#options.registry.refusal?.(this.#infoOf(stream, naming));
+    const refused = this.#options.connector.refusal?.(this.#infoOf(stream, naming));
     if (refused !== undefined) return stream.end(denial(refused));
     const { name, by: namedBy, namespaces, kinds } = naming;
     const rights = { collections: this.#collectionsOf(kinds), mayTunnel: this.#mayTunnel(namedBy) };
@@ -233,7 +237,7 @@ export class Receiver implements AsyncDisposable {
     delivery?: Delivery,
   ): void {
     const { name, by } = naming;
-    const connection = this.#options.registry.connect(this.#infoOf(stream, naming));
+    const connection = this.#options.connector.connect(this.#infoOf(stream, naming));
     if (!isConnection(connection)) {
       delivery?.[Symbol.dispose]();
       return this.#refuse(stream, denial(connection.refused));

@@ -11,7 +11,7 @@ import type { Sender } from "../../../core/net/grpc/sender.ts";
 import type { Delivery } from "../backend.ts";
 import type { PushBatches } from "./push_batches.ts";
 import type { NamedBy } from "./source_name.ts";
-import type { SourceConnection } from "../../ingest/registry.ts";
+import type { SourceConnection } from "../../ingest/source_connection.ts";
 
 export interface ReceiverStreamContext {
   readonly key: number;
@@ -43,7 +43,7 @@ export interface ReceiverStreamContext {
   readonly answered: (collection: string) => void;
 }
 
-/** Creates the stream's MCP state machine, and declares its collections to the registry. */
+/** Creates the stream's MCP state machine, and declares its collections to the table of sources. */
 export function createSinkMachine(context: ReceiverStreamContext): McpSinkMachine {
   const { nodeId, collections, resumes, cautious, skip, connection } = context;
   // Pinnace serves every collection, so a skipped one means that its data is still missing.

@@ -1,6 +1,6 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import {
-  type Claim,
+  type LeaseClaim,
   type LeaseObject,
   roleEpoch,
   taken,
@@ -61,7 +61,7 @@ Deno.test("replica tunnels: a port passes on only within its role and epoch", as
 });
 
 Deno.test("replica tunnels: a holder of 0.3.0 ends the epoch of a source's roles", () => {
-  const claim = { owner: "fra", name: "fra", holder: "one/1/1" } as Claim;
+  const claim = { owner: "fra", name: "fra", holder: "one/1/1" } as LeaseClaim;
   const first = taken(undefined, claim, 1);
   assertEquals(roleEpoch(taken(first, claim, 2)), roleEpoch(first));
   const ofOldRelease = { ...first, spec: { leaseTransitions: 1 } };

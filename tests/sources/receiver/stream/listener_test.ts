@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { ServingState } from "../../../../lib/core/net/grpc/serving_state.ts";
 import { ReceiverListener } from "../../../../lib/sources/receiver/stream/listener.ts";
 import type { ReceiveSettings, Settings } from "../../../../lib/base/model/settings.ts";
-import type { SourceRegistry } from "../../../../lib/sources/ingest/registry.ts";
+import type { SourceConnector } from "../../../../lib/sources/ingest/source_connection.ts";
 import { Sender } from "../../../../lib/core/net/grpc/sender.ts";
 import { TempFolder } from "../../../core/config/testdata/temp_folder.ts";
 import { freePorts } from "../../../interop/lib/ports.ts";
@@ -12,7 +12,7 @@ import { now } from "../../../core/net/sockets.ts";
 import { fullTest } from "../../../scale.ts";
 
 /** A registry that accepts every source and stores nothing. */
-const acceptAll: SourceRegistry = {
+const acceptAll: SourceConnector = {
   connect: ({ name, namespaces = [] }) => ({
     ...{ name, namespaces, cautious: false },
     initialVersions: () => ({}),
@@ -38,7 +38,7 @@ fullTest(
         ...{ tlsProblem() {}, rotated() {}, exposed() {}, dead() {}, revived() {} },
         ...{ waiting() {}, opened() {} },
       },
-      registry: acceptAll,
+      connector: acceptAll,
       validate: fakeValidator,
       sender,
       observer: { opened() {}, push() {}, acked() {}, nacked() {}, closed() {}, denied() {} },

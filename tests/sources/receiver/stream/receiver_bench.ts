@@ -26,7 +26,10 @@ import { Sender } from "../../../../lib/core/net/grpc/sender.ts";
 import { Sessions } from "../../../../lib/core/server/session/sessions.ts";
 import { SinkDialer } from "../../../../lib/core/dialout/dialer.ts";
 import { TokenIndex } from "../../../../lib/core/net/auth/token_index.ts";
-import type { SourceRegistry, SourceStreamInfo } from "../../../../lib/sources/ingest/registry.ts";
+import type {
+  SourceConnector,
+  SourceStreamInfo,
+} from "../../../../lib/sources/ingest/source_connection.ts";
 import {
   mcpResourceCodec,
   type RequestResources,
@@ -107,7 +110,7 @@ export class Bench implements AsyncDisposable {
       instance: "receiver-1",
       naming: { tokens: () => new TokenIndex([]), allowUnauthenticated: true, from: [] },
       collections: [ENTRIES, WORKLOADS],
-      registry: this.#registry(),
+      connector: this.#registry(),
       validate: fakeValidator,
       sender: this.sender,
       clock: systemClock,
@@ -140,7 +143,7 @@ export class Bench implements AsyncDisposable {
     this.sender[Symbol.dispose]();
   }
 
-  #registry(): SourceRegistry {
+  #registry(): SourceConnector {
     return {
       connect: (source) => {
         this.connected.push(source);

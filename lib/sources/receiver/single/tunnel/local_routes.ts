@@ -7,7 +7,6 @@ import type { Finding } from "../../../../base/model/finding.ts";
 import type { Snapshot } from "../../../../core/snapshot/snapshot.ts";
 import { hasStandIn, TUNNEL_KINDS } from "../../../../sites/tunnel/marks.ts";
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
-import type { Collections } from "../../../../core/publish/source_states.ts";
 import { tunnelFindings } from "./findings.ts";
 import { keptFor, type KeptObjects, type SiteObjects } from "./kept_objects.ts";
 import type { PortKeeper, Ports } from "./port_keeper.ts";
@@ -15,6 +14,7 @@ import type { SentHosts } from "./sent_hosts.ts";
 import { applyPorts, isReachable, ServedEndpoints } from "./served_endpoints.ts";
 import { type BackendId, standInOf } from "./stand_ins.ts";
 import { Survey } from "./survey.ts";
+import type { Collections } from "../../../../core/snapshot/collection.ts";
 
 export interface LocalRoutesOptions {
   /** This and `address` are undefined if tunnels are off. */

@@ -1,9 +1,9 @@
 /** Counts the labels by which the rules and services of several changing sets select endpoints. */
 import type { Resource } from "../../../../base/model/resource.ts";
-import type { Collections } from "../../../../core/publish/source_states.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
 import { SERVICE_ENTRY } from "../../../../core/snapshot/instances.ts";
 import { type SelectedLabels, selectorOf, subsetLabelsOf } from "../../../../sites/tunnel/roles.ts";
+import type { Collections } from "../../../../core/snapshot/collection.ts";
 
 class LabelCounts {
   readonly #counts = new Map<string, number>();

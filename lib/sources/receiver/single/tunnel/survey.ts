@@ -1,9 +1,8 @@
 /** Follows what the sources of a single receiver send and its waves are served. Does no I/O. */
 import { Readers } from "../../../../base/util/indexes/readers.ts";
 import { runToCompletion } from "../../../../base/util/run_to_completion.ts";
-import type { Collections } from "../../../../core/publish/source_states.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
-import { Collection } from "../../../../core/snapshot/collection.ts";
+import { Collection, type Collections } from "../../../../core/snapshot/collection.ts";
 import { rolesOf } from "../../../../sites/tunnel/roles.ts";
 import type { Demand } from "./port_keeper.ts";
 import { SelectedLabelIndex } from "./selected_labels.ts";

@@ -1,10 +1,10 @@
 /** Follows the tunnelled objects of a changing set. It reads only what differs from the last version. */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../../base/model/blocks.ts";
-import type { Collections } from "../../../../core/publish/source_states.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
 import { TUNNEL_KINDS } from "../../../../sites/tunnel/marks.ts";
 import { type HostUse, type TunnelledObject, tunnelledObjectOf } from "./stand_ins.ts";
+import type { Collections } from "../../../../core/snapshot/collection.ts";
 
 /** An object that has changed is in both lists. */
 export interface ObjectChanges {

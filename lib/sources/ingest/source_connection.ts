@@ -1,4 +1,4 @@
-/** The interface between source streams, inbound or pulled, and the registry of their resources. */
+/** The interface between source streams, inbound or pulled, and the code that keeps their resources. */
 import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
 import type { SourceGrants } from "../grants/rights.ts";
@@ -77,7 +77,7 @@ export interface ManagedConnection extends SourceConnection {
   setConnected(isConnected: boolean): void;
 }
 
-export interface SourceRegistry {
+export interface SourceConnector {
   /** Registers a source's stream, and closes any earlier stream with the same name. */
   connect(source: SourceStreamInfo): SourceConnection | { readonly refused: string };
   /** Returns the reason for which `connect` would refuse the stream, if any. Changes nothing. */
@@ -85,14 +85,14 @@ export interface SourceRegistry {
 }
 
 /** The registry as the host of the `include` entries sees it. */
-export interface PullRegistry extends SourceRegistry {
+export interface PullConnector extends SourceConnector {
   connect(source: SourceStreamInfo): ManagedConnection | { readonly refused: string };
   has(name: string): boolean;
 }
 
 /** Whether the registry accepted the source. */
 export function isConnection(
-  result: ReturnType<SourceRegistry["connect"]>,
+  result: ReturnType<SourceConnector["connect"]>,
 ): result is SourceConnection {
   return typeof result.refused !== "string";
 }
