@@ -90,6 +90,22 @@ Deno.test("imports: every folder has a layer", () => {
   assertEquals(sources("lib").map(({ path }) => path).filter((path) => layerOf(path) < 0), []);
 });
 
+Deno.test("imports: every group and folder says in at most three lines what belongs in it", () => {
+  const folders = LAYERS.flat().filter((path) => path.startsWith("lib/"));
+  const groups = Object.keys(GROUPS).map((group) => `lib/${group}`);
+  for (const folder of ["lib", ...groups, ...folders]) {
+    const lines = Deno.readTextFileSync(`${ROOT}/${folder}/README.md`).trim().split("\n");
+    assert(lines[0] !== "" && lines.length <= 3, folder);
+  }
+});
+
+Deno.test("imports: tests mirror the folders of the program", () => {
+  const folders = LAYERS.flat();
+  const strays = Object.keys(GROUPS).flatMap((group) => sources(`tests/${group}`))
+    .filter(({ path }) => !folders.includes(folderOf(path.replace("tests/", "lib/"))));
+  assertEquals(strays.map(({ path }) => path), []);
+});
+
 Deno.test("imports: the program uses only non-test packages from the import map", () => {
   const map = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`)).imports;
   const named = (to: string, name: string) => to === name || to.startsWith(`${name}/`);

@@ -5,7 +5,12 @@ import { ROOT } from "./source_files.ts";
 
 const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
 const withoutCode = (text: string) => text.replace(/^```.*?^```/gms, "");
-const PAGES = globSync(["*.md", "docs/**/*.md", "packaging/**/*.md", "tests/interop/README.md"], {
+const PAGES = globSync([
+  "*.md",
+  "{docs,lib}/**/*.md",
+  "packaging/**/*.md",
+  "tests/interop/README.md",
+], {
   cwd: ROOT,
 });
 

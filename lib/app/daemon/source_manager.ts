@@ -77,7 +77,7 @@ export interface SourceManagerOptions
   readonly pullLog: Logger;
   readonly sites: Pick<EnrolmentOptions, "folder" | "storeFolder" | "log">;
   readonly tunnelHost: TunnelHost;
-  readonly streams: Omit<SourceStreams, "registry" | "validate" | "sender">;
+  readonly streams: Omit<SourceStreams, "connector" | "validate" | "sender">;
 }
 
 /** The settings whose change restarts an entry of `include`. */

@@ -100,8 +100,8 @@ Deno.test("render: tells files from names, and reads the files together", async 
     assertEquals([names(result), result.stderr, result.code], [expected, "", 0]);
   }
   assertStringIncludes((await pinnace("render", a, `${other.path}/a.yaml`)).stderr, "error: ");
-  const directory = await pinnace("render", a, "lib/app/cli");
-  assertStringIncludes(directory.stderr, "to read it as a file or directory, use -f lib/app/cli");
+  const directory = await pinnace("render", a, "lib/app");
+  assertStringIncludes(directory.stderr, "to read it as a file or directory, use -f lib/app");
 });
 
 Deno.test("explain: finds the service among its arguments, even if a directory has its name", async () => {
