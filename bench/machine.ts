@@ -12,6 +12,7 @@ const PROGRAM = [
   "deno.lock",
   "scripts",
   "packaging",
+  ":(exclude)*.md",
 ];
 
 export function describeMachine(): string {

@@ -1,4 +1,4 @@
-/** The loader's conversion functions, injected because `core/config/` may not import `core/convert/`. */
+/** The conversion functions, injected because the loader may not import `core/convert/`. */
 import type {
   AnalysisFinding,
   Conflict,

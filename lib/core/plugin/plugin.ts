@@ -1,4 +1,4 @@
-/** The parts that sources and sinks share. docs/contributing/architecture.md shows how to add a kind. */
+/** The parts that sources and sinks share. docs/contributing/extending.md shows how to add a kind. */
 import type { KindSchema } from "../config/settings/kinds.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";
 import { processEnvironment } from "../config/settings/expand.ts";

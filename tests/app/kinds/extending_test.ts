@@ -1,4 +1,4 @@
-/** Follows docs/contributing/architecture.md in a copy of the source: adds its sink and source, and runs them. */
+/** Follows docs/contributing/extending.md in a copy of the source: adds its sink and source, and runs them. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { cpSync, existsSync } from "node:fs";
 import { dirname } from "node:path";
@@ -7,7 +7,7 @@ import { ROOT } from "../../source_files.ts";
 import { sourceLaunch } from "../../program.ts";
 import { fullTest } from "../../scale.ts";
 
-const PAGE = Deno.readTextFileSync(`${ROOT}/docs/contributing/architecture.md`);
+const PAGE = Deno.readTextFileSync(`${ROOT}/docs/contributing/extending.md`);
 
 function copyWithExamples(): string {
   const copy = Deno.makeTempDirSync();
@@ -23,7 +23,7 @@ function copyWithExamples(): string {
   return copy;
 }
 
-fullTest("architecture: the documented sink and source work", async (t) => {
+fullTest("extending: the documented sink and source work", async (t) => {
   const copy = copyWithExamples();
   using _ = { [Symbol.dispose]: () => Deno.removeSync(copy, { recursive: true }) };
   const launch = sourceLaunch(copy);

@@ -53,7 +53,7 @@ export function findRule(text: string): RuleDoc | undefined {
   return RULE_DOCS.get(bareId(text));
 }
 
-/** Returns the rules that have this prefix, such as `view` or `core/view/`. */
+/** Returns the rules that have this prefix, such as `view` or `view/`. */
 export function rulesUnder(text: string): RuleDoc[] {
   const prefix = `${bareId(text).replace(/\/\*?$/, "")}/`;
   return [...RULE_DOCS.values()].filter(({ id }) => id.startsWith(prefix));
