@@ -17,7 +17,7 @@ export const TUNNELS_OFF: BlockCause = {
 };
 
 /**
- * Stand-ins (`sources/receiver/single/tunnel/stand_ins.ts`) are discard addresses, which lead nowhere even if an older
+ * Stand-ins (a receiver's `stand_ins.ts`) are discard addresses, which lead nowhere even if an older
  * release serves them: https://www.rfc-editor.org/rfc/rfc6666
  */
 export const STAND_IN_PREFIX = "100::";

@@ -98,7 +98,7 @@ export class ConfigLoader implements AsyncDisposable {
 
   /**
    * Loads the current configuration. If the worker fails, returns an unusable result with a
-   * `core/config/worker` finding, and the next load starts a new worker.
+   * `config/worker` finding, and the next load starts a new worker.
    * @throws the signal's reason, or an AbortError once the loader is disposed.
    */
   load({ full = false, signal }: LoadCallOptions = {}): Promise<LoadResult> {
