@@ -52,7 +52,7 @@ import { hasStandIns } from "../../sources/ingest/tunnelled.ts";
 
 export interface SourceManagerOptions
   extends
-    Omit<ReceiverListenerOptions, "registry" | "validate" | "serving" | "dryRun" | "backend"> {
+    Omit<ReceiverListenerOptions, "connector" | "validate" | "serving" | "dryRun" | "backend"> {
   readonly verdicts: Verdicts;
   readonly conflictsOf: (name: string) => SourceConflicts;
   readonly sharedEntries: () => Iterable<SharedEntry>;
