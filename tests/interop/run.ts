@@ -91,6 +91,7 @@ const BACKGROUND = [
 /** The longest of the other files start first, so that none of them runs alone at the end. */
 const LONG = [
   "dubbo",
+  "recipes",
   "kubernetes_replicas",
   "install",
   "isolation",

@@ -89,7 +89,7 @@ Deno.test("help: every flag has help text", () => {
 
 /** Matches a command of another program, up to the end of its line or its part of a pipeline. */
 const OTHER_COMMAND =
-  /(?<![\w/.-])(?<!--as )(aws|curl|deno(?! task pinnace)|docker|envoy|helm|npm|podman|kubectl|systemctl) [^|&;\n]*/g;
+  /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|helm|npm|podman|kubectl|systemctl) [^|&;\n]*/g;
 
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {

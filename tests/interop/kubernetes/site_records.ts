@@ -18,7 +18,7 @@ import { startEnrollingReplica } from "./released_cluster.ts";
 import { ready, startReplica } from "./replicas.ts";
 import { CONFIG_MAP_RULE, type Scenario, type Scenarios } from "./scenario.ts";
 
-const MANUAL = new URL("../../../docs/security.md", import.meta.url);
+const MANUAL = new URL("../../../docs/recipes.md", import.meta.url);
 
 function idOf(name: string): string {
   return recordId(sourceOf(name, "pinnace.local"));

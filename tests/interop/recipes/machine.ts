@@ -1,0 +1,93 @@
+/**
+ * One folder in which the commands of docs/recipes.md run. It needs a network namespace of its own.
+ *
+ * @module
+ */
+import { assert, assertEquals } from "@std/assert";
+import { TempFolder } from "../../core/net/tls/certificates.ts";
+import { blocks, section } from "../lib/guide.ts";
+import { Process } from "../lib/process.ts";
+import { installPinnace } from "../lib/terminals.ts";
+
+export const HOSTS = {
+  "receiver.example.org": "192.0.2.1",
+  "receiver.istio-system": "192.0.2.2",
+  "standby.example.org": "192.0.2.3",
+  "api.example.org": "192.0.2.4",
+};
+
+/** Returns the code blocks of a recipe. */
+export async function recipe(title: string, language: string): Promise<string[]> {
+  return blocks(await section("recipes.md", title), language);
+}
+
+/** Returns the token in the output of `invite`. */
+export function tokenIn(output: string): string {
+  return /pinnace join (\S+)/.exec(output)![1]!;
+}
+
+export class Machine implements AsyncDisposable {
+  readonly #running = new AsyncDisposableStack();
+
+  private constructor(readonly folder: TempFolder, readonly env: Record<string, string>) {}
+
+  static async create(): Promise<Machine> {
+    const folder = await TempFolder.create();
+    const env = { PATH: await installPinnace(folder.at("bin")), NO_COLOR: "1" };
+    const machine = new Machine(folder, env);
+    await machine.run("ip route add local 192.0.2.0/24 dev lo");
+    return machine;
+  }
+
+  /** Runs commands, and returns the exit code and the output of both streams. */
+  async attempt(commands: string): Promise<{ code: number; output: string }> {
+    const options = { args: ["-e", "-c", commands], cwd: this.folder.at("."), env: this.env };
+    const { code, stdout, stderr } = await new Deno.Command("sh", options).output();
+    const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
+    return { code, output };
+  }
+
+  /** Runs commands that must succeed. */
+  async run(commands: string): Promise<string> {
+    const { code, output } = await this.attempt(commands);
+    assertEquals(code, 0, `${commands}\n${output}`);
+    return output;
+  }
+
+  /** Runs commands, of which the last starts a server. */
+  async serve(commands: string): Promise<Process> {
+    const lines = commands.trimEnd().split("\n");
+    const last = lines.pop()!;
+    await this.run(lines.join("\n"));
+    const spec = { name: last, command: "sh", args: ["-c", `exec ${last}`] };
+    const server = Process.start({ ...spec, cwd: this.folder.at("."), env: this.env });
+    this.#running.use(server);
+    const hasStarted = () => server.text.some((line) => /\bserving\b|not accepting/.test(line));
+    await server.expect("it starts", hasStarted);
+    return server;
+  }
+
+  /** Replaces a part of a file in one step. */
+  async edit(path: string, part: RegExp, replacement: string): Promise<void> {
+    const text = await Deno.readTextFile(this.folder.at(path));
+    assert(part.test(text), `${path} lacks ${part}:\n${text}`);
+    const edited = await this.folder.write("edited", text.replace(part, replacement));
+    await Deno.rename(edited, this.folder.at(path));
+  }
+
+  /** Follows "Set it up" in docs/receiver.md, which the recipes presume. */
+  async setUp(): Promise<{ receiver: Process; edge: Process }> {
+    const [onReceiver, onEdge] = blocks(await section("receiver.md", "Set it up"), "sh");
+    const [_comment, init, invite, start] = onReceiver!.split("\n");
+    await this.run(init!);
+    const token = tokenIn(await this.run(invite!));
+    const receiver = await this.serve(start!);
+    const edge = await this.serve(onEdge!.replace("TOKEN", token));
+    return { receiver, edge };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#running.disposeAsync();
+    await this.folder[Symbol.asyncDispose]();
+  }
+}
