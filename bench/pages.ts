@@ -4,7 +4,6 @@
  * @module
  */
 import {
-  allFigures,
   baselineTable,
   comparisonTable,
   fleetTable,
@@ -13,7 +12,7 @@ import {
   type Notes,
   type Results,
   type Selection,
-  targetTable,
+  targetSummary,
 } from "./report.ts";
 import { BARE_RELAY, DENO } from "./workloads.ts";
 
@@ -22,7 +21,6 @@ type Sections = Readonly<Record<string, (results: Results) => string>>;
 
 const ALONE: Selection = {
   edit: ["acked"],
-  idle: ["memory"],
   start: ["start"],
   wan: ["syncBytes", "resumeTenfold"],
   "idle-files": ["core"],
@@ -34,6 +32,7 @@ const ALONE: Selection = {
 const COMPARED: Selection = {
   "ready-1000": ["envoyReady", "envoyRestarted", "peak", "resting"],
   "ready-10000": ["envoyReady", "envoyRestarted", "peak", "resting"],
+  idle: ["memory"],
   sotw: ["publish", "cold", "peak"],
   delta: ["publish"],
   connections: ["publish", "cold"],
@@ -44,37 +43,24 @@ const COMPARED: Selection = {
   kubernetes: ["first", "edit"],
 };
 
-const STORED = "Pinnace stored its translation; istiod parses and translates";
-const TRANSLATED = "Pinnace translates all services; the peer's are translated beforehand";
-const CHANGE_TRANSLATED = "Pinnace translates the change; the peer's is translated beforehand";
-const RENDERED = "Pinnace converts its files; kubectl's manifests are rendered beforehand";
+const STORED = "only istiod translates";
+const TRANSLATED = "only Pinnace translates";
+const PARSED = "only Pinnace parses YAML";
+const RENDERED = "only Pinnace converts";
 
 /** The rows of {@link COMPARED} in which one side does work that the other does not. */
 const UNEQUAL_WORK: Notes = {
   "ready-1000": { envoyRestarted: STORED },
   "ready-10000": { envoyRestarted: STORED },
-  sotw: { peak: "Pinnace parses YAML; the peer loads protobuf" },
-  envoy: { publish: CHANGE_TRANSLATED, cold: TRANSLATED },
+  idle: { memory: PARSED },
+  sotw: { peak: PARSED },
+  envoy: { publish: TRANSLATED, cold: TRANSLATED },
   grpc: { cold: TRANSLATED },
-  named: {
-    publish: CHANGE_TRANSLATED,
-    cold: TRANSLATED,
-    restarted: "Both have loaded translated services beforehand",
-  },
-  kubernetes: { first: RENDERED, edit: `${RENDERED}, and it applies all again` },
+  named: { publish: TRANSLATED, cold: TRANSLATED },
+  kubernetes: { first: RENDERED, edit: "kubectl applies all again" },
 };
 
-const STARTS: Selection = {
-  "ready-1000": [
-    "envoyAlone",
-    "envoyReady",
-    "uncachedReady",
-    "startCpu",
-    "uncachedCpu",
-    "peak",
-    "uncachedPeak",
-  ],
-};
+const STARTS: Selection = { "ready-1000": ["envoyAlone", "uncachedReady", "uncachedPeak"] };
 
 const LIMITS: Selection = { idle: ["memory"], mtls: ["connect", "reconnect"], named: ["cold"] };
 
@@ -83,6 +69,9 @@ const TUNNEL: Selection = {
 };
 
 const BULK: Selection = { tunnel: ["download", "upload", "bulkCpu"] };
+
+/** The figures with a target that `fleetTable` shows. */
+const FLEET: Selection = { fleet: ["editGrowth", "failoverPeak"] };
 
 /** The pages with generated sections, by their path in the repository. */
 export const PAGES: Readonly<Record<string, Sections>> = {
@@ -96,7 +85,9 @@ export const PAGES: Readonly<Record<string, Sections>> = {
     relay: (results) => baselineTable(results, BULK, BARE_RELAY),
     fleet: fleetTable,
   },
-  "docs/contributing/benchmarks.md": { targets: targetTable, figures: allFigures },
+  "docs/contributing/benchmarks.md": {
+    targets: (results) => targetSummary(results, [ALONE, COMPARED, TUNNEL, FLEET]),
+  },
 };
 
 /** Regenerates the sections in the text of one of {@link PAGES}. Throws if a marker is missing. */

@@ -25,7 +25,7 @@ export function fullReport(results: Results): string {
 }
 
 /** Renders every figure, without targets. */
-export function allFigures(results: Results): string {
+function allFigures(results: Results): string {
   const parts = [figureTables, growthTables, tenfoldTable];
   return parts.map((part) => part(results)).filter(Boolean).join("\n\n");
 }
@@ -58,13 +58,16 @@ export function comparisonTable(results: Results, selection: Selection, notes?: 
   ], rows);
 }
 
-/** Like {@link comparisonTable}, with the medians of a baseline instead of notes. */
+/** Renders the medians of a baseline, and their ratio to those of the first alternative. */
 export function baselineTable(results: Results, selection: Selection, baseline: string): string {
-  const rows = selectedRows(results, selection, (name, figure) => [
-    ...rivalCells(results, name, figure),
-    withUnit(medianOf(results[name]!, baseline, figure), figure),
-  ]);
-  return table(["workload", "figure", PINNACE, "compared with", "ratio", labelOf(baseline)], rows);
+  const rows = Object.entries(selection).flatMap(([name, figures]) =>
+    figures.map((figure) => {
+      const own = medianOf(results[name]!, baseline, figure);
+      const theirs = medianOf(results[name]!, rivalOf(name), figure);
+      return [`\`${name}\``, FIGURES[figure][0], withUnit(own, figure), ratioOf(own, theirs)];
+    })
+  );
+  return table(["workload", "figure", labelOf(baseline), "its ratio"], rows);
 }
 
 /** Renders the figures of `fleet` for each replica, at both of its sizes. */
@@ -85,10 +88,17 @@ export function fleetTable({ fleet }: Results): string {
 
 /** Returns the median of a workload's first alternative, and the ratio of Pinnace's to it. */
 function rivalCells(results: Results, name: string, figure: Figure): string[] {
-  const rival = Object.keys(WORKLOADS[name]!.contenders).find((who) => who !== PINNACE)!;
+  const rival = rivalOf(name);
   const [ours, theirs] = [PINNACE, rival].map((who) => medianOf(results[name]!, who, figure));
-  const ratio = ours === undefined || theirs === undefined ? "" : (ours / theirs).toPrecision(2);
-  return [`${withUnit(theirs, figure)}, ${labelOf(rival)}`, ratio];
+  return [`${withUnit(theirs, figure)}, ${labelOf(rival)}`, ratioOf(ours, theirs)];
+}
+
+function rivalOf(workload: string): string {
+  return Object.keys(WORKLOADS[workload]!.contenders).find((who) => who !== PINNACE)!;
+}
+
+function ratioOf(own: number | undefined, theirs: number | undefined): string {
+  return own === undefined || theirs === undefined ? "" : (own / theirs).toPrecision(2);
 }
 
 function selectedRows(
@@ -118,8 +128,28 @@ function withUnit(value: number | undefined, figure: Figure): string {
   return value === undefined ? NOT_RECORDED : `${value} ${FIGURES[figure][1]}`;
 }
 
+/** Like {@link targetTable}, with one result for each target, and none for a figure in `elsewhere`. */
+export function targetSummary(results: Results, elsewhere: readonly Selection[]): string {
+  const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
+    verdicts.map(({ figure, ours, best, most, met }, at) => {
+      const [title, unit] = FIGURES[figure];
+      const isShown = elsewhere.some((one) => one[name]?.includes(figure)) &&
+        (best === undefined || best.rival === rivalOf(name));
+      const target = best ? `${rounded(most)} × ${labelOf(best.rival)}` : `${most} ${unit}`;
+      const result = isShown ? "" : ` (${best?.ratio ?? ours})`;
+      return [
+        at === 0 ? titleOf(name) : "",
+        title,
+        target,
+        `${met ? "met" : "**missed**"}${result}`,
+      ];
+    })
+  );
+  return table(["workload", "figure", "at most", "result"], rows);
+}
+
 /** Renders each target and whether it is met. */
-export function targetTable(results: Results): string {
+function targetTable(results: Results): string {
   const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
     verdicts.map((one, at) => [at === 0 ? titleOf(name) : "", ...cellsOf(one)])
   );

@@ -71,11 +71,18 @@ Deno.test("bench: every workload has a committed result, and the pages match", (
   assertEquals(growthChart(results), read("../docs/performance.svg"));
 });
 
-Deno.test("bench: a new result reaches every page, and a lost marker is an error", () => {
+Deno.test("bench: a new result stands on exactly one page, and a lost marker is an error", () => {
   const results = JSON.parse(read("../bench/results.json"));
-  results.tunnel.measured[PINNACE].roundTrip.median = 987654;
-  for (const page of Object.keys(PAGES)) {
-    assert(withTables(page, read(`../${page}`), results).includes("987654"), page);
+  for (const [name, figure, value] of [["edit", "acked", 987654], ["stop", "stop", 876543]]) {
+    results[name].measured[PINNACE][figure].median = value;
+    results[name].verdicts.find((one) => one.figure === figure).ours = value;
+  }
+  const pages = Object.keys(PAGES);
+  const pagesWith = (text: string) =>
+    pages.filter((page) => withTables(page, read(`../${page}`), results).includes(text));
+  assertEquals(pagesWith("987654"), ["docs/performance.md"]);
+  assertEquals(pagesWith("876543"), ["docs/contributing/benchmarks.md"]);
+  for (const page of pages) {
     assertThrows(() => withTables(page, "", results), Error, `${page} lacks the markers`);
   }
 });

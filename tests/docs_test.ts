@@ -24,6 +24,8 @@ Deno.test("docs: other pages have the README's eight commands, which the cluster
     return lines.slice(lines.findIndex((line) => line.startsWith("docker build")));
   };
   const path = commandsOf("README.md");
+  const request = path.pop();
+  assertEquals(request, "kubectl exec POD -- curl http://orders.shop.svc.cluster.local/");
   assertEquals(path.length, 8);
   assertEquals(commandsOf("docs/getting-started.md").slice(0, 8), path);
   assertEquals(
