@@ -146,6 +146,30 @@ async function backUpAndRestore(): Promise<void> {
   await assertAnswers("orders", "moved");
 }
 
+async function replaceWithoutBackup(): Promise<void> {
+  const title = "Replace a receiver that has no backup";
+  const [create, join] = await recipe(title, "sh");
+  const [settings] = await recipe(title, "yaml");
+  await using load = new Load(target("cart"), { rate: 50 });
+  await stop(receiver);
+  await machine.run("rm -r receiver");
+  const token = tokenIn(await machine.run(create!));
+  const indented = settings!.replace(/^(?=.)/gm, "  ");
+  await machine.edit("receiver/pinnace.yaml", /^receive:\n/m, `$&${indented}`);
+  receiver = await machine.serve("pinnace --config receiver/pinnace.yaml");
+  await until("istiod is connected to the empty receiver", async () => {
+    const { output } = await machine.attempt("pinnace status --config receiver/pinnace.yaml");
+    return output.includes("warming up") && output.includes("istiod-1");
+  });
+
+  await machine.run(join!.replace("TOKEN", token));
+  await machine.edit("fra/pinnace.yaml", /192\.0\.2\.12/, "192.0.2.11");
+  await assertAnswers("orders", "green");
+  await machine.edit("fra/pinnace.yaml", /192\.0\.2\.11/, "192.0.2.12");
+  await assertAnswers("orders", "moved");
+  assertEquals(Object.fromEntries((await load.stop()).failures), {});
+}
+
 async function sendToTwoClusters(): Promise<void> {
   const title = "Send one site to two clusters";
   const [join] = await recipe(title, "sh");
@@ -201,5 +225,6 @@ await releaseWithSplit();
 await publishDatabase();
 await takeInventories();
 await backUpAndRestore();
+await replaceWithoutBackup();
 await sendToTwoClusters();
 await renameAndRetire();
