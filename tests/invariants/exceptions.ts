@@ -80,7 +80,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "receiver.md",
-    sentence: "The rest then leave the host until they follow.",
+    sentence: "Members that lack the change then leave the host until they have it.",
     checks: /^closed: shared object lost/,
     applies({ host }, moment) {
       const shared = moment.rested.host(host);
