@@ -20,7 +20,7 @@ import type { TunnelHooks } from "./tunnel_hooks.ts";
 const LOOKUP_INTERVAL = 30_000;
 const LOOKUP_RETRY = 2000;
 
-/** What a site adds to a plain sink. */
+/** The callbacks for tunnels and certificate renewal, injected because the core may not import `sites/`. */
 export interface SiteFeatures {
   /** Called only for a sink that has `tunnel`. */
   readonly openTunnels: (target: SinkTarget) => Promise<TunnelHooks>;

@@ -1,4 +1,4 @@
-/** What the dialler needs of a sink's tunnels. `sites/tunnel/edge/tunnelling.ts` implements it. */
+/** The dialler's interface to a sink's tunnels. `sites/tunnel/edge/tunnelling.ts` implements it. */
 import type { Blocks } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { SiteProblem } from "../../base/model/fleet.ts";

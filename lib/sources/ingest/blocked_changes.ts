@@ -310,8 +310,8 @@ function withoutReplacedLosers(
     const stored = entries.get(change.name);
     const wanted = resourceOf(change);
     if (!stored || !wanted || !lostKeys.has(keyOf(change))) return false;
-    return hostsOfEntry(stored)
-      .every((host) => !hostsOfEntry(wanted).includes(host) && hasOtherEntry(host));
+    const wantedHosts = hostsOfEntry(wanted);
+    return hostsOfEntry(stored).every((host) => !wantedHosts.includes(host) && hasOtherEntry(host));
   };
   return without(set, edits.filter(isReplaced));
 }

@@ -16,14 +16,14 @@ export function run(
   context: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const options: SiteFeatures = {
+  const features: SiteFeatures = {
     async openTunnels(target) {
       const { Tunnelling } = await import("../../../sites/tunnel/edge/tunnelling.ts");
       return new Tunnelling(target, context);
     },
     renewCertificate: (target, dialer) => renewIfEnrolled(target, dialer, context, signal),
   };
-  return dialOut(config, context, options, signal);
+  return dialOut(config, context, features, signal);
 }
 
 async function renewIfEnrolled(
