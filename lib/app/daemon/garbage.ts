@@ -2,8 +2,11 @@
 import { spawnWorker } from "../../base/util/spawn_worker.ts";
 import { WorkerError } from "../../base/util/worker_client.ts";
 
-/** A collection stops its thread for about 3 ms per megabyte, so larger heaps are left to V8. */
-const MAX_IDLE_HEAP_BYTES = 48_000_000;
+/**
+ * A collection stops its thread for about 3 ms per megabyte, so larger heaps are left to V8. The size
+ * includes garbage, with which even a small heap grows to the sizes in `packaging/runtime_flags.js`.
+ */
+const MAX_IDLE_HEAP_BYTES = 64_000_000;
 
 /** A request is large if it grows the heap by this factor, and by at least this many bytes. */
 const LARGE_GROWTH = { factor: 1.5, bytes: 20_000_000 } as const;

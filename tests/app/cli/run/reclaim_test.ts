@@ -1,6 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
 import { reclaimWhenIdle } from "../../../../lib/app/cli/run/reclaim.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
+import { V8_FLAGS } from "../../../../packaging/runtime_flags.js";
 import { fullTest } from "../../../scale.ts";
 
 /** A process that uses `load` of a core, and that each round brings down to 100 bytes. */
@@ -57,18 +58,32 @@ Deno.test("reclaim: starts no worker once it is stopped", async () => {
   assertEquals([one.state.steps, one.clock.sleeping], [["collect"], 0]);
 });
 
-// In a process of its own, because the test runner's heap is too large to be collected.
-fullTest("reclaim: the runtime collects garbage on request", async () => {
+/**
+ * Fills a heap to `bytes`, drops the data, and returns the heap's size after a collection. That takes
+ * a process of its own, because the test runner's heap is too large to be collected.
+ */
+async function heapAfterCollecting(bytes: number): Promise<number> {
   const program = `
     import { collectEverywhere } from "${
     import.meta.resolve("../../../../lib/app/daemon/garbage.ts")
   }";
-    const kept = [new Array(1_000_000).fill(0)];
+    const kept = [];
     await collectEverywhere();
-    const before = Deno.memoryUsage().heapUsed;
-    kept.pop();
+    while (Deno.memoryUsage().heapUsed < ${bytes}) kept.push(new Array(40_000).fill(0));
+    kept.length = 0;
     await collectEverywhere();
-    console.log(before - Deno.memoryUsage().heapUsed > 3_000_000 ? "freed" : "kept");`;
-  const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", program] }).output();
-  assertEquals(new TextDecoder().decode(stdout), "freed\n");
+    console.log(String(Deno.memoryUsage().heapUsed));`;
+  const args = ["eval", V8_FLAGS, program];
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args }).output();
+  return parseInt(new TextDecoder().decode(stdout));
+}
+
+function flagBytes(name: string): number {
+  return Number(new RegExp(`--${name}=(\\d+)`).exec(V8_FLAGS)![1]) * 2 ** 20;
+}
+
+fullTest("reclaim: collects a small heap with as much garbage as V8's flags allow", async () => {
+  // Large young objects have a space of their own, with the size of a semi-space.
+  const full = flagBytes("initial-old-space-size") + 2 * flagBytes("max-semi-space-size");
+  assertLess(await heapAfterCollecting(full), full / 4);
 });
