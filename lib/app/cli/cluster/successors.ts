@@ -29,7 +29,7 @@ export function findSuccessors(
   const input = {
     objects,
     clusterDomain: SERVICE_DOMAIN,
-    records: (site: string) => records.get(site),
+    siteFacts: (site: string) => records.get(site),
   };
   // The rules that the owner has yet to inherit pass with its entry.
   const unfinished = [...unfinishedHandovers(owner.objects, input)];
@@ -39,7 +39,7 @@ export function findSuccessors(
     for (const live of departure?.handedOver ?? []) departures.set(live, departure!);
   }
   const sites = {
-    siteFacts: input.records,
+    siteFacts: input.siteFacts,
     sitesOffering: (mark: string) =>
       records.keys().filter((site) => records.get(site)?.offers?.marks.has(mark)),
   };

@@ -15,14 +15,14 @@ import { type FactsOfSite, readSites, REPLICA_POLICY } from "./offers.ts";
 export interface HandoverInput {
   readonly objects: ObjectIndex;
   readonly clusterDomain: string;
-  readonly records: FactsOfSite;
+  readonly siteFacts: FactsOfSite;
 }
 
 /** Returns how the owner of an entry leaves it, or undefined if no other site serves it. */
 export function departureFrom(entry: LiveObject, input: HandoverInput): Departure | undefined {
   if (!isShareable(entry)) return undefined;
-  const { objects, records } = input;
-  const { state, owner, others } = readSites(objects, entry, records);
+  const { objects, siteFacts } = input;
+  const { state, owner, others } = readSites(objects, entry, siteFacts);
   // A site whose own handover is unfinished still has endpoints, but would pass the entry back.
   const leftBehind = rulesLeftBehind(entry, input);
   const heirs = others.filter(({ site }) => !leftBehind.some((rule) => ownerNameOf(rule) === site));

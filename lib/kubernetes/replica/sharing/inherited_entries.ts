@@ -129,8 +129,8 @@ export function adoptionMarks({ own, inherited }: Served, input: SiteInput): str
     .map(({ uid }) => adoptedMark(uid));
 }
 
-function wasAdopted({ uid }: Pick<LiveObject, "uid">, { records, owner }: SiteInput): boolean {
-  return records(owner)?.offers?.marks.has(adoptedMark(uid)) === true;
+function wasAdopted({ uid }: Pick<LiveObject, "uid">, { siteFacts, owner }: SiteInput): boolean {
+  return siteFacts(owner)?.offers?.marks.has(adoptedMark(uid)) === true;
 }
 
 /** Returns the inherited splits that must not wait for the heir's routes to replace them. */

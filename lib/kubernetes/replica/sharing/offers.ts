@@ -75,7 +75,7 @@ export function readOwner(entry: LiveObject): EntryOffers {
 export function readSites(
   objects: ObjectIndex,
   entry: LiveObject,
-  records: FactsOfSite,
+  siteFacts: FactsOfSite,
   proposed: readonly Definition[] = [],
 ): EntryOffers {
   const { state, owner } = readOwner(entry);
@@ -86,13 +86,13 @@ export function readSites(
   });
   const isChange = proposals.length === proposed.length;
   const offerOf = (site: SiteName, workloads: readonly LiveObject[]): ClusterOffer => {
-    const record = records(site);
-    const isDisconnected = record?.isConnected === false;
+    const facts = siteFacts(site);
+    const isDisconnected = facts?.isConnected === false;
     // Its file may have changed again since it wrote these WorkloadEntries.
     const hasLostVote = ({ id }: Definition): boolean =>
-      isChange && serving.has(site) && (isDisconnected || !confirms(record, definitionMark(id)));
+      isChange && serving.has(site) && (isDisconnected || !confirms(facts, definitionMark(id)));
     const votesWithoutEndpoints = ({ id }: Definition): boolean =>
-      isChange && record?.offers?.marks.has(emptyMark(id)) === true;
+      isChange && facts?.offers?.marks.has(emptyMark(id)) === true;
     const wanted = proposals
       .filter(({ bySite, definition }) => bySite.has(site) || votesWithoutEndpoints(definition))
       .map(({ definition }) => definition)
@@ -102,13 +102,13 @@ export function readSites(
     // Only its own replica can move a site's endpoints to another namespace.
     const wouldLoseTraffic = workloads.some(isReachable);
     const mayMove = parent !== undefined && namespaceOf(parent) !== namespace &&
-      (isDisconnected ? !wouldLoseTraffic : confirms(record, moveMark(parent)));
+      (isDisconnected ? !wouldLoseTraffic : confirms(facts, moveMark(parent)));
     const target = mayMove ? namespaceOf(parent) : undefined;
-    const needsNameElsewhere = !isDisconnected && record?.offers !== undefined &&
-      confirms(record, leaveMark(entry.name));
+    const needsNameElsewhere = !isDisconnected && facts?.offers !== undefined &&
+      confirms(facts, leaveMark(entry.name));
     return {
       ...owner,
-      ...describeSite(workloads, record),
+      ...describeSite(workloads, facts),
       site,
       namespace: target,
       wanted,
@@ -130,8 +130,8 @@ export function readSites(
 }
 
 /** Whether a site's present stream has sent this vote. For an earlier release, its objects must do. */
-function confirms(record: SiteFacts | undefined, vote: string): boolean {
-  const offers = record?.offers;
+function confirms(facts: SiteFacts | undefined, vote: string): boolean {
+  const offers = facts?.offers;
   return offers === undefined || (offers.isCurrent && offers.marks.has(vote));
 }
 
@@ -142,12 +142,12 @@ export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, Live
 /** Without a Lease, a site's oldest endpoint and its withdrawal stand in. */
 function describeSite(
   workloads: readonly LiveObject[],
-  record: SiteFacts | undefined,
+  facts: SiteFacts | undefined,
 ): Pick<Offer, "seniority" | "endpoints" | "presence"> {
   const endpoints = healthOf(workloads);
-  const seniority = record?.firstSeen ??
+  const seniority = facts?.firstSeen ??
     workloads.reduce((oldest, one) => Math.min(oldest, createdAt(one)), Infinity);
-  if (record?.isConnected) return { seniority, endpoints, presence: "connected" };
+  if (facts?.isConnected) return { seniority, endpoints, presence: "connected" };
   return {
     seniority,
     endpoints,

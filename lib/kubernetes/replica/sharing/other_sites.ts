@@ -16,8 +16,8 @@ export function compareSites(a: SiteName, b: SiteName, sites: OtherSites): numbe
 }
 
 /** Whether a site is connected, and its present stream has one of these marks. */
-export function offersNow(record: SiteFacts | undefined, marks: readonly string[]): boolean {
-  const { isConnected, offers } = record ?? {};
+export function offersNow(facts: SiteFacts | undefined, marks: readonly string[]): boolean {
+  const { isConnected, offers } = facts ?? {};
   if (!isConnected || !offers?.isCurrent) return false;
   return marks.some((mark) => offers.marks.has(mark));
 }

@@ -76,8 +76,8 @@ export class SourceRivals implements Rivals {
     const isIdentical = (sent: Resource, live: LiveObject): boolean =>
       marksOfSent(sent).includes(markOfLive(live, input.objects));
     const lostHosts = findLostHosts(planned, input, isIdentical);
-    const records = (name: SiteName) => this.#options.followed.siteFacts(name);
-    const rules = lostHosts.size > 0 ? planRules(input, lostHosts, records) : undefined;
+    const siteFacts = (name: SiteName) => this.#options.followed.siteFacts(name);
+    const rules = lostHosts.size > 0 ? planRules(input, lostHosts, siteFacts) : undefined;
     const judged = rules ? withRules(planned, rules, input) : planned;
     const plan = this.#withKeptCopies(judged, lostHosts, input);
     const offers = new Set([

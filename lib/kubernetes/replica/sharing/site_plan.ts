@@ -25,12 +25,12 @@ import { hideSiblings } from "../../sink/sibling_entries.ts";
 import type { Departure } from "../../sink/departure.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
-export function sitePlanner(records: FactsOfSite): SitePlanner {
+export function sitePlanner(siteFacts: FactsOfSite): SitePlanner {
   return {
     entriesToShare,
     joinRule,
     findMemberships,
-    plan: (input, generator) => planSite({ ...input, records }, generator),
+    plan: (input, generator) => planSite({ ...input, siteFacts }, generator),
   };
 }
 
@@ -109,7 +109,7 @@ function* planSite(
   );
   const visible = hideSiblings(entries, reshaped, input.objects);
   const desired = new Map(input.desired).set(SERVICE_ENTRY, visible.entries);
-  const rules = planRules(input, ruleOwnersByHost(plans, input), input.records);
+  const rules = planRules(input, ruleOwnersByHost(plans, input), input.siteFacts);
   const handovers = unfinishedHandovers(input.objects.ownedBy(ownerLabel(input.owner)), input);
   const evictedBy = new Map([...rules.evictedBy].filter(([rule]) => !handovers.has(rule)));
   const refusals = [

@@ -33,7 +33,7 @@ export interface RulePlan {
 export function planRules(
   input: PlanInput,
   byHost: ReadonlyMap<string, LiveObject>,
-  records: FactsOfSite,
+  siteFacts: FactsOfSite,
 ): RulePlan {
   const { objects, desired, refused, owner, clusterDomain } = input;
   const ownerOf = (host: string): LiveObject | undefined => byHost.get(host);
@@ -43,7 +43,7 @@ export function planRules(
   // The owner's equal rule is written once the site's previous version has given up the name.
   const isAwaited = (entry: LiveObject, kind: string, rule: Resource): boolean => {
     if (objects.get(kind, rule.name)?.owner !== ownerLabel(owner)) return false;
-    return offersNow(records(ownerNameOf(entry)!), marksOfSent(rule));
+    return offersNow(siteFacts(ownerNameOf(entry)!), marksOfSent(rule));
   };
   const satisfied = new Set<string>();
   const equal: Resource[] = [];

@@ -20,7 +20,7 @@ import {
 } from "./offers.ts";
 
 export interface SiteInput extends SharingInput {
-  readonly records: FactsOfSite;
+  readonly siteFacts: FactsOfSite;
 }
 
 export interface DecidedEntry {
@@ -39,7 +39,7 @@ export function decideEntry(
   current: LiveObject | undefined,
   input: SiteInput,
 ): DecidedEntry {
-  const { objects, owner: site, records, mayJoin, mayWrite = () => true } = input;
+  const { objects, owner: site, siteFacts, mayJoin, mayWrite = () => true } = input;
   const label = ownerLabel(site);
   let offer: ClusterOffer = {
     site,
@@ -59,7 +59,7 @@ export function decideEntry(
   const mayChange = (entry: LiveObject): boolean =>
     entry.owner === label && (forms.length > 1 || !isKept(entry));
   const read = Array.from(entries, (entry): EntryOffers => {
-    return mayChange(entry) ? readSites(objects, entry, records, offer.wanted) : readOwner(entry);
+    return mayChange(entry) ? readSites(objects, entry, siteFacts, offer.wanted) : readOwner(entry);
   });
   const owners = read.flatMap(({ owner }) => {
     if (owner.live!.owner !== label) return owner;

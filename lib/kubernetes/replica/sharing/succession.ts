@@ -28,7 +28,7 @@ export interface Succession {
 
 export interface Contenders {
   readonly sites: OtherSites & { readonly hasOffers: boolean };
-  /** The same, but the plan is repeated when a record that it has read changes. */
+  /** The same, but the plan is repeated when facts that it has read change. */
   readonly followed: OtherSites;
   /** Returns the marks that the source's own Lease has now. */
   readonly recorded: () => ReadonlySet<string> | undefined;
