@@ -27,8 +27,8 @@ const HEAP_FLAGS = [
   // It would also let a heap grow fourfold between collections.
   "--heap-growing-percent=25",
   // With that little growth, a burst of clients would collect a small heap again and again. This
-  // allocates nothing, but a heap may fill with garbage up to this size.
-  "--initial-old-space-size=48",
+  // allocates nothing, but a heap may fill with garbage up to this size, which raises the peak.
+  "--initial-old-space-size=40",
 ];
 
 export const V8_FLAGS = `--v8-flags=${HEAP_FLAGS.join(",")}`;
