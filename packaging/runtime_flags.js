@@ -28,7 +28,7 @@ const HEAP_FLAGS = [
   "--heap-growing-percent=25",
   // With that little growth, a burst of clients would collect a small heap again and again. This
   // allocates nothing, but a heap may fill with garbage up to this size, which raises the peak.
-  "--initial-old-space-size=40",
+  "--initial-old-space-size=32",
 ];
 
 export const V8_FLAGS = `--v8-flags=${HEAP_FLAGS.join(",")}`;

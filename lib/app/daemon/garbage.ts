@@ -4,7 +4,7 @@ import { WorkerError } from "../../base/util/worker_client.ts";
 
 /**
  * A collection stops its thread for about 3 ms per megabyte, so larger heaps are left to V8. The size
- * includes garbage, with which even a small heap grows to the sizes in `packaging/runtime_flags.js`.
+ * includes garbage: it holds 40 MB of data, and the growth that `packaging/runtime_flags.js` allows.
  */
 const MAX_IDLE_HEAP_BYTES = 64_000_000;
 

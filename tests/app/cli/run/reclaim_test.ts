@@ -78,12 +78,14 @@ async function heapAfterCollecting(bytes: number): Promise<number> {
   return parseInt(new TextDecoder().decode(stdout));
 }
 
-function flagBytes(name: string): number {
-  return Number(new RegExp(`--${name}=(\\d+)`).exec(V8_FLAGS)![1]) * 2 ** 20;
+function flag(name: string): number {
+  return Number(new RegExp(`--${name}=(\\d+)`).exec(V8_FLAGS)![1]);
 }
 
 fullTest("reclaim: collects a small heap with as much garbage as V8's flags allow", async () => {
+  const grown = 40e6 * (1 + flag("heap-growing-percent") / 100);
+  const old = Math.max(grown, flag("initial-old-space-size") * 2 ** 20);
   // Large young objects have a space of their own, with the size of a semi-space.
-  const full = flagBytes("initial-old-space-size") + 2 * flagBytes("max-semi-space-size");
+  const full = old + 2 * flag("max-semi-space-size") * 2 ** 20;
   assertLess(await heapAfterCollecting(full), full / 4);
 });
