@@ -7,12 +7,13 @@ import type { TrafficObject } from "../../core/safety/resolve/needs.ts";
 import { OtherObjects } from "./other_objects.ts";
 import { Origins } from "./origins.ts";
 import { type Hidden, type Overlap, Union } from "./union.ts";
-import type { Merger } from "../../core/publish/source_states.ts";
+import { LOCAL_PART, type Merger } from "../../core/publish/source_states.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { FindingLog } from "../../base/log/finding_log.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { ServedHolders } from "./served_holders.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
+import { DnsSenders } from "./dns_senders.ts";
 import { GroupedEntries } from "./grouped_entries.ts";
 import type { ExistingHosts, SourceGrants } from "../grants/rights.ts";
 import type { PendingEntries } from "./claim.ts";
@@ -29,6 +30,7 @@ export class MergeController implements Disposable {
   >();
   readonly #holders = new ServedHolders();
   readonly #grouped = new GroupedEntries();
+  readonly #dnsSenders = new DnsSenders();
   readonly withdrawals: Withdrawals | undefined;
   #union: Union | undefined;
   #others: OtherObjects | undefined;
@@ -63,7 +65,10 @@ export class MergeController implements Disposable {
     const grouped = this.#grouped;
     grouped.restore(stored?.collections);
     return this.#merger = {
-      set: (source, collections) => union.set(source, collections),
+      set: (source, collections) => {
+        union.set(source, collections);
+        if (source !== LOCAL_PART) this.#dnsSenders.set(source, collections);
+      },
       get collections() {
         return grouped.update(union, origins.current());
       },
@@ -127,9 +132,13 @@ export class MergeController implements Disposable {
     return this.#union?.hidden(source) ?? [];
   }
 
-  /** See {@link GroupedEntries.notesOf}. */
+  /**
+   * See {@link GroupedEntries.notesOf}. Every push asks for these. Only DNS entries have notes, so
+   * other sources do not make the union build its collections before they are published.
+   */
   notesOf(source: string): readonly BlockedObject[] {
-    return this.#currentGroups().notesOf(source);
+    const groups = this.#dnsSenders.has(source) ? this.#currentGroups() : this.#grouped;
+    return groups.notesOf(source);
   }
 
   /** See {@link Union.predict}. */
