@@ -21,6 +21,7 @@ const CHECKS = new RegExp(Deno.env.get("CHECKS") ?? "");
 
 /** Each of these seeds has found a fault, in a receiver or in an exception. */
 const KNOWN_SEEDS = [
+  90,
   744,
   906,
   1408,

@@ -180,8 +180,12 @@ export const EXCEPTIONS = {
       "owner's name. A single receiver prefers another member",
     causeIn(step, host) {
       const [heir] = step.now.replica.hosts[host].owners;
-      if (heir === undefined || isOwner(heir, host, step.before.replica)) return undefined;
+      if (heir === undefined) return undefined;
       const name = step.sites.get(heir)?.sent?.name;
+      // An heir whose change waits has not written its name yet, so another host can still take it.
+      const [atSingle, atReplica] = both(step.before, (view) => holderOf(name, view));
+      const wasUnwritten = atSingle === heir && atReplica === undefined;
+      if (isOwner(heir, host, step.before.replica) && !wasUnwritten) return undefined;
       if ((holderOf(name, step.now.replica) ?? heir) === heir) return undefined;
       // Once its name is free, a change of ports that comes with the rename can still make it wait.
       return ({ now: { replica }, sites }) =>

@@ -126,16 +126,19 @@ export class Model {
     if (part === "") return "local";
     const leaders = [...this.leaders.values()];
     const has = (one: MergeClaim, key: string) => keysOf(one).includes(key);
-    const owners = keysOf(claim)
-      .filter((key) => [...claims, ...leaders].some((one) => one.part !== part && has(one, key)))
-      .flatMap((key) => leaders.find((one) => has(one, key))?.part ?? []);
+    const ownersOf = (keys: readonly string[]) =>
+      keys.flatMap((key) => leaders.find((one) => has(one, key))?.part ?? []);
+    const owners = ownersOf(keysOf(claim));
+    // A host that nobody else wants counts too, so that a renamed entry keeps it.
     if (owners.length > 0 && owners.every((owner) => owner === part)) return "owner";
     const isMember = leaders.some((one) =>
       this.#members.get(one.entry.name)!.has(part) && haveEqualHosts(one, claim) &&
       one.entry.port === entry.port
     );
     if (isMember) return "member";
-    return owners.includes(part) ? "partOwner" : "newcomer";
+    const contested = keysOf(claim)
+      .filter((key) => [...claims, ...leaders].some((one) => one.part !== part && has(one, key)));
+    return ownersOf(contested).includes(part) ? "partOwner" : "newcomer";
   }
 
   /** An entry whose name another source keeps displaces nobody, nor does an empty member. */
