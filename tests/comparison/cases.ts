@@ -54,6 +54,20 @@ export const CASES: Readonly<Record<string, FixedCase>> = {
     events: [...EMPTY_OFFLINE_MEMBER, { do: "edit", site: "b", rule: 0 }],
     expected: { rules: [] },
   },
+  "a new owner removes a rule that has passed to an offline member": {
+    mode: "withdraw",
+    events: [
+      { do: "join", site: "b" },
+      { do: "join", site: "a", rule: 1 },
+      { do: "disconnect", site: "a" },
+      { do: "edit", site: "b", host: "new" },
+      { do: "join", site: "c", rule: 1 },
+      { do: "join", site: "c" },
+      { do: "forget", site: "b" },
+    ],
+    exceptions: ["withdrawnVotes"],
+    expected: { owners: ["c"], rules: [] },
+  },
   "a member that moves to another host by itself has no vote": {
     mode: "merge",
     events: [

@@ -22,6 +22,8 @@ const CHECKS = new RegExp(Deno.env.get("CHECKS") ?? "");
 /** Each of these seeds has found a fault, in a receiver or in an exception. */
 const KNOWN_SEEDS = [
   90,
+  200,
+  356,
   744,
   906,
   1408,

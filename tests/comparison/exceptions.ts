@@ -49,6 +49,8 @@ export interface Exception {
 interface Excused {
   readonly before: ReadonlySet<Host>;
   readonly now: ReadonlySet<Host>;
+  /** All excuses that held before the step, also those for some aspects. */
+  readonly earlier: readonly Excuse[];
 }
 
 export interface Excuse {
@@ -78,6 +80,12 @@ const BLOCKED_AND_AWAY = {
   page: "receiver.md",
   sentence: "A site that was blocked, or has no endpoints, joins or takes over a host only " +
     "while it is connected, unless its entry is identical to the last owner's.",
+};
+
+const AGREED_AND_AWAY = {
+  page: INTERNALS,
+  sentence:
+    "A member that agreed to a change and then disconnected stays in the host when the change passes.",
 };
 
 export const EXCEPTIONS = {
@@ -145,9 +153,7 @@ export const EXCEPTIONS = {
     },
   },
   agreedAndLeft: {
-    page: INTERNALS,
-    sentence:
-      "A member that agreed to a change and then disconnected stays in the host when the change passes.",
+    ...AGREED_AND_AWAY,
     aspects: ["endpoints", "withdrawn sites"],
     causeIn({ before, now, sites }, host) {
       const { ports } = now.replica.hosts[host];
@@ -157,6 +163,20 @@ export const EXCEPTIONS = {
         isIn(one, host, now.replica) && !isIn(one, host, now.single)
       );
       return site && ((step) => isAway(site, step) && isIn(site, host, step.now.replica));
+    },
+  },
+  // Like every member, it takes over when the owner leaves.
+  agreedAndInherited: {
+    ...AGREED_AND_AWAY,
+    causeIn({ now }, host, { earlier }) {
+      const [heir] = now.replica.hosts[host].owners;
+      const hasStayed = earlier.some((one) =>
+        one.host === host && one.exception.sentence === AGREED_AND_AWAY.sentence
+      );
+      if (heir === undefined || !hasStayed) return undefined;
+      return (later) =>
+        isAway(heir, later) && isOwner(heir, host, later.now.replica) &&
+        !isIn(heir, host, later.now.single);
     },
   },
   awayHeir: {
@@ -295,7 +315,7 @@ export const WRITE_EXCEPTIONS: readonly WriteException[] = [
 export function excusesAfter(earlier: readonly Excuse[], step: Step): Excuse[] {
   const excuses = earlier.filter(({ holds }) => holds(step));
   for (const exception of Object.values<Exception>(EXCEPTIONS)) {
-    const excused = { before: whollyExcused(earlier), now: whollyExcused(excuses) };
+    const excused = { before: whollyExcused(earlier), now: whollyExcused(excuses), earlier };
     for (const host of HOSTS) {
       const holds = exception.causeIn(step, host, excused);
       if (holds?.(step)) excuses.push({ exception, host, holds });

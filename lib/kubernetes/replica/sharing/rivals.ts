@@ -33,6 +33,7 @@ import { isPolicy } from "../../../core/safety/dependence.ts";
 import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hostMark, waitMark } from "../lease_offers.ts";
+import { rulesOfAbsentMembers } from "./absent_members.ts";
 import { claimMarksOf, markOfLive, marksOfGenerated, marksOfSent } from "./copies.ts";
 import { findCopyHeirs, offeringOf } from "./copy_heirs.ts";
 import { hostsOfRule } from "./handover.ts";
@@ -90,7 +91,12 @@ export class SourceRivals implements Rivals {
 
     // 2. So do its routes to subsets that it has lost, and such rules of disconnected sources.
     const routes = findBrokenRoutes(plan, input);
-    const ofAbsent = this.#rulesOfAbsentLosers(plan, input);
+    const removed = new Set(plan.orphans);
+    const staying = plan.owned.filter((live) => !removed.has(live));
+    const ofAbsent = [
+      ...this.#rulesOfAbsentLosers(staying, removed, plan, input),
+      ...site ? rulesOfAbsentMembers(staying, input.objects, this.#options.sites) : [],
+    ];
     const evictedBy = new Map([...plan.evictedBy ?? [], ...rules?.evictedBy ?? [], ...routes]);
     const displaced = [...new Set([...plan.displaced, ...routes.keys(), ...ofAbsent])];
 
@@ -172,13 +178,13 @@ export class SourceRivals implements Rivals {
 
   /** A connected source removes such rules itself. */
   #rulesOfAbsentLosers(
-    { owned, orphans, writes }: Plan,
+    staying: readonly LiveObject[],
+    removed: ReadonlySet<LiveObject>,
+    { writes }: Plan,
     { objects, owner }: PlanInput,
   ): LiveObject[] {
     const { sites } = this.#options;
     if (!sites.hasOffers) return [];
-    const removed = new Set(orphans);
-    const staying = owned.filter((live) => !removed.has(live));
     const rivals = staying.flatMap((live) => this.#rivalsFor(live, objects));
     const absent = [...new Set(rivals)]
       .filter((site) => site !== owner && !sites.siteFacts(site)!.isConnected);

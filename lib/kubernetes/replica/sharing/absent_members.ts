@@ -1,0 +1,32 @@
+/** Finds the rules that a disconnected member still has for its owner's hosts. Does no I/O. */
+import { rulesInHandover } from "../../sink/departure.ts";
+import { ruleKey, splitKey } from "../../sink/index_keys.ts";
+import type { ObjectIndex } from "../../sink/object_index.ts";
+import { type LiveObject, ownerNameOf } from "../../sink/objects.ts";
+import { isShareable } from "./definition.ts";
+import { isWrittenRule } from "./lost_objects.ts";
+import { workloadsOf } from "./members.ts";
+import type { OtherSites } from "./other_sites.ts";
+
+/**
+ * A rule can pass to such a site while its host has no entry, and only a connected member removes its
+ * own. `owned` are the objects that the owner keeps.
+ */
+export function rulesOfAbsentMembers(
+  owned: readonly LiveObject[],
+  objects: ObjectIndex,
+  sites: OtherSites,
+): LiveObject[] {
+  const isAbsent = (rule: LiveObject): boolean =>
+    sites.siteFacts(ownerNameOf(rule)!)?.isConnected === false;
+  // A member's plan counts the entry that it has joined among its own.
+  const isInCluster = (entry: LiveObject): boolean => objects.get(entry.kind, entry.name) === entry;
+  return owned.filter(isShareable).filter(isInCluster).flatMap((entry) =>
+    entry.hosts
+      .flatMap((host) => [...objects.find(ruleKey(host)), ...objects.find(splitKey(host))])
+      .filter((rule) => rule.owner !== undefined && rule.owner !== entry.owner)
+      .filter((rule) => isWrittenRule(rule) && isAbsent(rule))
+      .filter((rule) => !rulesInHandover(entry).some(({ uid }) => uid === rule.uid))
+      .filter((rule) => workloadsOf(objects, entry).some(({ owner }) => owner === rule.owner))
+  );
+}
