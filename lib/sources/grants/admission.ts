@@ -73,11 +73,8 @@ function judgeAll(
     servedEntries ??= servedEntriesOf(candidates, declared, evicted);
     return rights.violations(served!, servedEntries, delegates).find(mustGo);
   };
-  // The old half of a blocked rename stays, and so may its rules.
-  const renames = new Set(
-    candidates.filter(({ served, isBlocked }) => isBlocked && served === undefined)
-      .flatMap(({ wanted }) => wanted ? identitiesOf(wanted) : []),
-  );
+  // The old half of a blocked or refused rename stays, and so may its rules.
+  const renames = new Set<string>();
   for (const candidate of inOrderOfReference(candidates)) {
     const { served, wanted, isBlocked } = candidate;
     if (wanted === undefined) {
@@ -97,6 +94,9 @@ function judgeAll(
     if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants, now));
     else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!, now));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
+    if (isKept && served === undefined) {
+      for (const identity of identitiesOf(wanted)) renames.add(identity);
+    }
     const counted = isKept ? served : wanted;
     if (counted === undefined || eviction !== undefined) continue;
     disagreements.count(counted);
@@ -133,18 +133,23 @@ function servedEntriesOf(
   return byHost;
 }
 
-/** Entries decide which hosts the source may route, and delegates what its routes may include. */
+/**
+ * Entries decide which hosts the source may route, and delegates what its routes may include. Whether
+ * a removed entry stays depends on the wanted ones.
+ */
 function inOrderOfReference(candidates: readonly Candidate[]): Candidate[] {
   const entries: Candidate[] = [];
+  const removedEntries: Candidate[] = [];
   const delegates: Candidate[] = [];
   const others: Candidate[] = [];
   for (const candidate of candidates) {
     const claims = candidate.wanted ?? candidate.served;
-    if (claims?.kind === SERVICE_ENTRY) entries.push(candidate);
+    if (candidate.wanted?.kind === SERVICE_ENTRY) entries.push(candidate);
+    else if (claims?.kind === SERVICE_ENTRY) removedEntries.push(candidate);
     else if (claims && isDelegate(claims)) delegates.push(candidate);
     else others.push(candidate);
   }
-  return [...entries, ...delegates, ...others];
+  return [...entries, ...removedEntries, ...delegates, ...others];
 }
 
 function isDelegate({ kind, hosts }: Claims): boolean {

@@ -22,6 +22,11 @@ const MERGING_REPLICA = { ...REPLICA, merges: true };
 const REPLICAS = [REPLICA, MERGING_REPLICA];
 
 export const BLOCK_CASES: Cases = {
+  "a site renames an entry whose host it is no longer granted": on(confined(RECEIVERS), [
+    { do: "edit", site: "b", split: "all", rulesName: "rules-1" },
+    { do: "grant", hosts: ["till", "cam"] },
+    { do: "edit", site: "b", name: "new" },
+  ]),
   "a site over a lower quota replaces an endpoint that another site has too": on([MERGING_SINGLE], [
     { do: "edit", site: "b", endpoints: { b1: "v1", b2: "v2" } },
     { do: "edit", site: "a", service: 2, endpoints: { a11: "v1", a12: "v2" } },
