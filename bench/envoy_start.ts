@@ -74,8 +74,9 @@ export async function measureIstiodStart(
 type WhileConnected = () => Figures | Promise<Figures>;
 
 async function usageOfStart(server: Process): Promise<Figures> {
-  const { peak, cpu: startCpu } = usageOf(server);
-  const { memory: resting } = await usageAtRest(server, REST);
+  const { cpu: startCpu } = usageOf(server);
+  // Pinnace stores its views after Envoy is ready, which can raise the peak.
+  const { peak, memory: resting } = await usageAtRest(server, REST);
   return { peak, resting, startCpu };
 }
 
