@@ -45,12 +45,11 @@ export interface Exception {
   causeIn(step: Step, host: Host, excused: Excused): Cause | undefined;
 }
 
-/** The hosts with an exception for all aspects. `now` has those of the exceptions listed earlier. */
 interface Excused {
-  readonly before: ReadonlySet<Host>;
-  readonly now: ReadonlySet<Host>;
-  /** All excuses that held before the step, also those for some aspects. */
+  /** The excuses that held before the step. */
   readonly earlier: readonly Excuse[];
+  /** The hosts that the exceptions listed before this one excuse in all aspects. */
+  readonly now: ReadonlySet<Host>;
 }
 
 export interface Excuse {
@@ -239,7 +238,7 @@ export const EXCEPTIONS = {
       const [owner] = now.replica.hosts[host].owners;
       const isFree = owner !== undefined && owner !== previous &&
         heirsOf(before.replica, host, sites).length === 0 && claimantsOf(host, sites).length > 1;
-      if (!isFree && !excused.before.has(host)) return undefined;
+      if (!isFree && !whollyExcused(excused.earlier).has(host)) return undefined;
       return (step) => !haveSameOwner(step.now, host);
     },
   },
@@ -315,7 +314,7 @@ export const WRITE_EXCEPTIONS: readonly WriteException[] = [
 export function excusesAfter(earlier: readonly Excuse[], step: Step): Excuse[] {
   const excuses = earlier.filter(({ holds }) => holds(step));
   for (const exception of Object.values<Exception>(EXCEPTIONS)) {
-    const excused = { before: whollyExcused(earlier), now: whollyExcused(excuses), earlier };
+    const excused = { earlier, now: whollyExcused(excuses) };
     for (const host of HOSTS) {
       const holds = exception.causeIn(step, host, excused);
       if (holds?.(step)) excuses.push({ exception, host, holds });
