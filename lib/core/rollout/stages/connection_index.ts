@@ -4,10 +4,14 @@
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
-import { hostsOf, STAGED_KINDS, type StagedObject } from "../../safety/stages/objects.ts";
-import type { Collections } from "../../snapshot/collection.ts";
+import { readHostsOf, STAGED_KINDS, type StagedObject } from "../../safety/stages/objects.ts";
+import type { Collection, Collections } from "../../snapshot/collection.ts";
+
+/** Returns the objects that have `host` among their {@link readHostsOf}. */
+export type ObjectFinder = (host: string) => StagedObject[];
 
 export class ConnectionIndex {
   /** The names of the objects of each kind, by host. */
@@ -23,13 +27,31 @@ export class ConnectionIndex {
     return this.#update;
   }
 
-  /** Returns the objects that have `host` among their {@link hostsOf}. */
-  objectsFor(host: string): StagedObject[] {
+  /**
+   * Takes time for each difference between `collections` and the indexed ones. The result is valid
+   * until the next {@link follow}.
+   */
+  finderIn(collections: Collections): ObjectFinder {
     this.#finish();
-    return [...this.#names].flatMap(([kind, names]) => {
-      const all = this.#collections.get(kind)!;
-      return Array.from(names.get(host), (name) => ({ kind, resource: all.get(name)! }));
-    });
+    const finders = STAGED_KINDS.map((kind) => this.#finderOfKind(kind, collections.get(kind)));
+    return (host) => finders.flatMap((find) => find(host));
+  }
+
+  #finderOfKind(kind: string, collection: Collection | undefined): ObjectFinder {
+    const outdated = new Set<string>();
+    const added = new Multimap();
+    for (const { name, after } of changesOf(this.#collections.get(kind), collection)) {
+      outdated.add(name);
+      for (const host of indexedHosts(kind, after)) added.add(host, name);
+    }
+    const prefix = keyOf({ kind, name: "" });
+    return (host) => {
+      const named = host.startsWith(prefix) ? [host.slice(prefix.length)] : [];
+      const unchanged = this.#names.get(kind)!.get(host).difference(outdated);
+      return [...named, ...unchanged, ...added.get(host)]
+        .flatMap((name) => collection?.get(name) ?? [])
+        .map((resource) => ({ kind, resource }));
+    };
   }
 
   #finish(): void {
@@ -39,13 +61,18 @@ export class ConnectionIndex {
 
   *#apply(from: Collections, to: Collections): Generator<void, void> {
     for (const [kind, names] of this.#names) {
-      const hostsIn = (resource: Resource | undefined) =>
-        resource ? hostsOf({ kind, resource }) : [];
       for (const { name, before, after } of changesOf(from.get(kind), to.get(kind))) {
-        for (const host of hostsIn(before)) names.delete(host, name);
-        for (const host of hostsIn(after)) names.add(host, name);
+        for (const host of indexedHosts(kind, before)) names.delete(host, name);
+        for (const host of indexedHosts(kind, after)) names.add(host, name);
         yield;
       }
     }
   }
+}
+
+/** Omits the object's own name, by which its collection finds it. That halves the index. */
+function indexedHosts(kind: string, resource: Resource | undefined): string[] {
+  if (resource === undefined) return [];
+  const own = keyOf({ kind, name: resource.name });
+  return readHostsOf({ kind, resource }).filter((host) => host !== own);
 }

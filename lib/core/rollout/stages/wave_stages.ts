@@ -52,8 +52,7 @@ interface Run {
 
 export class WaveStages {
   readonly #stager = new Stager();
-  readonly #servedIndex = new ConnectionIndex();
-  readonly #wantedIndex = new ConnectionIndex();
+  readonly #index = new ConnectionIndex();
   #wanted: Snapshot;
   #served: Snapshot;
   #substitutes: ReadonlyMap<string, Substitute>;
@@ -92,9 +91,8 @@ export class WaveStages {
   }
 
   /** Indexes the objects ahead of the first change of a route. */
-  *prepare(): Generator<void, void> {
-    yield* this.#servedIndex.follow(this.#served.collections);
-    yield* this.#wantedIndex.follow(this.#wanted.collections);
+  prepare(): Generator<void, void> {
+    return this.#index.follow(this.#wanted.collections);
   }
 
   /** Takes the wave's snapshot, and moves on from each stage whose pause is over. */
@@ -163,12 +161,10 @@ export class WaveStages {
 
   #groupsOf(hosts: ReadonlySet<string>, wanted: Collections): Group[] {
     if (hosts.size === 0) return [];
-    this.#servedIndex.follow(this.#served.collections);
-    this.#wantedIndex.follow(wanted);
-    return groupsOf(hosts, (host) => ({
-      served: this.#servedIndex.objectsFor(host),
-      wanted: this.#wantedIndex.objectsFor(host),
-    }));
+    this.#index.follow(wanted);
+    const findServed = this.#index.finderIn(this.#served.collections);
+    const findWanted = this.#index.finderIn(wanted);
+    return groupsOf(hosts, (host) => ({ served: findServed(host), wanted: findWanted(host) }));
   }
 
   #runOf(

@@ -41,12 +41,15 @@ export function versionOf(object: StagedObject): string {
 
 const knownHosts = cachedByIdentity((_: Resource): { hosts?: readonly string[] } => ({}));
 
+/** Like {@link readHostsOf}, but keeps the result for as long as the resource lives. */
+export function hostsOf(object: StagedObject): readonly string[] {
+  return knownHosts(object.resource).hosts ??= readHostsOf(object);
+}
+
 /** Returns the result of {@link connectionsOf} for an encoded object. */
-export function hostsOf({ kind, resource }: StagedObject): readonly string[] {
-  const known = knownHosts(resource);
-  if (known.hosts !== undefined) return known.hosts;
+export function readHostsOf({ kind, resource }: StagedObject): readonly string[] {
   const { spec, labels } = decodeObject(kind, resource);
-  return known.hosts = connectionsOf(kind, resource.name, spec, labels);
+  return connectionsOf(kind, resource.name, spec, labels);
 }
 
 /**
