@@ -120,10 +120,14 @@ export interface EndpointSource {
 /** Reads the endpoint fields of a ServiceEntry. Malformed bytes count as having no endpoints. */
 export function readEndpointSource(bytes: Uint8Array): EndpointSource {
   try {
-    const spec = specOf(bytes);
-    const selector = fieldValues(spec, WORKLOAD_SELECTOR).at(-1);
+    let inline = false;
+    let selector: Uint8Array | undefined;
+    forEachInSpec(bytes, (field, { pos }, end) => {
+      if (field === ENDPOINTS) inline = true;
+      else if (field === WORKLOAD_SELECTOR) selector = bytes.subarray(pos, end);
+    });
     return {
-      inline: fieldValues(spec, ENDPOINTS).length > 0,
+      inline,
       ...(selector && { selector: new Map(mapEntries(selector, SELECTOR_LABELS)) }),
     };
   } catch {

@@ -1,4 +1,5 @@
 /** Applies the rules of loss to collections of resources. */
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -26,8 +27,24 @@ export function listLosses(
   before: Collections,
   after: Collections,
 ): ReadonlyMap<string, readonly string[]> {
+  const key = JSON.stringify([identitiesOf(before), identitiesOf(after)]);
+  if (lastListed?.key === key) return lastListed.losses;
   const byKind = Map.groupBy(changesBetween(before, after).losses(), ({ kind }) => kind);
-  return new Map(byKind.entries().map(([kind, lost]) => [kind, lost.map(({ name }) => name)]));
+  const losses = new Map(
+    byKind.entries().map(([kind, lost]) => [kind, lost.map(({ name }) => name)]),
+  );
+  lastListed = { key, losses };
+  return losses;
+}
+
+/** The guard and then the store ask about each change. The key keeps no collection alive. */
+let lastListed: { key: string; losses: ReadonlyMap<string, readonly string[]> } | undefined;
+let lastIdentity = 0;
+const identityOf = cachedByIdentity((_: Collection) => ++lastIdentity);
+
+function identitiesOf(collections: Collections): [kind: string, identity: number][] {
+  return [...collections].filter(([, { size }]) => size > 0)
+    .map(([kind, collection]) => [kind, identityOf(collection)]);
 }
 
 /** Like {@link listLosses}, but returns counts. */
