@@ -682,4 +682,25 @@ export const OWNER_CASES: Cases = {
     { do: "remove", site: "b", wait: 300 },
     { do: "remove", site: "a" },
   ]),
+  "an entry differs from the winner's only in localities that are left out": on(
+    confined([REPLICA]),
+    [
+      {
+        do: "edit",
+        site: "a",
+        endpoints: { c1: "v1", c2: "v2" },
+        rulesName: "rules-1",
+        resolution: "DNS",
+        balancing: "priority",
+      },
+      {
+        do: "edit",
+        site: "c",
+        endpoints: { c1: "v1", c2: "v2" },
+        split: "all",
+        resolution: "DNS",
+        balancing: "localities",
+      },
+    ],
+  ),
 };

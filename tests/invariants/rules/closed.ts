@@ -60,7 +60,17 @@ function isRuleOfHolder({ setup, state }: Rest, host: Host, rule: ServedObject):
   const [entry, ...rules] = sentFor(state, site, host.name);
   if (entry === undefined || !rules.some((one) => isIdentical(one, rule))) return false;
   const [ofOwner] = sentFor(state, host.entries[0]!.owner as SiteName, host.name);
-  return [...host.entries, ofOwner].some((one) => one !== undefined && isIdentical(entry, one));
+  const forms = setup.isConfined ? [entry, inOneDnsGroup(entry)] : [entry];
+  return [...host.entries, ofOwner]
+    .some((one) => one !== undefined && forms.some((form) => isIdentical(form, one)));
+}
+
+/** A confined site's DNS endpoints are served without their localities. */
+function inOneDnsGroup(entry: IstioObject): IstioObject {
+  const { spec } = entry;
+  if (spec.resolution !== "DNS" || spec.endpoints === undefined) return entry;
+  const endpoints = spec.endpoints.map(({ locality: _, ...rest }: Json) => rest);
+  return { ...entry, spec: { ...spec, endpoints } };
 }
 
 /** Returns a site for which the host must keep an object of that kind. */
