@@ -7,20 +7,13 @@ import type { Staged } from "../../snapshot/cache.ts";
 import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
-import { ISTIOD_TIMEOUT, Istiods, type IstiodStream } from "./istiods.ts";
+import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, RECONNECT_PAUSES } from "./istiods.ts";
 import { missedChanges } from "./missed_changes.ts";
 import { decodeSubstitute, encodeSubstitute, type StoredStages } from "./stored.ts";
 import { type StageInput, WaveStages } from "./wave_stages.ts";
 
 /** Milliseconds between two looks at the ACKs and pauses, while a stage runs or an istiod is awaited. */
 const POLL_INTERVAL = 50;
-
-/**
- * The time that proxies get to reconnect to an istiod that is back, as a multiple of
- * `push.stagePause`. By default it equals Envoy's longest backoff, which is 30 s.
- * https://www.envoyproxy.io/docs/envoy/latest/api-v3/config/core/v3/grpc_service.proto
- */
-const RECONNECT_PAUSES = 15;
 
 export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly file: Pick<StateFile<StoredStages>, "load" | "save">;
@@ -120,7 +113,7 @@ export class IstiodStages implements Disposable {
   serves(stream: IstiodStream): void {
     if (this.#istiods.has(stream)) return;
     const isFirst = !this.#istiods.hasAny(stream.wave);
-    this.#istiods.add(stream);
+    this.#istiods.add(stream, this.#options.clock.now());
     this.#waves.get(stream.wave)?.stages?.restartPauses();
     if (isFirst) this.#options.refresh();
     else void this.#settleSoon();
@@ -186,7 +179,8 @@ export class IstiodStages implements Disposable {
     if (!this.#istiods.isInOutage(number, now)) {
       return Math.min(wave.missedUntil, now + RECONNECT_PAUSES * pause);
     }
-    return sameContent(wave.snapshot, next) ? wave.missedUntil : Infinity;
+    const isUnchanged = sameContent(wave.snapshot, next) && !wave.stages?.isRunning;
+    return isUnchanged ? wave.missedUntil : Infinity;
   }
 
   #begin(number: number, snapshot: Snapshot): WaveStages {
@@ -291,8 +285,10 @@ export class IstiodStages implements Disposable {
       if (stages.isRunning) this.#options.onUnconfirmed();
       return true;
     }
-    if (!this.#istiods.hasAny(number)) stages.postpone(input.now);
-    if (!this.#istiods.isAwaiting(number, input.now)) {
+    // A proxy that returns after the pause would skip the stage.
+    if (this.#istiods.mayLackProxies(number, input.now, input.pause)) {
+      stages.postpone(input.now);
+    } else if (!this.#istiods.isAwaiting(number, input.now)) {
       stages.confirm((objects) => this.#istiods.haveAccepted(number, objects), input.now);
     }
     if (stages.isOverdue(input.now)) this.#options.onUnconfirmed();

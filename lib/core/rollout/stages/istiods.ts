@@ -12,6 +12,16 @@ export const ISTIOD_TIMEOUT = 30_000;
  */
 export const OUTAGE_TIMEOUT = 600_000;
 
+/**
+ * The time that proxies get to reconnect to an istiod that is back, as a multiple of
+ * `push.stagePause`. By default it equals Envoy's longest backoff, which is 30 s.
+ * https://www.envoyproxy.io/docs/envoy/latest/api-v3/config/core/v3/grpc_service.proto
+ */
+export const RECONNECT_PAUSES = 15;
+
+/** A proxy doubles its backoff and waits for a random part of it, so a short outage keeps it short. */
+const BACKOFF_PER_OUTAGE = 4;
+
 /** The stream of an istiod. */
 export interface IstiodStream {
   readonly wave: number;
@@ -24,12 +34,18 @@ export class Istiods {
   readonly #streams = new Set<IstiodStream>();
   /** By wave, the number of istiods before one left, and the start of the wait for it. */
   readonly #awaited = new Map<number, { readonly count: number; readonly since: number }>();
+  /** By wave, the last time without any istiod. */
+  readonly #outages = new Map<number, { readonly from: number; readonly to: number }>();
 
   has(stream: IstiodStream): boolean {
     return this.#streams.has(stream);
   }
 
-  add(stream: IstiodStream): void {
+  add(stream: IstiodStream, now: number): void {
+    const { wave } = stream;
+    if (this.isInOutage(wave, now)) {
+      this.#outages.set(wave, { from: this.#awaited.get(wave)!.since, to: now });
+    }
     this.#streams.add(stream);
   }
 
@@ -63,6 +79,15 @@ export class Istiods {
 
   isInOutage(wave: number, now: number): boolean {
     return !this.hasAny(wave) && this.isAwaiting(wave, now);
+  }
+
+  /** Whether proxies may be without an istiod, because none is connected or one has just returned. */
+  mayLackProxies(wave: number, now: number, pause: number): boolean {
+    if (!this.hasAny(wave)) return true;
+    const outage = this.#outages.get(wave);
+    if (outage === undefined) return false;
+    const backoff = BACKOFF_PER_OUTAGE * (outage.to - outage.from);
+    return now < outage.to + Math.min(backoff, RECONNECT_PAUSES * pause);
   }
 
   /** Whether every connected istiod has answered all that it was sent. */

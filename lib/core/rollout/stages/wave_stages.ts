@@ -126,7 +126,7 @@ export class WaveStages {
     for (const { timing } of this.#runs) timing.acceptedAt = undefined;
   }
 
-  /** Makes the waits for ACKs start over, because there is no istiod to send one. */
+  /** Makes the waits for ACKs start over, because none would show that the proxies have the stage. */
   postpone(now: number): void {
     for (const { timing } of this.#runs) timing.servedAt = now;
   }

@@ -88,6 +88,11 @@ export class FakeIstiod implements Disposable {
     }, { deadline: 20_000, every: 10 });
   }
 
+  /** Like {@link reaches}, for a state that does not last. */
+  async passes(state: string): Promise<void> {
+    await until(state, () => this.history.includes(state), { deadline: 20_000, every: 10 });
+  }
+
   [Symbol.dispose](): void {
     this.#unsent = undefined;
     this.#stream?.end();

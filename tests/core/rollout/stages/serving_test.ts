@@ -10,6 +10,8 @@ import { FakeIstiod } from "./fake_istiod.ts";
 const PUSH = { stagePause: "40ms" };
 /** In milliseconds. Longer than all stages together. */
 const ALL_PAUSES = 400;
+/** The milliseconds that proxies get after an outage of istiod: 15 pauses. */
+const RECONNECT = 600;
 
 const BLUE = "route blue:100 | subsets blue | endpoints blue";
 const PREPARED = "route blue:100 | subsets blue,green | endpoints blue,green";
@@ -88,14 +90,18 @@ Deno.test("stages: weights do not wait, and nothing does without a pause", async
   await synced(edge);
 });
 
-Deno.test("stages: wait for an istiod that reconnects", async () => {
+Deno.test("stages: wait for an istiod that reconnects, and then for its proxies", async () => {
   await using edge = await Running.start(quickLaunch(), configOf({ blue: 100 }));
   using istiod = new FakeIstiod();
   await startSwitch(edge, istiod);
   istiod[Symbol.dispose]();
   await shows(edge, "sync", "wait for istiod to reconnect");
   await pause(ALL_PAUSES);
+  const returnedAt = Date.now();
   await istiod.connect(edge.address);
+  await istiod.passes(SWITCHED);
+  const waited = Date.now() - returnedAt;
+  assert(waited >= RECONNECT, `the route switched ${waited} ms after istiod returned`);
   await assertFinishes(istiod);
 });
 
