@@ -1,6 +1,7 @@
 /**
  * `deno task interop [--full] [--build-only] [FILE…] [options of deno test]` builds the peers and
- * runs the interop tests, in their short form unless `--full` is given. The default is all files.
+ * runs the interop tests, in their short form unless `--full` is given. The default is all files,
+ * except that the short form leaves out the endurance tests, and says so.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
  * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out the
@@ -86,6 +87,11 @@ const BACKGROUND = [
   "traffic",
   "side_services",
   "tcp_port",
+  "file_mount",
+  "guide",
+  "kinds_everywhere",
+  "sparse",
+  "tour",
 ];
 
 /** The longest of the other files start first, so that none of them runs alone at the end. */
@@ -110,6 +116,9 @@ const LONG = [
  */
 const WITH_SYSTEMD = ["requests", "service"];
 
+/** These inject faults for minutes even in their short form. They run with `--full`, or if named. */
+const ENDURANCE = ["kubernetes_replicas", "soak"];
+
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
 
@@ -131,6 +140,12 @@ function selectFiles(chosen: readonly string[]): string[] {
   }
   const ordered = new Set([...WAITING, ...LONG, ...all.sort()]);
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
+}
+
+function leaveOutEndurance(names: string[]): string[] {
+  const reason = `the endurance tests ${ENDURANCE.join(" and ")} need --full`;
+  addEventListener("unload", () => print(`not run: ${reason}`));
+  return names.filter((name) => !ENDURANCE.includes(name));
 }
 
 /** Returns the files that this machine can run. Throws if it cannot run a chosen one. */
@@ -166,13 +181,14 @@ async function preparePeers(
 
 async function main(args: readonly string[]): Promise<void> {
   const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
-  const names = await leaveOutImpossible(selectFiles(chosen), chosen);
+  const possible = await leaveOutImpossible(selectFiles(chosen), chosen);
   const isBuildOnly = args.includes("--build-only");
   const isFull = args.includes("--full");
-  const hasNode = names.some((name) => WITH_SYSTEMD.includes(name));
+  const hasNode = possible.some((name) => WITH_SYSTEMD.includes(name));
   await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), hasNode, isFull);
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
+  const names = isFull || FULL || chosen.length > 0 ? possible : leaveOutEndurance(possible);
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
     addEventListener("unload", () => print(`not run: ${reason}`));
