@@ -13,13 +13,13 @@ import { bundleInto } from "../tests/runner/bundle.ts";
 import { growthChart } from "./chart.ts";
 import { FIGURES, SIZE_FIGURES } from "./figures.ts";
 import { describeMachine } from "./machine.ts";
-import { measureApart, type Task, workloadOf } from "./measure.ts";
+import { measureApart, type Task } from "./measure.ts";
 import { PAGES, withTables } from "./pages.ts";
 import { PinnaceServer } from "./pinnace_server.ts";
 import { print, tidyAtSignals } from "./programs.ts";
 import { fullReport, type Results } from "./report.ts";
 import { committedVerdicts, compare, type Result } from "./verdicts.ts";
-import { QUICK, WORKLOADS } from "./workloads.ts";
+import { QUICK, SIZES, WORKLOADS } from "./workloads.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
@@ -123,8 +123,7 @@ async function runWorkloads(
 
 function defaultWorkloads({ quick, sizes }: Flags): readonly string[] {
   if (!quick) return Object.keys(WORKLOADS);
-  const hasSize = (name: string) => workloadOf({ name, only: "sizes" }).targets.length > 0;
-  return sizes ? QUICK.filter(hasSize) : QUICK;
+  return sizes ? SIZES : QUICK;
 }
 
 async function main(chosen: readonly string[], flags: Flags): Promise<void> {
@@ -168,7 +167,10 @@ await new Command("deno task bench")
     ]),
   )
   .addOption(
-    new Option("--sizes", "like --quick, but one run, and only bytes, memory and writes").implies({
+    new Option(
+      "--sizes",
+      "like --quick, but fewer workloads, one run, and only bytes, memory and writes",
+    ).implies({
       quick: true,
     }),
   )

@@ -36,7 +36,7 @@ export async function measureApart(task: Task): Promise<Result | undefined> {
 }
 
 /** Returns the workload with only the contenders and targets that a task needs. */
-export function workloadOf({ name, only }: Pick<Task, "name" | "only">): Workload {
+function workloadOf({ name, only }: Pick<Task, "name" | "only">): Workload {
   const workload = WORKLOADS[name]!;
   if (only === undefined) return workload;
   const targets = workload.targets.filter(({ figure }) =>

@@ -116,8 +116,8 @@ const LONG = [
  */
 const WITH_SYSTEMD = ["requests", "service"];
 
-/** These inject faults for minutes even in their short form. They run with `--full`, or if named. */
-const ENDURANCE = ["kubernetes_replicas", "soak"];
+/** These take minutes even in their short form. They run with `--full`, or if named. */
+const ENDURANCE = ["kubernetes_replicas", "network", "soak"];
 
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
@@ -143,7 +143,7 @@ function selectFiles(chosen: readonly string[]): string[] {
 }
 
 function leaveOutEndurance(names: string[]): string[] {
-  const reason = `the endurance tests ${ENDURANCE.join(" and ")} need --full`;
+  const reason = `the endurance tests ${ENDURANCE.join(", ")} need --full`;
   addEventListener("unload", () => print(`not run: ${reason}`));
   return names.filter((name) => !ENDURANCE.includes(name));
 }
