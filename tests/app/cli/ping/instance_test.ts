@@ -171,7 +171,11 @@ fullTest("ping: a single receiver tells a dead backend from its open tunnel port
   const [dead] = (await ping("dead", ...flags)).endpoints;
   assertEquals(dead!.cause, "deadBackend");
   assertStringIncludes(dead!.detail, "connection refused");
-  (await Deno.connect({ hostname: dead!.address, port: dead!.port })).close();
+  // The port is open. Its reset for the dead backend can arrive before `connect` returns.
+  await Deno.connect({ hostname: dead!.address, port: dead!.port }).then(
+    (connection) => connection.close(),
+    (error) => assert(error instanceof Deno.errors.ConnectionReset, String(error)),
+  );
 
   for (const name of ["stray", "stray.bank.svc.cluster.local"]) {
     assertMatch(failureOf(await ping(name, ...flags)), /^delivery: hq lacks it: .*bank\/stray/);

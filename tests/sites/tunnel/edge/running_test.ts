@@ -155,11 +155,9 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
   await t.step("the last error names a backend that is down", async () => {
     server.close();
     open();
-    await until(
-      "the error",
-      async () =>
-        /Last tunnel error: .*cannot connect to 127/.test(await run(receiver, "fleet", "fra")),
-    );
+    // Once the site has reported the error as a problem, the line refers to that.
+    const error = /Last tunnel error: .*(see the site's problems[^]*)?cannot connect to 127/;
+    await until("the error", async () => error.test(await run(receiver, "fleet", "fra")));
     assertMatch(await run(edge, "status"), /ago: .*cannot connect to 127/);
   });
 
