@@ -142,9 +142,14 @@ function selectFiles(chosen: readonly string[]): string[] {
   return [...ordered].filter((name) => chosen.length === 0 || chosen.includes(name));
 }
 
+/** Prints the line when the task ends. `.ci/run` repeats it in its summary. */
+function reportNotRun(reason: string): void {
+  addEventListener("unload", () => print(`not run: ${reason}`));
+}
+
 function leaveOutEndurance(names: string[]): string[] {
   const reason = `the endurance tests ${ENDURANCE.join(", ")} need --full`;
-  addEventListener("unload", () => print(`not run: ${reason}`));
+  reportNotRun(reason);
   return names.filter((name) => !ENDURANCE.includes(name));
 }
 
@@ -156,7 +161,7 @@ async function leaveOutImpossible(names: string[], chosen: readonly string[]): P
   for (const name of demanding) {
     const reason = `the test \`${name}\` needs ${missing}`;
     if (chosen.includes(name)) throw new Error(reason);
-    addEventListener("unload", () => print(`not run: ${reason}`));
+    reportNotRun(reason);
   }
   return names.filter((name) => !demanding.includes(name));
 }
@@ -191,7 +196,7 @@ async function main(args: readonly string[]): Promise<void> {
   const names = isFull || FULL || chosen.length > 0 ? possible : leaveOutEndurance(possible);
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
-    addEventListener("unload", () => print(`not run: ${reason}`));
+    reportNotRun(reason);
   }
   if (isFull) Deno.env.set("TEST_FULL", "1");
   const options = args.filter((arg) => arg.startsWith("-") && !OWN_FLAGS.includes(arg));
