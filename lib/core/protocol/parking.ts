@@ -60,6 +60,8 @@ export class Parking {
   #partlyApplied: Diff | undefined;
   /** The target of the last answered push, while the peer lacks a part of it. */
   #offered: Collection | undefined;
+  /** The last target since a NACK that was offered as far as possible. */
+  #considered: Collection | undefined;
 
   /** `hasEndpoints` is set for ServiceEntries. */
   constructor(readonly hasEndpoints = false) {}
@@ -114,6 +116,19 @@ export class Parking {
     return this.#inferred && !isRepeat ? proposal : undefined;
   }
 
+  /**
+   * Records what {@link propose} returned for `target`. Returns true if that leaves out a change
+   * since the previous target, which it does only if the peer has rejected the same before.
+   */
+  recordProposal(target: Collection, proposal: Proposal | undefined): boolean {
+    const before = this.#considered;
+    if (before === undefined || proposal?.isEndpointsOnly) return false;
+    this.#considered = target;
+    const offered = proposal?.collection ?? this.#accepted;
+    if (offered === undefined || offered === target) return false;
+    return isChangedIn(target.diff(before), offered);
+  }
+
   /** Records an ACK. */
   accept({ target, collection, isEndpointsOnly }: Proposal): void {
     if (isEndpointsOnly) {
@@ -137,6 +152,7 @@ export class Parking {
    */
   reject({ target, isEndpointsOnly }: Proposal, sent: Diff, named: readonly Resource[] = []): void {
     this.#offered = target;
+    this.#considered ??= target;
     if (isEndpointsOnly) return this.#recordRejected(named.length > 0 ? named : sent.changed);
     const { to: { version }, changed, removed } = sent;
     this.#lastRejected = version;
@@ -169,6 +185,7 @@ export class Parking {
   restrict(restrict: (collection: Collection) => Collection): void {
     if (this.#accepted !== undefined) this.#accepted = restrict(this.#accepted);
     if (this.#parked !== undefined) this.#parked = restrict(this.#parked);
+    if (this.#considered !== undefined) this.#considered = restrict(this.#considered);
   }
 
   /**
@@ -221,7 +238,7 @@ export class Parking {
       return { target, collection: target };
     }
     const retried = this.#parked.diff(this.#accepted);
-    if (!parkedChanged(retried, target)) {
+    if (!isChangedIn(retried, target)) {
       const collection = holdBack(retried, target, this.#accepted, whole);
       if (collection !== undefined) return { target, collection };
     }
@@ -252,11 +269,11 @@ function newEndpointsOf(accepted: Collection, offered: Collection, target: Colle
   return [...served.get(SERVICE_ENTRY)!.diff(accepted).changed];
 }
 
-/** Whether any parked resource has changed in `target` since it was rejected. */
-function parkedChanged(parked: Diff, target: Collection): boolean {
-  if (target === parked.to) return false;
-  return parked.changed.some(({ name, version }) => target.get(name)?.version !== version) ||
-    parked.removed.some((name) => target.get(name) !== undefined);
+/** Whether `other` differs from the result of `diff` in a resource that it changes or removes. */
+function isChangedIn(diff: Diff, other: Collection): boolean {
+  if (other === diff.to) return false;
+  return diff.changed.some(({ name, version }) => other.get(name)?.version !== version) ||
+    diff.removed.some((name) => other.get(name) !== undefined);
 }
 
 /**

@@ -28,6 +28,11 @@ export class ReplyTally {
     return this.lastNack = text.slice(0, MAX_MESSAGE_LENGTH);
   }
 
+  /** Counts a change that is not sent because the peer rejected it before. A wave must stop for it. */
+  nackImplied(): void {
+    if (this.acks > 0) this.nacksSinceFirstAck++;
+  }
+
   /** Like {@link nack}. The same message means the same rejection, which this push did not cause. */
   nackRetained(text: string): string {
     const message = text.slice(0, MAX_MESSAGE_LENGTH);

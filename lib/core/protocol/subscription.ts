@@ -185,7 +185,7 @@ export class Subscription {
     return this.#replies.hasTakenNothing;
   }
 
-  /** The number of NACKs since the first ACK. */
+  /** The number of NACKs since the first ACK, with those that withheld changes would have got. */
   get nacksSinceFirstAck(): number {
     return this.#replies.nacksSinceFirstAck;
   }
@@ -328,6 +328,7 @@ export class Subscription {
     // A diff requires a base that the peer is known to have.
     const base = this.incremental && !this.#stateUnknown ? this.#parking.accepted : undefined;
     const proposal = this.#parking.propose(target, base === undefined);
+    if (this.#parking.recordProposal(target, proposal)) this.#replies.nackImplied();
     this.absent.cover(target, this.subscribed.names);
     if (proposal === undefined) {
       this.absent.takeDue(); // the peer rejects this type, so it has stopped waiting
