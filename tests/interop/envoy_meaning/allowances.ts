@@ -22,6 +22,8 @@ interface Difference extends Outcomes, Setting {
   readonly probe: Probe;
 }
 
+const HTTP_PROTOCOL = /^(HTTP2?|GRPC.*)$/;
+
 export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   "Unknown destinations": (difference) => {
     const { istiod, pinnace } = difference;
@@ -36,6 +38,9 @@ export const ALLOWANCES: Readonly<Record<string, (difference: Difference) => boo
   "Silent clients": (difference) =>
     difference.probe.kind === "silent" && isDetected(difference) &&
     difference.istiod.includes(NO_ANSWER) && difference.pinnace.every((fact) => /^hi /.test(fact)),
+  "Detection beside HTTP": (difference) =>
+    !("authority" in difference.probe) && String(difference.istiod) === "closed" &&
+    difference.pinnace.some((fact) => fact.startsWith("backend")) && followsHttp(difference),
   "Missing destinations": ({ istiod, pinnace, probe, danglingPorts }) =>
     istiod.some((fact) => fact.endsWith(NO_CLUSTER)) ||
     istiod.includes("closed") && danglingPorts.includes(probe.port) ||
@@ -95,6 +100,21 @@ function isDetected({ probe, case: one }: Difference): boolean {
     .some(({ number, protocol }) => number === probe.port && protocol === undefined);
 }
 
+/**
+ * Whether an entry without a protocol or an address follows an HTTP entry on the probe's port. Istio
+ * orders entries of one age by host.
+ */
+function followsHttp({ probe, case: one }: Difference): boolean {
+  const onPort = ofKind(one, "ServiceEntry").flatMap(({ spec: { hosts, addresses, ports = [] } }) =>
+    ports.filter(({ number }) => number === probe.port)
+      .flatMap(({ protocol }) => hosts.map((host) => ({ host, addresses, protocol })))
+  );
+  const declared = onPort.filter(({ protocol }) => HTTP_PROTOCOL.test(protocol ?? ""));
+  return onPort.some(({ host, addresses, protocol }) =>
+    protocol === undefined && addresses === undefined && declared.some((http) => http.host < host)
+  );
+}
+
 function isUnknown({ probe, case: one }: Difference): boolean {
   return "authority" in probe && !declares(one, nameOf(probe), probe.port);
 }
@@ -144,7 +164,7 @@ function mayRoute(one: Case, probe: Probe, destinations: readonly string[]): boo
   // Only on a port that every entry declares as HTTP does the name alone select the route.
   const byAddress = name === probe.address ||
     ofKind(one, "ServiceEntry").flatMap(({ spec }) => spec.ports ?? []).some((port) =>
-      port.number === probe.port && !/^(HTTP2?|GRPC.*)$/.test(port.protocol ?? "")
+      port.number === probe.port && !HTTP_PROTOCOL.test(port.protocol ?? "")
     );
   const rules = JSON.stringify(
     ofKind(one, "VirtualService").filter(({ spec }) =>
