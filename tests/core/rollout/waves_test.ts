@@ -114,8 +114,12 @@ Deno.test("waves: an edit that fixes only part of a parked change stops the wave
 Deno.test("waves: a rejected change that is made again beside another NACK stops again", async () => {
   await using site = await Site.start();
   const strict = Object.assign(site.sink("1a"), { strict: true });
-  const edits: Record<string, string>[] = [{ a: "bad", b: "2" }, { a: "1", b: "2" }];
-  edits.push({ a: "1", b: "2", c: "bad" }, { a: "bad", b: "2", c: "bad" });
+  const edits: Record<string, string>[] = [
+    { a: "bad", b: "2" },
+    { a: "1", b: "2" },
+    { a: "1", b: "2", c: "bad" },
+    { a: "bad", b: "2", c: "bad" },
+  ];
   for (const entries of edits) {
     await site.publish(entries);
     await site.run(THROUGH);
