@@ -18,6 +18,12 @@ type Report = ReadonlyMap<string, { readonly outcome: Outcome; readonly output: 
 /** Number of times that a section runs until an overtaken case has a verdict. */
 const TRIES = 10;
 
+/**
+ * The last frame of a response without a body. A reset follows the headers if the request has not
+ * ended: https://www.rfc-editor.org/rfc/rfc9113#section-8.1
+ */
+const RESPONSE_END = /^(HEADERS Frame .*flags:0x05|RST_STREAM Frame )/;
+
 interopTest(
   "h2spec: fails only the cases in h2spec/deviations.yaml, and Pinnace survives",
   ["h2spec"],
@@ -98,7 +104,5 @@ function outcomeOf(body: string): Outcome {
   const actual = error.trim().split("\n").at(-1)!;
   const closed = error.includes("Connection closed\n");
   if (closed && actual.includes("connection reset by peer")) return "passed";
-  return actual.startsWith("HEADERS Frame") && actual.includes("flags:0x05")
-    ? "overtaken"
-    : "failed";
+  return RESPONSE_END.test(actual) ? "overtaken" : "failed";
 }
