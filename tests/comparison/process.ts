@@ -18,7 +18,7 @@ import { InProcess } from "../app/cli/in_process.ts";
 import { stub } from "../stub.ts";
 import type { Json } from "./memory_api.ts";
 import type { Time } from "./simulation.ts";
-import { ThreadlessWorker } from "./threadless_worker.ts";
+import { ThreadlessWorker } from "../threadless_worker.ts";
 
 /** Answers a request, or has `forward` send it. */
 export type Interceptor = (

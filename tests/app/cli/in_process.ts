@@ -9,6 +9,8 @@ import { runCommandLine } from "../../../lib/app/cli/command_line.ts";
 import { WORKER_URL } from "../../../lib/app/daemon/worker.ts";
 import { AbortWaitError, DEADLINE, until, type WaitOptions } from "../../interop/lib/wait.ts";
 import { bundledWorkerUrl } from "../../program.ts";
+import { FULL } from "../../scale.ts";
+import { ThreadlessWorker } from "../../threadless_worker.ts";
 
 const workerUrl = bundledWorkerUrl() ?? WORKER_URL;
 
@@ -72,6 +74,18 @@ for (const stream of ["stdout", "stderr"] as const) {
 redirect(Deno, "stdin", ({ stdin }) => stdin);
 redirect(Deno, "addSignalListener", ({ listeners }) => listeners.set.bind(listeners));
 redirect(Deno, "removeSignalListener", ({ listeners }) => listeners.delete.bind(listeners));
+
+/** These workers evaluate many modules when they start. Only the full run gives them threads. */
+const COSTLY_ROLES = ["load", "validate"];
+
+if (!FULL) {
+  globalThis.Worker = new Proxy(Worker, {
+    construct(Thread, [url, options]) {
+      const isThreadless = current.getStore() !== undefined && COSTLY_ROLES.includes(options.name);
+      return isThreadless ? new ThreadlessWorker(url, options) : new Thread(url, options);
+    },
+  });
+}
 
 /** `pinnace ARGS…` in this isolate, with the members of `Process` that tests of the daemon use. */
 export class InProcess implements AsyncDisposable {

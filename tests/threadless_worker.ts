@@ -1,12 +1,12 @@
 /**
- * Stands in for `Worker`. A real one costs more CPU time to start than a whole case takes.
+ * Stands in for `Worker`. A real one costs more CPU time to start than many tests take.
  *
  * @module
  */
-import { startWorker } from "../../lib/core/config/worker/worker.ts";
-import { istioConverter } from "../../lib/app/daemon/config/converter.ts";
-import { registerKinds } from "../../lib/app/daemon/config/kinds.ts";
-import { startValidationWorker } from "../../lib/sources/ingest/validate/worker.ts";
+import { startWorker } from "../lib/core/config/worker/worker.ts";
+import { istioConverter } from "../lib/app/daemon/config/converter.ts";
+import { registerKinds } from "../lib/app/daemon/config/kinds.ts";
+import { startValidationWorker } from "../lib/sources/ingest/validate/worker.ts";
 
 /** Runs the role of a worker in this thread. Its watch reports nothing, because no file changes. */
 export class ThreadlessWorker extends EventTarget {
