@@ -366,8 +366,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
 /** The workloads for `--quick`. Those that take only a few milliseconds vary by more than 50%. */
 export const QUICK = ["sotw", "delta", "idle", "wan", "kubernetes", "consul", "checks", "stop"];
 
-/** The workloads for `--sizes`. In `sotw`, go-control-plane alone would take a minute. */
-export const SIZES = ["delta", "idle", "wan", "kubernetes", "consul"];
+/** The workloads for `--sizes`: those of {@link QUICK} that CI has time for. */
+export const SIZES = ["delta", "idle", "wan"];
 
 function atMost(bounds: Figures, of?: Target["of"]): Target[] {
   return Object.entries(bounds).map(([figure, most]) => (

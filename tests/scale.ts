@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { crc32 } from "node:zlib";
+import { SEED } from "./seed.ts";
 
 /** Whether this is a full run. */
 export const FULL = Deno.env.get("TEST_FULL") === "1";
@@ -27,6 +29,11 @@ export function runs(full: number): { readonly numRuns: number } {
 export function isSampled(index: number): boolean {
   // The stride is odd, so it does not fall into step with bit positions or alternating calls.
   return FULL || index % (DIVISOR - 1) === 0;
+}
+
+/** Returns a test's variants, such as its clients. A quick run takes one, by name and seed. */
+export function variantsOf<T>(name: string, all: readonly T[]): readonly T[] {
+  return FULL ? all : [all[(crc32(name) + SEED) % all.length]!];
 }
 
 /**

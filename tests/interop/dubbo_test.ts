@@ -15,7 +15,7 @@ import { LocalAddresses } from "./lib/local_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
-import { scaled } from "../scale.ts";
+import { FULL } from "../scale.ts";
 
 const PEERS = ["dubbo"];
 
@@ -26,7 +26,7 @@ const PACE = 5;
 const MIN_CALLS = 100;
 
 /** Number of consecutive starts that must succeed. */
-const STARTS = scaled(10, 2);
+const STARTS = 10;
 
 function consumerOf(site: DubboSite): Promise<DubboConsumer> {
   return startConsumer({
@@ -64,18 +64,6 @@ const SITE_TESTS: Record<string, (site: DubboSite) => Promise<void>> = {
     await consumer.reaches(a, b);
   },
 
-  async "keeps following updates while other services and ports come and go"(site) {
-    const [a, b] = site.addresses;
-    await using consumer = await consumerOf(site);
-    await consumer.reaches(a, b);
-    await site.beside(simple("web"), { ...simple("other"), ports: ["50099/GRPC"] });
-    await site.endpoints(b);
-    await consumer.reaches(b);
-    await site.beside();
-    await site.endpoints(a);
-    await consumer.reaches(a);
-  },
-
   async "survives a Pinnace crash and applies changes made meanwhile"(site) {
     const [a, b] = site.addresses;
     await using consumer = await consumerOf(site);
@@ -86,6 +74,21 @@ const SITE_TESTS: Record<string, (site: DubboSite) => Promise<void>> = {
     await site.pinnace.run();
     await consumer.reaches(a);
     await stopWithoutFailures(consumer);
+  },
+};
+
+/** Each consumer takes seconds of CPU time to start, so only the full form has these. */
+const FURTHER_SITE_TESTS: typeof SITE_TESTS = {
+  async "keeps following updates while other services and ports come and go"(site) {
+    const [a, b] = site.addresses;
+    await using consumer = await consumerOf(site);
+    await consumer.reaches(a, b);
+    await site.beside(simple("web"), { ...simple("other"), ports: ["50099/GRPC"] });
+    await site.endpoints(b);
+    await consumer.reaches(b);
+    await site.beside();
+    await site.endpoints(a);
+    await consumer.reaches(a);
   },
 
   async "stops calling a deleted service and resumes when it returns"(site) {
@@ -138,7 +141,8 @@ const SITE_TESTS: Record<string, (site: DubboSite) => Promise<void>> = {
 
 interopTest("dubbo", PEERS, async (t) => {
   await using site = await DubboSite.start();
-  for (const [name, run] of Object.entries(SITE_TESTS)) {
+  const tests = FULL ? { ...SITE_TESTS, ...FURTHER_SITE_TESTS } : SITE_TESTS;
+  for (const [name, run] of Object.entries(tests)) {
     await site.reset();
     await t.step(name, () => run(site));
   }

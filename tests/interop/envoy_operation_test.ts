@@ -8,6 +8,7 @@ import { Pinnace } from "./lib/pinnace.ts";
 import { freePort, freePorts } from "./lib/ports.ts";
 import { cluster, MODES, ServedEnvoy, through } from "./lib/served_envoy.ts";
 import { pause } from "./lib/wait.ts";
+import { variantsOf } from "../scale.ts";
 
 const ECHO = "echo.default.svc.cluster.local";
 
@@ -50,7 +51,7 @@ interopTest(
   },
 );
 
-for (const mode of MODES) {
+for (const mode of variantsOf("operation", MODES)) {
   interopTest(
     `envoy ${mode}: drains endpoints gracefully, but never below minHealthy`,
     [ENVOY],

@@ -9,6 +9,7 @@ import { eachClient, HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Pinnace, type ServiceConfig } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { Spoiler } from "./lib/spoiler.ts";
+import { variantsOf } from "../scale.ts";
 
 eachClient(
   "survives a Pinnace crash without a failed call and applies the next change",
@@ -146,8 +147,8 @@ interopTest(
   },
 );
 
-for (const name of GRPC_CLIENTS) {
-  for (const type of ["eds", "cds"] as const) {
+for (const type of ["eds", "cds"] as const) {
+  for (const name of variantsOf(type, GRPC_CLIENTS)) {
     const peers = [name, "grpc-backend", "ads-spoiler"];
     interopTest(
       `${name}: NACKs invalid ${type.toUpperCase()} with a reason, keeps its config and recovers`,

@@ -17,6 +17,7 @@ import { GRPC_CLIENTS, GrpcClient } from "./lib/grpc_client.ts";
 import { HOST, orders, Servers, TARGET } from "./lib/grpc_world.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { encodeResource } from "../../lib/base/wire/encode_resource.ts";
+import { variantsOf } from "../scale.ts";
 
 /** Replaces the source's resources with one VirtualService that has these routes. */
 function publish(source: ProbedServer, http: Partially<VirtualService>["http"]): void {
@@ -64,7 +65,7 @@ const MISSING_CLUSTER: Partially<VirtualService>["http"] = [{
   route: [{ destination: { host: "nowhere.example.com" } }],
 }];
 
-for (const name of GRPC_CLIENTS) {
+for (const name of variantsOf("routes", GRPC_CLIENTS)) {
   interopTest(
     `${name}: follows VirtualService routes`,
     [name, "grpc-backend"],

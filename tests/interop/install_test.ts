@@ -17,6 +17,7 @@ import { until } from "./lib/wait.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
 import { freePorts } from "./lib/ports.ts";
+import { fullTest } from "../scale.ts";
 
 const RECEIVER = `instance: receiver\nservices: []\nreceive: { address: "127.0.0.1:9901" }\n`;
 
@@ -190,7 +191,7 @@ interopTest("install: from the tarball", ["istiod"], async (t) => {
   });
 });
 
-Deno.test("install: from git", async (t) => {
+fullTest("install: from git", async (t) => {
   await using dir = await folder({});
   await using sandbox = await Sandbox.open();
   const commit = execFileSync("git", ["rev-parse", "HEAD"], { cwd: ROOT, encoding: "utf8" }).trim();

@@ -26,6 +26,7 @@ import {
 import { slowClaim } from "./kubernetes/failover.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
 import { SITE_RECORDS } from "./kubernetes/site_records.ts";
+import { FULL } from "../scale.ts";
 
 async function oldEdge(s, release) {
   const { sink } = await startReplica(s, "new");
@@ -202,7 +203,7 @@ async function mixedTunnels(s, release) {
   await world.serves(current, "web", "a@2");
 }
 
-const scenarios = { ...LIVENESS, ...SITE_RECORDS };
+const scenarios = { ...FULL ? LIVENESS : {}, ...SITE_RECORDS };
 // The recordings have the same sites, which would own each other's objects if they ran together.
 scenarios[`sites, shared hosts and tunnel ports of ${TUNNEL_RELEASES.join(", ")} are taken over`] =
   async (s) => {

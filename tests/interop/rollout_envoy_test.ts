@@ -6,8 +6,9 @@ import { ENVOY } from "./lib/envoy.ts";
 import { freePorts } from "./lib/ports.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
 import { Sink } from "./lib/sink.ts";
+import { variantsOf } from "../scale.ts";
 
-for (const mode of MODES) {
+for (const mode of variantsOf("rollout", MODES)) {
   interopTest(`rollout: a NACK from Envoy (${mode}) or a dialled sink stops the change`, [
     ENVOY,
     "mcp-sink-server",

@@ -1,7 +1,7 @@
 /**
  * `deno task interop [--full] [--build-only] [FILE…] [options of deno test]` builds the peers and
  * runs the interop tests, in their short form unless `--full` is given. The default is all files,
- * except that the short form leaves out the endurance tests, and says so.
+ * except that the short form leaves out some files, and names them.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
  * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out the
@@ -116,8 +116,21 @@ const LONG = [
  */
 const WITH_SYSTEMD = ["requests", "service"];
 
-/** These take minutes even in their short form. They run with `--full`, or if named. */
-const ENDURANCE = ["kubernetes_replicas", "network", "soak"];
+/** CI has no time for these, even in their short form. They run with `--full`, or if named. */
+const FULL_ONLY = [
+  "ambient",
+  "dubbo_sidecar",
+  "invited",
+  "kubernetes_replicas",
+  "nacos",
+  "network",
+  "operator",
+  "receiver_comparison",
+  "recipes",
+  "replay",
+  "soak",
+  "tls_matrix",
+];
 
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
@@ -147,10 +160,9 @@ function reportNotRun(reason: string): void {
   addEventListener("unload", () => print(`not run: ${reason}`));
 }
 
-function leaveOutEndurance(names: string[]): string[] {
-  const reason = `the endurance tests ${ENDURANCE.join(", ")} need --full`;
-  reportNotRun(reason);
-  return names.filter((name) => !ENDURANCE.includes(name));
+function leaveOutFullOnly(names: string[]): string[] {
+  reportNotRun(`the tests ${FULL_ONLY.join(", ")} need --full`);
+  return names.filter((name) => !FULL_ONLY.includes(name));
 }
 
 /** Returns the files that this machine can run. Throws if it cannot run a chosen one. */
@@ -193,7 +205,7 @@ async function main(args: readonly string[]): Promise<void> {
   await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), hasNode, isFull);
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
-  const names = isFull || FULL || chosen.length > 0 ? possible : leaveOutEndurance(possible);
+  const names = isFull || FULL || chosen.length > 0 ? possible : leaveOutFullOnly(possible);
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
     reportNotRun(reason);

@@ -17,6 +17,7 @@ import { buildChain, materialOf } from "../core/net/tls/chain_builder.ts";
 import { CHAINS } from "../core/net/tls/chain_cases.ts";
 import { server as ownPair } from "../core/net/tls/tls_bench.ts";
 import { ApiClient } from "../../lib/kubernetes/api/client.ts";
+import { isSampled } from "../scale.ts";
 
 await loadX509();
 
@@ -117,7 +118,7 @@ async function asClient(folder: TempFolder, version: string): Promise<string[]> 
   return await Promise.all(results);
 }
 
-for (const [name, one] of Object.entries(CHAINS)) {
+for (const [name, one] of Object.entries(CHAINS).filter((_, index) => isSampled(index))) {
   Deno.test(`TLS chains: ${name}`, async () => {
     await using folder = await buildChain(one);
     for (const [role, present] of [["server", asServer], ["client", asClient]] as const) {

@@ -8,6 +8,7 @@ import { interopTest } from "./binaries.ts";
 import { type Calls, GRPC_CLIENTS, GrpcBackends, GrpcClient } from "./grpc_client.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 import { freePorts } from "./ports.ts";
+import { variantsOf } from "../../scale.ts";
 
 /** The host name of the service. */
 export const HOST = "orders.shop.example.com";
@@ -64,15 +65,15 @@ export function orders(endpoints: readonly unknown[], more: ServiceConfig = {}):
 }
 
 /**
- * Defines one test per client. Each gets the servers, a Pinnace that serves `service`, and the
- * client.
+ * Defines one test per client, or for one client in the short form. Each gets the servers, a Pinnace
+ * that serves `service`, and the client.
  */
 export function eachClient(
   what: string,
   service: (servers: Servers) => ServiceConfig,
   run: (parts: { servers: Servers; pinnace: Pinnace; client: GrpcClient }) => Promise<void>,
 ): void {
-  for (const name of GRPC_CLIENTS) {
+  for (const name of variantsOf(what, GRPC_CLIENTS)) {
     interopTest(`${name}: ${what}`, [name, "grpc-backend"], async () => {
       await using servers = await Servers.start();
       await using pinnace = await Pinnace.start({ services: [service(servers)] });
