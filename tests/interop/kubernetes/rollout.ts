@@ -69,7 +69,8 @@ export const ROLLOUT: Scenarios = {
     const [first, second, banned] = ["127.0.0.2", "127.0.0.3", "127.0.0.9"];
     const port = freePort();
     const listen = (hostname: string) => s.stack.use(Deno.listen({ hostname, port }));
-    const healthCheck = { tcp: true, port, interval: "200ms", healthyAfter: 1 };
+    // The interval limits the timeout, and a wave waits only for the first check of `banned`.
+    const healthCheck = { tcp: true, port, interval: "2s", healthyAfter: 1 };
     const services = (...endpoints: string[]) => [s.service("a", "", { endpoints, healthCheck })];
     [first, banned].forEach(listen);
     const later = await s.receiver("later", { sinks: [] });
