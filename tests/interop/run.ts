@@ -120,8 +120,13 @@ const WITH_SYSTEMD = ["requests", "service"];
 const FULL_ONLY = [
   "ambient",
   "dubbo_sidecar",
+  "envoy_validate",
   "invited",
+  "kubernetes_commands",
   "kubernetes_replicas",
+  "limits",
+  "many_services",
+  "merge",
   "nacos",
   "network",
   "operator",
@@ -129,7 +134,9 @@ const FULL_ONLY = [
   "recipes",
   "replay",
   "soak",
+  "sparse",
   "tls_matrix",
+  "tunnel",
 ];
 
 /** These download packages. */
