@@ -48,9 +48,9 @@ const WAITING = [
 
 /**
  * These send requests at a fixed rate, time an outage, or make handshakes within the default limits
- * while they load 10,000 services. Two at once can leave too little CPU.
+ * while they load 10,000 services or start a JVM. Two at once can leave too little CPU.
  */
-const STEADY_LOAD = ["grpc", "grpc_faults", "tunnel", "istiod_edits", "network"];
+const STEADY_LOAD = ["dubbo", "grpc", "grpc_faults", "tunnel", "istiod_edits", "network"];
 
 /** These do not depend on timing, and run on the CPU time that the two groups above leave. */
 const BACKGROUND = [
@@ -236,7 +236,7 @@ async function main(args: readonly string[]): Promise<void> {
   await runSuite(
     [{ jobs: waiting, width: cores }, { jobs: loading, width: 1 }, {
       jobs: background,
-      width: 2,
+      width: cores + 1,
     }],
     ...isFull ? untimed.map((group) => [group]) : [untimed],
   );

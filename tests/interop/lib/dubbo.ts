@@ -22,6 +22,12 @@ export const METADATA_PORT = 20885;
 /** Milliseconds. A start takes 2 to 10 s, and far longer beside the test on a Kubernetes node. */
 const START_TIMEOUT = 120_000;
 
+/** With only loopback, `NetUtils` warns on every call, which would hide all other output. */
+const LOG_LEVELS = [
+  "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+  "-Dorg.slf4j.simpleLogger.log.org.apache.dubbo.common.utils.NetUtils=error",
+];
+
 /** Returns the registry URL for a Pinnace address. */
 export function registryOf(address: string): string {
   return `xds://${address}?secure=plaintext`;
@@ -130,7 +136,7 @@ export class Dubbo implements AsyncDisposable {
       command: "unshare",
       args: [
         ...["--mount", "sh", "-ec", MOUNT, "sh", `${folder}/hosts`, binary("dubbo")],
-        ...[`-Duser.home=${folder}`, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", program],
+        ...[`-Duser.home=${folder}`, ...LOG_LEVELS, program],
         ...Object.entries(words).map(([key, value]) => `${key}=${value}`),
       ],
       env,
