@@ -1,6 +1,7 @@
 /** Works out what keeps the files on disk from having reached every sink and peer. */
 import type { EndpointHealth } from "../admin/checks_schema.ts";
 import type { Obstacle, Sync } from "../admin/sync_schema.ts";
+import { formatFinding } from "../../base/model/finding.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
 import { truncate, withoutPrefix } from "../../base/util/text.ts";
@@ -72,7 +73,7 @@ function warningsOf(
 function* configObstacles(
   disk: DiskState,
   { config: path, reload, holds, withheld }: AdminServiceSources,
-  { offline }: Commands,
+  { admin }: Commands,
 ): Iterable<Obstacle> {
   const config = (message: string) => ({ kind: "config", message });
   if (disk.kind === "starting") yield { kind: "instance", message: "the instance is starting" };
@@ -80,10 +81,8 @@ function* configObstacles(
   if (disk.kind === "unfinished") yield config("a file may still be being written");
   if (disk.kind === "broken") {
     const first = reload()?.findings.find(({ severity }) => severity === "error");
-    const { file, line } = first?.position ?? {};
-    const where = file === undefined ? "" : `${file}${line === undefined ? "" : `:${line}`}: `;
-    const error = first ? ` (${where}${first.message})` : "";
-    yield config(`the files have errors${error}; to list them, run: ${offline("validate")}`);
+    const error = first === undefined ? "" : ` (${formatFinding(first)})`;
+    yield config(`the files have errors${error}; to list them, run: ${admin("status")}`);
   }
   const stale = findStaleMount(path, reload()?.findings ?? []);
   if (stale !== undefined) yield config(`${stale.message}; ${stale.hint}`);

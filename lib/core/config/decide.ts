@@ -13,7 +13,8 @@ import type { Converter } from "./converter.ts";
 import type { FileSet } from "./files/file_set.ts";
 import type { Included } from "./files/files.ts";
 import type { Layout } from "./files/layout.ts";
-import { findUnreachable, INCLUDE_GONE, includeSupplied } from "./files/missing_files.ts";
+import { findUnreachable, includeSupplied } from "./files/missing_files.ts";
+import { itemsOf, resourceKeysOf } from "./items.ts";
 import { crdLimitErrors } from "./kubernetes/crd_limits.ts";
 import { findRefusals } from "./kubernetes/refusals.ts";
 import { replicaWarnings } from "./kubernetes/replica.ts";
@@ -25,6 +26,7 @@ import { includedFiles } from "./settings/include.ts";
 import { checkPeerReferences } from "./settings/peers.ts";
 import { checkPortClashes } from "./port_clashes.ts";
 import { type Content, isError, type SourceFile } from "./source_file.ts";
+import { checkTruncation, INCLUDE_GONE, mayDropKey } from "./truncation.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 export interface DecisionInput {
@@ -41,7 +43,7 @@ export interface DecisionInput {
   readonly previousKeys: ReadonlySet<string>;
   /** The last value of `include` that had no error; undefined if this process has not seen one. */
   readonly goodInclude: readonly string[] | undefined;
-  /** If undefined, every file is assumed to be completely written. */
+  /** If undefined, no file waits for its writer, and none counts as renamed into place. */
   readonly writes: WriteTracker | undefined;
 }
 
@@ -137,7 +139,7 @@ class Decider {
     const input: SettingsInput = Object.assign({}, ...inputs);
     let settings = normaliseSettings(input, { hostName, ...(fallback && { fallback }) });
     if (input.include === undefined && !fallback && this.#lostInclude(settings)) {
-      const owner = this.#main.find((file) => file.effective?.settings?.include !== undefined);
+      const owner = this.#formerIncludeOwner();
       this.#addFinding(withoutPath(toFinding(INCLUDE_GONE, (owner ?? this.#main[0]!).path, [])));
       if (owner !== undefined) {
         this.#reverted.add(owner);
@@ -167,8 +169,18 @@ class Decider {
   #lostInclude({ defaults }: Settings): boolean {
     const { layout: { root }, files, previous } = this.#input;
     const main = () => this.#main.map((file) => file.body(defaults).content);
-    return previous !== undefined &&
-      includeSupplied(previous, files.others(root.folder, this.#main), main);
+    if (previous === undefined) return false;
+    if (!includeSupplied(previous, files.others(root.folder, this.#main), main)) return false;
+    const owner = this.#formerIncludeOwner();
+    return owner === undefined || !mayDropKey(this.#isWhole(owner), owner.body(defaults).content);
+  }
+
+  #formerIncludeOwner(): SourceFile | undefined {
+    return this.#main.find((file) => file.effective?.settings?.include !== undefined);
+  }
+
+  #isWhole(file: SourceFile): boolean {
+    return this.#input.writes?.isWhole(file) ?? false;
   }
 
   /**
@@ -216,10 +228,14 @@ class Decider {
   #revertBroken({ present, settings }: Round): boolean {
     const { writes, previous } = this.#input;
     const lacksBaseline = previous === undefined && settings.sinks.length > 0;
+    let keys: ReadonlySet<string> | undefined;
+    const declared = (): ReadonlySet<string> => keys ??= declaredKeys(present, settings);
     let again = false;
     for (const file of present) {
       if (this.#unfinished.has(file)) continue;
-      const content = this.#reverted.has(file) ? undefined : this.#validContent(file, settings);
+      const content = this.#reverted.has(file)
+        ? undefined
+        : this.#validContent(file, settings, declared);
       const wait = writes?.remaining(file, content, lacksBaseline) ?? 0;
       if (wait > 0) this.#unfinished.set(file, wait);
       if (this.#reverted.has(file) || (content !== undefined && wait === 0)) continue;
@@ -229,12 +245,22 @@ class Decider {
     return again;
   }
 
-  /** Returns the current content of a file, unless it has an error under these settings. */
-  #validContent(file: SourceFile, settings: Settings): Content | undefined {
+  /** Returns the current content of a file, unless it has an error or looks truncated. */
+  #validContent(
+    file: SourceFile,
+    settings: Settings,
+    declared: () => ReadonlySet<string>,
+  ): Content | undefined {
     const body = file.body(settings.defaults);
     const errors = crdLimitErrors(body, settings);
     for (const [warning, error] of errors) this.#escalated.set(warning, error);
-    return errors.size === 0 ? body.content : undefined;
+    const { content, outline } = body;
+    if (errors.size > 0 || content === undefined || outline === undefined) return undefined;
+    const isWhole = this.#isWhole(file);
+    const refusal = checkTruncation({ file, content, outline, isWhole, declared });
+    if (refusal === undefined) return content;
+    this.#addFinding(refusal);
+    return undefined;
   }
 
   #findingsOf(file: SourceFile): Finding[] {
@@ -377,6 +403,12 @@ class Decider {
 /** Returns whether a file sets anything besides services. */
 export function hasSettings(settings: SettingsInput | undefined): boolean {
   return settings !== undefined && Object.keys(settings).length > 0;
+}
+
+/** Returns the keys of the resources in the current content of the valid files. */
+function declaredKeys(files: readonly SourceFile[], { defaults }: Settings): Set<string> {
+  const items = files.flatMap((file) => itemsOf(file.body(defaults).content));
+  return new Set(items.flatMap(resourceKeysOf));
 }
 
 function isChanged({ file, content, current }: FileChoice): boolean {

@@ -18,6 +18,12 @@ export function keyOf(item: Item): string {
   return `${"service" in item ? "ServiceEntry" : item.kind} ${item.name}`;
 }
 
+/** Returns the keys of the resources that an item generates. One of them is its {@link keyOf}. */
+export function resourceKeysOf(item: Item): string[] {
+  if (!("service" in item)) return [keyOf(item)];
+  return item.resources.map(({ kind, resource }) => `${kind} ${resource.name}`);
+}
+
 /** Returns the items that only `before` has and those that only `after` has, by identity. */
 export function differingItems(
   before: Content | undefined,

@@ -47,7 +47,7 @@ export interface ReaderOptions {
   readonly environment?: Environment;
   /** The default of `instance`. Default: the host name. */
   readonly hostName?: string | undefined;
-  /** If absent, every file is assumed to be completely written. */
+  /** If absent, no file waits for its writer, and none counts as renamed into place. */
   readonly writes?: WriteTracker;
   /** The content of pipes, which the caller has read, by the path that stands for each. */
   readonly piped?: ReadContext["piped"];

@@ -2,7 +2,6 @@
  * Tracks one configuration file's current content and its effective content. A file is never
  * applied in part, so the two differ while it is invalid or conflicts with another file.
  */
-import { plural } from "../../base/util/text.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { isForeignObject } from "../../base/model/foreign_kinds.ts";
 import { shortHostDomain } from "../../base/model/full_host.ts";
@@ -22,15 +21,11 @@ import {
   classifyDocuments,
   type Document,
   type Documents,
-  EMPTY_SERVICES_HINT,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
-import { type Path, type Problem, problem, toFinding, type WithPath } from "./problem.ts";
+import { type Path, type Problem, toFinding, type WithPath } from "./problem.ts";
 import {
   boundBytes,
-  checkBlankEnd,
-  checkFinalNewline,
-  checkPrefix,
   equal,
   type FileBytes,
   type FileInfo,
@@ -69,9 +64,21 @@ export interface Head {
   readonly settings: SettingsInput;
 }
 
-/** The result of validating a whole file. `content` is absent if there is any error. */
+/** The parts that a file has, even if they are empty. */
+export interface Outline {
+  /** Whether it has a Pinnace document. */
+  readonly hasDocument: boolean;
+  readonly hasServicesKey: boolean;
+  /** An empty `List` counts, and an object of another API does not. */
+  readonly hasManifests: boolean;
+  /** Whether no manifest follows the Pinnace document. */
+  readonly endsWithDocument: boolean;
+}
+
+/** The result of validating a whole file. It has only findings if there is any error. */
 export interface Body {
   readonly content?: Content;
+  readonly outline?: Outline;
   readonly findings: readonly Finding[];
 }
 
@@ -144,9 +151,15 @@ export class SourceFile implements ConfigFile {
     return content !== undefined && this.#effective === content;
   }
 
-  /** Returns whether the effective content was parsed from `bytes`, by identity. */
-  isEffectiveBytes(bytes: Uint8Array | undefined): boolean {
-    return this.#effective?.bytes === bytes;
+  /** The bytes that the effective content was parsed from; undefined if it came from a seed. */
+  get effectiveBytes(): Uint8Array | undefined {
+    return this.#effective?.bytes;
+  }
+
+  /** The numbers of items in effect. Reading them does not convert a seed. */
+  get effectiveCounts(): { readonly services: number; readonly manifests: number } {
+    const { services, manifests } = this.#effective ?? this.#seed;
+    return { services: services.length, manifests: manifests.length };
   }
 
   /** Whether any of the file's services or objects is in effect. */
@@ -235,11 +248,8 @@ export class SourceFile implements ConfigFile {
   #makeHead(): Head & { readonly findings: readonly Finding[] } {
     const parsed = this.#parse();
     if ("problem" in parsed) return this.#brokenHead([parsed.problem]);
-    const { documents: { native, manifests } } = parsed;
+    const { native } = parsed.documents;
     const schema = this.main ? configFileSchema : includedFileSchema;
-    const hasManifests = manifests.some(({ value }) => !isForeignObject(value));
-    const gone = this.#checkMissingSections(native?.value ?? {}, hasManifests);
-    if (gone.length > 0) return this.#brokenHead(gone);
     if (native === undefined) return { ok: true, settings: {}, findings: [] };
     const { services: _list, ...written } = native.value;
     const names = expandNames(this.main ? written : {}, SETTING_FIELDS, this.#context.environment);
@@ -292,11 +302,6 @@ export class SourceFile implements ConfigFile {
       ...objects.problems,
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
-    // Generated manifests often end with a blank key, such as `status:`.
-    const endsWithNative = Number(manifests.at(-1)?.path[0] ?? 0) < Number(nativePath[0] ?? 0) ||
-      manifests.length === 0;
-    const cutOff = endsWithNative ? checkBlankEnd(this.#bytes!, this.#effective?.bytes) : undefined;
-    if (cutOff !== undefined) return { findings: [...findings, this.#finding(cutOff)] };
     const settings = this.main ? { settings: this.#readHead().settings } : {};
     const bytes = this.#bytes === undefined ? {} : { bytes: this.#bytes };
     return {
@@ -308,6 +313,7 @@ export class SourceFile implements ConfigFile {
         ...settings,
         ...bytes,
       },
+      outline: outlineOf(parsed.documents),
       findings,
     };
   }
@@ -316,39 +322,12 @@ export class SourceFile implements ConfigFile {
     if (this.#documents !== undefined) return { documents: this.#documents };
     if (this.#bytes === undefined) return { problem: this.#failure! };
     this.parses++;
-    const before = this.#effective?.bytes;
-    const prefix = checkPrefix(this.#bytes, before);
-    if (prefix !== undefined) return { problem: prefix };
     const parsed = this.#parser.parse(this.#bytes, (item) => this.#known.has(item));
     if (!parsed.ok) return parsed;
     const sorted = classifyDocuments(withKustomizationType(this.name, parsed.documents));
     if ("problem" in sorted) return sorted;
-    const cutOff = checkFinalNewline(this.#bytes, before);
-    if (cutOff !== undefined) return { problem: cutOff };
     this.#documents = sorted;
     return { documents: sorted };
-  }
-
-  /** Rejects a file that drops its services or manifests without an explicit empty list. */
-  #checkMissingSections(native: Document, hasManifests: boolean): Problem[] {
-    const previous = this.#effective ?? this.#seed;
-    const [services, objects] = [previous.services.length, previous.manifests.length];
-    const gone: Problem[] = [];
-    if (services > 0 && !Object.hasOwn(native, "services")) {
-      const message = `\`services\` is missing, but the file previously had ${
-        plural(services, "service")
-      }`;
-      gone.push(problem("config/services-gone", [], message, EMPTY_SERVICES_HINT));
-    }
-    if (objects > 0 && !hasManifests) {
-      const message = `Istio manifests are missing, but the file previously had ${
-        plural(objects, "object")
-      }`;
-      const hint =
-        "for none, add the document `{ apiVersion: v1, kind: List, items: [] }` or remove the file";
-      gone.push(problem("config/manifests-gone", [], message, hint));
-    }
-    return gone;
   }
 
   /** Converts the seed, which already has its defaults. Drops and reports invalid items. */
@@ -394,6 +373,16 @@ const keyOfDefaults = cachedByIdentity((defaults: DefaultSettings) => JSON.strin
 
 export function isError({ severity }: { readonly severity: string }): boolean {
   return severity === "error";
+}
+
+function outlineOf({ native, manifests }: Documents): Outline {
+  const lastManifest = Number(manifests.at(-1)?.path[0] ?? 0);
+  return {
+    hasDocument: native !== undefined,
+    hasServicesKey: native !== undefined && Object.hasOwn(native.value, "services"),
+    hasManifests: manifests.some(({ value }) => !isForeignObject(value)),
+    endsWithDocument: manifests.length === 0 || lastManifest < Number(native?.path[0] ?? 0),
+  };
 }
 
 function countOf({ services, manifests }: FileSeed | Content): number {

@@ -2,11 +2,12 @@
 import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../../base/model/fleet.ts";
 import { LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
 import { LOCAL_ADDRESS_REMEDY, NOT_OFFERED } from "../../base/model/tunnel.ts";
+import { TRUNCATION_REMEDIES } from "../../core/config/truncation_remedies.ts";
 import { isLoopbackProblem } from "./loopback.ts";
 import { withoutOddKey } from "./redact.ts";
 
 export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
-  config: "run `pinnace validate` on the site's files",
+  config: "run `pinnace status` at the site",
   blocked: "see `pinnace status` at the receiver, while the site is connected to it",
   health: "repair the endpoints or the check",
   registry: "check the registry, and the site's address and credentials for it",
@@ -15,10 +16,17 @@ export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
   alert: "run `pinnace check` at the site",
 };
 
-export const FILTERED_REMEDY = `${REMEDIES.config}; a filtered sink gets no details`;
+/** Receivers of other releases recognize this wording, so it must not change. */
+export const FILTERED_REMEDY =
+  "run `pinnace validate` on the site's files; a filtered sink gets no details";
+
+const FILTERED_ADVICE = `${REMEDIES.config}; a filtered sink gets no details`;
+
+/** The remedies for a valid file that an edge refuses. */
+export const FILE_REMEDIES: readonly string[] = Object.values(TRUNCATION_REMEDIES);
 
 const SPECIFIC: readonly string[] = [
-  FILTERED_REMEDY,
+  ...FILE_REMEDIES,
   NOT_OFFERED.remedy,
   LOCAL_ADDRESS_REMEDY,
   LOOPBACK_REMEDY,
@@ -58,11 +66,12 @@ function isRefusedObject({ kind, severity }: SiteProblem): boolean {
 function withOwnRemedy(problem: SiteProblem): SiteProblem {
   const { kind, message, remedy } = problem;
   const isKnown = remedy === undefined || SPECIFIC.includes(remedy) || SUGGESTION.test(remedy);
+  const own = remedy === FILTERED_REMEDY ? FILTERED_ADVICE : REMEDIES[kind];
   return {
     ...problem,
     // An edge of 0.3.0 quotes every unknown key.
     message: withoutOddKey(message).replace(COMMAND, "…"),
-    ...(!isKnown && { remedy: REMEDIES[kind] }),
+    ...(!isKnown && { remedy: own }),
     isReported: true,
   };
 }

@@ -87,10 +87,10 @@ Deno.test("manifests: a broken file keeps its last good objects across a restart
   assertEquals(conf.objects, both);
 });
 
-Deno.test("manifests: removing all from a file requires an explicit empty list", () => {
+Deno.test("manifests: a file that is left with only comments needs an explicit empty list", () => {
   using conf = new Case({ "istio/a.yaml": GATEWAY });
   conf.load();
-  conf.load({ "istio/a.yaml": "services: []\n" });
+  conf.load({ "istio/a.yaml": "# apiVersion: v1\n" });
   assertEquals(conf.objects, ["Gateway edge/g"]);
   assertEquals(conf.findings().length, 1);
   assert(

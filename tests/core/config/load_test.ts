@@ -76,7 +76,7 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
   "is a string": { content: "hello\n", says: /must be a mapping, not "hello"/ },
   "has no services key": {
     content: "{}\n",
-    says: /`services` is missing, but the file previously had 1 service/,
+    says: /`services` is required/,
   },
   "has an empty services key": {
     content: "services:\n",
@@ -112,7 +112,8 @@ const BROKEN: Readonly<Record<string, { content: string | Uint8Array; says: RegE
   },
   "has an unknown tag": { content: "services: !list []\n", says: /unknown .* tag/ },
   "is an Istio manifest": {
-    content: "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nspec: {}\n",
+    content: "apiVersion: networking.istio.io/v1\nkind: Sidecar\nmetadata: { name: s }\n" +
+      "spec: { egress: [{ hosts: [./*] }] }\n",
     says: /`services` is missing, but the file previously had 1 service/,
   },
   "has an invalid manifest": {
@@ -216,31 +217,29 @@ Deno.test("load: a file truncated mid-line keeps its last good content even if i
   const whole = "services:\n  - name: a\n    ports: [80]\n  - name: bravo\n    ports: [80]\n";
   using conf = new Case({ "c.yaml": whole });
   assertEquals(conf.names(), ["a", "bravo"]);
-  conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo") - 2));
+  conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo") - 1));
   assertEquals(conf.names(), ["a", "bravo"]);
-  assertStringIncludes(conf.findings()[0]!, "file looks truncated");
+  assertStringIncludes(conf.findings().at(-1)!, "file looks truncated");
   conf.folder.write("c.yaml", whole.slice(0, whole.indexOf("  - name: bravo")));
   assertEquals(conf.names(), ["a"], "a trailing newline confirms the content");
 });
 
-Deno.test("load: rejects a changed file that lost its trailing newline", () => {
+Deno.test("load: rejects a file that lost a service and its trailing newline", () => {
   const text = (port: number, more = "\n") =>
     `services:\n  - name: a\n    endpoints: []\n    ports: [${port}]\n` +
     `  - name: b\n    endpoints: []\n    ports: [80]${more}`;
   using conf = new Case({ "c.yaml": text(80) });
   assertEquals(conf.names(), ["a", "b"]);
   const unended = [
-    "c.yaml: error: file looks truncated: its final newline is missing; if the file is " +
-    "complete, add a trailing newline [config/cut-off]",
+    "c.yaml: error: file looks truncated: it lost a resource and its final newline; if the file " +
+    "is complete, add a newline at its end [config/cut-off]",
   ];
   conf.folder.write("c.yaml", text(81).slice(0, text(81).indexOf("  - name: b") - 1));
   assertEquals([conf.names(), conf.findings()], [["a", "b"], unended]);
   conf.folder.write("c.yaml", text(81, "\n    addresses: [192.0.2.1]"));
-  assertEquals(
-    [conf.names(), conf.findings()],
-    [["a", "b"], unended],
-    "applies to a longer file too",
-  );
+  assertEquals([conf.names(), conf.findings()], [["a", "b"], []], "nothing is removed");
+  conf.folder.write("c.yaml", text(80));
+  conf.load();
   conf.folder.write("c.yaml", text(80, ""));
   assertEquals([conf.names(), conf.findings()], [["a", "b"], []], "nothing is missing");
   conf.folder.write("c.yaml", text(81, ""));

@@ -1,7 +1,6 @@
 /** The errors and warnings, with their file and line. */
-import { dirname, sep } from "node:path";
-import { withoutPrefix } from "../../../base/util/text.ts";
 import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
+import { locationOf } from "../finding_location.ts";
 import { Mentions } from "../mentions.ts";
 import type { Status } from "../status.ts";
 import {
@@ -18,7 +17,7 @@ import {
   prose,
   table,
 } from "./markup.ts";
-import { configCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+import { adminCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
 
 type Finding = Status["findings"][number];
 
@@ -67,13 +66,7 @@ export function findingTable(
   return table("Errors and warnings", ["Severity", "Location", "Problem", "Rule"], rows);
 }
 
+/** `validate` would not do, because it may accept a file that the instance refuses. */
 export function checkFix(status: Status): Action {
-  return { purpose: "Check your fix", command: configCommand(status, "validate") };
-}
-
-/** Returns `file:line:column` as far as it is known, without the configuration's folder. */
-export function locationOf({ file, line, column }: Finding, { config }: Status): string {
-  const folder = config === undefined ? "" : dirname(config) + sep;
-  const path = file && withoutPrefix(file, folder);
-  return [path, line, column].filter((part) => part !== undefined).join(":");
+  return { purpose: "Check your fix", command: adminCommand(status, "status", "--wait") };
 }

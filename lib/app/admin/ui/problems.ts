@@ -8,7 +8,8 @@ import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
-import { checkFix, locationOf } from "./findings.ts";
+import { locationOf } from "../finding_location.ts";
+import { checkFix } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
 import { adminCommand, configCommand, type PageInput } from "./page.ts";
 import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
@@ -201,7 +202,7 @@ function* findingProblems(status: Status): Iterable<Problem> {
     yield {
       tone: "bad",
       title: `The configuration has ${count(Math.max(1, inFiles.length), "error")}`,
-      reason: describe(inFiles[0]),
+      reason: [describe(inFiles[0]), inFiles[0]?.hint].filter(Boolean).join("; "),
       action: checkFix(status),
       more: "findings",
     };

@@ -1,12 +1,15 @@
-/** Formats the findings in the status. Run-time findings are listed, because `validate` lacks them. */
+/**
+ * Formats the findings in the status. It lists errors and run-time findings itself: `validate` lacks
+ * the instance's history, user and environment, so it may accept a file that the instance refuses.
+ */
 import type { Status } from "../../admin/status.ts";
-import { plainCommand } from "../../../base/util/shell.ts";
+import { locationOf } from "../../admin/finding_location.ts";
 import { plural } from "../../../base/util/text.ts";
 import { type Cell, cell, type Column } from "../output/text_table.ts";
 
 type Findings = Status["findings"];
 
-/** The run-time findings that are listed without `--verbose`. */
+/** The findings that are listed without `--verbose`. */
 const MAX_LISTED = 5;
 
 export const FINDING_COLUMNS: readonly Column[] = [
@@ -17,12 +20,10 @@ export const FINDING_COLUMNS: readonly Column[] = [
 ];
 
 /** Summarizes the findings of the configuration. `when` describes its last load, if known. */
-export function configLine({ findings, config }: Status, when: string | undefined): Cell[] {
+export function configLine(findings: Findings, when: string | undefined, verbose: boolean): Cell[] {
   const own = findings.filter(({ runtime }) => !runtime);
   if (own.length === 0) return when === undefined ? [] : [when, ": ", cell("OK", "good")];
-  // An older instance does not report its path.
-  const command = config && `run \`${plainCommand("validate", "--config", config)}\``;
-  const advice = own.some(isError) ? `; ${command ?? "validate its files"}` : "";
+  const advice = own.some(isError) ? moreAdvice(findings, verbose) : "";
   return [when ?? "findings", ": ", ...counts(own), advice];
 }
 
@@ -30,14 +31,13 @@ export function configLine({ findings, config }: Status, when: string | undefine
 export function runtimeLine(findings: Findings, verbose: boolean): Cell[] {
   const all = findings.filter(({ runtime }) => runtime);
   if (all.length === 0) return [];
-  const advice = verbose || all.length <= MAX_LISTED ? "" : "; --verbose lists all";
-  return ["run-time findings: ", ...counts(all), advice];
+  return ["run-time findings: ", ...counts(all), moreAdvice(findings, verbose)];
 }
 
 /** Lists errors first. Within a severity, every rule gets a row before any gets a second one. */
-export function findingRows(findings: Findings, verbose: boolean): Cell[][] {
+export function findingRows(findings: Findings, status: Status, verbose: boolean): Cell[][] {
   const byRule = Map.groupBy(
-    findings.filter(({ runtime }) => runtime),
+    findings.filter(isListed),
     ({ severity, rule }) => `${severity} ${rule}`,
   );
   const ranked = [...byRule.values()].flatMap((all) => all.map((one, rank) => ({ ...one, rank })))
@@ -45,9 +45,22 @@ export function findingRows(findings: Findings, verbose: boolean): Cell[][] {
   return ranked.slice(0, verbose ? Infinity : MAX_LISTED).map((one) => [
     cell(one.severity, isError(one) ? "bad" : "warn"),
     one.rule,
-    one.subject ?? one.file ?? "",
-    one.hint === undefined ? one.message : `${one.message}; ${one.hint}`,
+    (one.runtime ? one.subject : undefined) ?? locationOf(one, status),
+    messageOf(one),
   ]);
+}
+
+function messageOf({ runtime, subject, message, hint }: Findings[number]): string {
+  const about = runtime || subject === undefined ? "" : `${subject}: `;
+  return hint === undefined ? about + message : `${about}${message}; ${hint}`;
+}
+
+function isListed(finding: Findings[number]): boolean {
+  return finding.runtime === true || isError(finding);
+}
+
+function moreAdvice(findings: Findings, verbose: boolean): string {
+  return verbose || findings.filter(isListed).length <= MAX_LISTED ? "" : "; --verbose lists all";
 }
 
 function counts(findings: Findings): Cell[] {

@@ -47,7 +47,8 @@ const ROTATION_MS = 4000;
 export function statusLines(status: Status, layout: StatusLayout): string[] {
   const mentions = new Mentions(status, status.blocked?.objects ?? [], "BLOCKED");
   const head = headLines(status, mentions, layout);
-  const findings = findingRows(status.findings.map((one) => mentions.finding(one)), layout.verbose);
+  const mentioned = status.findings.map((one) => mentions.finding(one));
+  const findings = findingRows(mentioned, status, layout.verbose);
   const details = mentions.blockDetails("the alert held");
   const blocked = status.blocked ? blockedRows(status.blocked, layout.now, details) : [];
   const failing = status.health?.endpoints.map((one) => healthRow(one, layout.now)) ?? [];
@@ -59,7 +60,9 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
       return row.with(-1, typeof last === "string" ? text : { ...last, text });
     });
     const isReferredTo = rows.some((row) => mentions.hasCause(textOf(row.at(-1)!)));
-    return section(title, columns, shortened, layout, isReferredTo && layout.rows === undefined);
+    // The remedy of an error in a file ends its message, and no other command may show it.
+    const isWhole = isReferredTo || (rows === findings && status.reload?.ok === false);
+    return section(title, columns, shortened, layout, isWhole && layout.rows === undefined);
   };
   const sections: readonly Section[] = [
     section("BLOCKED", BLOCKED_COLUMNS, blocked, layout, layout.rows === undefined),
@@ -114,6 +117,7 @@ function section(
 
 function headLines(status: Status, mentions: Mentions, layout: StatusLayout): string[] {
   const { instance, version, startedAt, listen, reload, findings, alerts, certificates } = status;
+  const loaded = reload && `configuration loaded ${age(reload.at, layout)} ago`;
   const lines: Cell[][] = [
     layout.warning === undefined ? [] : [cell(layout.warning, "bad")],
     [
@@ -127,7 +131,7 @@ function headLines(status: Status, mentions: Mentions, layout: StatusLayout): st
     ...(status.withheld ?? []).map((
       { message },
     ) => [cell("not serving", "warn"), `: ${mentions.once(message, "above")}`]),
-    configLine(status, reload && `configuration loaded ${age(reload.at, layout)} ago`),
+    configLine(findings, loaded, layout.verbose),
     ...siteLines(status),
     healthLine(status.health),
     runtimeLine(findings, layout.verbose),

@@ -5,7 +5,6 @@ import { haveSameValues } from "../../../core/config/settings/used_variables.ts"
 import { VERSION } from "../../../base/util/version.ts";
 import type { DigestResult, LoadResult } from "../../../core/config/worker/messages.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
-import { plainCommand } from "../../../base/util/shell.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
 import {
   type Publisher,
@@ -145,9 +144,7 @@ export class ConfigState implements AsyncDisposable {
     const isPaused = this.#hasLoaded && hasSinks && !this.mayDial;
     const reason = this.#withholdReason ?? (isPaused ? OUTDATED : undefined);
     if (reason === undefined) return [];
-    // Peers are told the reason too, so only the alert has the path.
-    const validate = plainCommand("validate", "--config", this.#options.config);
-    const message = `${reason} (\`${validate}\` shows any errors)`;
+    const message = `${reason} (the status lists any errors)`;
     return [{ kind: "configIncomplete", since: this.#since, message }];
   }
 

@@ -3,7 +3,7 @@ import { basename, isAbsolute, relative } from "node:path";
 import { redact, withoutExcerpts, withoutStrayKeys } from "../../../sites/fleet/redact.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { ReportAudience, SiteProblem } from "../../../base/model/fleet.ts";
-import { FILTERED_REMEDY, REMEDIES } from "../../../sites/fleet/remedies.ts";
+import { FILE_REMEDIES, FILTERED_REMEDY, REMEDIES } from "../../../sites/fleet/remedies.ts";
 
 /** Errors in these sections may name other sinks, servers and clients. */
 const PRIVATE_SECTIONS: readonly unknown[] = [
@@ -71,7 +71,7 @@ export class ConfigProblems {
       file: position && this.#relative(position.file),
       line: position?.line,
       column: position?.column,
-      remedy: isSuggestion ? hint : REMEDIES.config,
+      remedy: isSuggestion || FILE_REMEDIES.includes(hint) ? hint : REMEDIES.config,
     };
   }
 

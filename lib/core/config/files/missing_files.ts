@@ -57,14 +57,6 @@ export function includeSupplied(
   return others.some(({ effective }) => itemsOf(effective).some((item) => !keys.has(keyOf(item))));
 }
 
-/** The error for a configuration that lost its `include`. */
-export const INCLUDE_GONE: Problem = problem(
-  "config/include-gone",
-  [],
-  "`include` is missing, but it previously supplied services",
-  "to include nothing, write `include: []`",
-);
-
 /** The state of the files at startup, for {@link hasVanished}. */
 export interface StartState {
   /** Files that supplied stored services and are no longer present. */

@@ -1,4 +1,4 @@
-/** Reads files within size limits, and detects truncation before they are parsed. */
+/** Reads files within size limits, and compares their bytes. */
 import { Buffer } from "node:buffer";
 import { describeFileError } from "./files.ts";
 import { type Problem, problem } from "../problem.ts";
@@ -112,59 +112,14 @@ function checkValueCount(bytes: Uint8Array): Problem | undefined {
 
 const NEWLINE = 10;
 
-/** Rejects a prefix of `before` that ends mid-line and lacks more than a newline. */
-export function checkPrefix(
-  bytes: Uint8Array,
-  before: Uint8Array | undefined,
-): Problem | undefined {
-  if (!lacksNewline(bytes, before) || bytes.length >= before!.length - 1) return undefined;
-  if (!equal(bytes, before!.subarray(0, bytes.length))) return undefined;
-  return truncated("it ends partway through its previous content");
+/** Returns whether `before` ends with a newline, and `bytes` does not. */
+export function lostFinalNewline(bytes: Uint8Array, before: Uint8Array): boolean {
+  return bytes.at(-1) !== NEWLINE && before.at(-1) === NEWLINE;
 }
 
-/** Rejects a file that parses, but lost its final newline. */
-export function checkFinalNewline(
-  bytes: Uint8Array,
-  before: Uint8Array | undefined,
-): Problem | undefined {
-  return lostFinalNewline(bytes, before) ? truncated("its final newline is missing") : undefined;
-}
-
-/** Rejects a valid file that got shorter and ends with a blank key, which would count as `{}`. */
-export function checkBlankEnd(
-  bytes: Uint8Array,
-  before: Uint8Array | undefined,
-): Problem | undefined {
-  if (before === undefined || bytes.length >= before.length) return undefined;
-  const key = finalBlankKey(bytes);
-  if (key === undefined || key === finalBlankKey(before)) return undefined;
-  const hint = "if the file is complete, remove the key, or write {} after it";
-  return truncated(`it got shorter and ends after \`${key}:\``, hint);
-}
-
-function truncated(how: string, hint = "if the file is complete, add a trailing newline"): Problem {
-  return problem("config/cut-off", [], `file looks truncated: ${how}`, hint);
-}
-
-/** Returns whether `bytes` lost the final newline of `before` and also differs in another way. */
-function lostFinalNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
-  if (!lacksNewline(bytes, before)) return false;
-  return bytes.length !== before!.length - 1 || !equal(bytes, before!.subarray(0, bytes.length));
-}
-
-/** The number of bytes at the end of a file that are searched for its last key. */
-const TAIL = 4096;
-
-/** Returns the key on the last line with content, if it has no value. */
-function finalBlankKey(bytes: Uint8Array): string | undefined {
-  const lines = new TextDecoder().decode(bytes.subarray(-TAIL)).split("\n");
-  const last = lines.findLast((line) => !/^\s*(?:#|$)/.test(line));
-  return /^ *(?:- +)?["']?([\w-]+)["']?:(?:\s+#.*)?\s*$/.exec(last ?? "")?.[1];
-}
-
-/** A missing final newline suggests truncation only if the previous content had one. */
-function lacksNewline(bytes: Uint8Array, before: Uint8Array | undefined): boolean {
-  return bytes.length > 0 && bytes.at(-1) !== NEWLINE && before?.at(-1) === NEWLINE;
+/** Returns whether `whole` starts with `bytes`. */
+export function isPrefix(bytes: Uint8Array, whole: Uint8Array): boolean {
+  return equal(bytes, whole.subarray(0, bytes.length));
 }
 
 /** Compares bytes with Node's native code, which takes under a millisecond for 3 MB. */

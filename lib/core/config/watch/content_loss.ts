@@ -1,7 +1,7 @@
 /** Compares two contents of a file, to find what the later one takes away. */
 import type { Resource } from "../../../base/model/resource.ts";
 import { differingItems, type Item, keyOf } from "../items.ts";
-import { equal } from "../files/read_file.ts";
+import { equal, isPrefix, lostFinalNewline } from "../files/read_file.ts";
 import type { Content } from "../source_file.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -29,19 +29,24 @@ const FINAL_BYTES = [..."\n}]"].map((char) => char.charCodeAt(0));
 
 /**
  * Returns where in the file something was removed. Settings can appear anywhere, so they count as
- * the end.
+ * the end. A lost final newline counts as the middle, because the last value may be incomplete.
  */
 export function lossBetween(before: Content, after: Content): "none" | "middle" | "end" {
   if (before.bytes !== undefined && after.bytes !== undefined) {
     // The same bytes produce different items if `defaults` changed.
     if (equal(before.bytes, after.bytes)) return "none";
-    if (equal(before.bytes.subarray(0, after.bytes.length), after.bytes)) return "end";
+    if (isPrefix(after.bytes, before.bytes)) return "end";
   }
   if (shrinks(before.settings, after.settings)) return "end";
   const edits = editsBetween(before, after);
   const last = lastItemsOf(before);
   if (edits.some((edit) => last.includes(edit[0]) && isLoss(edit))) return "end";
-  return edits.some(isLoss) ? "middle" : "none";
+  return edits.some(isLoss) || endsMidLine(before, after) ? "middle" : "none";
+}
+
+function endsMidLine(before: Content, after: Content): boolean {
+  if (before.bytes === undefined || after.bytes === undefined) return false;
+  return lostFinalNewline(after.bytes, before.bytes);
 }
 
 /**

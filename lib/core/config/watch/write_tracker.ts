@@ -30,6 +30,8 @@ interface Change {
   /** Start of the current series of changes, during which the file never settled. */
   readonly since: number;
   readonly inPlace: boolean;
+  /** Whether the file was renamed into place after its last write. */
+  readonly isWhole: boolean;
   /** Whether the file was read for the first time, with no sign that it is still open. */
   readonly first: boolean;
   closed: boolean;
@@ -76,6 +78,11 @@ export class WriteTracker {
     return loss === "end" || (loss === "middle" && !closed) ? left : 0;
   }
 
+  /** Returns whether the file was renamed into place. One that is found at a start was not. */
+  isWhole(file: SourceFile): boolean {
+    return this.#observe(file, this.#now()).isWhole;
+  }
+
   /** Records the state of a file that was loaded without a call to {@link remaining}. */
   note(file: SourceFile): void {
     this.#observe(file, this.#now());
@@ -99,13 +106,17 @@ export class WriteTracker {
       const age = write === "replacedOpen" ? 0 : Date.now() - (writtenAt ?? 0);
       const inPlace = Math.abs(age) < SETTLE_TIME;
       const at = now - Math.max(0, age);
-      change = { bytes, inode, at, since: now, inPlace, first: !isOpen(write), closed: false };
+      const first = !isOpen(write);
+      change = { bytes, inode, at, since: now, inPlace, isWhole: false, first, closed: false };
     } else {
       const inPlace = bytes !== undefined &&
         (inode === last.inode || isOpen(write) || write === "closed");
-      const isWaiting = now - last.at < SETTLE_TIME && !file.isEffectiveBytes(last.bytes);
+      const isWaiting = now - last.at < SETTLE_TIME && file.effectiveBytes !== last.bytes;
       const since = isWaiting ? last.since : now;
-      change = { bytes, inode, at: now, since, inPlace, first: false, closed: false };
+      // Ansible and Puppet set the mode after the rename, which has the same event as a write.
+      const isAdjusted = inode !== last.inode && write === "open" && writtenAt === undefined;
+      const isWhole = !inPlace || isAdjusted;
+      change = { bytes, inode, at: now, since, inPlace, isWhole, first: false, closed: false };
     }
     this.#changes.set(file, change);
     return change;

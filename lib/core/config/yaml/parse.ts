@@ -16,6 +16,7 @@ import { readEvents } from "./events.ts";
 import { withoutForeignContent } from "./foreign_objects.ts";
 import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem, type WithPath } from "../problem.ts";
+import { TRUNCATION_REMEDIES } from "../truncation_remedies.ts";
 import { findCause, hintForReason } from "./syntax_causes.ts";
 
 /** A problem with a line and column, both from 1, for errors that have no path. */
@@ -154,7 +155,8 @@ function checkDocuments(all: readonly unknown[], text: string): Parsed {
     documents.set(index, document);
   }
   if (documents.size > 0 || DISABLED_MANIFEST.test(text)) return { ok: true, documents };
-  return { ok: false, problem: problem("config/empty", [], "file is empty", EMPTY_SERVICES_HINT) };
+  const empty = problem("config/empty", [], "file is empty", TRUNCATION_REMEDIES.services);
+  return { ok: false, problem: empty };
 }
 
 /** The hint for a file that belongs to another tool. */
@@ -176,9 +178,6 @@ function notMapping(document: unknown, index: number | undefined): Parsed {
   const message = `${what} must be a mapping, not ${describe(document)}`;
   return { ok: false, problem: problem("config/document", path, message, hint) };
 }
-
-/** The hint for declaring an empty service list. */
-export const EMPTY_SERVICES_HINT = "for no services, write `services: []`";
 
 function syntaxProblem(text: string, error: unknown): SyntaxProblem {
   if (error instanceof AliasError) return problem("config/aliases", [], error.message);

@@ -111,7 +111,7 @@ Deno.test("status --watch: shows every section on a small terminal with many pee
   const [peer] = status().peers;
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
   await using server = await admin(() => ({ ...status(), peers }));
-  const screen = new RecordingScreen({ isTerminal: true, columns: 80, rows: 24 });
+  const screen = new RecordingScreen({ isTerminal: true, columns: 80, rows: 28 });
   const { out, controller, code } = start({ admin: server.address, watch: true }, screen);
   await until("the first frame", () => out.text.includes("CHANGES"));
   for (const title of ["PEERS  … 198 more", "SINKS", "SOURCES"]) {

@@ -29,13 +29,17 @@ Deno.test("status table: renders every section", () => {
     [
       "edge-1  pinnace 0.1.0, up 1m, listening on 127.0.0.1:15010, [::]:15012 (TLS), accepting sources on [::]:9901 (TLS)",
       `snapshot ${id}, published 49s ago, saved: 1 service; ServiceEntry 1`,
-      "configuration loaded 10ms ago: 1 error, 0 warnings; validate its files",
+      "configuration loaded 10ms ago: 1 error, 0 warnings",
       "alert: held for 10ms: it would remove too much",
       "certificate for listen (CN=edge) expires in 1d: no such file",
       "certificate for pull xds://hub.example:15010: /tls/hub does not exist",
       "",
+      "FINDINGS",
+      "SEVERITY  RULE       SUBJECT     MESSAGE",
+      "error     pinnace/x  a.yaml:3:5  wrong",
+      "",
       "PEERS",
-      "ADDRESS      NODE      IDENTITY                                       PROTOCOL  AS             COLLECTION  SENT  ACKED  UNACKED  LAST NACK",
+      "ADDRESS      NODE      IDENTITY                                        PROTOCOL  AS             COLLECTION  SENT  ACKED  UNACKED  LAST NACK",
       "192.0.2.1:1  istiod-1  spiffe://example.org/ns/istio-system/sa/istiod  ads       istio, wave 2  t           -     -      70ms     1 parked: no",
       "",
       "SINKS",
@@ -52,7 +56,7 @@ Deno.test("status table: renders every section", () => {
       "CHANGES",
       "SEQ  AGE  SERVICES  RESOURCES  RESPONSES     CAUSE",
       "1    49s  +1 ~0 -0  +1 ~0 -0   1 ACK, in 1s  services.yaml",
-    ].map((line, at) => at === 8 || at === 18 ? lines()[at]! : line),
+    ],
   );
 });
 
@@ -182,8 +186,8 @@ Deno.test("status table: lists peers with problems first, with a detail line if 
 });
 
 Deno.test("status table: shows every section on a small screen and counts hidden rows", () => {
-  const shown = lines({ peers: manyPeers(), certificates: [] }, { width: 80, rows: 20 });
-  assertEquals(shown.length, 20);
+  const shown = lines({ peers: manyPeers(), certificates: [] }, { width: 80, rows: 24 });
+  assertEquals(shown.length, 24);
   const text = shown.join("\n");
   for (const title of ["PEERS  … 48 more\n", "\nSINKS", "\nSOURCES", "\nCHANGES"]) {
     assertStringIncludes(text, title);

@@ -53,9 +53,13 @@ fullTest("status --wait: names a broken file, a hold and a pin, with the command
   await using edge = await Instance.start({ services: services(20) });
   const first = (await edge.status()).snapshot!.id;
   edge.write({ services: [{ name: "a", ports: ["x"] }] });
-  const validated = await paste(await blocked(edge, /the files have errors/));
-  assertEquals(validated.code, 1);
-  assertStringIncludes(validated.stdout + validated.stderr, "pinnace.yaml:1:");
+  const listed = await paste(await blocked(edge, /the files have errors/));
+  assertStringIncludes(listed.stdout, "pinnace.yaml:1:");
+
+  // `validate` accepts this file.
+  edge.write({ services: undefined });
+  const refused = await blocked(edge, /`services` is missing.*write `services: \[\]`/);
+  assertMatch((await paste(refused)).stdout, /services-gone.*write `services: \[\]`/s);
 
   edge.write({ services: services(1) });
   assertEquals((await paste(await blocked(edge, /would remove 19 of 20/))).code, 0);

@@ -187,3 +187,19 @@ Deno.test("in-place writes: startup with sinks and no store waits for a running 
   clock.now = 6000;
   assertEquals(site.names(), ["a", "b"]);
 });
+
+Deno.test("in-place writes: an addition without a final newline waits for its writer", () => {
+  using site = tracked();
+  site.folder.write("c.yaml", services("a", "b", "c", "d").trimEnd());
+  assertEquals([site.after("open"), site.last!.ok], [["a", "b", "c"], true]);
+  assertEquals(site.after("closed"), ["a", "b", "c", "d"]);
+});
+
+Deno.test("renamed files: stay whole if their mode is set after the rename", () => {
+  using site = tracked();
+  site.folder.replace("c.yaml", services("a").trimEnd());
+  Deno.utimeSync(site.folder.at("c.yaml"), 0, 0); // as after a chmod, the write is not the last change
+  site.after("open");
+  site.clock.now = 5000;
+  assertEquals([site.names(), site.last!.ok], [["a"], true]);
+});
