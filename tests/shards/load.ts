@@ -6,33 +6,33 @@
  *
  * @module
  */
+import { posix } from "node:path";
 import { crc32 } from "node:zlib";
+import { PATHS_VARIABLE, unitFiles } from "../runner/unit_files.ts";
 import { ONLY_SLOW } from "../scale.ts";
 import { stub } from "../stub.ts";
 
-const TESTS = new URL("../", import.meta.url);
+const ROOT_URL = new URL("../../", import.meta.url);
 
-/** These suites have tasks of their own. */
-const OTHER_SUITES = ["interop", "chaos"];
+/** Returns the entry points, relative to the root. */
+export function shardFiles(): string[] {
+  const names = Array.from(Deno.readDirSync(new URL("./", import.meta.url)), ({ name }) => name);
+  return names.filter((name) => /^shard_\d+\.ts$/.test(name)).sort()
+    .map((name) => `tests/shards/${name}`);
+}
 
-/** Imports the test files that belong to the entry point at `url`. */
+/** Imports the chosen test files that belong to the entry point at `url`. */
 export async function loadShard(url: string): Promise<void> {
-  const shards = filesIn(new URL("./", url)).filter((file) => /\/shard_\d+\.ts$/.test(file));
+  const shards = shardFiles().map((file) => new URL(file, ROOT_URL).href);
   const index = shards.indexOf(url);
   if (index < 0) throw new Error(`${url} is not a shard`);
-  const files = filesIn(TESTS).filter((file) =>
-    file.endsWith("_test.ts") && !OTHER_SUITES.some((name) => file.startsWith(`${TESTS}${name}/`))
-  );
+  const paths = Deno.env.get(PATHS_VARIABLE);
+  const files = paths === undefined ? unitFiles() : unitFiles(JSON.parse(paths));
   // `fullTest` keeps the real function.
   using _ = ONLY_SLOW ? stub(Deno, "test", () => {}) : undefined;
   for (const file of files) {
     // A hash, so that adding a file does not change which other files share an isolate.
-    if (crc32(file.slice(TESTS.href.length)) % shards.length === index) await import(file);
+    const shard = crc32(posix.relative("tests", file)) % shards.length;
+    if (shard === index) await import(new URL(file, ROOT_URL).href);
   }
-}
-
-function filesIn(folder: URL): string[] {
-  return [...Deno.readDirSync(folder)].flatMap(({ name, isDirectory }) =>
-    isDirectory ? filesIn(new URL(`${name}/`, folder)) : [new URL(name, folder).href]
-  ).sort();
 }
