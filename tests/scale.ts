@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { crc32 } from "node:zlib";
-import { SEED } from "./seed.ts";
+import { printLeftOut } from "./runner/report.ts";
+import { chooseVariant, variantKey } from "./variant.ts";
 
 /** Whether this is a full run. */
 export const FULL = Deno.env.get("TEST_FULL") === "1";
@@ -31,10 +31,30 @@ export function isSampled(index: number): boolean {
   return FULL || index % (DIVISOR - 1) === 0;
 }
 
-/** Returns a test's variants, such as its clients. A quick run takes one, by name and seed. */
+/** Returns a test's variants, such as its clients. A quick run takes one, and names the others. */
 export function variantsOf<T>(name: string, all: readonly T[]): readonly T[] {
-  return FULL ? all : [all[(crc32(name) + SEED) % all.length]!];
+  if (FULL) return all;
+  const chosen = chooseVariant(name, all, variantKey());
+  const label = (one: T): string => typeof one === "string" ? one : JSON.stringify(one);
+  const others = all.filter((one) => one !== chosen).map(label);
+  printLeftOut(`${others.join(", ")} for "${name}", which has ${label(chosen)}`);
+  return [chosen];
 }
+
+/** Whether a part of an interop test runs. A quick run leaves it out, and names it. */
+export function runsInFull(what: string): boolean {
+  if (!FULL) printLeftOut(what);
+  return FULL;
+}
+
+/** Returns the scenarios of an interop test in a full run. A quick run gets none, and names them. */
+export function onlyInFull<T>(scenarios: Readonly<Record<string, T>>): Readonly<Record<string, T>> {
+  const names = Object.keys(scenarios).map((name) => `"${name}"`);
+  return runsInFull(names.join(", ")) ? scenarios : {};
+}
+
+/** The interop runner sets this variable. Unlike the unit tests, it has no second run of slow tests. */
+const IS_JOB = Deno.env.has("TEST_RUN_ID");
 
 /**
  * Defines a test that the quick run leaves out, because it is slow at any size
@@ -42,4 +62,6 @@ export function variantsOf<T>(name: string, all: readonly T[]): readonly T[] {
  */
 export const fullTest: (name: string, fn: Deno.TestDefinition["fn"]) => void = FULL || ONLY_SLOW
   ? Deno.test
-  : () => {};
+  : (name) => {
+    if (IS_JOB) printLeftOut(`"${name}"`);
+  };

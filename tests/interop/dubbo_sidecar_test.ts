@@ -8,7 +8,7 @@ import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { LocalAddresses } from "./lib/local_addresses.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
-import { scaled } from "../scale.ts";
+import { scaled, variantsOf } from "../scale.ts";
 import { assertShare } from "./lib/shares.ts";
 
 const PROVIDER = "hello-provider";
@@ -19,7 +19,7 @@ const TRI_PORT = 50052;
 
 const CALLS = scaled(3200, 500);
 
-for (const mode of MODES) {
+for (const mode of variantsOf("sidecar", MODES)) {
   interopTest(
     `dubbo sidecar ${mode}: splits calls 80/20 and follows a new split`,
     ["dubbo", ENVOY],

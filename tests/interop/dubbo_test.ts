@@ -15,7 +15,7 @@ import { LocalAddresses } from "./lib/local_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
-import { FULL } from "../scale.ts";
+import { onlyInFull } from "../scale.ts";
 
 const PEERS = ["dubbo"];
 
@@ -141,7 +141,7 @@ const FURTHER_SITE_TESTS: typeof SITE_TESTS = {
 
 interopTest("dubbo", PEERS, async (t) => {
   await using site = await DubboSite.start();
-  const tests = FULL ? { ...SITE_TESTS, ...FURTHER_SITE_TESTS } : SITE_TESTS;
+  const tests = { ...SITE_TESTS, ...onlyInFull(FURTHER_SITE_TESTS) };
   for (const [name, run] of Object.entries(tests)) {
     await site.reset();
     await t.step(name, () => run(site));

@@ -4,7 +4,8 @@
  */
 import { assert, assertMatch } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { scaled } from "../scale.ts";
+import { printLeftOut } from "../runner/report.ts";
+import { FULL, scaled } from "../scale.ts";
 import type { Report } from "./envoy_accepts/main.ts";
 import { UNSHARE } from "./envoy_meaning/network.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -29,6 +30,7 @@ interopTest("envoy: accepts all that an invited site may send", [ENVOY, "istiod"
     { deadline: scaled(3_600_000, 600_000) },
   );
   await main.end();
+  if (!FULL) printLeftOut("most of the single values");
   await t.step(`the ${admitted} admitted of ${sent} cases`, () => {
     assert(faults.length === 0, faults.join("\n"));
     assert(admitted > sent / 2, "too few cases are admitted");

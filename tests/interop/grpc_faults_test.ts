@@ -148,7 +148,7 @@ interopTest(
 );
 
 for (const type of ["eds", "cds"] as const) {
-  for (const name of variantsOf(type, GRPC_CLIENTS)) {
+  for (const name of variantsOf(`invalid ${type.toUpperCase()}`, GRPC_CLIENTS)) {
     const peers = [name, "grpc-backend", "ads-spoiler"];
     interopTest(
       `${name}: NACKs invalid ${type.toUpperCase()} with a reason, keeps its config and recovers`,

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from
 import { X509Certificate } from "node:crypto";
 import { globSync, statSync } from "node:fs";
 import { recordId, sourceOf } from "../../lib/sites/enrol/record.ts";
-import { FULL } from "../scale.ts";
+import { runsInFull } from "../scale.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
 import { type Receiver, startReplicas, startSingle } from "./invited/receivers.ts";
 import { Site } from "./invited/site.ts";
@@ -358,7 +358,7 @@ async function run(t: Deno.TestContext, start: typeof startSingle, cases: Cases)
   for (const [name, check] of Object.entries(cases)) await t.step(name, () => check(receiver));
 }
 
-if (FULL) {
+if (runsInFull("every case on a single receiver")) {
   interopTest(
     "invited sites: a single receiver",
     [],
@@ -369,5 +369,8 @@ if (FULL) {
 interopTest(
   "invited sites: the chart's replicas",
   [...KUBE_PEERS, "helm"],
-  (t) => run(t, startReplicas, FULL ? { ...ON_BOTH, ...ON_REPLICAS } : REMOVALS),
+  (t) => {
+    const isWhole = runsInFull("the cases on replicas, except those of removals");
+    return run(t, startReplicas, isWhole ? { ...ON_BOTH, ...ON_REPLICAS } : REMOVALS);
+  },
 );

@@ -14,7 +14,7 @@ import { randomFrom } from "./lib/random_services.ts";
 import { FaultInjector, faultSchedule, type Injected } from "./lib/replica_faults.ts";
 import { finishAll, holderOf, PATIENCE, ReplicaFleet } from "./lib/replica_fleet.ts";
 import { pause, until } from "./lib/wait.ts";
-import { scaled } from "../scale.ts";
+import { scaled, variantsOf } from "../scale.ts";
 
 const SIZE = { replicas: 3, edges: 10 };
 
@@ -125,7 +125,7 @@ async function injectFaults(t, mode) {
 
 const MODES = [{ merge: "endpoints" }, {}, { merge: "endpoints", liveness: "replica" }];
 
-for (const mode of MODES.slice(0, scaled(MODES.length, 1))) {
+for (const mode of variantsOf("faults", MODES)) {
   interopTest(
     `replicas ${JSON.stringify(mode)}: faults cause no unintended delete or older content`,
     KUBE_PEERS,

@@ -9,7 +9,7 @@ import { prepareThread } from "../comparison/process.ts";
 import { randomCase } from "../comparison/random_case.ts";
 import type { Cluster } from "../comparison/replica.ts";
 import type { Time } from "../comparison/simulation.ts";
-import { FULL, scaled } from "../scale.ts";
+import { runsInFull, scaled } from "../scale.ts";
 import { SEED } from "../seed.ts";
 import {
   ISTIO_RULE,
@@ -55,10 +55,11 @@ const RANDOM: Scenarios = Object.fromEntries(SEEDS.map((seed) => [`seed ${seed}`
   if (outcome.violations.length > 0) fail(`\n${describeFailure(drawn, outcome)}`);
 }]));
 
-/** The short form has those with a failed write. */
+const HAS_ALL_CASES = runsInFull("the fixed cases without a failed write");
+
 const FIXED: Scenarios = Object.fromEntries(
   Object.entries(CASES)
-    .filter(([, { events }]) => FULL || events.some(({ refusing }) => refusing))
+    .filter(([, { events }]) => HAS_ALL_CASES || events.some(({ refusing }) => refusing))
     .map(([name, one]) => [name, async (s) => assertExpected(one, await runOnCluster(one, s))]),
 );
 

@@ -1,7 +1,8 @@
 /**
  * `deno task interop [--full] [--build-only] [FILE…] [options of deno test]` builds the peers and
  * runs the interop tests, in their short form unless `--full` is given. The default is all files,
- * except that the short form leaves out some files, and names them.
+ * except that the short form leaves out `soak`. It ends by naming what it left out, and the value of
+ * `VARIANT` that repeats its choice of clients and protocol variants.
  *
  * If a peer cannot be built, the task reports it and skips its tests. If `CI` is set, the task
  * fails instead. If the machine cannot run a Kubernetes node, the task says that it left out the
@@ -15,9 +16,10 @@ import { print, runScript } from "../../scripts/script.ts";
 import type { Job } from "../runner/jobs.ts";
 import { runSuite } from "../runner/suite.ts";
 import { FULL } from "../scale.ts";
+import { variantKey } from "../variant.ts";
 import { ALL, buildPeers } from "./lib/build.ts";
 import { missingForNode, NODE_PEERS } from "./lib/node_peers.ts";
-import { RELEASE_PEERS } from "./lib/releases.ts";
+import { ALL_RELEASES, isStarted, RELEASE_PEERS } from "./lib/releases.ts";
 
 const FOLDER = fileURLToPath(new URL(".", import.meta.url));
 const SUFFIX = "_test.ts";
@@ -116,28 +118,8 @@ const LONG = [
  */
 const WITH_SYSTEMD = ["requests", "service"];
 
-/** CI has no time for these, even in their short form. They run with `--full`, or if named. */
-const FULL_ONLY = [
-  "ambient",
-  "dubbo_sidecar",
-  "envoy_validate",
-  "invited",
-  "kubernetes_commands",
-  "kubernetes_replicas",
-  "limits",
-  "many_services",
-  "merge",
-  "nacos",
-  "network",
-  "operator",
-  "receiver_comparison",
-  "recipes",
-  "replay",
-  "soak",
-  "sparse",
-  "tls_matrix",
-  "tunnel",
-];
+/** These are endurance tests at any size. They run with `--full`, or if named. */
+const FULL_ONLY = ["soak"];
 
 /** These download packages. */
 const ONLINE = ["install", "sarif"];
@@ -168,8 +150,17 @@ function reportNotRun(reason: string): void {
 }
 
 function leaveOutFullOnly(names: string[]): string[] {
-  reportNotRun(`the tests ${FULL_ONLY.join(", ")} need --full`);
+  for (const name of FULL_ONLY) reportNotRun(`the test \`${name}\` needs --full`);
   return names.filter((name) => !FULL_ONLY.includes(name));
+}
+
+/** Fixes the choice of variants for all jobs, so that a commit during the run does not change it. */
+function prepareShortForm(): void {
+  const key = variantKey();
+  Deno.env.set("VARIANT", key);
+  addEventListener("unload", () => print(`variants: VARIANT=${key} repeats this run's choice`));
+  const older = ALL_RELEASES.filter((release) => !isStarted(release));
+  reportNotRun(`the tests that start the releases ${older.join(", ")} need --full`);
 }
 
 /** Returns the files that this machine can run. Throws if it cannot run a chosen one. */
@@ -205,14 +196,17 @@ async function preparePeers(
 
 async function main(args: readonly string[]): Promise<void> {
   const chosen = args.filter((arg) => !arg.startsWith("-")).map((arg) => basename(arg, SUFFIX));
-  const possible = await leaveOutImpossible(selectFiles(chosen), chosen);
   const isBuildOnly = args.includes("--build-only");
   const isFull = args.includes("--full");
+  const isShort = !isFull && !FULL;
+  const selected = selectFiles(chosen);
+  if (isShort && !isBuildOnly) prepareShortForm();
+  const possible = await leaveOutImpossible(selected, chosen);
   const hasNode = possible.some((name) => WITH_SYSTEMD.includes(name));
   await preparePeers(isBuildOnly || Boolean(Deno.env.get("CI")), hasNode, isFull);
   if (isBuildOnly) return print("the peers are ready in tests/interop/bin");
 
-  const names = isFull || FULL || chosen.length > 0 ? possible : leaveOutFullOnly(possible);
+  const names = isShort && chosen.length === 0 ? leaveOutFullOnly(possible) : possible;
   if (names.includes("ambient") && !Deno.env.get("ZTUNNEL")) {
     const reason = "the requests of the test `ambient` need a ztunnel binary in ZTUNNEL";
     reportNotRun(reason);

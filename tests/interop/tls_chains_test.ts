@@ -17,7 +17,7 @@ import { buildChain, materialOf } from "../core/net/tls/chain_builder.ts";
 import { CHAINS } from "../core/net/tls/chain_cases.ts";
 import { server as ownPair } from "../core/net/tls/tls_bench.ts";
 import { ApiClient } from "../../lib/kubernetes/api/client.ts";
-import { isSampled } from "../scale.ts";
+import { isSampled, runsInFull } from "../scale.ts";
 
 await loadX509();
 
@@ -118,7 +118,11 @@ async function asClient(folder: TempFolder, version: string): Promise<string[]> 
   return await Promise.all(results);
 }
 
-for (const [name, one] of Object.entries(CHAINS).filter((_, index) => isSampled(index))) {
+const ALL_CHAINS = Object.entries(CHAINS);
+const SAMPLE = ALL_CHAINS.filter((_, index) => isSampled(index));
+const UNSAMPLED = `${ALL_CHAINS.length - SAMPLE.length} of ${ALL_CHAINS.length} chains`;
+
+for (const [name, one] of runsInFull(UNSAMPLED) ? ALL_CHAINS : SAMPLE) {
   Deno.test(`TLS chains: ${name}`, async () => {
     await using folder = await buildChain(one);
     for (const [role, present] of [["server", asServer], ["client", asClient]] as const) {

@@ -4,7 +4,7 @@
  * @module
  */
 import { forEachConcurrently } from "../../lib/base/util/semaphore.ts";
-import { print } from "./report.ts";
+import { leftOutIn, print } from "./report.ts";
 
 export interface Job {
   readonly name: string;
@@ -20,6 +20,8 @@ export interface JobResult {
   readonly name: string;
   readonly ok: boolean;
   readonly seconds: number;
+  /** The variants and scenarios that the job says it did not run. */
+  readonly leftOut: readonly string[];
 }
 
 /** With its own network, a job cannot meet the ports, addresses or stray connections of another. */
@@ -86,8 +88,9 @@ async function runJob(
   const seconds = (performance.now() - began) / 1000;
   const [, user, system] = /^(\d+) (\d+)$/m.exec(new TextDecoder().decode(stderr)) ?? [];
   const cpuSeconds = Number(user) + Number(system);
-  print(await Deno.readTextFile(log));
+  const output = await Deno.readTextFile(log);
+  print(output);
   print(`-- ${name}: ${seconds.toFixed(0)} s, ${cpuSeconds} s of CPU time`);
   if (code !== 0) print(`FAIL ${name}: ${code === TIMED_OUT ? "timed out" : `exit code ${code}`}`);
-  return { name, ok: code === 0, seconds };
+  return { name, ok: code === 0, seconds, leftOut: leftOutIn(output) };
 }

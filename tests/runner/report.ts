@@ -1,5 +1,5 @@
 /**
- * Prints where the time of a run went.
+ * Prints where the time of a run went, and what the run left out.
  *
  * Usage: deno run --allow-read tests/runner/report.ts FILE, for a file of `deno test --junit-path`
  *
@@ -13,10 +13,23 @@ export interface Duration {
 
 const SHOWN = 8;
 
+const LEFT_OUT = "-- left out: ";
+
 /** Writes a line to standard output. */
 export function print(text: string): void {
   // deno-lint-ignore no-console -- the runners report on standard output
   console.log(text.trimEnd());
+}
+
+/** Says in a job's output that the job does not run a part of its tests. */
+export function printLeftOut(what: string): void {
+  print(`${LEFT_OUT}${what}`);
+}
+
+/** Returns the parts that a job's output names with {@link printLeftOut}, each once. */
+export function leftOutIn(output: string): string[] {
+  const lines = output.split("\n").filter((line) => line.startsWith(LEFT_OUT));
+  return [...new Set(lines)].map((line) => line.slice(LEFT_OUT.length));
 }
 
 /** `.ci/run` repeats these lines in its summary. */

@@ -25,7 +25,7 @@ fullTest(
     const scripts = {
       fails: "console.error('the reason'); Deno.exit(3)",
       killed: "Deno.kill(Deno.pid, 'SIGKILL')",
-      passes: "0",
+      passes: `(await import("${new URL("report.ts", import.meta.url)}")).printLeftOut("a case")`,
     };
     const jobs = Object.entries(scripts).map(([name, script]) => ({
       name,
@@ -33,6 +33,7 @@ fullTest(
     }));
     const results = await runJobs(jobs, 1, new AbortController().signal);
     assertEquals(results.map(({ ok }) => ok), [false, false, true]);
+    assertEquals(results.map(({ leftOut }) => leftOut), [[], [], ["a case"]]);
     assertMatch(lines.join("\n"), /the reason\n.*\nFAIL fails: exit code 3/);
   },
 );

@@ -6,7 +6,7 @@
 import { interruptSignal } from "../../lib/app/cli/interrupt.ts";
 import { bundleInto } from "./bundle.ts";
 import { type Job, type JobResult, runJobs } from "./jobs.ts";
-import { printSlowest } from "./report.ts";
+import { print, printSlowest } from "./report.ts";
 
 /** Jobs that may run beside each other, at most `width` at a time. */
 export interface Group {
@@ -28,6 +28,9 @@ export async function runSuite(...phases: readonly (readonly Group[])[]): Promis
     results.push(...(await Promise.all(running)).flat());
   }
   printSlowest(results);
+  for (const { name, leftOut } of results.toSorted((a, b) => a.name.localeCompare(b.name))) {
+    for (const what of leftOut) print(`not run: in ${name}, ${what}`);
+  }
   const failed = results.filter(({ ok }) => !ok).map(({ name }) => name);
   if (failed.length > 0) throw new Error(`these failed: ${failed.join(", ")}`);
 }

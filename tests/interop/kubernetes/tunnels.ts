@@ -3,7 +3,7 @@ import { assertEquals, assertFalse, assertMatch, assertObjectMatch } from "@std/
 import type { Fleet } from "../../../lib/base/model/fleet.ts";
 import { pinnace } from "../../app/cli/command.ts";
 import { processLaunch } from "../../program.ts";
-import { FULL } from "../../scale.ts";
+import { onlyInFull } from "../../scale.ts";
 import { LEASES } from "../lib/kube_resources.ts";
 import type { Instance } from "./instance.ts";
 import { ready } from "./replicas.ts";
@@ -395,4 +395,4 @@ const SLOW: Scenarios = {
   },
 };
 
-export const TUNNELS: Scenarios = FULL ? { ...SLOW, ...QUICK } : QUICK;
+export const TUNNELS: Scenarios = { ...onlyInFull(SLOW), ...QUICK };

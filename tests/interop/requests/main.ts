@@ -4,10 +4,10 @@
  * @module
  */
 import { print, runScript } from "../../../scripts/script.ts";
-import { FULL } from "../../scale.ts";
+import { FULL, runsInFull } from "../../scale.ts";
 import { SEED } from "../../seed.ts";
 import { checkPings } from "./pings.ts";
-import { fullPlan, namedPlan, nameOf, type Scenario, shortPlan } from "./plan.ts";
+import { fullPlan, furtherEvents, namedPlan, nameOf, type Scenario, shortPlan } from "./plan.ts";
 import { now } from "./traffic.ts";
 import { Trial } from "./trial.ts";
 import { startWorld } from "./world.ts";
@@ -21,7 +21,8 @@ const NAMES = Deno.env.get("EVENTS");
 function choosePlan(): Scenario[] {
   if (NAMES === "ping") return [];
   if (NAMES) return namedPlan(NAMES);
-  return FULL ? fullPlan(SEED) : shortPlan();
+  const further = furtherEvents().map(({ name }) => `"${name}"`).join(", ");
+  return runsInFull(`pairs of events, and ${further}`) ? fullPlan(SEED) : shortPlan();
 }
 
 async function main(): Promise<void> {

@@ -6,7 +6,7 @@
  */
 import { assertEquals, assertMatch } from "@std/assert";
 import { print } from "../../../scripts/script.ts";
-import { FULL } from "../../scale.ts";
+import { runsInFull } from "../../scale.ts";
 import { until } from "../lib/wait.ts";
 import { PRIVATE, PUBLIC } from "../tunnel/network.ts";
 import { hostOf } from "../tunnel/site.ts";
@@ -60,7 +60,7 @@ export async function checkPings({ fra }: World): Promise<void> {
   await expect(viewer, "failed at mesh", /discoverySelectors .* omit the namespace shop/);
   await setMesh(DNS_CAPTURE);
 
-  if (FULL) {
+  if (runsInFull("ping with the printed kubectl command, a shared host and a broken file")) {
     const printed = /run: kubectl --kubeconfig \S+ --context \S+ (.*)/.exec(denied)![1];
     await expect(`kubectl ${printed}`, "passed", new RegExp(healthy));
     const both = /(ok +endpoint +(fra|ams), .*HTTP 200.*\n *){2}/;

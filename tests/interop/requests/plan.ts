@@ -21,6 +21,11 @@ export function shortPlan(): Scenario[] {
   return ALL.filter(({ isShort }) => isShort).map((event) => [event]);
 }
 
+/** Returns the events that the short plan lacks. */
+export function furtherEvents(): Event[] {
+  return ALL.filter(({ isShort }) => !isShort);
+}
+
 /** Returns every event, and some pairs. */
 export function fullPlan(seed: number): Scenario[] {
   const random = randomFrom(seed);

@@ -4,16 +4,17 @@
  * @module
  */
 import { print, runScript } from "../../../scripts/script.ts";
-import { FULL } from "../../scale.ts";
+import { onlyInFull } from "../../scale.ts";
 import { Machine } from "../requests/machine.ts";
 import { HOME } from "../requests/programs.ts";
 import { openClusterNetwork, openSiteNetwork } from "../tunnel/network.ts";
 import { joinTwoReceivers } from "./two_receivers.ts";
 import { upgradeBinary, upgradeRelease, upgradeTarball } from "./upgrades.ts";
 
-const SCENARIOS = FULL
-  ? [upgradeTarball, upgradeBinary, upgradeRelease, joinTwoReceivers]
-  : [upgradeTarball];
+const SCENARIOS = Object.values({
+  upgradeTarball,
+  ...onlyInFull({ upgradeBinary, upgradeRelease, joinTwoReceivers }),
+});
 
 await runScript(async () => {
   await Deno.mkdir(HOME);
