@@ -13,6 +13,7 @@ import { holderOf, startReplica } from "./kubernetes/replicas.ts";
 import { A, B, C, needsIdleThread, runScenarios } from "./kubernetes/scenario.ts";
 import { TunnelWorld } from "./kubernetes/tunnel_world.ts";
 import { interopTest } from "./lib/binaries.ts";
+import { ownerOf } from "./lib/edit_history.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { LEASES, pathOf, SERVICE_ENTRIES, WORKLOAD_ENTRIES } from "./lib/kube_resources.ts";
 import {
@@ -21,12 +22,13 @@ import {
   isStarted,
   releaseLaunch,
   releasePeer,
+  STAGING_RELEASES,
   TUNNEL_RELEASES,
 } from "./lib/releases.ts";
 import { slowClaim } from "./kubernetes/failover.ts";
 import { LIVENESS } from "./kubernetes/liveness.ts";
 import { SITE_RECORDS } from "./kubernetes/site_records.ts";
-import { FULL } from "../scale.ts";
+import { onlyInFull } from "../scale.ts";
 
 async function oldEdge(s, release) {
   const { sink } = await startReplica(s, "new");
@@ -187,6 +189,22 @@ async function recordedSites(s, release) {
   }
 }
 
+/** Only its recorded Lease shows that the second edge, which never connects, has the service too. */
+async function recordedCopy(s, release) {
+  const url = clusterFixtureUrl(release, "-copy");
+  const { namespace, owner, copier, services: [kept] } = await restore(s, url);
+  const read = async () => {
+    const entries = await s.kube.list(SERVICE_ENTRIES, namespace);
+    return Object.fromEntries(entries.map((entry) => [entry.metadata.name, ownerOf(entry)]));
+  };
+  assertEquals(await read(), { kept: owner, copied: owner });
+  const sinks = [await s.sink({}, { leaseNamespace: namespace })];
+  const { sink } = await startReplica(s, "replica", { sinks });
+  const edge = await s.start({ instance: owner, sinks: [sink], services: [kept] });
+  await edge.eventually("the copy takes over", read, { kept: owner, copied: copier });
+  await edge.synced();
+}
+
 /** One replica writes the endpoints that lead to the other's tunnel. */
 async function mixedTunnels(s, release) {
   const world = await TunnelWorld.create(s);
@@ -203,7 +221,7 @@ async function mixedTunnels(s, release) {
   await world.serves(current, "web", "a@2");
 }
 
-const scenarios = { ...FULL ? LIVENESS : {}, ...SITE_RECORDS };
+const scenarios = { ...onlyInFull(LIVENESS), ...SITE_RECORDS };
 // The recordings have the same sites, which would own each other's objects if they ran together.
 scenarios[`sites, shared hosts and tunnel ports of ${TUNNEL_RELEASES.join(", ")} are taken over`] =
   async (s) => {
@@ -212,6 +230,10 @@ scenarios[`sites, shared hosts and tunnel ports of ${TUNNEL_RELEASES.join(", ")}
 for (const release of CLUSTER_RELEASES) {
   scenarios[`objects and a Lease of ${release} are taken over without a write`] = (s) =>
     recordedObjects(s, release);
+}
+for (const release of STAGING_RELEASES) {
+  scenarios[`a copy that a Lease of ${release} offers takes over`] = (s) =>
+    recordedCopy(s, release);
 }
 for (const release of TUNNEL_RELEASES.filter(isStarted)) {
   Object.assign(scenarios, {

@@ -13,8 +13,8 @@ import { Istiod } from "./lib/istiod.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import {
   ALL_RELEASES,
+  isAtLeast,
   isStarted,
-  LAST_RELEASE,
   releaseLaunch,
   releasePeer,
   TUNNEL_RELEASES,
@@ -75,33 +75,35 @@ for (const release of ALL_RELEASES.filter(isStarted)) {
   }
 }
 
-interopTest(
-  `mixed versions: ${LAST_RELEASE} opens a store with views, and its edit outdates them`,
-  [releasePeer(LAST_RELEASE)],
-  async () => {
-    await using pinnace = await Pinnace.start({ services: [simple("web", "192.0.2.1")] });
-    const served = async () =>
-      (await command("probe", pinnace.address, "--as", "envoy", "--format", "json")).stdout;
-    const restartAs = async (launch) => {
-      await pinnace.stop();
-      pinnace.launch = launch;
-      await pinnace.run();
-    };
-    assertMatch(await served(), /192\.0\.2\.1/);
-    await pinnace.viewStored();
+for (const release of ALL_RELEASES.filter((one) => isStarted(one) && isAtLeast(one, "0.4.0"))) {
+  interopTest(
+    `mixed versions: ${release} opens a store with views, and its edit outdates them`,
+    [releasePeer(release)],
+    async () => {
+      await using pinnace = await Pinnace.start({ services: [simple("web", "192.0.2.1")] });
+      const served = async () =>
+        (await command("probe", pinnace.address, "--as", "envoy", "--format", "json")).stdout;
+      const restartAs = async (launch) => {
+        await pinnace.stop();
+        pinnace.launch = launch;
+        await pinnace.run();
+      };
+      assertMatch(await served(), /192\.0\.2\.1/);
+      await pinnace.viewStored();
 
-    await restartAs(releaseLaunch(LAST_RELEASE));
-    assertMatch(await served(), /192\.0\.2\.1/);
-    const { alerts, findings } = await pinnace.status();
-    assertEquals([await isCurrent(pinnace), alerts], [false, []]);
-    assertEquals(findings.filter(({ rule }) => rule.startsWith("store/")), []);
-    await pinnace.write({ services: [simple("web", "192.0.2.2")] });
-    await pinnace.process.expect("the edit", async () => (await served()).includes("192.0.2.2"));
+      await restartAs(releaseLaunch(release));
+      assertMatch(await served(), /192\.0\.2\.1/);
+      const { alerts, findings } = await pinnace.status();
+      assertEquals([await isCurrent(pinnace), alerts], [false, []]);
+      assertEquals(findings.filter(({ rule }) => rule.startsWith("store/")), []);
+      await pinnace.write({ services: [simple("web", "192.0.2.2")] });
+      await pinnace.process.expect("the edit", async () => (await served()).includes("192.0.2.2"));
 
-    await restartAs(processLaunch());
-    assertMatch(await served(), /192\.0\.2\.2/);
-  },
-);
+      await restartAs(processLaunch());
+      assertMatch(await served(), /192\.0\.2\.2/);
+    },
+  );
+}
 
 /** Speaks first, echoes, and speaks again after the client's half-close. */
 async function answer(connection) {
@@ -180,7 +182,8 @@ for (const release of TUNNEL_RELEASES.filter(isStarted)) {
         const line = await loggedExchange(old === site ? receiver : site, sites, port, 70);
         assertObjectMatch(line, { backend, bytesFromSite: 78, outcome: "closed" });
         assertMatch(line.site, /fra$/);
-        assertMatch(line.client, old === site ? /^127\.[\d.]+:\d+$/ : /^unknown$/);
+        const knowsClient = old === site || isAtLeast(release, "0.5.0");
+        assertMatch(line.client, knowsClient ? /^127\.[\d.]+:\d+$/ : /^unknown$/);
 
         await old.stop();
         old.running.launcher = quickLaunch();

@@ -2,7 +2,7 @@
  * Each archive contains the configurations, stores and expected output of one release.
  * `tests/interop/fixtures/stores.ts` records and describes them.
  */
-import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { dump, load } from "js-yaml";
@@ -10,10 +10,15 @@ import { FileSiteStore } from "../../../lib/sites/enrol/file_store.ts";
 import { ConfigRecordStore, readConfigRecord } from "../../../lib/core/store/config_record.ts";
 import { disk } from "../../../lib/core/store/file_system.ts";
 import { readSnapshotFile, storedFiles } from "../../../lib/core/store/stored_file.ts";
+import { RETAINED_STATE, StateFile } from "../../../lib/core/store/state_file.ts";
+import { PermittedTargets } from "../../../lib/sites/tunnel/edge/permitted_targets.ts";
+import { RetainedTargets } from "../../../lib/sites/tunnel/retained_targets.ts";
+import { FakeIstiod } from "../../core/rollout/stages/fake_istiod.ts";
 import { folder, pinnace } from "../cli/command.ts";
 import { assertRecordsAreWhole, Sites } from "../../interop/fixtures/sites.ts";
+import { CHECKED, REMOVED_TARGET, STAGES } from "../../interop/fixtures/unfinished.ts";
 import { freePort } from "../../interop/lib/ports.ts";
-import { RELEASES, TUNNEL_RELEASES } from "../../interop/lib/releases.ts";
+import { RELEASES, STAGING_RELEASES, TUNNEL_RELEASES } from "../../interop/lib/releases.ts";
 import { fullTest } from "../../scale.ts";
 import { quickLaunch, Running } from "./running.ts";
 import { served } from "./served.ts";
@@ -26,6 +31,10 @@ async function markAsOriginal(store) {
   if (stored === undefined) return;
   const id = JSON.stringify({ ...stored, copied: undefined });
   await new ConfigRecordStore(store, disk, async () => {}).save({ id }, new AbortController());
+}
+
+function archiveOf(release) {
+  return `${RELEASES[release].slice(0, 8)}.tgz`;
 }
 
 async function unpack(name, stack) {
@@ -54,7 +63,7 @@ async function unpack(name, stack) {
     await open(role, one);
     return one;
   };
-  return { read, open, start };
+  return { path, read, open, start };
 }
 
 async function snapshots({ admin, store }, ...args) {
@@ -95,7 +104,7 @@ for (const { name } of Deno.readDirSync(ARCHIVES)) {
 for (const release of TUNNEL_RELEASES) {
   fullTest(`released stores: ${release} keeps its sites, reports, ports and views`, async () => {
     await using stack = new AsyncDisposableStack();
-    const { read, open } = await unpack(`${RELEASES[release].slice(0, 8)}.tgz`, stack);
+    const { read, open } = await unpack(archiveOf(release), stack);
     const authority = read("hub.store/sites/enrolment-ca.pem");
     const sites = await Sites.create(stack, "shop");
     const hub = await sites.prepareReceiver();
@@ -112,5 +121,38 @@ for (const release of TUNNEL_RELEASES) {
     const expected = read("expected/hub.yaml").replaceAll(address, sites.tunnelAddress);
     await hub.eventually("the same ports", () => served(hub.running), expected);
     await sites.assertIssuer(authority);
+  });
+}
+
+for (const release of STAGING_RELEASES) {
+  fullTest(`released stores: ${release} continues its stages`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { start } = await unpack(archiveOf(release), stack);
+    const receiver = await start("staging");
+    using istiod = new FakeIstiod();
+    await istiod.connect(receiver.address);
+    await istiod.reaches(STAGES.green);
+    assertEquals([istiod.history[0], istiod.wasBroken], [STAGES.prepared, false]);
+    assert(istiod.history.includes(STAGES.switched), istiod.history.join("\n"));
+  });
+
+  fullTest(`released stores: ${release} keeps a new endpoint waiting for its check`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { start } = await unpack(archiveOf(release), stack);
+    const addresses = (await served(await start("checking"))).match(/127\.0\.77\.\d/g);
+    assertEquals(addresses, [CHECKED.served]);
+  });
+
+  // The targets belong to the sink's recorded address and certificate, which no test can have again.
+  fullTest(`released stores: ${release} keeps its retained tunnel targets`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { path } = await unpack(archiveOf(release), stack);
+    const file = new StateFile(RETAINED_STATE, `${path}/retaining.store`, { files: disk });
+    const [{ sink, targets }] = await file.load();
+    const retained = new RetainedTargets(file);
+    await retained.restore();
+    const permitted = new PermittedTargets(retained.of(sink).get());
+    assertEquals(permitted.lookUp(REMOVED_TARGET), { mayBeLocal: true });
+    assertEquals(permitted.retained, targets);
   });
 }

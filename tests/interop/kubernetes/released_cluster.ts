@@ -38,8 +38,11 @@ export const RECORDED: Readonly<Record<string, Resource>> = {
   Secret: { group: "", version: "v1", plural: "secrets" },
 };
 
-/** The fixture with the suffix `-sites` has the objects of {@link startEnrollingReplica}. */
-export function clusterFixtureUrl(release: Release, suffix: "" | "-sites" = ""): URL {
+/**
+ * The fixture with the suffix `-sites` has the objects of {@link startEnrollingReplica}. In that with
+ * `-copy`, two edges have the same service, and the second one's Lease offers its copy.
+ */
+export function clusterFixtureUrl(release: Release, suffix: "" | "-sites" | "-copy" = ""): URL {
   const commit = RELEASES[release].slice(0, 8);
   return new URL(`../../testdata/clusters/${commit}${suffix}.json`, import.meta.url);
 }

@@ -18,6 +18,7 @@ export const RELEASES = {
   "0.2.0": "695fbce7a006e34b0ab15d83f2d1a42d4f4f1393",
   "0.3.0": "438388650dac4444ed2b8fe6104363b66e167036",
   "0.4.0": "c1553369d7b899a6ac9a51a8c904dbdd1283774d",
+  "0.5.0": "094c8b8dc917bf1b6ff37a26d2872c50044163fd",
 } as const;
 
 export type Release = keyof typeof RELEASES;
@@ -31,18 +32,24 @@ export function isStarted(release: Release): boolean {
   return FULL || release === LAST_RELEASE;
 }
 
+/** Whether `release` is `first` or a later one. */
+export function isAtLeast(release: Release, first: Release): boolean {
+  return ALL_RELEASES.indexOf(release) >= ALL_RELEASES.indexOf(first);
+}
+
 /** Returns the release if this run may start it, and otherwise the last one. */
 export function orLastRelease(release: Release): Release {
   return isStarted(release) ? release : LAST_RELEASE;
 }
 
 /** The releases that have the Kubernetes sink, and so can be replicas. */
-export const CLUSTER_RELEASES = ALL_RELEASES.filter((release) => release !== "0.1.0");
+export const CLUSTER_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.2.0"));
 
 /** The releases that have tunnels, enrolment and verdicts on single objects. */
-export const TUNNEL_RELEASES: readonly Release[] = CLUSTER_RELEASES.filter((release) =>
-  release !== "0.2.0"
-);
+export const TUNNEL_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.3.0"));
+
+/** The releases that store stages, retained tunnel targets, waiting endpoints and offers. */
+export const STAGING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.5.0"));
 
 export interface ReleasePeer extends Peer {
   readonly commit: string;
