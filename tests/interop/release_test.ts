@@ -1,7 +1,9 @@
-/** Checks the release workflow and the shell scripts with their linters. */
+/** Checks the workflows and the shell scripts with their linters. */
 import { assertEquals } from "@std/assert";
 import { ROOT } from "../source_files.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
+
+const WORKFLOWS = ".github/workflows";
 
 async function assertClean(linter: string, ...args: string[]): Promise<void> {
   const { code, stdout, stderr } = await new Deno.Command(binary(linter), { args, cwd: ROOT })
@@ -11,12 +13,13 @@ async function assertClean(linter: string, ...args: string[]): Promise<void> {
 }
 
 interopTest(
-  "release: the workflow and the scripts pass actionlint and ShellCheck",
+  "release: the workflows and the scripts pass actionlint and ShellCheck",
   ["actionlint", "shellcheck"],
   async () => {
-    const workflow = ".github/workflows/release.yml";
-    await assertClean("actionlint", "-shellcheck", binary("shellcheck"), workflow);
+    const files = Deno.readDirSync(`${ROOT}/${WORKFLOWS}`);
+    const workflows = Array.from(files, ({ name }) => `${WORKFLOWS}/${name}`);
+    await assertClean("actionlint", "-shellcheck", binary("shellcheck"), ...workflows);
     const node = ["isolate", "boot", "cgroups"].map((name) => `tests/interop/requests/${name}.sh`);
-    await assertClean("shellcheck", "scripts/image.sh", ...node);
+    await assertClean("shellcheck", ".ci/run", "scripts/image.sh", ...node);
   },
 );

@@ -1,0 +1,41 @@
+# Runs .ci/run on every push to a branch. CONTRIBUTING.md describes its steps.
+name: CI
+
+on:
+  push:
+    branches: ["**"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    # The budget is 55 minutes with the peers cached. The first run also builds them.
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        # The tests build earlier releases from the history.
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable, cache: false }
+      - uses: mamba-org/setup-micromamba@v3
+      # Each peer records what it was made from, so one from an older cache is rebuilt if need be.
+      - uses: actions/cache@v5
+        with:
+          path: ${{ runner.temp }}/peers
+          key: peers-${{ hashFiles('.deno-version', 'tests/interop/peers/**', 'tests/interop/lib/*.ts', 'tests/interop/**/go.sum') }}
+          restore-keys: peers-
+      - name: Run the checks and tests, as root for the network namespaces
+        run: sudo env "PATH=$PATH" "PINNACE_PEER_CACHE=$RUNNER_TEMP/peers" bash .ci/run
+      - name: Let the cache read the peers
+        run: sudo chown -R "$USER" "$RUNNER_TEMP/peers"

@@ -1,0 +1,37 @@
+# Runs every test at full size, with a random seed that the log names.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: The SEED of a run to repeat. Leave it empty for a random one.
+
+permissions:
+  contents: read
+
+concurrency: nightly
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        # The tests build earlier releases from the history.
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version-file: .deno-version }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable, cache: false }
+      - uses: mamba-org/setup-micromamba@v3
+      # The peers are not cached, so this also shows that they can still be built.
+      - name: Run every test at full size, as root for the network namespaces
+        env: { SEED: "${{ inputs.seed }}" }
+        run: sudo env "PATH=$PATH" "SEED=$SEED" deno task test:all
