@@ -1,7 +1,8 @@
 /** Why Deno refuses a path to every program that lacks `--allow-all`, as all forms of Pinnace do. */
 export const FORBIDDEN_PATH = "the runtime forbids /dev, /proc and /sys; use a path elsewhere";
 
-const NEEDS_ALL = /^Requires all access to (".*"), run again with the --allow-all flag$/s;
+/** The advice after the comma differs between `deno run` and a compiled program. */
+const NEEDS_ALL = /^Requires all access to (".*"), [^"]*--allow-all[^"]*$/s;
 
 /** Returns the message of an Error, or any other thrown value as a string. */
 export function errorMessage(error: unknown): string {
