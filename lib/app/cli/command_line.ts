@@ -75,7 +75,8 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
   program.configureHelp({ subcommandTerm: (command) => command.name() });
   return withExamples(
     program,
-    ["Get started: write pinnace.yaml, then check it", "init && pinnace validate pinnace.yaml"],
+    ["Get started: write pinnace.yaml", "init"],
+    ["Check it", "validate pinnace.yaml"],
     ["Serve it", "--config pinnace.yaml"],
     ["In another terminal, see who is connected", "status --config pinnace.yaml"],
     ["Show the options and examples of a command", "help validate"],

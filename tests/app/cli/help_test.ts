@@ -87,6 +87,14 @@ Deno.test("help: every flag has help text", () => {
   assertEquals(missing, []);
 });
 
+Deno.test("help: no example needs `&&` or a continued line, which Windows PowerShell lacks", () => {
+  for (const command of allCommands()) {
+    let text = "";
+    command.configureOutput({ writeOut: (part) => text += part }).outputHelp();
+    assertEquals(text.match(/.*(?:&&.*|\\)$/gm), null);
+  }
+});
+
 /** Matches a command of another program, up to the end of its line or its part of a pipeline. */
 const OTHER_COMMAND =
   /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|helm|npm|podman|kubectl|systemctl) [^|&;\n]*/g;
@@ -96,11 +104,13 @@ const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
   "docs/install.md": [
     "--include",
     "--no-healthcheck",
+    "--platform",
     "--prefix",
     "--preserve-env",
     "--set",
     "--target",
   ],
+  "docs/getting-started.md": ["--platform"],
   "packaging/helm/pinnace-receiver/README.md": ["--set", "--values"],
 };
 

@@ -4,6 +4,8 @@ import {
   forgetArguments,
   plainCommand,
   shellWord,
+  shellWords,
+  withVariable,
 } from "../../../lib/base/util/shell.ts";
 import { argumentsOf } from "../../app/cli/admin/pasting.ts";
 
@@ -29,4 +31,23 @@ Deno.test("shell: a source name needs no quotes and is never a flag", () => {
     assertEquals([flag, decodeURIComponent(encoded!)], ["--encoded", name]);
     assertMatch(encoded!, /^[\w%][\w%.-]*$/);
   }
+});
+
+// tests/platforms/powershell.ts pastes such words into a real PowerShell.
+Deno.test("shell: PowerShell gets paths as they are, and other words in its own quotes", () => {
+  const plain = ["--config", "-o", "fra\\pinnace.yaml", "C:\\pinnace", "\\\\host\\a", "a@b:1"];
+  assertEquals(shellWords(plain, "powershell"), plain.join(" "));
+  for (const word of ["", "C:\\Program Files\\a", "a,b", "@a", "-a.b", "--", "$a", "a;b", "~"]) {
+    assertEquals(shellWord(word, "powershell"), `'${word}'`);
+  }
+  assertEquals(shellWord("it's Ann’s", "powershell"), "'it''s Ann’’s'");
+});
+
+Deno.test("shell: a variable is set for only one command", async () => {
+  const command = withVariable("A", "a b:it's", `sh -c 'printf "%s\\0" "$A"'`, "posix");
+  assertEquals(await argumentsOf(`${command}; pinnace "$A"`), ["a b:it's", ""]);
+  assertEquals(
+    withVariable("A", "a", "kubectl get pods", "powershell"),
+    "$saved = $env:A; $env:A = 'a'; kubectl get pods; $env:A = $saved",
+  );
 });

@@ -17,6 +17,7 @@ import {
 import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS, DAY } from "./defaults.ts";
 import { casNear, tlsFolderAt } from "./locate.ts";
 import { parseNames } from "./names.ts";
+import { keyProtectionNotes } from "./key_protection.ts";
 import { readCertificates } from "./pem_files.ts";
 import { ArgumentError, linesToText, reportErrors } from "./setup_error.ts";
 import { summarize } from "./summary.ts";
@@ -65,6 +66,7 @@ export function createCa(folder: string, flags: CreateCaFlags, now = Date.now())
     await out.write(linesToText([
       `Created the CA "${subject}" in ${folder}, valid until ${notAfter}.`,
       `Keep ${paths.key} private: it can sign a certificate for any name.`,
+      ...keyProtectionNotes(files),
       "",
       "Issue certificates, with your own names:",
       `  ${issue("tls/receiver", "receiver.example.org", "--server")}`,
@@ -112,6 +114,7 @@ export function issue(
     await out.write(linesToText([
       `Wrote ${folder}: ${prepared.description}.`,
       ...prepared.notes ?? [],
+      ...keyProtectionNotes(prepared.files),
       ...isBesideConfig
         ? [`If you copy the configuration's folder, leave out ${ca.paths.key}.`]
         : [],

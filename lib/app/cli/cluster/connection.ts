@@ -1,6 +1,6 @@
 /** Finds the cluster that the flags select, and connects to it. */
 import { delimiter } from "node:path";
-import { shellWord, shellWords } from "../../../base/util/shell.ts";
+import { shellWord, shellWords, withVariable } from "../../../base/util/shell.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { TokenFileError } from "../../../base/util/token_file.ts";
 import { kubernetesSinks } from "../../../base/model/kubernetes_sinks.ts";
@@ -174,11 +174,11 @@ export function kubectlCommand({ target, resources }: Connection, ...args: strin
   const words = shellWords(context ? ["--context", context, ...args] : args);
   if (kubeconfig === undefined || chosenBy === "default") return `kubectl ${words}`;
   const { found } = listedFiles(expandKubeconfig(kubeconfig), folder);
-  const paths = shellWord(found.join(delimiter));
+  const paths = found.join(delimiter);
   // kubectl's flag takes no list of files.
   return found.length > 1
-    ? `KUBECONFIG=${paths} kubectl ${words}`
-    : `kubectl --kubeconfig ${paths} ${words}`;
+    ? withVariable("KUBECONFIG", paths, `kubectl ${words}`)
+    : `kubectl --kubeconfig ${shellWord(paths)} ${words}`;
 }
 
 /** Prints each warning on a line of standard error. */

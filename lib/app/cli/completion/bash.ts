@@ -1,5 +1,5 @@
 /** Writes the completion script for bash. It does not need the bash-completion package. */
-import { shellWord } from "../../../base/util/shell.ts";
+import { posixWord } from "../../../base/util/shell.ts";
 import type { CommandCompletion, Values } from "./tree.ts";
 
 export function script(commands: readonly CommandCompletion[]): string {
@@ -46,14 +46,14 @@ function casesOf({ path, subcommands, flags, values }: CommandCompletion): strin
   const words = subcommands.length > 0 ? subcommands.map(({ name }) => name) : values;
   const names = flags.flatMap(({ names }) => names.filter((name) => name.startsWith("--")));
   return [
-    `${shellWord(path)}) flags=${valuesText(names)} values=${valuesText(words)}`,
+    `${posixWord(path)}) flags=${valuesText(names)} values=${valuesText(words)}`,
     ...flags.flatMap(({ names, values }) => {
-      const patterns = names.map((name) => shellWord(`${path} ${name}`)).join(" | ");
+      const patterns = names.map((name) => posixWord(`${path} ${name}`)).join(" | ");
       return values === undefined ? [] : [`${patterns}) values=${valuesText(values)}`];
     }),
   ];
 }
 
 function valuesText(values: Values): string {
-  return shellWord(typeof values === "string" ? `:${values}` : values.join(" "));
+  return posixWord(typeof values === "string" ? `:${values}` : values.join(" "));
 }

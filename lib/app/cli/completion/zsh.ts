@@ -1,5 +1,5 @@
 /** Writes the completion script for zsh. It can be sourced, or saved as `_pinnace` in `$fpath`. */
-import { shellWord } from "../../../base/util/shell.ts";
+import { posixWord } from "../../../base/util/shell.ts";
 import type { CommandCompletion, FlagCompletion, Values } from "./tree.ts";
 
 export function script(commands: readonly CommandCompletion[]): string {
@@ -40,7 +40,7 @@ function functionOf({ path, subcommands, flags, values }: CommandCompletion): st
 
 /** Quotes words and puts each on a continuation line. */
 function continued(words: readonly string[]): string {
-  return words.map((word) => ` \\\n    ${shellWord(word)}`).join("");
+  return words.map((word) => ` \\\n    ${posixWord(word)}`).join("");
 }
 
 function specsOf({ names, description, values }: FlagCompletion): string[] {

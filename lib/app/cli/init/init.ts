@@ -13,6 +13,7 @@ import {
   useCaHint,
 } from "../certs/authority.ts";
 import { CA_DAYS, CA_FOLDER, CERTIFICATE_DAYS } from "../certs/defaults.ts";
+import { keyProtectionNotes } from "../certs/key_protection.ts";
 import { casNear } from "../certs/locate.ts";
 import { certificatesToPem } from "../../../core/net/tls/pem.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
@@ -55,6 +56,7 @@ export function init(
     warnings.push(...tls?.warnings ?? []);
     await out.write(linesToText([
       ...tls?.report ?? [],
+      ...keyProtectionNotes(tls?.files ?? []),
       `Wrote ${path}: ${plan.description}.`,
       ...backup ? [`Kept the previous configuration, with its services, as ${backup.path}.`] : [],
       ...plan.notes ?? [],

@@ -234,7 +234,9 @@ function sharedArguments(flags: SiteFlags): string[] {
 }
 
 function withConfig(folder: string, ...command: string[]): string {
-  return plainCommand(...command, "--config", join(folder, defaults.CONFIG_FILE));
+  const path = join(folder, defaults.CONFIG_FILE);
+  // The folder may be copied from Windows to Linux, and both accept slashes.
+  return plainCommand(...command, "--config", isAbsolute(path) ? path : path.replaceAll(sep, "/"));
 }
 
 function receiverNotes(hosts: readonly string[], xdsHost: string | undefined): string[] {

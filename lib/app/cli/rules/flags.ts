@@ -5,6 +5,8 @@ import type { Exit } from "../exit.ts";
 import { formatOption } from "../flags.ts";
 import type { RulesOptions } from "./rules.ts";
 
+const SEARCH = Deno.build.os === "windows" ? "findstr /i" : "grep -i";
+
 export function addRulesCommand(program: Command, exit: Exit): void {
   const command = program.command("rules")
     .description("List the validation rules, or explain some of them")
@@ -21,6 +23,6 @@ export function addRulesCommand(program: Command, exit: Exit): void {
     command,
     ["Explain the rule in brackets at the end of a finding", "rules istio/port-protocol"],
     ["List the rules about files and settings", "rules config/"],
-    ["Search all rules", "rules | grep -i wildcard"],
+    ["Search all rules", `rules | ${SEARCH} wildcard`],
   );
 }

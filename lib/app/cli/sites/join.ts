@@ -19,6 +19,7 @@ import { keyToPem } from "../../../core/net/tls/pem.ts";
 import { createRequest, generateKey } from "../../../core/net/tls/sign.ts";
 import { sparePathOf } from "../../../core/net/tls/spare_files.ts";
 import { disk } from "../../../core/store/file_system.ts";
+import { keyProtectionNotes } from "../certs/key_protection.ts";
 import { readKey } from "../certs/pem_files.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../certs/setup_error.ts";
 import { tlsFilesIn } from "../certs/tls_folder.ts";
@@ -90,7 +91,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     const hasConfig = exists(path);
     const proxy = flags.proxy && withoutPassword(flags.proxy);
     const joined = { namespace, proxy, tunnel, acceptsEitherExport };
-    await writeFiles([
+    const files = [
       ...copies,
       { path: caPath, text: cas, replace: true },
       { path: sparePathOf(caPath), text: cas, replace: true },
@@ -98,7 +99,8 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
       { path: certPath, text: certificate, replace: true },
       { path: sparePathOf(certPath), text: certificate, replace: true },
       ...hasConfig ? [] : [{ path, text: edgeConfig(site, address, joined) }],
-    ]);
+    ];
+    await writeFiles(files);
     await disk.syncFolder(tls);
     if (flags.force && exists(pendingPath)) await Deno.remove(pendingPath);
     const record = readServiceRecord();
@@ -106,6 +108,7 @@ export function joinReceiver(argument: string | undefined, flags: JoinFlags): Pr
     await out.write(linesToText([
       `Joined as ${source}.`,
       `Wrote ${tls}. Keep it writable: the edge renews its certificate there.`,
+      ...keyProtectionNotes(files),
       ...copies[0]
         ? [
           `Kept the earlier key, which this receiver does not know, in ${dirname(copies[0].path)}.`,

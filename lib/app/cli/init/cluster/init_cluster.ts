@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { plainCommand, shellWords } from "../../../../base/util/shell.ts";
 import { hasStatus } from "../../../../kubernetes/api/errors.ts";
 import { readServiceRanges } from "../../../../kubernetes/sink/service_ranges.ts";
+import { keyProtectionNotes } from "../../certs/key_protection.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../../certs/setup_error.ts";
 import { exists, writeFiles } from "../../certs/write_files.ts";
 import {
@@ -94,9 +95,10 @@ async function prepare(
   const tls = await prepareTlsSecret(request, flags, await live(TLS_SECRET));
   const status = await prepareStatusSecret(request, await live(STATUS_SECRET));
   const parts = [tls, status, await prepareValues(request, cluster)];
+  const files = parts.flatMap((part) => part.files);
   return {
-    files: parts.flatMap(({ files }) => files),
-    report: parts.flatMap(({ report }) => report),
+    files,
+    report: [...parts.flatMap(({ report }) => report), ...keyProtectionNotes(files)],
     manifests: [
       ...[receiverNamespace, ...namespaces].map(namespaceManifest),
       secretManifest(receiverNamespace, TLS_SECRET, tls.data),
