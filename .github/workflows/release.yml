@@ -47,7 +47,7 @@ jobs:
           - { runner: macos-15, target: aarch64-apple-darwin }
           - { runner: windows-2025, target: x86_64-pc-windows-msvc, extension: .exe }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
@@ -55,6 +55,13 @@ jobs:
         with: { deno-version-file: .deno-version }
       - run: deno task compile --target ${{ matrix.target }}
       - run: deno task smoke dist/pinnace${{ matrix.extension }}
+      - if: runner.os == 'Linux'
+        uses: actions/setup-go@v6
+        with: { go-version: stable, cache: false }
+      - if: runner.os == 'Linux'
+        name: Run the binary against Istio's MCP sinks and an ADS client
+        env: { TEST_EXECUTABLE: dist/pinnace }
+        run: deno run --allow-all tests/interop/core_job.ts
       - run: deno task release stage ${{ matrix.target }}
       - if: matrix.image
         run: scripts/image.sh build "$(deno task --quiet release version)" ${{ matrix.image }}

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { folder } from "../app/cli/command.ts";
 import { Process } from "./lib/process.ts";
 import { Sandbox } from "./lib/sandbox.ts";
-import { processLaunch } from "../program.ts";
+import { processWords } from "../program.ts";
 
 const CONFIG = "listen: []\nwatch: { poll: 1s }\nservices: []\n";
 const RULE = "config/file-mount";
@@ -12,7 +12,7 @@ Deno.test("file mounts: a single-file mount is reported, and a folder mount is n
   await using dir = await folder({ "host.yaml": CONFIG, "same.yaml": "", "more.yaml": "{}\n" });
   await using sandbox = await Sandbox.open();
   const at = (name: string) => `${dir.path}/${name}`;
-  const pinnace = [...sandbox.prefix(), Deno.execPath(), ...processLaunch().args];
+  const pinnace = [...sandbox.prefix(), ...processWords()];
   const start = (...words: string[]) =>
     Process.start({ name: "pinnace", command: pinnace[0]!, args: [...pinnace.slice(1), ...words] });
   const serve = (config: string) =>

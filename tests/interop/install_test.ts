@@ -9,13 +9,14 @@ import { buildPackage } from "../../scripts/package.ts";
 import { FAILING_PLUGIN } from "../app/cli/cluster/failing_plugin.ts";
 import { folder } from "../app/cli/command.ts";
 import { ROOT } from "../source_files.ts";
-import { step } from "./lib/installs.ts";
+import { step, writeLauncher } from "./lib/installs.ts";
 import { NpmInstall, type RunOptions } from "./lib/npm_install.ts";
 import type { Process } from "./lib/process.ts";
 import { Sandbox } from "./lib/sandbox.ts";
 import { until } from "./lib/wait.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { Istiod } from "./lib/istiod.ts";
+import { CORE_JOB_PEERS } from "./core_job.ts";
 import { freePorts } from "./lib/ports.ts";
 import { fullTest } from "../scale.ts";
 
@@ -108,7 +109,18 @@ async function killLauncher(pinnace: NpmInstall, before: string[] = []): Promise
   assertEquals(Deno.readTextFileSync(`${pinnace.cwd}/receiver/lock`), "");
 }
 
-interopTest("install: from the tarball", ["istiod"], async (t) => {
+/** Runs the interop test that the release workflow runs on each Linux binary. */
+async function coreJob(pinnace: NpmInstall): Promise<void> {
+  const [recorder, calls] = [`${pinnace.cwd}/recorder`, `${pinnace.cwd}/calls`];
+  const record = 'echo "$1" >> "$0" && exec "$@"';
+  await writeLauncher(recorder, ["sh", "-c", record, calls, pinnace.command]);
+  const test = ["test", "--allow-all", "--no-check", "tests/interop/core_job_test.ts"];
+  await step(ROOT, "env", [`TEST_EXECUTABLE=${recorder}`, Deno.execPath(), ...test]);
+  const starts = Deno.readTextFileSync(calls).trimEnd().split("\n");
+  assertEquals(starts, [pinnace.command, pinnace.command]);
+}
+
+interopTest("install: from the tarball", ["istiod", ...CORE_JOB_PEERS], async (t) => {
   await using dir = await folder({});
   await using sandbox = await Sandbox.open();
   const tarball = await buildPackage(`${dir.path}/the dist`);
@@ -121,6 +133,8 @@ interopTest("install: from the tarball", ["istiod"], async (t) => {
   });
 
   await t.step("the example reaches istiod through a receiver", () => exampleToIstiod(pinnace));
+
+  await t.step("TEST_EXECUTABLE makes an interop test start it", () => coreJob(pinnace));
 
   await t.step("a command runs a credential plugin", async () => {
     await pinnace.write("kubeconfig", FAILING_PLUGIN.kubeconfig);

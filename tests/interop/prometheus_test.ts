@@ -130,8 +130,9 @@ Deno.test("prometheus: the rules and the dashboard work on an edge and a receive
     for (const { annotations } of found.filter(({ labels }) => "instance" in labels)) {
       assert(!/<no value>|<error|\{\{/.test(Object.values(annotations).join()));
       const words = /run: pinnace (.+)$/.exec(annotations.description!)![1]!.split(" ");
-      const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-        args: [...processLaunch().args, ...words],
+      const { command, args } = processLaunch();
+      const { stdout, stderr } = await new Deno.Command(command, {
+        args: [...args, ...words],
       }).output();
       const [out, err] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
       assertMatch(out!, words[0] === "status" ? /snapshots confirm/ : /Usage/, err);

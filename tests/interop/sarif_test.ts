@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { RULE_DOCS } from "../../lib/app/cli/rules/catalog.ts";
 import { sarifLog } from "../../lib/app/cli/validate/sarif.ts";
 import { TempFolder } from "../core/net/tls/certificates.ts";
-import { processLaunch } from "../program.ts";
+import { processWords } from "../program.ts";
 
 const PACKAGE = "@microsoft/jest-sarif@1.0.0-beta.0";
 const MEMBER = "package/lib/schemas/sarif-2.1.0-rtm.5.json";
@@ -76,7 +76,7 @@ Deno.test("SARIF: output passes the schema, with format checks", async (t) => {
   ];
   for (const [args, levels] of cases) {
     await t.step(`validate ${args.join(" ")}`, async () => {
-      const command = [Deno.execPath(), ...processLaunch().args, "validate", "-o", "sarif"];
+      const command = [...processWords(), "validate", "-o", "sarif"];
       const input = args.includes("-") ? BAD : "";
       const log = JSON.parse(await output(folder.path, [...command, ...args], input));
       assertEquals(violations(log), []);

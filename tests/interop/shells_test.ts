@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { shellWords } from "../../lib/base/util/shell.ts";
 import { folder, pinnace } from "../app/cli/command.ts";
 import { until } from "./lib/wait.ts";
-import { processLaunch } from "../program.ts";
+import { processWords } from "../program.ts";
 
 /** Prints the saved completion script, or on a terminal the arguments that it was given. */
 const STUB = `#!/bin/sh
@@ -119,7 +119,7 @@ Deno.test("pipes: are read with the production permissions, and may be closed ea
     "p.yaml": "include: [one.yaml]\n",
     "one.yaml": `services:\n${services[0]}`,
   });
-  const command = shellWords([Deno.execPath(), ...processLaunch().args]);
+  const command = shellWords(processWords());
   const one = "ServiceEntry/default/s0\n";
   const cases = [
     ["bash", "cat p.yaml | pinnace render -c /dev/stdin -o names", one],

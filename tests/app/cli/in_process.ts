@@ -8,7 +8,7 @@ import process from "node:process";
 import { runCommandLine } from "../../../lib/app/cli/command_line.ts";
 import { WORKER_URL } from "../../../lib/app/daemon/worker.ts";
 import { AbortWaitError, DEADLINE, until, type WaitOptions } from "../../interop/lib/wait.ts";
-import { bundledWorkerUrl } from "../../program.ts";
+import { bundledWorkerUrl, refuseExecutable } from "../../program.ts";
 import { FULL } from "../../scale.ts";
 import { ThreadlessWorker } from "../../threadless_worker.ts";
 
@@ -96,6 +96,7 @@ export class InProcess implements AsyncDisposable {
   #ended: Deno.CommandStatus | undefined;
 
   constructor(args: readonly string[], input: Uint8Array = new Uint8Array()) {
+    refuseExecutable("runs the source in its own process");
     this.#context.input = input;
     this.exited = current.run(this.#context, () => runCommandLine(args, { workerUrl }));
     this.exited.catch((error) => {

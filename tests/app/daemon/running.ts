@@ -7,7 +7,7 @@ import { InProcess } from "../cli/in_process.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { Process } from "../../interop/lib/process.ts";
 import { DEADLINE } from "../../interop/lib/wait.ts";
-import { type Launch, processLaunch, USES_PROCESSES } from "../../program.ts";
+import { type Launch, processLaunch, USES_EXECUTABLE, USES_PROCESSES } from "../../program.ts";
 
 /** A command to spawn, or "in-process" for the test's own isolate. */
 export type Launcher = Launch | "in-process";
@@ -85,6 +85,7 @@ export class Running implements AsyncDisposable {
   /** Starts the process without waiting for it. */
   launch(): void {
     const own = ["--config", this.config, "--store", this.store];
+    if (this.launcher === "in-process" && USES_EXECUTABLE) this.launcher = processLaunch();
     if (this.launcher === "in-process") {
       this.#process = new InProcess(own);
       return;

@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
 import type { Kube } from "./kube.ts";
 import { Process } from "./process.ts";
-import { processLaunch, sharedBundle } from "../../program.ts";
+import { processWords, refuseExecutable, sharedBundle } from "../../program.ts";
 
 const SOURCE = fileURLToPath(new URL("../../../", import.meta.url));
 
@@ -222,6 +222,7 @@ async function filesOf(
 
 /** Creates the mount points. The mounts exist only in the command's own mount namespace. */
 async function enterCommand(pod: PodObject, root: string, cache: string): Promise<string[]> {
+  refuseExecutable("mounts Deno and the source in a pod");
   // Mount the source tree's entries, because the tree itself may be private to root.
   const source = [...Deno.readDirSync(SOURCE)].map(({ name }) => SOURCE + name);
   const bundle = [sharedBundle() ?? []].flat();
@@ -238,7 +239,7 @@ async function enterCommand(pod: PodObject, root: string, cache: string): Promis
   return [
     ...["unshare", "--mount", "--uts", "sh", "-c", [...script, 'exec "$@"'].join("\n"), "sh"],
     ...["chroot", `--userspec=+${runAsUser}:+${runAsGroup}`, `--groups=+${fsGroup}`, root],
-    ...[Deno.execPath(), ...processLaunch().args],
+    ...processWords(),
   ];
 }
 

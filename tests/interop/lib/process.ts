@@ -29,7 +29,8 @@ const MAX_LINES = 20_000;
 const INHERITED_ENV = [
   ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
   "KUBECONFIG", // names no file, and hides the one in HOME
-  ...["SEED", "TEST_FULL", "TEST_BUNDLE"], // for test scripts that run in a process of their own
+  // For test scripts that run in a process of their own.
+  ...["SEED", "TEST_FULL", "TEST_BUNDLE", "TEST_EXECUTABLE"],
   ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
 ];
 

@@ -8,7 +8,7 @@ import { shellWords } from "../../../lib/base/util/shell.ts";
 import { Process } from "./process.ts";
 import type { Commands } from "./tour.ts";
 import { until } from "./wait.ts";
-import { processLaunch } from "../../program.ts";
+import { processWords } from "../../program.ts";
 
 /** The output and exit code of a command. */
 interface Outcome {
@@ -18,7 +18,7 @@ interface Outcome {
 
 /** Creates `folder` with a command `pinnace` that runs this checkout. Returns a PATH that has it. */
 export async function installPinnace(folder: string): Promise<string> {
-  const command = shellWords([Deno.execPath(), ...processLaunch().args]);
+  const command = shellWords(processWords());
   await Deno.mkdir(folder);
   await Deno.writeTextFile(`${folder}/pinnace`, `#!/bin/sh\nexec ${command} "$@"\n`, {
     mode: 0o755,

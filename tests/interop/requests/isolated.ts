@@ -6,7 +6,7 @@
 import { assert } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
-import { sharedBundle } from "../../program.ts";
+import { refuseExecutable, sharedBundle } from "../../program.ts";
 import { bundleInto } from "../../runner/bundle.ts";
 import { missingForNode } from "../lib/node_peers.ts";
 
@@ -25,6 +25,7 @@ const INHERITED_ENV = [
 
 /** Throws if the script fails, and then keeps the logs. */
 export async function runIsolated(script: URL): Promise<void> {
+  refuseExecutable("installs Deno and the bundle on its machines");
   const missing = await missingForNode();
   if (missing !== undefined) throw new Error(`this test needs ${missing}`);
   await using state = await TempFolder.create();
