@@ -1,3 +1,4 @@
+import "./needs_linux.ts";
 import { loadShard } from "./load.ts";
 
 await loadShard(import.meta.url);
