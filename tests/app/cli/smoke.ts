@@ -14,12 +14,15 @@ import { Running } from "../daemon/running.ts";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { type Launch } from "../../program.ts";
 import { FAILING_PLUGIN } from "./cluster/failing_plugin.ts";
-import { smokeSite } from "./smoke_site.ts";
+import { smokeSite, START_DEADLINE } from "./smoke_site.ts";
 
 /** One process cannot signal another on Windows: every signal ends it at once. */
 const HAS_SIGNALS = Deno.build.os !== "windows";
 
 const DEBUGGER_PORT = 9229;
+
+/** In milliseconds. The first peers outlast many commands, each of which is slow under emulation. */
+const STREAM_LIFETIME = 1_800_000;
 
 const PIPED = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
 
@@ -36,12 +39,16 @@ export async function smoke(launch: Launch): Promise<void> {
  * broken configuration.
  */
 async function serveAndRestart(launch: Launch): Promise<void> {
-  await using pinnace = await Running.start(launch, service("orders", "192.0.2.1"));
+  await using pinnace = await Running.prepare(launch);
+  await pinnace.write(service("orders", "192.0.2.1"));
+  await pinnace.run(START_DEADLINE);
   const peers = await Promise.all(
-    Object.values(PEER_PROTOCOLS).map((speech) => Peer.open(pinnace.address, speech)),
+    Object.values(PEER_PROTOCOLS).map((speech) =>
+      Peer.open(pinnace.address, speech, STREAM_LIFETIME)
+    ),
   );
   const all = (address: string) =>
-    Promise.all(peers.map((peer) => peer.holds({ "default/orders": [address] })));
+    Promise.all(peers.map((peer) => peer.holds({ "default/orders": [address] }, START_DEADLINE)));
   await all("192.0.2.1");
   await commands(launch, pinnace);
 
@@ -60,9 +67,10 @@ async function serveAndRestart(launch: Launch): Promise<void> {
   if (HAS_SIGNALS) await reloadAndStop(pinnace, peers);
   else await pinnace.end("SIGKILL");
 
-  await pinnace.run(); // the configuration is still broken, so the stored snapshot is served
+  // The configuration is still broken, so the stored snapshot is served.
+  await pinnace.run(START_DEADLINE);
   using late = await Peer.open(pinnace.address, PEER_PROTOCOLS.sotw);
-  await late.holds({ "default/orders": ["192.0.2.2"] });
+  await late.holds({ "default/orders": ["192.0.2.2"] }, START_DEADLINE);
   if (HAS_SIGNALS) assertEquals((await pinnace.end("SIGINT")).code, 0);
 }
 

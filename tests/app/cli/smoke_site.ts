@@ -14,6 +14,9 @@ import type { Launch } from "../../program.ts";
 /** Larger than the tunnel's initial windows. */
 const BODY = "0123456789".repeat(200_000);
 
+/** In milliseconds. On an emulated processor, a start takes half a minute of CPU time. */
+export const START_DEADLINE = 300_000;
+
 /** Joins an edge to a receiver, and sends a request through its tunnel. */
 export async function smokeSite(launch: Launch): Promise<void> {
   await using root = await TempFolder.create();
@@ -27,15 +30,15 @@ export async function smokeSite(launch: Launch): Promise<void> {
     Process.start({ ...launch, name, args: [...launch.args, "--config", config] });
   const [receive, tunnel, admin, edgeAdmin] = freePorts(4);
 
-  await pinnace("init", "receiver");
+  assertKeyNote(await pinnace("init", "receiver"));
   const receiverFile = join(root.path, "receiver", "pinnace.yaml");
   await Deno.writeTextFile(receiverFile, receiverConfig(receive!, tunnel!, admin!));
   await using receiver = start("receiver", receiverFile);
-  await receiver.expect("it starts", () => get(`${admin}/healthz`));
+  await receiver.expect("it starts", () => get(`${admin}/healthz`), { deadline: START_DEADLINE });
 
   const invitation = ["fra", "--namespace", "shop", "--tunnel", "--config", receiverFile];
   const { token } = JSON.parse(await pinnace("invite", ...invitation, "-o", "json"));
-  await pinnace("join", token, "--dir", "fra", "--admin", `127.0.0.1:${edgeAdmin}`);
+  assertKeyNote(await pinnace("join", token, "--dir", "fra", "--admin", `127.0.0.1:${edgeAdmin}`));
 
   const address = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
   await using backend = Deno.serve(address, () => new Response(BODY));
@@ -44,7 +47,13 @@ export async function smokeSite(launch: Launch): Promise<void> {
   const written = await Deno.readTextFile(edgeFile);
   await Deno.writeTextFile(edgeFile, written.replace("services: []", `services: [${service}]`));
   await using edge = start("edge", edgeFile);
-  await edge.expect("its tunnel carries a request", async () => await get(`${tunnel}/`) === BODY);
+  const isCarried = async (): Promise<boolean> => await get(`${tunnel}/`) === BODY;
+  await edge.expect("its tunnel carries a request", isCarried, { deadline: START_DEADLINE });
+}
+
+/** Only Windows ignores the mode of a key, and a command that writes one says so. */
+function assertKeyNote(output: string): void {
+  assertEquals(output.includes("keys get no protection"), Deno.build.os === "windows", output);
 }
 
 function receiverConfig(receive: number, tunnel: number, admin: number): string {

@@ -102,8 +102,8 @@ export class Peer implements Disposable {
   }
 
   /** Opens a stream to `host:port` and subscribes to all ServiceEntries. */
-  static async open(address: string, protocol: PeerProtocol): Promise<Peer> {
-    return new Peer(await openStream(address, protocol.path), protocol);
+  static async open(address: string, protocol: PeerProtocol, lifetime?: number): Promise<Peer> {
+    return new Peer(await openStream(address, protocol.path, lifetime), protocol);
   }
 
   /** The reason that the stream ended, or `undefined` while it is open. */
@@ -111,14 +111,17 @@ export class Peer implements Disposable {
     return this.#stream.signal.aborted ? this.#stream.failure ?? "closed by the peer" : undefined;
   }
 
-  /** Waits until the peer has exactly these resources and endpoint addresses. */
-  async holds(expected: Readonly<Record<string, readonly string[]>>): Promise<void> {
+  /** Waits until the peer has exactly these resources and addresses, at most `deadline` milliseconds. */
+  async holds(
+    expected: Readonly<Record<string, readonly string[]>>,
+    deadline: number = 20_000,
+  ): Promise<void> {
     const wanted = JSON.stringify(Object.entries(expected).sort());
     await until(`the peer has ${wanted}`, () => {
       const actual = JSON.stringify([...this.held].sort());
       if (actual !== wanted) throw new Error(`the peer has ${actual}`);
       return true;
-    }, { deadline: 20_000 });
+    }, { deadline });
   }
 
   [Symbol.dispose](): void {
@@ -126,12 +129,19 @@ export class Peer implements Disposable {
   }
 }
 
-/** Opens a raw stream to a gRPC method, for example to send invalid requests. */
-export function openStream(address: string, path: string): Promise<PushStream> {
+/**
+ * Opens a raw stream to a gRPC method, for example to send invalid requests. The stream is cancelled
+ * after `lifetime` milliseconds.
+ */
+export function openStream(
+  address: string,
+  path: string,
+  lifetime: number = 60_000,
+): Promise<PushStream> {
   const at = address.lastIndexOf(":");
   return dialStream({ host: address.slice(0, at), port: Number(address.slice(at + 1)) }, path, {
     metadata: {},
-    signal: AbortSignal.timeout(60_000),
+    signal: AbortSignal.timeout(lifetime),
     now: () => performance.now(),
     maxReceive: 256 * 1024 * 1024, // accept large messages, as istiod does
   });

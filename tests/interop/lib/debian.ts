@@ -17,16 +17,25 @@ export interface DebianPeer extends Peer {
 /** Unpacks the packages beside `path`, which becomes a link to the program. */
 export async function fetchDebian(peer: DebianPeer, path: string): Promise<void> {
   const root = join(dirname(path), "root");
+  await unpackDebian(peer.packages, root);
+  await Deno.symlink(join(root, "usr/bin", peer.binary), path);
+}
+
+/** Unpacks the packages into the folder `root`. `aptOptions` may select other sources. */
+export async function unpackDebian(
+  packages: readonly string[],
+  root: string,
+  aptOptions: readonly string[] = [],
+): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "pinnace-debian-" });
   try {
     // The machine's package lists may be missing or out of date, and must stay as they are.
     const ownLists = ["-o", `Dir::State::Lists=${folder}`, "-o", `Dir::Cache=${folder}`];
-    await step(folder, "apt-get", [...ownLists, "update"]);
-    await step(folder, "apt-get", [...ownLists, "download", ...peer.packages]);
+    await step(folder, "apt-get", [...ownLists, ...aptOptions, "update"]);
+    await step(folder, "apt-get", [...ownLists, ...aptOptions, "download", ...packages]);
     for (const file of globSync(join(folder, "*.deb"))) {
       await step(folder, "dpkg-deb", ["--extract", file, root]);
     }
-    await Deno.symlink(join(root, "usr/bin", peer.binary), path);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
