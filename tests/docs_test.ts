@@ -27,6 +27,8 @@ Deno.test("docs: other pages have the README's eight commands, which the cluster
   const request = path.pop();
   assertEquals(request, "kubectl exec POD -- curl http://orders.shop.svc.cluster.local/");
   assertEquals(path.length, 8);
+  // Without the flag, a Mac with Apple silicon builds an image that amd64 nodes cannot start.
+  assert(path[0]!.includes(" --platform linux/amd64 "));
   assertEquals(commandsOf("docs/getting-started.md").slice(0, 8), path);
   assertEquals(
     commandsOf("packaging/helm/pinnace-receiver/README.md").slice(0, 5),
