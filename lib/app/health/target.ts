@@ -1,6 +1,7 @@
 /** Derives from a service the addresses to check, and the request for each. */
 import { formatHostPort } from "../../base/util/host_port.ts";
 import { type HealthCheck, isCheckable } from "../../base/model/health_check.ts";
+import { originatedOn, type ServerNames, serverNames } from "../../base/model/origination.ts";
 import type { Endpoint, Service } from "../../base/model/service.ts";
 import { contentHash } from "../../base/wire/hash.ts";
 
@@ -16,6 +17,8 @@ export interface CheckTarget {
   readonly host?: string;
   /** The service's `subjectAltNames`, if the check uses TLS and there are any. */
   readonly subjectAltNames?: readonly string[];
+  /** The names that a proxy uses because of the service's `tls`. They replace the defaults above. */
+  readonly proxyNames?: ServerNames & { readonly isVerified: boolean };
 }
 
 /** A target and the endpoint that it decides on. */
@@ -52,12 +55,14 @@ export function isSameRequest(key: string, other: string): boolean {
   return withoutTiming(key) === withoutTiming(other);
 }
 
-function targetOf(
-  { ports, subjectAltNames }: Service,
+/** Returns the check of one endpoint. `host` is the name that callers use. */
+export function targetOf(
+  service: Service,
   check: HealthCheck,
   { address, ports: overrides }: Pick<Endpoint, "address" | "ports">,
   host: string,
 ): CheckTarget {
+  const { ports, subjectAltNames } = service;
   const named = ports.find(({ name }) => name === check.port);
   const port = named === undefined
     ? Number(check.port)
@@ -69,6 +74,9 @@ function targetOf(
     ...(check.kind === "tcp" && tls === undefined ? {} : { host }),
     ...(tls === undefined || subjectAltNames.length === 0 ? {} : { subjectAltNames }),
   };
+  const proxyTls = tls && named && originatedOn(service, named);
+  const proxyNames = proxyTls &&
+    { ...serverNames(service, proxyTls, host), isVerified: !proxyTls.insecureSkipVerify };
   const options = [check.host, check.status, check.headers];
   const key = [
     formatHostPort(address, port),
@@ -77,7 +85,8 @@ function targetOf(
     ...(check.kind === "tcp" ? [] : [check.kind === "http" ? check.path : check.service]),
     ...Object.values(names),
     ...(tls === undefined ? [] : [JSON.stringify(tls)]),
+    ...(proxyNames === undefined ? [] : [JSON.stringify(proxyNames)]),
     ...(options.some(Boolean) ? [contentHash([JSON.stringify(options)])] : []),
   ].join(" ");
-  return { key, address, port, check, ...names };
+  return { key, address, port, check, ...names, ...(proxyNames && { proxyNames }) };
 }

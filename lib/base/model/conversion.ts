@@ -16,6 +16,24 @@ export type EntryOutline =
   & Pick<Service, "labels" | "workloadSelector">
   & { readonly resolution: string };
 
+/** The fields of a DestinationRule that decide whether it displaces a generated one. */
+export interface PolicyOutline {
+  /** In lower case. */
+  readonly host: string;
+  /** Whether it has a `trafficPolicy`, or a subset has settings for a port. */
+  readonly hasPolicy: boolean;
+  readonly hasSelector: boolean;
+}
+
+/** The result of applying the keys of a file's services to its VirtualServices. */
+export interface OwnRoutes {
+  /** The VirtualServices as they are served, in the order of the input. */
+  readonly resources: readonly Resource[];
+  /** For each service of the input, the hosts for which no VirtualService is generated. */
+  readonly coveredHosts: readonly (readonly string[])[];
+  readonly findings: readonly ServiceFinding[];
+}
+
 /** The settings that the meaning of a manifest depends on. */
 export interface ManifestDefaults {
   /** The namespace of objects that do not specify one. */
@@ -36,6 +54,7 @@ export interface ConvertedManifest<KindName> {
   readonly hosts: readonly string[];
   /** The fields that cross-service checks need. Set only for a ServiceEntry. */
   readonly outline?: EntryOutline;
+  readonly policy?: PolicyOutline;
   /** Paths are relative to the manifest. */
   readonly findings: readonly Finding[];
 }
@@ -49,6 +68,7 @@ export interface ObjectClaims {
   readonly hosts: readonly string[];
   /** Set only for a ServiceEntry. */
   readonly outline?: Pick<ServiceOutline, "ports">;
+  readonly policy?: PolicyOutline;
 }
 
 /** A name, host or alias that has more than one claimant. */

@@ -7,7 +7,29 @@ export const GENERATED_KINDS = ["ServiceEntry", "VirtualService", "DestinationRu
 export type GeneratedKind = (typeof GENERATED_KINDS)[number];
 
 /** The fields of a service that determine the names of its objects. */
-export type NamingInput = Pick<Service, "name" | "hosts" | "subsets" | "split" | "failover">;
+export type NamingInput = Pick<
+  Service,
+  | "name"
+  | "hosts"
+  | "subsets"
+  | "split"
+  | "failover"
+  | "tls"
+  | "timeout"
+  | "retries"
+  | "coveredHosts"
+>;
+
+/** The keys that generate a VirtualService or a DestinationRule. */
+export const TRAFFIC_KEYS = ["subsets", "split", "failover", "tls", "timeout", "retries"] as const;
+
+/** A generated VirtualService. */
+export interface RoutedHosts {
+  readonly name: string;
+  readonly hosts: readonly string[];
+  /** The host that its routes lead to. */
+  readonly destination: string;
+}
 
 /** Prefix of the labels that order endpoints by `failover`. */
 export const FAILOVER_LABEL = "pinnace-failover-";
@@ -19,28 +41,54 @@ const MAX_NAME_LENGTH = 253;
 export function generatedNames(
   service: NamingInput,
 ): Readonly<Record<GeneratedKind, readonly string[]>> {
-  const { name, hosts, subsets, split, failover } = service;
+  const { name, hosts, subsets, failover, tls } = service;
   return {
     ServiceEntry: [name],
-    VirtualService: split === undefined ? [] : [name],
-    DestinationRule: subsets === undefined && failover === undefined
+    VirtualService: routedHosts(service).map((one) => one.name),
+    DestinationRule: (subsets ?? failover ?? tls) === undefined
       ? []
-      : hosts.map((_host, index) => destinationRuleName(name, index)),
+      : hosts.map((_host, index) => index === 0 ? name : numberedName(name, index)),
   };
+}
+
+/** Whether the service has a key that generates a VirtualService or a DestinationRule. */
+export function hasTrafficKeys(service: Omit<NamingInput, "name" | "hosts">): boolean {
+  return TRAFFIC_KEYS.some((key) => service[key] !== undefined);
+}
+
+/** Whether the service has a key that needs routes. */
+export function hasRouteKeys(service: Pick<Service, "split" | "timeout" | "retries">): boolean {
+  return (service.split ?? service.timeout ?? service.retries) !== undefined;
+}
+
+/**
+ * Returns the VirtualServices of a service. With `split`, all hosts have the same endpoints and share
+ * one, unless `tls` gives each its own name to verify.
+ */
+export function routedHosts(service: NamingInput): readonly RoutedHosts[] {
+  if (!hasRouteKeys(service)) return [];
+  const { name, hosts, split, tls, coveredHosts = [] } = service;
+  // The user's own VirtualService may have the service's name.
+  const nameAt = (index: number): string =>
+    index === 0 && coveredHosts.length === 0 ? name : numberedName(name, index);
+  const each = hosts.map((host, index) => ({
+    name: nameAt(index),
+    hosts: [host],
+    destination: host,
+  }))
+    .filter(({ destination }) => !coveredHosts.includes(destination));
+  if (split === undefined || tls !== undefined || each.length === 0) return each;
+  return [{ name: each[0]!.name, hosts: each.flatMap((one) => one.hosts), destination: hosts[0]! }];
 }
 
 /** Returns the names of the services that could have generated an object. */
 export function generatorsOf(kind: string, name: string): string[] {
-  if (kind === "DestinationRule") return [name, name.replace(/-host-\d+$/, "")];
-  return GENERATED_KINDS.some((one) => one === kind) ? [name] : [];
+  if (kind === "ServiceEntry") return [name];
+  return GENERATED_KINDS.some((one) => one === kind) ? [name, name.replace(/-host-\d+$/, "")] : [];
 }
 
-/**
- * Each host needs its own DestinationRule. The first takes the service's name, and the others add a
- * numbered suffix.
- */
-function destinationRuleName(name: string, index: number): string {
-  if (index === 0) return name;
+/** Names the rule for the host at `index`. The first host's usually has the service's name instead. */
+function numberedName(name: string, index: number): string {
   const suffix = `-host-${index + 1}`;
   return name.slice(0, MAX_NAME_LENGTH - suffix.length).replace(/[-.]+$/, "") + suffix;
 }

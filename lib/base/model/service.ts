@@ -38,6 +38,33 @@ export interface Endpoint {
   readonly drain?: true;
 }
 
+/** Istio's ClientTLSSettings.TLSmode. */
+export const TLS_MODES = ["SIMPLE", "MUTUAL", "ISTIO_MUTUAL", "DISABLE"] as const;
+
+/** The fields of Istio's ClientTLSSettings. The names that depend on a host are not filled in. */
+export interface ServiceTls {
+  readonly mode: (typeof TLS_MODES)[number];
+  readonly sni?: string;
+  readonly subjectAltNames?: readonly string[];
+  readonly caCertificates?: string;
+  readonly clientCertificate?: string;
+  readonly privateKey?: string;
+  readonly caCrl?: string;
+  readonly credentialName?: string;
+  readonly caCertCredentialName?: string;
+  readonly insecureSkipVerify?: boolean;
+}
+
+/** The fields of Istio's HTTPRetry, with durations in whole milliseconds. */
+export interface ServiceRetries {
+  readonly attempts: number;
+  readonly perTryTimeout?: number;
+  readonly retryOn?: string;
+  readonly retryRemoteLocalities?: boolean;
+  readonly retryIgnorePreviousHosts?: boolean;
+  readonly backoff?: number;
+}
+
 /** A normalised service. */
 export interface Service {
   readonly name: string;
@@ -67,6 +94,13 @@ export interface Service {
   readonly failover?: readonly string[];
   /** Draining endpoints are used too if the share in service (0 to 1) is below this. Default 0. */
   readonly minHealthy?: number;
+  /** How proxies encrypt on the plaintext ports. */
+  readonly tls?: ServiceTls;
+  /** The time limit of an HTTP request, in whole milliseconds. 0 means none. */
+  readonly timeout?: number;
+  readonly retries?: ServiceRetries;
+  /** The hosts that a VirtualService of the service's file routes. None is generated for them. */
+  readonly coveredHosts?: readonly string[];
   /** Set only on local services that have something to check. It is not part of a ServiceEntry. */
   readonly healthCheck?: HealthCheck;
 }
@@ -83,6 +117,10 @@ export type ServiceOutline = Pick<
   | "aliases"
   | "split"
   | "failover"
+  | "tls"
+  | "timeout"
+  | "retries"
+  | "coveredHosts"
 >;
 
 /** A service and its file. The snapshot stores it as JSON. */

@@ -7,11 +7,12 @@ import type {
   GeneratedResource,
   ManifestDefaults,
   ObjectClaims,
+  OwnRoutes,
   ServiceFinding,
 } from "../../base/model/conversion.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { Service } from "../../base/model/service.ts";
+import type { Service, ServiceOutline } from "../../base/model/service.ts";
 import type { SuppliedHosts } from "../../base/model/supplied_hosts.ts";
 import type { KindName } from "../../base/wire/istio.ts";
 import type { ServiceSummary } from "./services/loaded_service.ts";
@@ -30,6 +31,11 @@ export interface Converter {
     manifest: Readonly<Record<string, unknown>>,
     defaults: ManifestDefaults,
   ) => ConvertedManifest<KindName>;
+  /** Applies the `split`, `timeout` and `retries` of a file's services to its VirtualServices. */
+  readonly ownRoutes: (
+    virtualServices: readonly Resource[],
+    services: readonly ServiceOutline[],
+  ) => OwnRoutes;
   /** Returns the names and hosts that are claimed more than once. */
   readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];
   /** Returns warnings about services and ServiceEntries that interfere with each other. */

@@ -34,6 +34,7 @@ import {
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { IncrementalParser } from "./yaml/service_list.ts";
+import { withOwnRoutes } from "./services/own_routes.ts";
 import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
@@ -302,13 +303,19 @@ export class SourceFile implements ConfigFile {
       ...objects.problems,
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
+    const written = { services: services.services, manifests: objects.manifests };
+    const served = withOwnRoutes(written, this.#context.converter);
+    const servicesPath = [...nativePath, "services"];
+    for (const { service, finding } of served.findings) {
+      findings.push(toFinding(finding, this.path, [...servicesPath, service]));
+    }
     const settings = this.main ? { settings: this.#readHead().settings } : {};
     const bytes = this.#bytes === undefined ? {} : { bytes: this.#bytes };
     return {
       content: {
-        services: services.services,
-        servicesPath: [...nativePath, "services"],
-        manifests: objects.manifests,
+        services: served.services,
+        servicesPath,
+        manifests: served.manifests,
         skipped: objects.skipped,
         ...settings,
         ...bytes,
@@ -349,7 +356,8 @@ export class SourceFile implements ConfigFile {
     }
     this.#seedFindings = findings;
     this.#seed = NO_SEED;
-    this.#effective = { services, servicesPath: ["services"], manifests, skipped: [] };
+    const { findings: _, ...served } = withOwnRoutes({ services, manifests }, converter);
+    this.#effective = { ...served, servicesPath: ["services"], skipped: [] };
   }
 
   #seedFinding(found: Problem | Finding, subject: string | undefined): Finding {

@@ -1,7 +1,7 @@
 /** Finds the conflicts of successive lists of claimants, comparing only those that share a name. */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { Conflict } from "../../base/model/conversion.ts";
-import { claimedObjects, type Claims, conflicts } from "./conflicts.ts";
+import { claimedObjects, type Claims, conflicts, policyHosts } from "./conflicts.ts";
 import { countChanges } from "../../base/util/indexes/list_edit.ts";
 import { memoize } from "./memoize.ts";
 
@@ -16,7 +16,7 @@ export class ConflictFinder {
     conflicts,
     (one) =>
       "kind" in one
-        ? [one.kind, one.name, one.hosts, one.outline?.ports]
+        ? [one.kind, one.name, one.hosts, one.outline?.ports, one.policy]
         : { ...one, endpoints: [] },
   );
 
@@ -36,7 +36,11 @@ export class ConflictFinder {
 
   #count(claims: Claims, change: number): void {
     const hosts = "kind" in claims ? claims.hosts : [...claims.hosts, ...claims.aliases];
-    const names = [...claimedObjects(claims), ...hosts.map((host) => host.toLowerCase())];
+    const names = [
+      ...claimedObjects(claims),
+      ...hosts.map((host) => host.toLowerCase()),
+      ...policyHosts(claims).map((host) => `policy ${host}`),
+    ];
     const wasListed = this.#byName.get(names[0]!).has(claims);
     const count = (wasListed ? 1 : 0) + (this.#copies.get(claims) ?? 0) + change;
     if (count > 1) this.#copies.set(claims, count - 1);

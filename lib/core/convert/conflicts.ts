@@ -3,7 +3,14 @@
  * namespace. Duplicates are never merged; the config loader reports them with their file positions.
  */
 import type { Conflict, ObjectClaims } from "../../base/model/conversion.ts";
-import { GENERATED_KINDS, generatedNames } from "../../base/model/generated_names.ts";
+import { isVisibleTo } from "../../base/model/audience.ts";
+import { isOriginated } from "../../base/model/origination.ts";
+import {
+  GENERATED_KINDS,
+  generatedNames,
+  hasTrafficKeys,
+  type NamingInput,
+} from "../../base/model/generated_names.ts";
 import type { Service } from "../../base/model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 
@@ -11,13 +18,13 @@ export const CONFLICT_RULES = [
   { id: "pinnace/same-name", severity: "error" },
   { id: "pinnace/same-host", severity: "error" },
   { id: "pinnace/same-alias", severity: "error" },
+  { id: "pinnace/tls-displaced", severity: "error" },
 ] as const satisfies readonly RuleInfo[];
 
 /** The fields of a service that can conflict with other services. */
-export type ServiceClaims = Pick<
-  Service,
-  "name" | "namespace" | "hosts" | "ports" | "aliases" | "subsets" | "split" | "failover"
->;
+export type ServiceClaims =
+  & NamingInput
+  & Pick<Service, "namespace" | "ports" | "aliases" | "exportTo">;
 
 export type Claims = ServiceClaims | ObjectClaims;
 
@@ -47,6 +54,7 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
     return `${indexes.length} ${noun}`;
   };
   return [
+    ...displacedTls(claimants),
     ...objects.shared().map(([key, indexes]): Conflict => {
       const [kind, what] = key.split(" ");
       const subjects = describeClaimants(indexes);
@@ -80,6 +88,49 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
   ];
 }
 
+/** Returns the hosts of a DestinationRule, or of a service's `tls`, in lower case. */
+export function policyHosts(claims: Claims): readonly string[] {
+  if ("kind" in claims) return claims.policy === undefined ? [] : [claims.policy.host];
+  return isOriginated(claims.tls) ? claims.hosts.map((host) => host.toLowerCase()) : [];
+}
+
+/**
+ * Finds the DestinationRules beside which requests could go unencrypted. Istio merges the rules of one
+ * namespace, but keeps only one `trafficPolicy`. A client's own namespace or selector wins outright.
+ * https://istio.io/latest/docs/ops/best-practices/traffic-management/#split-virtual-services
+ */
+function displacedTls(claimants: readonly Claims[]): Conflict[] {
+  const policies = new ClaimMap();
+  claimants.forEach((claims, index) => {
+    for (const host of policyHosts(claims)) policies.claim(host, index);
+  });
+  const declares = (namespace: string, host: string): boolean =>
+    claimants.some((one) =>
+      namespaceOf(one) === namespace && one.hosts.some((own) => own.toLowerCase() === host)
+    );
+  const displaces = (rule: Claims, service: Claims): boolean => {
+    if (!("kind" in rule) || "kind" in service) return false;
+    const { host, hasPolicy, hasSelector } = rule.policy!;
+    const namespace = namespaceOf(rule);
+    if (namespace === service.namespace) return hasPolicy || hasSelector;
+    return isVisibleTo(service, namespace) && !declares(namespace, host);
+  };
+  return policies.shared().flatMap(([host, indexes]) =>
+    indexes.flatMap((service) =>
+      indexes.filter((rule) => displaces(claimants[rule]!, claimants[service]!))
+        .map((rule): Conflict => ({
+          rule: "pinnace/tls-displaced",
+          what: host,
+          claimants: [Math.min(service, rule), Math.max(service, rule)],
+          message: `a DestinationRule for ${host} could replace the one that \`tls\` generates, ` +
+            "and leave requests unencrypted",
+          hint: "remove that rule, or remove `tls` from the service and write it in the rule's " +
+            "`trafficPolicy`, with `mode`, `sni` and `subjectAltNames`",
+        }))
+    )
+  );
+}
+
 interface HostOverlap {
   readonly among: readonly number[];
   /** Continues the message after the host. */
@@ -101,7 +152,8 @@ function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]):
   if (overlaps.length > 0 || !indexes.some((index) => hasTrafficRules(claimants[index]!))) {
     return overlaps;
   }
-  const detail = ", and `subsets`, `split` and `failover` apply to all ports of a host";
+  const detail = ", and `subsets`, `split`, `failover`, `tls`, `timeout` and `retries` " +
+    "need all ports of a host in one service";
   return [{ among: indexes, detail, hint: "remove those keys, or give each its own host" }];
 }
 
@@ -110,7 +162,7 @@ function portsOf(claims: Claims): Service["ports"] {
 }
 
 function hasTrafficRules(claims: Claims): boolean {
-  return !("kind" in claims) && (claims.subsets ?? claims.split ?? claims.failover) !== undefined;
+  return !("kind" in claims) && hasTrafficKeys(claims);
 }
 
 /** Returns `Kind namespace/name` of each object that a claimant is or generates; at least one. */

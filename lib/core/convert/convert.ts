@@ -24,7 +24,7 @@ import { type RuleInfo, runRules, toFinding, toFindings, withoutReplaced } from 
 import { SERVICE_ENTRY_RULES } from "./rules/service_entry_rules.ts";
 import { checkTraffic } from "./rules/traffic_rules.ts";
 import { toServiceEntry } from "./service_entry.ts";
-import { toDestinationRules, toVirtualService } from "./traffic.ts";
+import { toDestinationRules, toVirtualServices } from "./traffic.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
 import { localNetworkFirst, withSharedAddressMark } from "./ambient_endpoints.ts";
 import { temporary } from "../../base/wire/slabs.ts";
@@ -75,7 +75,7 @@ export function convertService(service: Service): Conversion {
 }
 
 /**
- * Encodes the VirtualService and DestinationRules. They inherit the service's labels so that every
+ * Encodes the VirtualServices and DestinationRules. They inherit the service's labels so that every
  * peer that receives the service also receives them.
  */
 function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): GeneratedResource[] {
@@ -84,11 +84,10 @@ function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): G
     kind,
     resource: encodeResource({ name: objectName, namespace, labels, annotations: {} }, body),
   });
-  const virtual = toVirtualService(service);
   return [
-    ...(virtual === undefined
-      ? []
-      : [encode("VirtualService", name, virtualServiceCodec.pack(virtual))]),
+    ...toVirtualServices(service).map((rule) =>
+      encode("VirtualService", rule.name, virtualServiceCodec.pack(rule.message))
+    ),
     ...toDestinationRules(service, endpoints).map((rule) =>
       encode("DestinationRule", rule.name, destinationRuleCodec.pack(rule.message))
     ),

@@ -11,6 +11,7 @@ import { ALIAS_RULE } from "./aliases.ts";
 import { DRAIN_RULE } from "./drain.ts";
 import { TRAFFIC_RULES } from "./rules/traffic_rules.ts";
 import { TCP_PORT_RULE } from "./cross_service.ts";
+import { KEYS_LOST_RULE } from "./own_routes.ts";
 import { SHARED_HOST_RULE } from "./shared_hosts.ts";
 import { WILDCARD_RULE } from "./wildcards.ts";
 
@@ -28,6 +29,7 @@ export const RULES: readonly RuleInfo[] = [
       SHARED_HOST_RULE,
       ALIAS_RULE,
       DRAIN_RULE,
+      KEYS_LOST_RULE,
       WILDCARD_RULE,
       ...TRAFFIC_RULES,
       ...ANALYSIS_RULES,

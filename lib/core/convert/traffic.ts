@@ -1,8 +1,9 @@
 /**
- * Converts a service's traffic settings to Istio objects: one DestinationRule per host for the
- * subsets, and a VirtualService for the weights. The output is deterministic.
+ * Converts a service's traffic settings to Istio objects: one DestinationRule per host for subsets,
+ * failover and TLS, and VirtualServices for weights, timeouts and retries. The output is
+ * deterministic.
  */
-import { generatedNames } from "../../base/model/generated_names.ts";
+import { generatedNames, type RoutedHosts, routedHosts } from "../../base/model/generated_names.ts";
 import type { Endpoint, Service, ServicePort } from "../../base/model/service.ts";
 import type {
   DestinationRule,
@@ -10,53 +11,64 @@ import type {
   RouteDestination,
   VirtualService,
 } from "../../base/wire/messages.ts";
+import { toRouteLimits, withOrigination } from "./calls.ts";
 import { failoverPolicy } from "./failover.ts";
 import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
 
-/** A DestinationRule and its name without the namespace. */
-export interface NamedRule {
+/** A rule and its name without the namespace. */
+export interface NamedRule<Message> {
   readonly name: string;
-  readonly message: Partially<DestinationRule>;
+  readonly message: Partially<Message>;
 }
 
 /**
- * Returns one DestinationRule per host, or none if there are no subsets and no failover policy.
+ * Returns one DestinationRule per host, or none if there are no subsets and no traffic policy.
  * `endpoints` are the endpoints served to the mesh.
  */
 export function toDestinationRules(
   service: Service,
   endpoints: readonly Endpoint[],
-): readonly NamedRule[] {
+): readonly NamedRule<DestinationRule>[] {
   const { hosts, subsets = {} } = service;
-  const trafficPolicy = failoverPolicy(endpoints, service);
+  const failover = failoverPolicy(endpoints, service);
   const names = Object.keys(subsets).sort();
-  if (names.length === 0 && trafficPolicy === undefined) return [];
-  return generatedNames(service).DestinationRule.map((name, index) => ({
-    name,
-    message: {
-      host: hosts[index]!,
+  return generatedNames(service).DestinationRule.flatMap((name, index) => {
+    const host = hosts[index]!;
+    const trafficPolicy = withOrigination(failover, service, host);
+    if (names.length === 0 && trafficPolicy === undefined) return [];
+    const message = {
+      host,
       ...(trafficPolicy === undefined ? {} : { trafficPolicy }),
       subsets: names.map((subset) => ({ name: subset, labels: subsets[subset]! })),
       exportTo: exportToOf(service),
-    },
-  }));
+    };
+    return [{ name, message }];
+  });
 }
 
-/**
- * Returns the VirtualService for `split`, or undefined if `split` is unset or no port is routable.
- * All hosts route to the first host's subsets, because they share the same endpoints.
- */
-export function toVirtualService(service: Service): Partially<VirtualService> | undefined {
+/** Returns the VirtualServices for `split`, `timeout` and `retries`; none if no port is routable. */
+export function toVirtualServices(service: Service): readonly NamedRule<VirtualService>[] {
+  return routedHosts(service).flatMap((routed) => {
+    const message = toVirtualService(service, routed);
+    return message === undefined ? [] : [{ name: routed.name, message }];
+  });
+}
+
+function toVirtualService(
+  service: Service,
+  routed: RoutedHosts,
+): Partially<VirtualService> | undefined {
   const { split, ports } = service;
-  if (split === undefined) return undefined;
-  const hosts = distinctHosts(service.hosts);
-  const route = toDestinations(service.hosts[0]!, split);
-  const { http, tls, tcp } = groupPortsByRouteType(ports);
+  const hosts = distinctHosts(routed.hosts);
+  const host = routed.destination;
+  const route = split === undefined ? [{ destination: { host } }] : toDestinations(host, split);
+  const routable = split === undefined ? ports.filter(({ protocol }) => isHttp(protocol)) : ports;
+  const { http, tls, tcp } = groupPortsByRouteType(routable);
   if (http.length + tls.length + tcp.length === 0) return undefined;
   return {
     hosts,
     // A destination without a port uses the requested port, so one route covers all HTTP ports.
-    ...(http.length === 0 ? {} : { http: [{ route }] }),
+    ...(http.length === 0 ? {} : { http: [{ route, ...toRouteLimits(service) }] }),
     ...(tcp.length === 0
       ? {}
       : { tcp: [{ match: tcp.map(({ number }) => ({ port: number })), route }] }),

@@ -210,6 +210,36 @@ Deno.test("probe: TLS verifies the chain and a name of the service", async () =>
   assertEquals(names, ["web.test", "other.test", "web.test"]);
 });
 
+Deno.test("probe: with the service's `tls`, a check uses the names and CAs of a proxy", async () => {
+  const authority = await Authority.create("ca");
+  await using folder = await TempFolder.create();
+  await folder.write("ca.crt", authority.cert);
+  await using server = await Server.start(await authority.issue({ names: "DNS:web.test" }));
+  const names: unknown[] = [];
+  server.respond = (socket) => {
+    names.push((socket as tls.TLSSocket).servername);
+    socket.write(OK);
+  };
+  const probe = networkProbe(folder.path);
+  const ca = "caCertificates: ca.crt";
+  for (
+    const [healthCheck, tls, expected] of [
+      ["http: /", `{ ${ca} }`, /^passed/],
+      ["http: /", `{ ${ca}, sni: a.test, subjectAltNames: [b.test, web.test] }`, /^passed/],
+      ["http: /", "{ insecureSkipVerify: true, sni: c.test }", /^passed/],
+      ["http: /, tls: { ca: ca.crt }", "{ caCertificates: /on/the/proxy.crt }", /^passed/],
+      ["http: /", `{ ${ca}, subjectAltNames: [b.test] }`, /^failed: .* not for b.test/],
+      ["tcp: true", `{ ${ca}, sni: a.test }`, /^failed: .* not for a.test/],
+      ["tcp: true", "true", /^failed: .* does not trust/],
+      ["tcp: true, tls: false", "true", /^passed/],
+    ] as const
+  ) {
+    const keys = `${SERVICE}\ntls: ${tls}`;
+    assertMatch(await check(server.port, healthCheck, { probe, keys }), expected);
+  }
+  assertEquals(names, ["web.test", "a.test", "c.test", "web.test"]);
+});
+
 Deno.test("probe: a name fails only if it does not exist or all its addresses fail", async () => {
   await using pair = await socketPair(); // the port refuses connections over IPv4
   await using server = await Server.start(undefined, "::1", pair.far.localPort);

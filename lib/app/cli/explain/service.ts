@@ -156,8 +156,8 @@ function describeEndpoint(
 
 /** The service keys that generate each kind of object other than the ServiceEntry. */
 const SOURCE_KEYS = {
-  VirtualService: ["split"],
-  DestinationRule: ["subsets", "split", "failover"],
+  VirtualService: ["split", "timeout", "retries"],
+  DestinationRule: ["subsets", "split", "failover", "tls"],
 } as const;
 
 function describeObject(

@@ -5,6 +5,7 @@ import { ConflictFinder } from "../../../core/convert/conflict_finder.ts";
 import { convertService } from "../../../core/convert/convert.ts";
 import { convertManifest } from "../../../core/convert/manifest/manifest.ts";
 import { memoize } from "../../../core/convert/memoize.ts";
+import { ownRoutes } from "../../../core/convert/own_routes.ts";
 import { checkAcrossServices } from "../../../core/convert/cross_service.ts";
 
 /**
@@ -17,6 +18,7 @@ export function istioConverter(): Converter {
   return {
     convertService,
     convertManifest,
+    ownRoutes,
     conflicts: (claimants) => conflicts.find(claimants),
     checkAcrossServices: memoize(checkAcrossServices, (one) => ({ ...one, endpoints: [] })),
     analyse: (objects, context) => analysis.run(objects, context),

@@ -35,19 +35,15 @@ export class TlsCache {
 
   /** Rejects with the cause and remedy if the files are unusable. */
   async clientFor(target: CheckTarget, protocol: "h2" | "http/1.1"): Promise<Secure> {
-    const { check, host, address, subjectAltNames = [] } = target;
-    const { files, serverName } = check.tls!;
-    const ownHost = check.host?.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
-    const otherNames = [address, ...subjectAltNames];
-    if (ownHost !== undefined && host !== undefined) otherNames.push(host);
+    const { check, proxyNames } = target;
     const material: ClientTlsMaterial = {
-      ...await this.#read({ files }),
-      serverName: serverName ?? ownHost ?? host ?? address,
-      otherNames: serverName === undefined ? otherNames : [],
+      ...await this.#read({ files: check.tls!.files }),
+      ...namesOf(target),
       protocol: check.kind === "tcp" ? "none" : protocol,
     };
+    const verify = proxyNames?.isVerified === false ? acceptAny : undefined;
     return {
-      start: (socket, signal) => secureClient(socket, material, signal),
+      start: (socket, signal) => secureClient(socket, material, signal, verify),
       explain: (error) =>
         /fatal alert/.test(errorMessage(error))
           ? tlsError(error, material).message
@@ -75,4 +71,25 @@ export class TlsCache {
       throw error instanceof TlsFilesError ? new Error(`${error.message}; ${error.hint}`) : error;
     }
   }
+}
+
+function namesOf(
+  target: CheckTarget,
+): Pick<ClientTlsMaterial, "serverName" | "otherNames" | "sni"> {
+  const { check, host, address, subjectAltNames = [], proxyNames } = target;
+  const { serverName } = check.tls!;
+  if (serverName !== undefined) return { serverName };
+  if (proxyNames?.sni !== undefined) {
+    const { sni, subjectAltNames: names } = proxyNames;
+    return { sni, serverName: names[0] ?? sni, otherNames: names };
+  }
+  const ownHost = check.host?.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+  const otherNames = [address, ...subjectAltNames];
+  if (ownHost !== undefined && host !== undefined) otherNames.push(host);
+  return { serverName: ownHost ?? host ?? address, otherNames };
+}
+
+/** A proxy with `insecureSkipVerify` would use the endpoint, so the check must not withdraw it. */
+function acceptAny(): Promise<void> {
+  return Promise.resolve();
 }

@@ -62,6 +62,7 @@ export class LoadedService {
 
 function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
   const { subsets, split, failover, workloadSelector, healthCheck } = service;
+  const { tls, timeout, retries, coveredHosts } = service;
   return {
     name: service.name,
     namespace: service.namespace,
@@ -75,6 +76,10 @@ function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
     ...(subsets && { subsets }),
     ...(split && { split }),
     ...(failover && { failover }),
+    ...(tls && { tls: shared(tls) }),
+    ...(timeout !== undefined && { timeout }),
+    ...(retries && { retries: shared(retries) }),
+    ...(coveredHosts && { coveredHosts }),
     ...(workloadSelector && { workloadSelector }),
     ...(healthCheck && { healthCheck: shared(healthCheck) }),
     ...(expectsTunnel && { expectsTunnel }),

@@ -1,5 +1,9 @@
 /** Validates and encodes one file's Istio manifests, reusing unchanged ones from the last load. */
-import type { EntryOutline, ManifestDefaults } from "../../../base/model/conversion.ts";
+import type {
+  EntryOutline,
+  ManifestDefaults,
+  PolicyOutline,
+} from "../../../base/model/conversion.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import { isForeignObject, qualifiedKind } from "../../../base/model/foreign_kinds.ts";
 import type { ManifestRecord } from "../../../base/model/manifest.ts";
@@ -40,6 +44,8 @@ export interface LoadedManifest {
   readonly hosts: readonly string[];
   /** The fields of a ServiceEntry that cross-service checks need. */
   readonly outline?: EntryOutline;
+  /** Set only for a DestinationRule. */
+  readonly policy?: PolicyOutline;
   /** Their paths are relative to the object. */
   readonly warnings: readonly Finding[];
 }
@@ -197,10 +203,8 @@ export function loadManifest(
   object: Document,
   { file, namespace, domain, converter }: Omit<ManifestsContext, "known" | "environment">,
 ): LoadedManifest | Rejected {
-  const { kind, name, resource, hosts, outline, findings } = converter.convertManifest(object, {
-    namespace,
-    domain,
-  });
+  const converted = converter.convertManifest(object, { namespace, domain });
+  const { kind, name, resource, hosts, outline, policy, findings } = converted;
   if (resource === undefined || kind === undefined) return { problems: findings, subject: name };
   const metadata = object["metadata"] as Document;
   const problems = checkTunnelAnnotation(metadata["annotations"], ["metadata"]);
@@ -214,6 +218,7 @@ export function loadManifest(
     record: recordResource(`${kind} ${name}`, record),
     hosts,
     ...(outline === undefined ? {} : { outline }),
+    ...(policy === undefined ? {} : { policy }),
     warnings: [
       ...findings,
       ...checkTunnelLookalikes(metadata, ["metadata"]),

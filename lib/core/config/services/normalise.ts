@@ -9,6 +9,7 @@ import type { Endpoint, Resolution, Service, ServicePort } from "../../../base/m
 import type { DefaultSettings } from "../../../base/model/settings.ts";
 import { type Environment, processEnvironment } from "../settings/expand.ts";
 import { readAddress } from "./endpoint_address.ts";
+import { normaliseCalls } from "./normalise_calls.ts";
 import { normaliseHealth } from "./normalise_health.ts";
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
@@ -51,6 +52,7 @@ export function normaliseService(
   });
   const endpoints = all === undefined ? undefined : keepWeighted(all, problems);
   const traffic = normaliseTraffic(input, endpoints);
+  const calls = normaliseCalls(input, endpoints ?? []);
   const resolution = resolutionOf(input, hosts, endpoints, problems);
   const service: Service = {
     name,
@@ -75,6 +77,7 @@ export function normaliseService(
     ),
     aliases: input.aliases ?? [],
     ...traffic.fields,
+    ...calls.fields,
   };
   // A refused address would look like an endpoint that cannot be checked.
   const { healthCheck, problems: unchecked } = problems.some(({ severity }) => severity === "error")
@@ -82,7 +85,7 @@ export function normaliseService(
     : normaliseHealth(input.healthCheck, defaults.healthCheck, service, environment);
   return {
     service: healthCheck === undefined ? service : { ...service, healthCheck },
-    problems: [...problems, ...traffic.problems, ...unchecked],
+    problems: [...problems, ...traffic.problems, ...calls.problems, ...unchecked],
   };
 }
 

@@ -3,6 +3,7 @@ import { duration } from "../../../base/util/display.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { shorten } from "../../../base/model/describe.ts";
 import { type HealthCheck, isCheckable, type ProbeKind } from "../../../base/model/health_check.ts";
+import { originatedOn, tlsFilesOf } from "../../../base/model/origination.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
@@ -122,7 +123,7 @@ export function normaliseHealth(
     return { problems: [problem("config/value", [...AT, "port"], port, `use one of: ${names}`)] };
   }
   return {
-    healthCheck: toCheck(settings, port),
+    healthCheck: toCheck(settings, port, service),
     problems: [...problems, ...checkPort(input, kind, port), ...checkSkipped(input, service)],
   };
 }
@@ -188,7 +189,11 @@ function selectPort(
       : `the service has no TCP port named ${JSON.stringify(shorten(String(written)))}`);
 }
 
-function toCheck(settings: HealthCheckSettings, port: ServicePort | number): HealthCheck {
+function toCheck(
+  settings: HealthCheckSettings,
+  port: ServicePort | number,
+  service: Service,
+): HealthCheck {
   const { http, grpc, interval = DEFAULT_INTERVAL, timeout = DEFAULT_TIMEOUT } = settings;
   const protocol = typeof port === "number" ? undefined : port.protocol;
   const probe: ProbeKind = http !== undefined
@@ -197,7 +202,9 @@ function toCheck(settings: HealthCheckSettings, port: ServicePort | number): Hea
     ? { kind: "grpc", service: grpc === true ? "" : grpc }
     : { kind: "tcp" };
   const needsTls = probe.kind !== "tcp" && (protocol === "HTTPS" || protocol === "TLS");
-  const tls = settings.tls ?? (needsTls && healthTls.parse(true));
+  const proxyTls = typeof port === "number" ? undefined : originatedOn(service, port);
+  const tls = settings.tls ?? (proxyTls && tlsFilesOf(proxyTls)) ??
+    (needsTls && healthTls.parse(true));
   const { host, status, headers = {} } = settings;
   const isRequest = probe.kind !== "tcp";
   return {

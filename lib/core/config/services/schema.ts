@@ -3,6 +3,7 @@ import * as z from "zod";
 import { LOCATIONS, RESOLUTIONS } from "../../../base/model/service.ts";
 import { expandable, mapping, portNumber, text, texts } from "../settings/fields.ts";
 import { advised } from "../settings/traits.ts";
+import { retriesSchema, timeoutSchema, tlsSchema } from "./call_schema.ts";
 import { healthCheckSchema } from "./health_schema.ts";
 import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
 import {
@@ -155,6 +156,9 @@ export const serviceSchema = mapping({
   split: advised(splitSchema, mappingAdvice("{ v1: 80%, v2: 20% }")).optional(),
   failover: failoverSchema.optional(),
   minHealthy: minHealthySchema.optional(),
+  tls: tlsSchema.optional(),
+  timeout: timeoutSchema.optional(),
+  retries: retriesSchema.optional(),
   healthCheck: healthCheckSchema.describe(
     "Checks the endpoints and withdraws those that fail. `false` turns off defaults.healthCheck.",
   ).optional(),

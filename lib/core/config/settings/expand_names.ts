@@ -35,7 +35,7 @@ export const SERVICE_FIELDS: NameFields = {
   names: anyOf("name|namespace|hosts|aliases|addresses|exportTo|healthCheck.host"),
   localities: anyOf("endpoints.locality|failover"),
   details: anyOf(
-    "endpoints.network|subjectAltNames",
+    "endpoints.network|(tls.)?subjectAltNames|tls.sni",
     "(endpoints.|workloadSelector.)?labels.*",
     "subsets.*",
   ),

@@ -8,6 +8,7 @@ import type {
   ConvertedManifest,
   EntryOutline,
   ManifestDefaults,
+  PolicyOutline,
 } from "../../../base/model/conversion.ts";
 import {
   hasHealthChecks,
@@ -20,7 +21,13 @@ import { isMapping } from "../../../base/util/is_mapping.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { Kind } from "../../../base/model/kind.ts";
 import { nearest } from "../../../base/util/nearest.ts";
-import { isKindName, type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
+import {
+  type DestinationRule,
+  isKindName,
+  type KindName,
+  type SpecByKind,
+  specCodec,
+} from "../../../base/wire/istio.ts";
 import { type JsonProblem, readIstioJson } from "../../../base/wire/istio_json.ts";
 import { decode, encode, WireError } from "../../../base/wire/codec.ts";
 import type { ServiceEntry } from "../../../base/wire/messages.ts";
@@ -166,6 +173,7 @@ function convertBody(
     ...identity,
     hosts,
     ...(kindName === "ServiceEntry" ? { outline: outlineOf(metadata, read.spec) } : {}),
+    ...(kindName === "DestinationRule" ? { policy: policyOf(served as DestinationRule) } : {}),
     resource,
     findings: [
       ...all,
@@ -199,6 +207,15 @@ function outlineOf({ name, namespace, labels }: Metadata, spec: object): EntryOu
     labels,
     resolution: String(resolution),
     ...(workloadSelector && { workloadSelector: workloadSelector.labels }),
+  };
+}
+
+function policyOf(rule: DestinationRule): PolicyOutline {
+  const hasPortSettings = rule.subsets.some((one) => one.trafficPolicy?.portLevelSettings.length);
+  return {
+    host: rule.host.toLowerCase(),
+    hasPolicy: rule.trafficPolicy !== undefined || hasPortSettings,
+    hasSelector: rule.workloadSelector !== undefined,
   };
 }
 

@@ -1,33 +1,29 @@
-/** Checks whether a service's `subsets`, `split` and `failover` can be expressed in Istio. */
+/** Checks whether a service's traffic settings can be expressed in Istio. */
 import type { Finding } from "../../../base/model/finding.ts";
+import { TRAFFIC_KEYS } from "../../../base/model/generated_names.ts";
 import type { Service } from "../../../base/model/service.ts";
 import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
+import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";
-import {
-  MAX_FINDINGS_PER_RULE,
-  overflowFinding,
-  type Problem,
-  type RuleInfo,
-  toFinding,
-} from "./rule.ts";
+import { MAX_FINDINGS_PER_RULE, overflowFinding, type Problem, toFinding } from "./rule.ts";
 import { ENVOY_RULE } from "./envoy_rule.ts";
 import { MAX_HOST_AND_SUBSET, rejectLongHost } from "../envoy_limits/values.ts";
-
-type TrafficRule = RuleInfo & { readonly check: (service: Service) => readonly Problem[] };
 
 const trafficHost: TrafficRule = {
   id: "pinnace/traffic-host",
   severity: "error",
-  check: ({ hosts, subsets, split, failover }) => {
-    if (subsets === undefined && split === undefined && failover === undefined) return [];
-    return hosts.flatMap((host, index) =>
+  check: (service) => {
+    const keys = TRAFFIC_KEYS.filter((key) => service[key] !== undefined);
+    if (keys.length === 0) return [];
+    const quoted = keys.map((key) => `\`${key}\``).join(" and ");
+    return service.hosts.flatMap((host, index) =>
       host.includes(".") ? [] : [{
         path: ["hosts", index],
         message:
           `cannot route traffic for host ${quote(host)}: a VirtualService or DestinationRule ` +
           "treats a host without a dot as the short name of an in-mesh service",
-        hint: "use a fully qualified host, or remove `subsets`, `split` and `failover`",
+        hint: `use a fully qualified host, or remove ${quoted}`,
       }]
     );
   },
@@ -108,6 +104,7 @@ export const TRAFFIC_RULES: readonly TrafficRule[] = [
   splitSum,
   splitPort,
   subsetLength,
+  ...CALL_RULES,
 ];
 
 /** Validates a service's traffic settings. Finding paths are relative to the service. */

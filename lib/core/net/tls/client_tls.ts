@@ -47,6 +47,8 @@ export interface ClientTlsMaterial extends TlsMaterial, DefaultCas {
   readonly serverName: string;
   /** DNS names, IP addresses and URIs that the certificate may contain instead. */
   readonly otherNames?: readonly string[];
+  /** The name to send, if it is not `serverName`. The certificate need not contain it. */
+  readonly sni?: string;
   /** The path of `ca`, for errors. */
   readonly caFile?: string | undefined;
   /** The ALPN protocol. Default: h2. */
@@ -138,14 +140,14 @@ export async function secureClient(
   signal: AbortSignal,
   verify: typeof verifyServer = verifyServer,
 ): Promise<Socket> {
-  const { serverName, protocol = "h2" } = material;
+  const { serverName, sni = serverName, protocol = "h2" } = material;
   const before = socket.bytesRead; // a proxy's response may have been read
   const secured = tls.connect({
     socket,
     secureContext: contextFor(material),
     // An IP address is not sent as SNI, but the certificate must still contain it.
-    ...(net.isIP(serverName) === 0 ? { servername: serverName } : {}),
-    host: serverName,
+    ...(net.isIP(sni) === 0 ? { servername: sni } : {}),
+    host: sni,
     ...(protocol === "none" ? {} : { ALPNProtocols: [protocol] }),
     rejectUnauthorized: false, // `verifyServer` verifies the chain and the name
     checkServerIdentity: () => undefined,

@@ -10,7 +10,7 @@ import type {
   Route,
   RouteAction,
 } from "../../../base/wire/messages.ts";
-import { durationOf } from "../shared/durations.ts";
+import { durationOf } from "../../../base/wire/duration.ts";
 import { envoyPattern } from "../shared/pattern.ts";
 import type { PortRoute } from "../shared/routes.ts";
 import type { ClusterShare } from "../shared/targets.ts";

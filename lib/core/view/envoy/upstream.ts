@@ -1,4 +1,5 @@
 /** Builds the HTTP protocol options and transport sockets of Envoy's upstream connections. */
+import { isIP } from "node:net";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import {
   type Any,
@@ -160,5 +161,6 @@ function serverName({ hosts }: Service): string | undefined {
 }
 
 function nameMatcher(name: string): Partially<SubjectAltNameMatcher> {
-  return { sanType: name.includes("://") ? "URI" : "DNS", matcher: { exact: name } };
+  const hostType = isIP(name) === 0 ? "DNS" : "IP_ADDRESS";
+  return { sanType: name.includes("://") ? "URI" : hostType, matcher: { exact: name } };
 }

@@ -15,7 +15,7 @@ import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { hashHeader } from "./clusters.ts";
 import { grpcRetries } from "./retries.ts";
 import { clusterName, mayCarryHttp } from "../shared/names.ts";
-import { durationOf } from "../shared/durations.ts";
+import { durationOf } from "../../../base/wire/duration.ts";
 import { type PortRoute, type PortRoutes, portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
 import { type ClusterShare, clusterShares, type RoutedService } from "../shared/targets.ts";

@@ -1,4 +1,5 @@
 /** Converts durations and clamps them to the range that clients accept. */
+import { durationOf } from "../../../base/wire/duration.ts";
 import type { Duration } from "../../../base/wire/messages.ts";
 
 /**
@@ -6,12 +7,6 @@ import type { Duration } from "../../../base/wire/messages.ts";
  * their clocks.
  */
 export const MAX_DURATION_MS = 24 * 60 * 60 * 1000;
-
-/** Converts milliseconds to a Duration. */
-export function durationOf(ms: number): Duration {
-  const seconds = Math.floor(ms / 1000);
-  return { seconds, nanos: Math.floor((ms - seconds * 1000) * 1_000_000) };
-}
 
 /** Converts a Duration to milliseconds. */
 export function millisecondsOf({ seconds, nanos }: Duration): number {

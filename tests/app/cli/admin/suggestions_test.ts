@@ -38,19 +38,26 @@ fullTest("suggestions: the log, alerts and errors carry the address and the stor
   edge.write({ services: [{ name: "a", ports: ["x"] }] });
   await edge.logged(/"level":"error"/);
   const shown = await pinnace("status", "--admin", edge.admin);
-  assertEquals(await argumentsOf(commandIn(shown.stdout)), ["validate", "--config", edge.config]);
+  assertMatch(shown.stdout, /pinnace\.yaml:1\b.*must be a port/s);
   assert(shown.stdout.includes(`\nstatus page: http://${edge.admin}/ui/\n`));
 });
 
-fullTest("suggestions: peers are not told the path of a broken file's command", async () => {
-  await using edge = new Instance();
-  await Deno.writeTextFile(join(edge.folder, "more.yaml"), "services: [\n");
-  edge.write({ include: ["more*.yaml"], services: services(1) });
-  await edge.run();
-  const { withheld, alerts } = await edge.status();
-  assertEquals(withheld![0]!.message.includes(edge.folder.slice(-8)), false);
-  assertEquals((await paste(alerts[0]!.message)).code, 1);
-});
+fullTest(
+  "suggestions: peers are not told the path of a broken file, which the status has",
+  async () => {
+    await using edge = new Instance();
+    await Deno.writeTextFile(join(edge.folder, "more.yaml"), "services: [\n");
+    edge.write({ include: ["more*.yaml"], services: services(1) });
+    await edge.run();
+    const { withheld, alerts } = await edge.status();
+    assertEquals(withheld![0]!.message.includes(edge.folder.slice(-8)), false);
+    assertMatch(alerts[0]!.message, /more\.yaml cannot be loaded/);
+    assertMatch(
+      (await pinnace("status", "--admin", edge.admin)).stdout,
+      /config\/syntax +more\.yaml:/,
+    );
+  },
+);
 
 fullTest("suggestions and healthcheck: work with TLS on every interface", async () => {
   const ca = await Authority.create("ca");

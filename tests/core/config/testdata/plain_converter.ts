@@ -7,6 +7,7 @@
 import type { Converter } from "../../../../lib/core/config/converter.ts";
 import { conflicts } from "../../../../lib/core/convert/conflicts.ts";
 import { convertManifest } from "../../../../lib/core/convert/manifest/manifest.ts";
+import { ownRoutes } from "../../../../lib/core/convert/own_routes.ts";
 import type { Finding } from "../../../../lib/base/model/finding.ts";
 import { contentHash } from "../../../../lib/base/wire/hash.ts";
 
@@ -26,6 +27,7 @@ export const PLAIN_CONVERTER: Converter = {
     return { resources: [{ kind: "ServiceEntry", resource }], findings };
   },
   convertManifest: (manifest, defaults) => convertManifest(manifest, defaults),
+  ownRoutes,
   conflicts,
   checkAcrossServices: () => [],
   analyse: () => [],

@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { ServicePort } from "../../../../lib/base/model/service.ts";
 import type { HttpRoute, Traffic } from "../../../../lib/core/view/served_service.ts";
-import { durationOf } from "../../../../lib/core/view/shared/durations.ts";
+import { durationOf } from "../../../../lib/base/wire/duration.ts";
 import { portRoutes } from "../../../../lib/core/view/shared/routes.ts";
 import {
   clusterShares,

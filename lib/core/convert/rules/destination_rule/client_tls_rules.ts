@@ -5,7 +5,7 @@ import type { PartRule } from "../part_rules.ts";
 
 type TlsRule = PartRule<ClientTLSSettings>;
 
-const CONFIG_MAP = "configmap://";
+export const CONFIG_MAP = "configmap://";
 
 const FILE_FIELDS = ["clientCertificate", "privateKey", "caCertificates", "caCrl"] as const;
 

@@ -153,7 +153,7 @@ function bodySize(
   return body?.bytes?.length ?? utf8Length(body?.string ?? "");
 }
 
-const retries: PartRule<HTTPRoute> = {
+export const HTTP_RETRIES_RULE: PartRule<HTTPRoute> = {
   id: "istio/http-retries",
   severity: "error",
   check: ({ retries }, report) => {
@@ -223,6 +223,6 @@ export const HTTP_FAULT_RULES: readonly PartRule<HTTPRoute>[] = [
   abortType,
   directResponse,
   responseSize,
-  retries,
+  HTTP_RETRIES_RULE,
   deprecatedPercent,
 ];

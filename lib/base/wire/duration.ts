@@ -1,0 +1,8 @@
+/** Builds `google.protobuf.Duration` messages. */
+import type { Duration } from "./messages/common.ts";
+
+/** Converts milliseconds to a Duration. */
+export function durationOf(ms: number): Duration {
+  const seconds = Math.floor(ms / 1000);
+  return { seconds, nanos: Math.floor((ms - seconds * 1000) * 1_000_000) };
+}

@@ -1,0 +1,67 @@
+/** Joins the services of one file with the VirtualServices in it. See `core/convert/own_routes.ts`. */
+import type { ServiceFinding } from "../../../base/model/conversion.ts";
+import { hasRouteKeys } from "../../../base/model/generated_names.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import type { Converter } from "../converter.ts";
+import type { WithPath } from "../problem.ts";
+import { LoadedService } from "./loaded_service.ts";
+import type { LoadedManifest } from "./manifests.ts";
+
+export interface FileItems {
+  readonly services: readonly LoadedService[];
+  readonly manifests: readonly WithPath<LoadedManifest>[];
+}
+
+/** The last result for each item as written. Later steps skip items that keep their identity. */
+const lastServices = new WeakMap<LoadedService, LoadedService>();
+const lastManifests = new WeakMap<LoadedManifest, LoadedManifest>();
+
+/** Returns the items as they are served. A manifest's record stays as it was written. */
+export function withOwnRoutes(
+  { services, manifests }: FileItems,
+  converter: Converter,
+): FileItems & { readonly findings: readonly ServiceFinding[] } {
+  const routes = manifests.map(({ value }) => value).filter(({ kind }) =>
+    kind === "VirtualService"
+  );
+  if (routes.length === 0 || !services.some(({ summary }) => hasRouteKeys(summary))) {
+    return { services, manifests, findings: [] };
+  }
+  const { resources, coveredHosts, findings } = converter.ownRoutes(
+    routes.map(({ resource }) => resource),
+    services.map(({ summary }) => summary),
+  );
+  const served = new Map(routes.map((one, index) => [one, withResource(one, resources[index]!)]));
+  return {
+    services: services.map((one, index) => withCoveredHosts(one, coveredHosts[index]!, converter)),
+    manifests: manifests.map(({ path, value }) => ({ path, value: served.get(value) ?? value })),
+    findings,
+  };
+}
+
+function withResource(written: LoadedManifest, resource: Resource): LoadedManifest {
+  if (resource.version === written.resource.version) return written;
+  const last = lastManifests.get(written);
+  if (last?.resource.version === resource.version) return last;
+  const next = { ...written, resource };
+  lastManifests.set(written, next);
+  return next;
+}
+
+function withCoveredHosts(
+  written: LoadedService,
+  coveredHosts: readonly string[],
+  converter: Converter,
+): LoadedService {
+  const hasThem = ({ summary }: LoadedService): boolean =>
+    (summary.coveredHosts ?? []).join() === coveredHosts.join();
+  if (hasThem(written)) return written;
+  const last = lastServices.get(written);
+  if (last !== undefined && hasThem(last)) return last;
+  const { file, warnings, summary } = written;
+  const service = { ...written.service, coveredHosts };
+  const { resources } = converter.convertService(service);
+  const next = new LoadedService({ file, service }, resources, warnings, summary.expectsTunnel);
+  lastServices.set(written, next);
+  return next;
+}

@@ -1,0 +1,67 @@
+/** Converts a service's `tls`, `timeout` and `retries` to the fields of Istio's traffic rules. */
+import { isOriginated, plaintextPorts, serverNames } from "../../base/model/origination.ts";
+import type { Service, ServiceTls } from "../../base/model/service.ts";
+import { durationOf } from "../../base/wire/duration.ts";
+import type { ClientTLSSettings, HTTPRoute, TrafficPolicy } from "../../base/wire/istio.ts";
+import type { Partially } from "../../base/wire/messages.ts";
+
+/**
+ * Adds TLS origination for one host to `policy`, the host's other settings. A port's settings inherit
+ * nothing, so each repeats those.
+ * https://istio.io/latest/docs/reference/config/networking/destination-rule/#TrafficPolicy
+ */
+export function withOrigination(
+  policy: Partially<TrafficPolicy> | undefined,
+  service: Service,
+  host: string,
+): Partially<TrafficPolicy> | undefined {
+  const ports = plaintextPorts(service.ports);
+  if (service.tls === undefined || ports.length === 0) return policy;
+  const tls = toClientTls(service, service.tls, host);
+  return {
+    ...policy,
+    portLevelSettings: ports.map(({ number }) => ({ ...policy, port: { number }, tls })),
+  };
+}
+
+export function toClientTls(
+  service: Service,
+  tls: ServiceTls,
+  host: string,
+): Partially<ClientTLSSettings> {
+  const { insecureSkipVerify, ...fields } = tls;
+  const names = isOriginated(tls) ? serverNames(service, tls, host) : undefined;
+  // Written names stay beside `insecureSkipVerify`, so that validation reports the contradiction.
+  const subjectAltNames = names?.subjectAltNames.length ? names.subjectAltNames : undefined;
+  return {
+    ...fields,
+    ...(names?.sni !== undefined && { sni: names.sni }),
+    ...(subjectAltNames !== undefined && { subjectAltNames }),
+    ...(insecureSkipVerify !== undefined && { insecureSkipVerify: { value: insecureSkipVerify } }),
+  };
+}
+
+/** Returns the fields of an HTTP route that the service's keys set. */
+export function toRouteLimits(
+  { timeout, retries }: Pick<Service, "timeout" | "retries">,
+): Partially<Pick<HTTPRoute, "timeout" | "retries">> {
+  // Istio refuses a timeout of 0, and has none by default.
+  const limit = timeout ? { timeout: durationOf(timeout) } : {};
+  if (retries === undefined) return limit;
+  const { perTryTimeout, backoff, retryRemoteLocalities, retryIgnorePreviousHosts } = retries;
+  return {
+    ...limit,
+    retries: {
+      attempts: retries.attempts,
+      retryOn: retries.retryOn,
+      perTryTimeout: perTryTimeout === undefined ? undefined : durationOf(perTryTimeout),
+      backoff: backoff === undefined ? undefined : durationOf(backoff),
+      retryRemoteLocalities: wrapped(retryRemoteLocalities),
+      retryIgnorePreviousHosts: wrapped(retryIgnorePreviousHosts),
+    },
+  };
+}
+
+function wrapped(value: boolean | undefined): { readonly value: boolean } | undefined {
+  return value === undefined ? undefined : { value };
+}

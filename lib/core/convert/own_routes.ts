@@ -1,0 +1,213 @@
+/**
+ * A host can have only one VirtualService. If a file has both a service with `split`, `timeout` or
+ * `retries` and a VirtualService for it, that one takes over the keys, and none is generated.
+ */
+import { audienceOf, isVisibleTo } from "../../base/model/audience.ts";
+import type { OwnRoutes, ServiceFinding } from "../../base/model/conversion.ts";
+import { hasRouteKeys } from "../../base/model/generated_names.ts";
+import type { Resource } from "../../base/model/resource.ts";
+import type { ServiceOutline, ServicePort } from "../../base/model/service.ts";
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { encodeResource } from "../../base/wire/encode_resource.ts";
+import type { Destination, VirtualService } from "../../base/wire/istio.ts";
+import { mcpResourceCodec, virtualServiceCodec } from "../../base/wire/messages.ts";
+import { toRouteLimits } from "./calls.ts";
+import { type RuleInfo, toFinding } from "./rules/rule.ts";
+import { isSubsetOf } from "./rules/virtual_service/virtual_hosts.ts";
+import { groupPortsByRouteType, scaledWeights } from "./traffic.ts";
+
+export const KEYS_LOST_RULE: RuleInfo = { id: "pinnace/route-keys-lost", severity: "warning" };
+
+const ROUTE_TYPES = ["http", "tls", "tcp"] as const;
+
+type RouteType = (typeof ROUTE_TYPES)[number];
+
+/** The fields that all three types of route have. */
+interface Route {
+  readonly match: readonly { readonly port: number; readonly gateways: readonly string[] }[];
+  readonly route: readonly { readonly destination?: Destination }[];
+  readonly delegate?: unknown;
+}
+
+/** A VirtualService of the file, as written. */
+interface Written {
+  /** `namespace/name`. */
+  readonly name: string;
+  readonly namespace: string;
+  readonly spec: VirtualService;
+}
+
+/** Returns the service that is the single destination of a route. */
+type TargetFinder = (route: Route, from: Written) => ServiceOutline | undefined;
+
+const writtenOf = cachedByIdentity(({ name, bytes }: Resource): Written => ({
+  name,
+  namespace: name.slice(0, name.indexOf("/")),
+  spec: virtualServiceCodec.decode(mcpResourceCodec.decode(bytes).body!.value),
+}));
+
+/** Applies the keys of a file's services to its valid VirtualServices. */
+export function ownRoutes(
+  virtualServices: readonly Resource[],
+  services: readonly ServiceOutline[],
+): OwnRoutes {
+  const byHost = new Multimap<ServiceOutline>();
+  for (const service of services) {
+    for (const host of service.hosts) byHost.add(host.toLowerCase(), service);
+  }
+  const targetOf: TargetFinder = ({ route }, from) => {
+    const host = route.length === 1 ? route[0]!.destination?.host : undefined;
+    return host === undefined ? undefined : choose([...byHost.get(host.toLowerCase())], from);
+  };
+  const covering = findCovering(virtualServices.map(writtenOf), byHost, targetOf);
+  const findings: ServiceFinding[] = [];
+  const coveredHosts = services.map((service, index) => {
+    const rules = hasRouteKeys(service) ? covering.get(service) : undefined;
+    const [lost] = [...rules ?? []].flatMap(([host, all]) => lossOf(service, host, all, targetOf));
+    if (lost !== undefined) findings.push({ service: index, finding: lost });
+    return service.hosts.filter((host) => rules?.has(host));
+  });
+  const resources = virtualServices.map((resource) => withKeys(resource, targetOf));
+  return { resources, coveredHosts, findings };
+}
+
+/** Of several services with one host, a route leads to that of its own namespace. */
+function choose(
+  candidates: readonly ServiceOutline[],
+  { namespace, spec }: Written,
+): ServiceOutline | undefined {
+  const near = candidates.find((service) => service.namespace === namespace);
+  if (near !== undefined) return near;
+  // A gateway may run in any namespace.
+  const visible = candidates.filter((service) =>
+    isVisibleTo(service, namespace) || !isForMesh(spec)
+  );
+  return visible.length === 1 ? visible[0] : undefined;
+}
+
+function isForMesh({ gateways }: { readonly gateways: readonly string[] }): boolean {
+  return gateways.length === 0 || gateways.includes("mesh");
+}
+
+function routesOf({ spec }: Written, type: RouteType): readonly Route[] {
+  return spec[type];
+}
+
+/**
+ * Returns, for each host of each service, the VirtualServices that route it for sidecars. A wildcard
+ * counts only if it leads to the service, because a generated rule would be more specific.
+ */
+function findCovering(
+  all: readonly Written[],
+  byHost: Multimap<ServiceOutline>,
+  targetOf: TargetFinder,
+): ReadonlyMap<ServiceOutline, ReadonlyMap<string, readonly Written[]>> {
+  const found = new Map<ServiceOutline, Map<string, Written[]>>();
+  for (const written of all.filter(({ spec }) => isForMesh(spec))) {
+    const patterns = written.spec.hosts.map((host) => host.toLowerCase());
+    const named = patterns.map((host) => choose([...byHost.get(host)], written));
+    const routes = ROUTE_TYPES.flatMap((type) => routesOf(written, type));
+    const reached = routes.map((route) => targetOf(route, written));
+    for (const service of new Set([...named, ...reached])) {
+      if (service === undefined) continue;
+      const covers = (pattern: string, host: string): boolean =>
+        pattern === host || (reached.includes(service) && isSubsetOf(host, pattern));
+      const rules = found.get(service) ?? new Map<string, Written[]>();
+      found.set(service, rules);
+      for (const host of service.hosts) {
+        if (!patterns.some((pattern) => covers(pattern, host.toLowerCase()))) continue;
+        rules.set(host, [...rules.get(host) ?? [], written]);
+      }
+    }
+  }
+  return found;
+}
+
+/** Returns `resource` itself if no key applies to its routes. */
+function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
+  const written = writtenOf(resource);
+  const { spec, namespace } = written;
+  const withSplit = <One extends Route>(route: One): One => {
+    const split = targetOf(route, written)?.split;
+    const [target] = route.route;
+    if (split === undefined || target!.destination!.subset !== "") return route;
+    const shares = scaledWeights(split).map(([subset, weight]) => ({
+      ...target,
+      destination: { ...target!.destination, subset },
+      weight,
+    }));
+    return { ...route, route: shares };
+  };
+  const http = spec.http.map((route) => {
+    const service = targetOf(route, written);
+    if (service === undefined || !hasRouteKeys(service)) return route;
+    const { timeout, retries } = toRouteLimits(service);
+    return {
+      ...withSplit(route),
+      timeout: route.timeout ?? timeout,
+      retries: route.retries ?? retries,
+    };
+  });
+  const edited = { http, tls: spec.tls.map(withSplit), tcp: spec.tcp.map(withSplit) };
+  const isSame = (type: RouteType): boolean =>
+    edited[type].every((route, index) => route === spec[type][index]);
+  if (ROUTE_TYPES.every(isSame)) return resource;
+  const { labels, annotations, createTime } = mcpResourceCodec.decode(resource.bytes).metadata!;
+  const name = resource.name.slice(namespace.length + 1);
+  const body = virtualServiceCodec.pack({ ...spec, ...edited });
+  return encodeResource({ name, namespace, labels, annotations }, body, createTime, {
+    timeCounts: true,
+  });
+}
+
+/** Returns a warning if the `rules` for a host leave out what the generated one would have done. */
+function lossOf(
+  service: ServiceOutline,
+  host: string,
+  rules: readonly Written[],
+  targetOf: TargetFinder,
+): ServiceFinding["finding"][] {
+  const keys = (["split", "timeout", "retries"] as const).filter((key) => key in service);
+  const warn = (key: string, where: string, hint: string): ServiceFinding["finding"][] => {
+    const message = `\`${key}\` does not apply ${where}, because VirtualService ` +
+      `${rules[0]!.name} replaces the generated one for ${host}`;
+    const subject = `${service.namespace}/${service.name}`;
+    return [toFinding(KEYS_LOST_RULE, subject, [], { path: [key], message, hint })];
+  };
+  const ports = groupPortsByRouteType(service.ports);
+  for (const key of keys) {
+    const follows = (route: Route, from: Written): boolean =>
+      route.delegate !== undefined || (targetOf(route, from) === service &&
+        (key !== "split" || route.route[0]!.destination!.subset === ""));
+    for (const type of key === "split" ? ROUTE_TYPES : ["http"] as const) {
+      const port = ports[type].find((one) =>
+        !rules.some((from) =>
+          routesOf(from, type).some((route) => appliesTo(route, one) && follows(route, from))
+        )
+      );
+      if (port === undefined) continue;
+      const hint = `add a route under \`${type}\` for that port, with ` +
+        `\`route: [{ destination: { host: ${host} } }]\`, or remove \`${key}\``;
+      return warn(key, `to port ${port.number}`, hint);
+    }
+  }
+  const missed = missedNamespace(service, rules);
+  const hint = "give that VirtualService the service's `exportTo`";
+  return missed === undefined ? [] : warn(keys[0]!, `in ${missed}`, hint);
+}
+
+function appliesTo({ match }: Route, { number }: ServicePort): boolean {
+  return match.length === 0 ||
+    match.some((one) => isForMesh(one) && (one.port === 0 || one.port === number));
+}
+
+/** Describes the namespaces that see the service, but none of the rules. */
+function missedNamespace(service: ServiceOutline, rules: readonly Written[]): string | undefined {
+  const exports = rules.map(({ namespace, spec }) => ({ namespace, exportTo: spec.exportTo }));
+  if (exports.some((one) => audienceOf(one) === "*")) return undefined;
+  const audience = audienceOf(service);
+  if (audience === "*") return "other namespaces";
+  const missed = audience.find((viewer) => !exports.some((one) => isVisibleTo(one, viewer)));
+  return missed === undefined ? undefined : `namespace ${missed}`;
+}
