@@ -54,7 +54,26 @@ services:
   # Without endpoints, the host is resolved through DNS.
   - name: search
     hosts: [search.example.com]
-    ports: [443/HTTPS]
+    ports: [443/HTTPS, "80:443/HTTP"]
+    tls:                         # or true: the caller's proxy encrypts on plaintext ports; default: false
+      mode: MUTUAL               # default: MUTUAL with a client certificate, and otherwise SIMPLE
+      sni: search.example.com    # default: the host
+      subjectAltNames: [search.example.com] # default: the service's, or else sni
+      caCertificates: /certs/ca.crt # files of each proxy; default: the system CAs
+      caCrl: /certs/ca.crl
+      clientCertificate: /certs/tls.crt
+      privateKey: /certs/tls.key
+      # credentialName: configmap://default/search-ca # instead of files
+      # caCertCredentialName: search-ca
+      insecureSkipVerify: false
+    timeout: 5s                  # of an HTTP or gRPC request; default: none
+    retries:                     # or a number; default: Istio's
+      attempts: 2
+      perTryTimeout: 2s
+      retryOn: connect-failure,503
+      backoff: 25ms
+      retryRemoteLocalities: false
+      retryIgnorePreviousHosts: true
 
 # Ports for istiod and other clients. An address off loopback needs `tls` or `insecure: true`.
 listen:
