@@ -45,7 +45,12 @@ export interface Converter {
   /** Returns warnings about dangling references and conflicting objects. */
   readonly analyse: (
     objects: readonly AnyObject[],
-    context: { readonly domain: string; readonly supplied: readonly SuppliedHosts[] },
+    context: {
+      readonly domain: string;
+      readonly supplied: readonly SuppliedHosts[];
+      /** Limits the analysis to the TLS of ports, so that unrelated objects can be left out. */
+      readonly onlyTls: boolean;
+    },
   ) => readonly AnalysisFinding[];
 }
 
@@ -53,6 +58,8 @@ export interface Converter {
 export interface AnyObject {
   readonly kind: KindName;
   readonly resource: Resource;
+  /** The file of a manifest. A generated object has none. */
+  readonly file?: string;
 }
 
 /** A service or manifest object that claims a name and hosts. */

@@ -2,6 +2,8 @@
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
+import { isOriginated } from "../../base/model/origination.ts";
+import { backendOf, callerEncrypts, tlsMismatchOf } from "../../base/model/port_tls.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
@@ -84,24 +86,49 @@ const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
   ...manifests.map(({ value }) => value),
 ]);
 
-/** Analyses objects only if there are manifests, since generated objects are always consistent. */
+const suspectObjectsOf = cachedConcat<AnyObject>(({ services }) =>
+  services.filter(isTlsSuspect).flatMap(({ resources }) => resources)
+);
+
+const suspects = new WeakMap<LoadedService, boolean>();
+
+/** Whether a port is at odds with the service's own `tls`, or that may cover other services. */
+function isTlsSuspect(loaded: LoadedService): boolean {
+  return suspects.getOrInsertComputed(loaded, ({ service }) => {
+    const hasTls = isOriginated(service.tls);
+    if (hasTls && service.hosts.some((host) => host.startsWith("*"))) return true;
+    return service.ports.some((port) => {
+      const dialled = { ...port, backend: backendOf(port, service) };
+      return tlsMismatchOf(dialled, hasTls && !callerEncrypts(port)) !== undefined;
+    });
+  });
+}
+
+/**
+ * Generated objects are consistent with each other. Without manifests, only the few services whose
+ * TLS is in doubt are therefore analysed.
+ */
 function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
-  if (choices.every(({ content }) => content.manifests.length === 0)) return [];
+  const onlyTls = choices.every(({ content }) => content.manifests.length === 0);
+  const objects = onlyTls ? suspectObjectsOf(choices) : objectsOf(choices);
   const domain = shortHostDomain(settings.defaults);
-  const context = { domain, supplied: suppliedHosts(settings) };
-  const found = converter.analyse(objectsOf(choices), context);
+  const context = { domain, supplied: suppliedHosts(settings), onlyTls };
+  const found = converter.analyse(objects, context);
   if (found.length === 0) return [];
   const origins = new Origins(found.map(({ object }) => object));
   for (const choice of choices) {
-    choice.content.services.forEach(({ resources }, at) => {
-      for (const _ of resources) origins.nextService(choice, at);
+    choice.content.services.forEach((service, at) => {
+      if (onlyTls && !isTlsSuspect(service)) return;
+      for (const _ of service.resources) origins.nextService(choice, at);
     });
     for (const one of choice.content.manifests) origins.nextManifest(choice, one);
   }
   return found.map(({ object, finding: { path: within = [], ...finding } }) => {
     const { file, name, path, spec } = origins.get(object);
-    const at = spec === undefined ? path : [...spec, ...within];
+    // A service has the fields of its ServiceEntry, but not those of its other objects.
+    const root = spec ?? (objects[object]!.kind === "ServiceEntry" ? path : undefined);
+    const at = root === undefined ? path : [...root, ...within];
     return {
       ...finding,
       subject: name,

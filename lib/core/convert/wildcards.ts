@@ -11,41 +11,69 @@ import { type RuleInfo, toFinding } from "./rules/rule.ts";
 /** The traffic rules of a wildcard host also apply to other services. */
 export const WILDCARD_RULE: RuleInfo = { id: "pinnace/traffic-wildcard", severity: "warning" };
 
+type Key = "split" | "timeout" | "retries" | "tls" | "failover";
+
+/** The keys whose rule a covered host inherits, and those that give it such a rule of its own. */
+const INHERITED: readonly { readonly keys: readonly Key[]; readonly own: readonly Key[] }[] = [
+  { keys: ["split", "timeout", "retries"], own: ["split", "timeout", "retries"] },
+  { keys: ["tls", "failover"], own: ["tls", "failover", "split"] },
+];
+
 /**
- * For each wildcard host with `split` or `failover`, reports the matching services that have
- * neither. Runs in linear time.
+ * For each wildcard host with a generated rule, reports the matching services that have no rule of
+ * that kind. Runs in linear time.
  */
-export function checkWildcards(
+export function checkWildcards(services: readonly ServiceOutline[]): ServiceFinding[] {
+  if (!services.some(({ hosts }) => hosts.some((host) => host.startsWith("*.")))) return [];
+  const found = new Map<string, WildcardOwner>();
+  for (const { keys, own } of INHERITED) {
+    for (const wildcard of findCovering(services, keys, own)) {
+      // One finding suffices if both kinds of rule reach the same services.
+      found.getOrInsert(
+        `${wildcard.index} ${wildcard.hostIndex} ${[...wildcard.covered]}`,
+        wildcard,
+      );
+    }
+  }
+  return Array.from(found.values(), (wildcard) => ({
+    service: wildcard.index,
+    finding: describe(services[wildcard.index]!, wildcard),
+  }));
+}
+
+function findCovering(
   services: readonly ServiceOutline[],
-): ServiceFinding[] {
+  keys: readonly Key[],
+  own: readonly Key[],
+): WildcardOwner[] {
   const wildcards = new Map<string, WildcardOwner>();
   services.forEach((service, index) => {
-    if (!hasTrafficRules(service)) return;
+    const key = keys.find((one) => service[one] !== undefined);
+    if (key === undefined) return;
     service.hosts.forEach((host, hostIndex) => {
       if (host.startsWith("*.")) {
-        wildcards.set(host.slice(1).toLowerCase(), { index, hostIndex, covered: new Set() });
+        wildcards.set(host.slice(1).toLowerCase(), { index, hostIndex, key, covered: new Set() });
       }
     });
   });
   if (wildcards.size === 0) return [];
   for (const service of services) {
-    if (hasTrafficRules(service)) continue;
+    if (own.some((key) => service[key] !== undefined)) continue;
     for (const host of service.hosts) {
       longestWildcard(host.toLowerCase(), wildcards)?.covered.add(
         `${service.namespace}/${service.name}`,
       );
     }
   }
-  return [...wildcards.values()].filter(({ covered }) => covered.size > 0).map((wildcard) => ({
-    service: wildcard.index,
-    finding: describe(services[wildcard.index]!, wildcard),
-  }));
+  return [...wildcards.values()].filter(({ covered }) => covered.size > 0);
 }
 
 /** A wildcard host with traffic rules, and the services that it covers. */
 interface WildcardOwner {
   readonly index: number;
   readonly hostIndex: number;
+  /** The key that generates the rule. */
+  readonly key: Key;
   readonly covered: Set<string>;
 }
 
@@ -63,16 +91,12 @@ function longestWildcard(
 
 function describe(
   { namespace, name, hosts }: ServiceOutline,
-  { hostIndex, covered }: WildcardOwner,
+  { hostIndex, key, covered }: WildcardOwner,
 ): Finding {
   return toFinding(WILDCARD_RULE, `${namespace}/${name}`, [], {
     path: ["hosts", hostIndex],
     message: `the traffic rules for ${quote(hosts[hostIndex]!)} also apply to ` +
       `${formatNames([...covered])}, whose hosts match the wildcard`,
-    hint: "give those services their own `split`, or list this service's hosts explicitly",
+    hint: `give those services their own \`${key}\`, or list this service's hosts explicitly`,
   });
-}
-
-function hasTrafficRules({ split, failover }: ServiceOutline): boolean {
-  return split !== undefined || failover !== undefined;
 }

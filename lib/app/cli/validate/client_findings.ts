@@ -12,7 +12,7 @@ import type { ReadConfig } from "../read_config.ts";
 import { audiencesOf, type CheckedKind, VIEW_KINDS } from "./audiences.ts";
 import type { ReportedFinding } from "./findings_report.ts";
 import { LossOrigins } from "./loss_origins.ts";
-import { LOSS_RULES } from "./loss_rules.ts";
+import { type GeneratedLoss, LOSS_RULES } from "./loss_rules.ts";
 import { type Loss, lossesOf, NOT_SERVED } from "./losses.ts";
 import { RegistryStandIns } from "./registry_stand_ins.ts";
 import { sampleOf } from "./sample.ts";
@@ -53,9 +53,11 @@ export function clientFindings(
     const isWarning = !loss.kinds.isDisjointFrom(declared);
     const group = loss.ignored?.kind ?? loss.rule;
     const count = listed.get(group) ?? 0;
-    if (isWarning || (count < NOTES_PER_RULE && isLikely(loss))) {
+    const generated = origins.generatedLoss(loss);
+    if (isWarning || (count < NOTES_PER_RULE && isLikely(loss, generated))) {
       if (!isWarning) listed.set(group, count + 1);
-      findings.push({ ...findingOf(loss, isWarning ? "warning" : "note"), ...origins.of(loss) });
+      const finding = findingOf(loss, isWarning ? "warning" : "note", generated);
+      findings.push({ ...finding, ...origins.of(loss) });
     } else {
       unlisted.push(loss);
     }
@@ -81,9 +83,10 @@ function dependsOnRegistry(loss: Loss, standIns: RegistryStandIns, origins: Loss
 }
 
 /** Envoy can call any service. gRPC clients are likely on a gRPC port, and possible on HTTP. */
-function isLikely({ kinds, served, rule }: Loss): boolean {
+function isLikely({ kinds, served, rule }: Loss, generated: GeneratedLoss | undefined): boolean {
   if (kinds.has("envoy")) return true;
-  const isWrittenRule = rule === "view/unserved-traffic" || rule === "view/grpc-match";
+  const isWrittenRule = generated === undefined &&
+    (rule === "view/unserved-traffic" || rule === "view/grpc-match");
   return kinds.has("grpc") &&
     (served?.service.ports ?? []).some((port) =>
       port.protocol.toUpperCase() === "GRPC" ||
@@ -91,12 +94,16 @@ function isLikely({ kinds, served, rule }: Loss): boolean {
     );
 }
 
-function findingOf(loss: Loss, severity: "warning" | "note"): ReportedFinding {
+function findingOf(
+  loss: Loss,
+  severity: "warning" | "note",
+  generated: GeneratedLoss | undefined,
+): ReportedFinding {
   const { rule, key, message, client } = loss;
   const clients = VIEW_KINDS.filter((kind) => loss.kinds.has(kind));
   const who = listAll(clients.map((kind) => CLIENT_NAMES[kind])) + describeClient(client);
   const hasRemedy = /[;:] use /.test(message);
-  const hint = hasRemedy ? undefined : LOSS_RULES[rule]?.hint;
+  const hint = hasRemedy ? undefined : (generated ?? LOSS_RULES[rule])?.hint;
   return {
     severity,
     rule,

@@ -8,7 +8,7 @@ import type { LoadedManifest } from "../../../core/config/services/manifests.ts"
 import type { Finding } from "../../../base/model/finding.ts";
 import type { ManifestRecord } from "../../../base/model/manifest.ts";
 import type { ReadConfig } from "../read_config.ts";
-import { LOSS_RULES } from "./loss_rules.ts";
+import { type GeneratedLoss, LOSS_RULES } from "./loss_rules.ts";
 import type { Loss } from "./losses.ts";
 import type { LoadedService } from "../../../core/config/services/loaded_service.ts";
 
@@ -40,11 +40,25 @@ export class LossOrigins {
   of(loss: Loss): Pick<Finding, "position" | "path"> {
     const owner = this.#owners.get(objectOf(loss)) ?? this.#owners.get(entryOf(loss));
     if (owner === undefined) return {};
-    const within = "kind" in owner ? manifestPath(owner, loss) : servicePath(loss);
+    const key = this.generatedLoss(loss)?.key;
+    const ofService = key === undefined ? servicePath(loss) : [key];
+    const within = "kind" in owner ? manifestPath(owner, loss) : ofService;
     return {
       position: { file: resolve(this.#folder, owner.file) },
       path: [...this.#read.pathOf(owner) ?? [], ...within],
     };
+  }
+
+  /** Returns the key and remedy of a loss that involves a generated rule, which nobody can edit. */
+  generatedLoss(loss: Loss): GeneratedLoss | undefined {
+    const service = this.#owners.get(entryOf(loss));
+    if (service === undefined || "kind" in service) return undefined;
+    const object = objectOf(loss);
+    const generated = service.resources.find(({ kind }) => object.startsWith(`${kind} `));
+    const found = generated && LOSS_RULES[loss.rule]?.ifGenerated?.[generated.kind];
+    if (found?.key === undefined) return found;
+    const isResponsible = this.#owners.get(object) === service && found.key in service.service;
+    return isResponsible ? found : undefined;
   }
 }
 

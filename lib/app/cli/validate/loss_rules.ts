@@ -5,10 +5,18 @@ export interface LossRule {
   readonly field?: string;
   /** The field of a service that generates the responsible route or policy. */
   readonly generatedBy?: string;
+  /** Replaces `generatedBy` and `hint` if the loss concerns a kind that its service generates. */
+  readonly ifGenerated?: Readonly<Record<string, GeneratedLoss>>;
   /** The remedy, for rules whose messages have none. */
   readonly hint?: string;
   /** The loader's rule for the same problem. Default: the `pinnace/…` rule of the same name. */
   readonly sameAs?: string;
+}
+
+export interface GeneratedLoss {
+  /** The responsible key of the service. */
+  readonly key?: "tls" | "retries";
+  readonly hint: string;
 }
 
 const USE_ISTIOD = "remove it, or give these clients a sidecar that istiod configures";
@@ -16,8 +24,29 @@ const USE_ENVOY = "call through an Envoy if they need it";
 
 export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/ignored-object": { hint: "only proxies that istiod configures apply it" },
-  "view/unserved-traffic": { hint: USE_ISTIOD },
-  "view/other-rules": { hint: "merge them into one object" },
+  "view/unserved-traffic": {
+    hint: USE_ISTIOD,
+    ifGenerated: {
+      DestinationRule: {
+        key: "tls",
+        hint: "they may send plaintext; set up TLS in the client, or give it a sidecar",
+      },
+      VirtualService: { key: "retries", hint: "retry in the client, or give it a sidecar" },
+    },
+  },
+  "view/other-rules": {
+    hint: "merge them into one object",
+    ifGenerated: {
+      DestinationRule: {
+        hint: "remove the subset or `trafficPolicy` from your DestinationRule, or the key of the " +
+          "service that generates the other",
+      },
+      VirtualService: {
+        hint: "move your VirtualService into the service's file, where it replaces the generated " +
+          "one and its routes follow `split`, `timeout` and `retries`",
+      },
+    },
+  },
   "view/missing-target": {
     field: "routes",
     generatedBy: "split",
@@ -32,6 +61,7 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/port-offset": { field: "ports" },
   "view/server-name": { field: "hosts" },
   "view/wildcard-dns": { field: "hosts" },
+  "view/wildcard-loop": { field: "hosts" },
   "view/dynamic-dns-tcp": { field: "ports" },
   "view/dynamic-dns-port": { field: "ports" },
   "view/round-robin-endpoints": { field: "endpoints" },
@@ -47,7 +77,7 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
   "view/grpc-unix-endpoint": { field: "endpoints", hint: "use an IP address and a port" },
   "view/dubbo-split": { field: "routes", generatedBy: "split" },
   "view/dubbo-match": { field: "routes", hint: USE_ENVOY },
-  "view/dubbo-timeout": { field: "routes" },
+  "view/dubbo-timeout": { field: "routes", generatedBy: "timeout" },
   "view/dubbo-weight": { field: "endpoints" },
   "view/dubbo-failover": { field: "failover" },
   "view/dubbo-port": { field: "ports" },

@@ -13,6 +13,7 @@ import { NO_ADDRESSES } from "../../../core/view/translator.ts";
 import { CLIENT_NAMES, VIEW_BUILDERS } from "../../../core/view/view_builders.ts";
 import type { Audience } from "./audiences.ts";
 import { type IgnoredObject, ignoredObjects } from "./ignored_objects.ts";
+import { wildcardLoops } from "./wildcard_loops.ts";
 
 /** Something in the configuration that some kinds of client do not get. */
 export interface Loss {
@@ -76,7 +77,8 @@ export function lossesOf(
           group.some((one) => one.kind === kind && one.declared);
         if (isPart || !isWhole) sampled.add(kind);
         const checked = isWhole ? catalogue : firstOf(catalogue);
-        for (const finding of VIEW_BUILDERS[kind]().build(checked, NO_ADDRESSES).findings) {
+        const { findings } = VIEW_BUILDERS[kind]().build(checked, NO_ADDRESSES);
+        for (const finding of [...findings, ...kind === "envoy" ? wildcardLoops(checked) : []]) {
           const served = catalogue.services.get(finding.key);
           add(kind, { ...finding, ...scope, ...(served && { served }) });
         }

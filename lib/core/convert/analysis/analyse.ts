@@ -11,6 +11,9 @@ import { DESTINATION_RULES } from "./destinations.ts";
 import { type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
 import { REFERENCE_RULES } from "./references.ts";
+import { GATEWAY_ROUTE_RULES } from "./gateway_routes.ts";
+import { POLICY_RIVAL_RULES } from "./policy_rivals.ts";
+import { TLS_RULES } from "./tls_ports.ts";
 import { UNUSED_RULES } from "./unused_rules.ts";
 import { OBJECT_CONFLICT_RULES } from "./object_conflicts.ts";
 import { type AnalysisContext, AnalysisIndex } from "./analysis_index.ts";
@@ -19,6 +22,8 @@ import { UnmatchedSelectors } from "./unmatched_selectors.ts";
 export interface AnalysisInput {
   readonly kind: KindName;
   readonly resource: Resource;
+  /** The file of a manifest. A generated object has none. */
+  readonly file?: string;
 }
 
 const RULES: readonly AnalysisRule[] = [
@@ -26,6 +31,9 @@ const RULES: readonly AnalysisRule[] = [
   ...OBJECT_CONFLICT_RULES,
   ...REFERENCE_RULES,
   ...UNUSED_RULES,
+  ...TLS_RULES,
+  ...GATEWAY_ROUTE_RULES,
+  ...POLICY_RIVAL_RULES,
 ];
 
 export const ANALYSIS_RULES: readonly RuleInfo[] = RULES;
@@ -78,13 +86,16 @@ export class Analysis {
       this.#objects.slice(start, start + removed)
         .map(({ resource }, at) => [resource, this.#facts[start + at]!]),
     );
-    const edited = added.map(({ kind, resource }) =>
-      known.get(resource) ?? factsOf(kind, resource, context)
-    );
+    const edited = added.map((object) => known.get(object.resource) ?? readFacts(object, context));
     this.#objects = objects;
     const [head, tail] = [this.#facts.slice(0, start), this.#facts.slice(start + removed)];
     return this.#facts = head.concat(edited, tail);
   }
+}
+
+function readFacts({ kind, resource, file }: AnalysisInput, context: AnalysisContext): Facts {
+  const facts = factsOf(kind, resource, context);
+  return file === undefined ? facts : { ...facts, isManifest: true };
 }
 
 /** The findings of each rule about the objects that one revision receives. */
@@ -99,7 +110,7 @@ class RuleResults {
     this.#unmatched.update(countChanges(this.#facts, all));
     this.#facts = all;
     const index = new AnalysisIndex(all, context, this.#unmatched);
-    return RULES.flatMap((rule) => {
+    return (context.onlyTls ? TLS_RULES : RULES).flatMap((rule) => {
       if (differsFor(rule, replaced, added)) this.#found.set(rule, findingsOf(rule, index));
       return this.#found.get(rule) ?? [];
     });
@@ -114,7 +125,7 @@ function differsFor(
 ): boolean {
   const isRead = (facts: Facts) => reads.some((field) => facts[field] !== undefined);
   const [had, has] = [before.filter(isRead), after.filter(isRead)];
-  const fields = ["kind", "namespace", "name", "exportTo", ...reads] as const;
+  const fields = ["kind", "namespace", "name", "exportTo", "isManifest", ...reads] as const;
   const differ = (one: Facts, other: Facts) =>
     one !== other && fields.some((field) => !isDeepStrictEqual(one[field], other[field]));
   return had.length !== has.length || had.some((facts, at) => differ(facts, has[at]!));

@@ -1,36 +1,40 @@
 /** Indexes the objects under analysis for the lookups that rules need. */
 import type { SuppliedHosts } from "../../../base/model/supplied_hosts.ts";
-import { type FactContext, type Facts, fullName } from "./facts.ts";
+import { type AnalysedObject, type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
+import { PolicyIndex } from "./policy_index.ts";
+import { RouteIndex } from "./route_index.ts";
 import type { UnmatchedSelectors } from "./unmatched_selectors.ts";
 import { type Group, VisibilityIndex } from "./visibility_index.ts";
-
-export interface AnalysedObject {
-  /** Index into the input list. */
-  readonly index: number;
-  readonly facts: Facts;
-}
 
 export interface AnalysisContext extends FactContext {
   /** The hosts that may appear at run time. Default: none. */
   readonly supplied?: readonly SuppliedHosts[];
+  /** Runs only the rules about the TLS of ports, which need no object but the port's own. */
+  readonly onlyTls?: boolean;
+  /** Whether sidecars are known to be among the clients. */
+  readonly hasSidecars?: boolean;
 }
 
 /** The objects under analysis, with the indexes that all rules share. Each is built on first use. */
-export class AnalysisIndex implements Required<AnalysisContext> {
+export class AnalysisIndex implements AnalysisContext {
   readonly domain: string;
   readonly supplied: readonly SuppliedHosts[];
+  readonly hasSidecars: boolean;
   readonly unmatched: UnmatchedSelectors;
   readonly #all: readonly Facts[];
   #members: readonly AnalysedObject[] | undefined;
   #entries: VisibilityIndex<Facts, EntryGroup> | undefined;
   #policies: VisibilityIndex<Facts, PolicyGroup> | undefined;
+  #precedence: PolicyIndex | undefined;
+  #routes: RouteIndex | undefined;
   #byName: ReadonlyMap<string, Facts> | undefined;
 
   constructor(all: readonly Facts[], context: AnalysisContext, unmatched: UnmatchedSelectors) {
     this.#all = all;
     this.domain = context.domain;
     this.supplied = context.supplied ?? [];
+    this.hasSidecars = context.hasSidecars ?? false;
     this.unmatched = unmatched;
   }
 
@@ -49,6 +53,16 @@ export class AnalysisIndex implements Required<AnalysisContext> {
       () => new PolicyGroup(),
       ({ policy }) => policy && [policy.host.text],
     );
+  }
+
+  /** DestinationRules by the clients that they apply to. */
+  get precedence(): PolicyIndex {
+    return this.#precedence ??= new PolicyIndex(this.members);
+  }
+
+  /** The destinations of VirtualServices, with their callers. */
+  get routes(): RouteIndex {
+    return this.#routes ??= new RouteIndex(this.members);
   }
 
   /** VirtualServices and Gateways, by kind and `namespace/name`, separated by a space. */
@@ -77,8 +91,11 @@ export class EntryGroup implements Group<Facts> {
   /** Whether every ServiceEntry lists all its endpoints. */
   isListed = true;
   mayServeHttp = false;
+  first: Facts | undefined;
 
-  add({ entry, endpoints }: Facts): void {
+  add(facts: Facts): void {
+    const { entry, endpoints } = facts;
+    this.first ??= facts;
     for (const { number } of entry!.ports) this.ports.add(number);
     this.mayServeHttp ||= entry!.mayServeHttp;
     if (endpoints === undefined) this.isListed = false;

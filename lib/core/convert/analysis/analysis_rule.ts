@@ -1,7 +1,7 @@
 /** Defines analysis rules, which check all objects together. */
 import type { Problem, RuleInfo } from "../rules/rule.ts";
-import type { FactContext, Facts } from "./facts.ts";
-import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
+import type { AnalysedObject, FactContext, Facts } from "./facts.ts";
+import type { AnalysisIndex } from "./analysis_index.ts";
 
 /**
  * Reports a problem with an object; the path is relative to the spec. `problem` is not called once

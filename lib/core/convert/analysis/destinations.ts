@@ -4,9 +4,9 @@ import { type SuppliedHosts, supplierOf } from "../../../base/model/supplied_hos
 import { formatNames, quote } from "../rules/names.ts";
 import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis_rule.ts";
 import { isVisibleTo } from "../../../base/model/audience.ts";
-import { type Facts, fullName, type Target } from "./facts.ts";
+import { type AnalysedObject, type Facts, fullName, type Target } from "./facts.ts";
 import { formatLabels } from "./label_index.ts";
-import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
+import type { AnalysisIndex } from "./analysis_index.ts";
 
 const unknownHost: AnalysisRule = {
   id: "pinnace/unknown-host",

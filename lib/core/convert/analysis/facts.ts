@@ -1,4 +1,5 @@
 /** The facts that analysis needs about an object: what it defines and what it refers to. */
+import type { DialledPort } from "../../../base/model/port_tls.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import type { Path } from "../rules/rule.ts";
@@ -25,6 +26,8 @@ export interface Target {
   readonly host: string;
   readonly port?: number;
   readonly subset: string;
+  /** The gateways that the route's matches limit it to, named as in {@link RouteFacts}. */
+  readonly gateways?: readonly string[];
 }
 
 /** Facts about a ServiceEntry. */
@@ -34,13 +37,14 @@ export interface EntryFacts {
   readonly ports: readonly PortFacts[];
   /** Whether a port has an HTTP protocol, or none, in which case HTTP is detected. */
   readonly mayServeHttp: boolean;
+  /** Set if `subjectAltNames` has a name other than a workload's identity in the mesh. */
+  readonly namesCertificate?: true;
 }
 
 /** A ServiceEntry port. */
-export interface PortFacts {
-  readonly number: number;
-  /** In upper case. */
-  readonly protocol: string;
+export interface PortFacts extends DialledPort {
+  /** `targetPort`, or else the port's number. */
+  readonly target: number;
 }
 
 /** Facts about a VirtualService. */
@@ -62,11 +66,29 @@ export interface PolicyFacts {
   /** The host in the spec, which keeps its letter case. */
   readonly written: string;
   readonly subsets: readonly SubsetFacts[];
+  /** Absent if it has no `trafficPolicy`. */
+  readonly traffic?: TrafficFacts;
+  /** Whether it has a workload selector. */
+  readonly isSelective: boolean;
+}
+
+/**
+ * What a `trafficPolicy` makes the caller's proxy do: originate TLS to the backend, wrap the
+ * connection for another proxy, which unwraps it, or expressly send it as it is.
+ */
+export type Encryption = "originated" | "wrapped" | "disabled";
+
+/** The TLS settings of a `trafficPolicy`. Undefined stands for no setting. */
+export interface TrafficFacts {
+  readonly encryption: Encryption | undefined;
+  /** The `portLevelSettings`, by port number. They inherit nothing. */
+  readonly ports: readonly (readonly [number, Encryption | undefined])[];
 }
 
 export interface SubsetFacts {
   readonly name: string;
   readonly labels: StringMap;
+  readonly traffic?: TrafficFacts;
 }
 
 export interface ServerFacts {
@@ -99,6 +121,8 @@ export interface Facts {
   readonly exportTo: readonly string[];
   /** The control plane revision that the object targets. Absent means all revisions. */
   readonly revision?: string;
+  /** Set unless the object was generated from a service, whose keys a remedy must then name. */
+  readonly isManifest?: true;
   readonly entry?: EntryFacts;
   /** A ServiceEntry's workload selector, if it has one that is not empty. */
   readonly selector?: StringMap;
@@ -111,6 +135,12 @@ export interface Facts {
   readonly labels?: StringMap;
   /** The selector, for kinds that allow one object per workload. Empty selects the namespace. */
   readonly selects?: StringMap;
+}
+
+export interface AnalysedObject {
+  /** Index into the input list. */
+  readonly index: number;
+  readonly facts: Facts;
 }
 
 /** Returns `namespace/name`. */

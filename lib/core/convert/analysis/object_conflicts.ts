@@ -2,9 +2,8 @@
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { ClaimIndex } from "./claim_index.ts";
-import { fullName } from "./facts.ts";
+import { type AnalysedObject, type Facts, fullName } from "./facts.ts";
 import { formatLabels } from "./label_index.ts";
-import type { AnalysedObject } from "./analysis_index.ts";
 
 const sameHost: AnalysisRule = {
   id: "pinnace/virtual-service-rivals",
@@ -25,11 +24,26 @@ const sameHost: AnalysisRule = {
         message: `${nameOf(conflicting)} also routes ${
           quote(host)
         }; sidecars use only one of the two`,
-        hint: "merge the routes into one VirtualService, or export them to different namespaces",
+        hint: mergeHint(claim.member.facts, conflicting.member.facts),
       }));
     }
   },
 };
+
+/** A generated VirtualService cannot be edited, so its routes cannot be merged by hand. */
+function mergeHint(one: Facts, other: Facts): string {
+  const written = [one, other].filter(({ isManifest }) => isManifest);
+  if (written.length === 2) {
+    return "merge the routes into one VirtualService, or export them to different namespaces";
+  }
+  if (written.length === 0) {
+    return "give each service its own host, or export them to different namespaces";
+  }
+  return `move VirtualService ${
+    fullName(written[0]!)
+  } into the service's file, where it replaces ` +
+    "the generated one and its routes follow `split`, `timeout` and `retries`";
+}
 
 const sameWorkloads: AnalysisRule = {
   id: "pinnace/selector-rivals",

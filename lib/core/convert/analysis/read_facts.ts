@@ -1,13 +1,20 @@
 /** Extracts the facts for analysis from a resource. This runs once per resource. */
 import { isHttp } from "../rules/protocols.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
+import { backendOf } from "../../../base/model/port_tls.ts";
 import { type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
 import type * as istio from "../../../base/wire/istio.ts";
-import { mcpResourceCodec, type StringMap } from "../../../base/wire/messages.ts";
+import {
+  type ClientTLSSettings,
+  mcpResourceCodec,
+  type StringMap,
+  type TrafficPolicy,
+} from "../../../base/wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../rules/rule.ts";
 import type {
+  Encryption,
   FactContext,
   Facts,
   RouteFacts,
@@ -15,6 +22,7 @@ import type {
   ServerHost,
   SpecString,
   Target,
+  TrafficFacts,
 } from "./facts.ts";
 
 type SpecFacts = Omit<Facts, "kind" | "namespace" | "name" | "exportTo"> & {
@@ -41,12 +49,21 @@ const READERS: Readers = {
     exportTo: spec.exportTo,
     route: routeFacts(spec, context),
   }),
-  DestinationRule: ({ host, subsets, exportTo }, { qualifyHost }) => ({
+  DestinationRule: (
+    { host, subsets, exportTo, trafficPolicy, workloadSelector },
+    { qualifyHost },
+  ) => ({
     exportTo,
     policy: {
       host: { path: ["host"], text: qualifyHost(host) },
       written: host,
-      subsets: subsets.map(({ name, labels }) => ({ name, labels })),
+      subsets: subsets.map(({ name, labels, trafficPolicy }) => ({
+        name,
+        labels,
+        ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
+      })),
+      ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
+      isSelective: workloadSelector !== undefined,
     },
   }),
   Gateway: ({ servers, selector }, context) => ({
@@ -88,6 +105,19 @@ export function factsOf(kind: KindName, resource: Resource, { domain }: FactCont
   };
 }
 
+function trafficFacts({ tls, tunnel, portLevelSettings }: TrafficPolicy): TrafficFacts {
+  return {
+    encryption: tunnel === undefined ? encryptionOf(tls) : "wrapped",
+    ports: portLevelSettings.map(({ port, tls }) => [port?.number ?? 0, encryptionOf(tls)]),
+  };
+}
+
+function encryptionOf(tls: ClientTLSSettings | undefined): Encryption | undefined {
+  if (tls === undefined) return undefined;
+  if (tls.mode === "DISABLE") return "disabled";
+  return tls.mode === "ISTIO_MUTUAL" ? "wrapped" : "originated";
+}
+
 function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFacts {
   const { hosts, gateways, http, tcp, tls } = spec;
   const gatewayRefs = gateways.length === 0 ? [{ path: ["gateways"], text: "mesh" }] : gateways.map(
@@ -104,9 +134,15 @@ function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFact
     gateways: gatewayRefs,
     isHttpOnly: tcp.length + tls.length === 0,
     targets: [
-      ...http.flatMap((route, index) => httpTargets(route, ["http", index], context)),
-      ...tcp.flatMap(({ route }, index) => routeTargets(route, ["tcp", index], context)),
-      ...tls.flatMap(({ route }, index) => routeTargets(route, ["tls", index], context)),
+      ...http.flatMap((route, index) =>
+        limitedBy(route.match, httpTargets(route, ["http", index], context), context)
+      ),
+      ...tcp.flatMap(({ route, match }, index) =>
+        limitedBy(match, routeTargets(route, ["tcp", index], context), context)
+      ),
+      ...tls.flatMap(({ route, match }, index) =>
+        limitedBy(match, routeTargets(route, ["tls", index], context), context)
+      ),
     ],
     delegates: http.flatMap(({ delegate }, index): SpecString[] =>
       delegate === undefined ? [] : [{
@@ -126,10 +162,14 @@ function entryFacts(spec: istio.ServiceEntry): SpecFacts {
   const selector = workloadSelector?.labels ?? {};
   const entry = {
     hosts: hosts.map((host) => host.toLowerCase()),
-    ports: ports.map(({ number, protocol }) => ({
-      number,
-      protocol: protocol === "" ? "TCP" : protocol.toUpperCase(),
+    ports: ports.map((port) => ({
+      number: port.number,
+      protocol: port.protocol === "" ? "TCP" : port.protocol.toUpperCase(),
+      target: port.targetPort || port.number,
+      backend: backendOf(port, spec),
     })),
+    ...(spec.subjectAltNames.some((name) => !name.startsWith("spiffe://")) &&
+      { namesCertificate: true as const }),
     mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
   };
   return {
@@ -146,6 +186,18 @@ function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
   if (gateway.startsWith("./")) return `${namespace}/${gateway.slice(2)}`;
   if (gateway.includes("/")) return gateway;
   return legacyGatewayName([gateway])?.replacement ?? `${namespace}/${gateway}`;
+}
+
+/** Adds the gateways of a route's matches to its targets, if every match names some. */
+function limitedBy(
+  matches: readonly { readonly gateways: readonly string[] }[],
+  targets: Target[],
+  context: ReadContext,
+): Target[] {
+  if (matches.length === 0 || matches.some(({ gateways }) => gateways.length === 0)) return targets;
+  const named = new Set(matches.flatMap(({ gateways }) => gateways));
+  const gateways = Array.from(named, (gateway) => qualifyGateway(gateway, context));
+  return targets.map((target) => ({ ...target, gateways }));
 }
 
 function httpTargets(

@@ -2,9 +2,9 @@
 import { coveringHosts } from "./visibility_index.ts";
 import { quote } from "../rules/names.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
-import type { Facts, GatewayFacts, SpecString } from "./facts.ts";
+import type { AnalysedObject, Facts, GatewayFacts, SpecString } from "./facts.ts";
 import { formatLabels } from "./label_index.ts";
-import type { AnalysedObject, AnalysisIndex } from "./analysis_index.ts";
+import type { AnalysisIndex } from "./analysis_index.ts";
 
 const unknownGateway: AnalysisRule = {
   id: "pinnace/unknown-gateway",

@@ -20,7 +20,7 @@ export function objectOf({ kind, name, namespace = "shop", spec }: TestObject): 
   const { message, problems } = readIstioJson(codec.typeName, spec);
   assertEquals(problems, []);
   const metadata = { name, namespace, labels: {}, annotations: {} };
-  return { kind, resource: encodeResource(metadata, codec.pack(message!)) };
+  return { kind, resource: encodeResource(metadata, codec.pack(message!)), file: "m.yaml" };
 }
 
 /** Supplies the domain that qualifies short host names. */

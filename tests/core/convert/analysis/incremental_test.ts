@@ -16,7 +16,8 @@ const listOf = <T>(item: fc.Arbitrary<T>, minLength = 1) =>
   fc.array(item, { minLength, maxLength: 1 });
 const host = one("x.test", "y.test", "*.test", "orders.a.svc.cluster.local", "order");
 const labels = fc.dictionary(one("app", "tier"), one("1", "2"));
-const port = fc.record({ number: one(80, 81), protocol: one("HTTP", "TCP") });
+const port = fc.record({ number: one(80, 81, 443), protocol: one("HTTP", "TCP", "TLS") });
+const tls = { mode: "SIMPLE" };
 const exportTo = one([], [], ["."]);
 const destination = fc.record({
   host,
@@ -36,14 +37,18 @@ const SPECS: Partial<Record<KindName, fc.Arbitrary<object>>> = {
   WorkloadGroup: fc.record({ template: fc.record({ labels }) }),
   VirtualService: fc.record({
     hosts: listOf(host, 0),
-    gateways: listOf(one("p", "mesh"), 0),
+    gateways: listOf(one("p", "b/p", "mesh"), 0),
     exportTo,
     http: listOf(fc.oneof(
       fc.record({ route: listOf(fc.record({ destination })) }),
       fc.record({ delegate: fc.record({ name: one("p", "q") }) }),
     )),
   }),
-  DestinationRule: fc.record({ host, subsets: listOf(fc.record({ name: one("v1"), labels })) }),
+  DestinationRule: fc.record({
+    host,
+    subsets: listOf(fc.record({ name: one("v1"), labels })),
+    trafficPolicy: one(undefined, { tls }, { portLevelSettings: [{ port: { number: 80 }, tls }] }),
+  }),
   Gateway: fc.record({
     servers: listOf(fc.record({ port, hosts: listOf(host), tls: one({ credentialName: "c" }) })),
   }),
@@ -58,7 +63,8 @@ const objects = fc.oneof(
       ([name, namespace, revision, spec]): AnalysisInput => {
         const labels = revision === null || name === "p" ? {} : { [REVISION_LABEL]: revision };
         const metadata = { name, namespace, labels, annotations: {} };
-        return { kind, resource: encodeResource(metadata, specCodec(kind).pack(spec)) };
+        const resource = encodeResource(metadata, specCodec(kind).pack(spec));
+        return { kind, resource, ...(name === "p" && { file: "m.yaml" }) };
       },
     );
   }),

@@ -5,11 +5,21 @@ import type { Facts } from "../../../../lib/core/convert/analysis/facts.ts";
 import { factsOf } from "../../../../lib/core/convert/analysis/read_facts.ts";
 import { REFERENCE_RULES } from "../../../../lib/core/convert/analysis/references.ts";
 import { OBJECT_CONFLICT_RULES } from "../../../../lib/core/convert/analysis/object_conflicts.ts";
+import { GATEWAY_ROUTE_RULES } from "../../../../lib/core/convert/analysis/gateway_routes.ts";
+import { POLICY_RIVAL_RULES } from "../../../../lib/core/convert/analysis/policy_rivals.ts";
+import { TLS_RULES } from "../../../../lib/core/convert/analysis/tls_ports.ts";
 import { UnmatchedSelectors } from "../../../../lib/core/convert/analysis/unmatched_selectors.ts";
 import { AnalysisIndex } from "../../../../lib/core/convert/analysis/analysis_index.ts";
 import { CONTEXT, objectOf, type TestObject } from "./findings.ts";
 
-const RULES = [...DESTINATION_RULES, ...OBJECT_CONFLICT_RULES, ...REFERENCE_RULES];
+const RULES = [
+  ...DESTINATION_RULES,
+  ...OBJECT_CONFLICT_RULES,
+  ...REFERENCE_RULES,
+  ...TLS_RULES,
+  ...GATEWAY_ROUTE_RULES,
+  ...POLICY_RIVAL_RULES,
+];
 
 /** Counts the property reads that all rules make on the objects. */
 function steps(objects: readonly TestObject[]): number {
@@ -81,6 +91,17 @@ const SHAPES: Readonly<Record<string, (i: number) => TestObject[]>> = {
       hosts: [`v${i}.example.com`],
       http: [{ route: [{ destination: { host: "a.example.com", subset: `s${i}` } }] }],
     },
+  }],
+  "TLS rules and HTTPS ports of one host, each in its own namespace": (i) => [{
+    kind: "DestinationRule",
+    name: "d",
+    namespace: `n${i}`,
+    spec: { host: "a.example.com", trafficPolicy: { tls: { mode: "SIMPLE" } } },
+  }, {
+    kind: "ServiceEntry",
+    name: "e",
+    namespace: `n${i}`,
+    spec: { hosts: ["a.example.com"], ports: [{ number: 443, name: "p", protocol: "HTTPS" }] },
   }],
   "hosts of one Gateway": (i) => [{
     kind: "VirtualService",

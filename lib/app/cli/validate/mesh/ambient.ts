@@ -7,6 +7,7 @@ import { factsOf } from "../../../../core/convert/analysis/read_facts.ts";
 import { audienceOf } from "../../../../base/model/audience.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import { shortHostDomain } from "../../../../base/model/full_host.ts";
+import { isOriginated } from "../../../../base/model/origination.ts";
 import { supplierOf } from "../../../../base/model/supplied_hosts.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
@@ -45,6 +46,12 @@ function* checkTraffic(entry: Entry): Iterable<Problem> {
   for (const key of [service.split ? "split" : "subsets", "failover"] as const) {
     if (service[key] === undefined) continue;
     const message = `without a waypoint, ambient mode ignores \`${key}\` and uses all endpoints`;
+    yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
+  }
+  for (const key of ["tls", "timeout", "retries"] as const) {
+    if (service[key] === undefined) continue;
+    const outcome = key === "tls" && isOriginated(service.tls) ? " and sends plaintext" : "";
+    const message = `without a waypoint, ambient mode ignores \`${key}\`${outcome}`;
     yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
   }
 }

@@ -18,9 +18,9 @@ export function meshFindings(read: ReadConfig, chosen: readonly CheckedKind[] = 
   const splitHosts = checkSplitHosts(entries).map(({ service, finding }) =>
     place(read, entries[service]!.owner, finding)
   );
+  const shared = [...splitHosts, ...hasSidecars ? sidecarFindings(read, entries) : []];
   return [
-    ...splitHosts.filter((finding) => !reported.has(keyOf(finding))),
-    ...hasSidecars ? sidecarFindings(read, entries) : [],
+    ...shared.filter((finding) => !reported.has(keyOf(finding))),
     ...isAmbient ? ambientFindings(read, entries) : [],
     ...gatewayFindings(read, entries),
   ];

@@ -1,5 +1,9 @@
 /** Reports what depends on a mesh's gateways. The files do not show those, so these are notes. */
 import type { Problem } from "../../../../core/config/problem.ts";
+import { factsOf } from "../../../../core/convert/analysis/read_facts.ts";
+import { MESH, RouteIndex } from "../../../../core/convert/analysis/route_index.ts";
+import { shortHostDomain } from "../../../../base/model/full_host.ts";
+import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { Endpoint } from "../../../../base/model/service.ts";
 import { TUNNEL_ANNOTATION } from "../../../../base/model/tunnel.ts";
@@ -14,8 +18,12 @@ export function* gatewayFindings(read: ReadConfig, entries: readonly Entry[]): I
   const hasOnlyTunnels = sinks.length > 0 && sinks.every((sink) => "tunnel" in sink && sink.tunnel);
   // A tunnel moves an endpoint to the receiver's network.
   const keepsNetwork = (owner: Entry["owner"]): boolean => !hasOnlyTunnels || optsOut(owner);
-  for (const { owner, endpoints } of entries) {
-    if (!isManifest(owner) && owner.service.split) yield place(read, owner, IGNORED_SPLIT);
+  const routed = gatewayDestinations(read);
+  for (const { owner, endpoints, hosts, split } of entries) {
+    const subsets = hosts.flatMap((host) => [...routed.get(host.toLowerCase())]);
+    // Without a known route, the cluster may have one.
+    const mayIgnore = subsets.length === 0 || subsets.includes("");
+    if (split !== undefined && mayIgnore) yield place(read, owner, IGNORED_SPLIT);
     if (!keepsNetwork(owner)) continue;
     for (const network of new Set(endpoints.flatMap((one) => networkOf(one) || []))) {
       yield place(read, owner, needsGateway(network, "endpoints"));
@@ -30,12 +38,25 @@ export function* gatewayFindings(read: ReadConfig, entries: readonly Entry[]): I
   }
 }
 
+/** Returns the subsets of each host that gateways route to. Routes that follow `split` have some. */
+function gatewayDestinations(read: ReadConfig): Multimap {
+  const context = { domain: shortHostDomain(read.result.settings!.defaults) };
+  const members = read.manifests.filter(({ kind }) => kind === "VirtualService")
+    .map(({ kind, resource }, index) => ({ index, facts: factsOf(kind, resource, context) }));
+  const subsets = new Multimap();
+  for (const { gateway, target } of new RouteIndex(members).flows) {
+    if (gateway !== MESH) subsets.add(target.host, target.subset);
+  }
+  return subsets;
+}
+
 const IGNORED_SPLIT: Problem = {
   severity: "note",
   rule: "mesh/gateway-split",
   path: ["split"],
-  message: "a gateway that routes to this service ignores `split` and uses all endpoints",
-  hint: "repeat the subsets and weights in the gateway's VirtualService",
+  message: "a gateway's route ignores `split` and uses all endpoints, unless it is in this file " +
+    "and has no other destination",
+  hint: "move the gateway's VirtualService into this file, or repeat the subsets and weights in it",
 };
 
 function needsGateway(network: string, key: string): Problem {

@@ -1,5 +1,8 @@
 /** Reports what goes wrong in sidecars at Istio's defaults, which have no DNS capture. */
 import { type Problem, warning } from "../../../../core/config/problem.ts";
+import { Analysis } from "../../../../core/convert/analysis/analyse.ts";
+import { PLAINTEXT_RULE } from "../../../../core/convert/analysis/tls_ports.ts";
+import { shortHostDomain } from "../../../../base/model/full_host.ts";
 import { audienceOf } from "../../../../base/model/audience.ts";
 import {
   canHaveVirtualIp,
@@ -30,7 +33,22 @@ export function sidecarFindings(read: ReadConfig, entries: readonly Entry[]): Fi
     const message = `sidecars do not resolve the hosts of ${url} (${patterns.join(", ")})`;
     return [warning(DNS_RULE, [], message, `${CAPTURE}, unless the cluster's DNS serves them`)];
   });
-  return [...local, ...supplied];
+  return [...local, ...supplied, ...plaintextFindings(read)];
+}
+
+/**
+ * `subjectAltNames` shows that a backend on any port expects TLS. The loader does not warn of that,
+ * because it works for an Envoy that Pinnace serves directly.
+ */
+function plaintextFindings(read: ReadConfig): Finding[] {
+  const objects = [
+    ...read.services.flatMap((owner) => owner.resources.map((one) => ({ ...one, owner }))),
+    ...read.manifests.map((owner) => ({ ...owner, owner })),
+  ];
+  const domain = shortHostDomain(read.result.settings!.defaults);
+  return new Analysis().run(objects, { domain, onlyTls: true, hasSidecars: true })
+    .filter(({ finding }) => finding.rule === PLAINTEXT_RULE.id)
+    .map(({ object, finding }) => place(read, objects[object]!.owner, finding));
 }
 
 function* checkNames(entry: Entry, defaults: DefaultSettings): Iterable<Problem> {
