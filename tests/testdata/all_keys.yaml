@@ -54,17 +54,22 @@ services:
   # Without endpoints, the host is resolved through DNS.
   - name: search
     hosts: [search.example.com]
-    ports: [443/HTTPS, "80:443/HTTP"]
+    ports: [443/HTTPS]
+
+  # Applications call http://api.pay.example, and their proxy encrypts.
+  - name: pay
+    hosts: [api.pay.example]
+    ports: ["80:443/HTTP"]
     tls:                         # or true: the caller's proxy encrypts on plaintext ports; default: false
       mode: MUTUAL               # default: MUTUAL with a client certificate, and otherwise SIMPLE
-      sni: search.example.com    # default: the host
-      subjectAltNames: [search.example.com] # default: the service's, or else sni
+      sni: api.pay.example       # default: the host
+      subjectAltNames: [api.pay.example] # default: the service's, or else sni
       caCertificates: /certs/ca.crt # files of each proxy; default: the system CAs
       caCrl: /certs/ca.crl
       clientCertificate: /certs/tls.crt
       privateKey: /certs/tls.key
-      # credentialName: configmap://default/search-ca # instead of files
-      # caCertCredentialName: search-ca
+      # credentialName: configmap://default/pay-ca # instead of files
+      # caCertCredentialName: pay-ca
       insecureSkipVerify: false
     timeout: 5s                  # of an HTTP or gRPC request; default: none
     retries:                     # or a number; default: Istio's

@@ -105,6 +105,7 @@ Deno.test("all_keys.yaml: the settings are valid and show the defaults", () => {
     const { subsets, split, failover, minHealthy, healthCheck, ...rest } = service;
     return { directing: { subsets, split, failover, minHealthy }, healthCheck, rest };
   });
+  assertEquals(directed.pop()!.rest.tls!.mode, "MUTUAL", "only the last one is not in the example");
   assertEquals(directed.map(({ rest }) => rest), plain.services.map((s) => s.service));
   const brief = folder.write("h.yaml", `services: [${BRIEF_CHECK}]`);
   assertEquals(directed[1]!.healthCheck, loadOnce(brief, options).services[0]!.service.healthCheck);

@@ -244,8 +244,9 @@ Deno.test("UTF-16: has the content, positions and truncation checks of UTF-8", (
     assertEquals(loadTyped(utf16(`\ufeff${wrong}`, order)), loadTyped(wrong));
     using config = typedCase({ "c.yaml": bytes });
     config.load();
-    for (let lost = 3; lost < 40; lost++) {
-      config.folder.replace("c.yaml", bytes.subarray(0, -lost));
+    // The first four bytes are only the final CRLF.
+    for (let lost = 5; lost < 40; lost++) {
+      config.folder.write("c.yaml", bytes.subarray(0, -lost));
       assert(!config.load().ok, `${order} without ${lost} bytes`);
     }
   }
