@@ -3,12 +3,19 @@
 /**
  * A file's last event: a write or removal (`open`), a close after writing (Linux only), or a rename
  * over it. For a rename, the suffix says whether the writer had closed the file, if that is known.
+ * `adjusted` is a write or a change of metadata, which look alike, after a rename over the file.
  */
-export type WriteState = "open" | "closed" | "replaced" | "replacedClosed" | "replacedOpen";
+export type WriteState =
+  | "open"
+  | "closed"
+  | "adjusted"
+  | "replaced"
+  | "replacedClosed"
+  | "replacedOpen";
 
 /** Returns whether the events show that a file's writer has not closed it yet. */
 export function isOpen(state: WriteState | undefined): boolean {
-  return state === "open" || state === "replacedOpen";
+  return state === "open" || state === "adjusted" || state === "replacedOpen";
 }
 
 /** Write states by real path. */

@@ -16,6 +16,8 @@ interface History {
   count: number;
   /** The number of `remove` events since the last event of another kind. */
   hidden: number;
+  /** Whether a file was renamed to the path, and only `modify` events have followed. */
+  isRenamed: boolean;
 }
 
 /** The number of paths that are followed. The one with the oldest event is dropped. */
@@ -29,7 +31,9 @@ export class WriteStates {
     if (paths.length === 2 && kind === "rename") return this.#noteRename(paths[0]!, paths[1]!);
     for (const path of paths) this.#record(kind, path);
     const state = kind === "rename" ? "replaced" : kind === "access" ? "closed" : "open";
-    return paths.map((path) => [path, state]);
+    const isAdjusted = (path: string): boolean =>
+      kind === "modify" && this.#histories.get(path)?.isRenamed === true;
+    return paths.map((path) => [path, isAdjusted(path) ? "adjusted" : state]);
   }
 
   /** Refines the events that each of the two paths has had just before. */
@@ -37,6 +41,7 @@ export class WriteStates {
     const history = this.#histories.get(from);
     this.#histories.delete(from);
     const state = stateAfterRename(history);
+    if (state === "replacedOpen") this.#histories.delete(to); // its next events are writes
     const changes: [string, WriteState][] = state === "replaced" ? [] : [[to, state]];
     // If `from` already exists again, its half of the rename looked like a rename over it.
     return history?.hidden === 0 ? [[from, "open"], ...changes] : changes;
@@ -44,7 +49,7 @@ export class WriteStates {
 
   #record(kind: Deno.FsEvent["kind"], path: string): void {
     const known = kind === "create" ? undefined : this.#histories.get(path);
-    const history = known ?? { stage: "empty", count: 0, hidden: 0 };
+    const history = known ?? { stage: "empty", count: 0, hidden: 0, isRenamed: false };
     this.#histories.delete(path);
     this.#histories.set(path, history);
     if (this.#histories.size > MAX_HISTORIES) {
@@ -52,6 +57,7 @@ export class WriteStates {
     }
     history.count++;
     history.hidden = kind === "remove" ? history.hidden + 1 : 0;
+    history.isRenamed = kind === "rename" || (kind === "modify" && history.isRenamed);
     const { stage } = history;
     if (kind === "rename") history.stage = "unknown";
     // `mktemp` closes an empty file, which says nothing about the writer that follows.

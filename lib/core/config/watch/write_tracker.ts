@@ -113,9 +113,8 @@ export class WriteTracker {
         (inode === last.inode || isOpen(write) || write === "closed");
       const isWaiting = now - last.at < SETTLE_TIME && file.effectiveBytes !== last.bytes;
       const since = isWaiting ? last.since : now;
-      // Ansible and Puppet set the mode after the rename, which has the same event as a write.
-      const isAdjusted = inode !== last.inode && write === "open" && writtenAt === undefined;
-      const isWhole = !inPlace || isAdjusted;
+      // Some tools set the mode or owner after the rename.
+      const isWhole = !inPlace || (inode !== last.inode && write === "adjusted");
       change = { bytes, inode, at: now, since, inPlace, isWhole, first: false, closed: false };
     }
     this.#changes.set(file, change);

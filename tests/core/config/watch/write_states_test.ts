@@ -36,3 +36,18 @@ Deno.test("write states: a file that was renamed away is not replaced", () => {
   const changes = [["/a"], ["/a~"], ["/a", "/a~"]].flatMap((at) => states.note("rename", at));
   assertEquals(new Map(changes).get("/a"), "open");
 });
+
+Deno.test("write states: tell a change after a rename from a write of a new or open file", () => {
+  const afterModify = (temporary: string, file: string) => {
+    const states = new WriteStates();
+    const note = (kinds: string, path: string) =>
+      kinds.split(" ").flatMap((kind) => states.note(kind as Deno.FsEvent["kind"], [path]));
+    note(`${temporary} remove`, "/temporary");
+    note("rename", "/file");
+    states.note("rename", ["/temporary", "/file"]);
+    return note(file, "/file").at(-1)![1];
+  };
+  assertEquals(afterModify("create modify access", "modify modify"), "adjusted");
+  assertEquals(afterModify("create modify access", "remove create modify"), "open");
+  assertEquals(afterModify("create modify", "modify"), "open");
+});

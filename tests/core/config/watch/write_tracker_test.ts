@@ -198,8 +198,7 @@ Deno.test("in-place writes: an addition without a final newline waits for its wr
 Deno.test("renamed files: stay whole if their mode is set after the rename", () => {
   using site = tracked();
   site.folder.replace("c.yaml", services("a").trimEnd());
-  Deno.utimeSync(site.folder.at("c.yaml"), 0, 0); // as after a chmod, the write is not the last change
-  site.after("open");
+  site.after("adjusted");
   site.clock.now = 5000;
   assertEquals([site.names(), site.last!.ok], [["a"], true]);
 });
