@@ -55,6 +55,11 @@ export function isSameRequest(key: string, other: string): boolean {
   return withoutTiming(key) === withoutTiming(other);
 }
 
+/** Returns the check's `host` without a port or brackets. */
+export function hostOfCheck({ host }: HealthCheck): string | undefined {
+  return host?.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
+}
+
 /** Returns the check of one endpoint. `host` is the name that callers use. */
 export function targetOf(
   service: Service,
@@ -75,8 +80,10 @@ export function targetOf(
     ...(tls === undefined || subjectAltNames.length === 0 ? {} : { subjectAltNames }),
   };
   const proxyTls = tls && named && originatedOn(service, named);
+  // For a wildcard, a proxy takes the name from the request.
+  const called = service.hosts.includes(host) ? host : hostOfCheck(check) ?? service.hosts[0]!;
   const proxyNames = proxyTls &&
-    { ...serverNames(service, proxyTls, host), isVerified: !proxyTls.insecureSkipVerify };
+    { ...serverNames(service, proxyTls, called), isVerified: !proxyTls.insecureSkipVerify };
   const options = [check.host, check.status, check.headers];
   const key = [
     formatHostPort(address, port),

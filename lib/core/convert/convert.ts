@@ -79,7 +79,7 @@ export function convertService(service: Service): Conversion {
  * peer that receives the service also receives them.
  */
 function encodeTrafficRules(service: Service, endpoints: readonly Endpoint[]): GeneratedResource[] {
-  const { name, namespace, labels } = service;
+  const { namespace, labels } = service;
   const encode = (kind: GeneratedKind, objectName: string, body: Any): GeneratedResource => ({
     kind,
     resource: encodeResource({ name: objectName, namespace, labels, annotations: {} }, body),

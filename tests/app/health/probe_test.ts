@@ -52,6 +52,7 @@ class Server implements AsyncDisposable {
 interface Options {
   readonly probe?: Probe;
   readonly keys?: string;
+  readonly protocol?: string;
   readonly signal?: AbortSignal;
   readonly reset?: boolean;
 }
@@ -60,8 +61,10 @@ const SERVICE = "hosts: web.test\nendpoints: 127.0.0.1";
 
 /** Returns `passed`, or the outcome and the error. */
 async function check(port: number, healthCheck: string, options: Options = {}): Promise<string> {
-  const { probe = networkProbe("."), keys = SERVICE, reset = false } = options;
-  const [target] = targetsOf(`ports: ${port}\n${keys}\nhealthCheck: { ${healthCheck} }`);
+  const { probe = networkProbe("."), keys = SERVICE, reset = false, protocol = "TCP" } = options;
+  const [target] = targetsOf(
+    `ports: ${port}/${protocol}\n${keys}\nhealthCheck: { ${healthCheck} }`,
+  );
   const { signal = new AbortController().signal } = options;
   const result = await probe(target!, { signal, reset });
   return result.outcome === "passed" ? "passed" : `${result.outcome}: ${result.error}`;
@@ -231,12 +234,22 @@ Deno.test("probe: with the service's `tls`, a check uses the names and CAs of a 
       ["http: /", `{ ${ca}, subjectAltNames: [b.test] }`, /^failed: .* not for b.test/],
       ["tcp: true", `{ ${ca}, sni: a.test }`, /^failed: .* not for a.test/],
       ["tcp: true", "true", /^failed: .* does not trust/],
+      ["tcp: true", "{ caCertificates: /on/the/proxy.crt }", /^blocked: .*`healthCheck.tls`/],
       ["tcp: true, tls: false", "true", /^passed/],
     ] as const
   ) {
     const keys = `${SERVICE}\ntls: ${tls}`;
     assertMatch(await check(server.port, healthCheck, { probe, keys }), expected);
   }
+  const wildcard = `hosts: "*.pay.test"\nendpoints: 127.0.0.1\ntls: { ${ca} }`;
+  assertMatch(
+    await check(server.port, "http: /, host: a.pay.test", {
+      probe,
+      keys: wildcard,
+      protocol: "HTTP",
+    }),
+    /not for a.pay.test/,
+  );
   assertEquals(names, ["web.test", "a.test", "c.test", "web.test"]);
 });
 

@@ -10,7 +10,7 @@ import {
   secureClient,
 } from "../../../core/net/tls/client_tls.ts";
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
-import type { CheckTarget } from "../target.ts";
+import { type CheckTarget, hostOfCheck } from "../target.ts";
 import { tlsError } from "../../../core/net/tls/tls_errors.ts";
 
 /** The TLS client of one target. */
@@ -23,6 +23,8 @@ export interface Secure {
 
 /** Milliseconds after which rotated or corrected files take effect. */
 const MAX_AGE = 5000;
+
+const ON_PROXY = "if only the proxies have that file, name a copy in `healthCheck.tls`";
 
 export class TlsCache {
   readonly #folder: string;
@@ -37,7 +39,9 @@ export class TlsCache {
   async clientFor(target: CheckTarget, protocol: "h2" | "http/1.1"): Promise<Secure> {
     const { check, proxyNames } = target;
     const material: ClientTlsMaterial = {
-      ...await this.#read({ files: check.tls!.files }),
+      ...await this.#read({ files: check.tls!.files }).catch((error) => {
+        throw proxyNames === undefined ? error : new Error(`${errorMessage(error)}; ${ON_PROXY}`);
+      }),
       ...namesOf(target),
       protocol: check.kind === "tcp" ? "none" : protocol,
     };
@@ -83,8 +87,8 @@ function namesOf(
     const { sni, subjectAltNames: names } = proxyNames;
     return { sni, serverName: names[0] ?? sni, otherNames: names };
   }
-  const ownHost = check.host?.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
-  const otherNames = [address, ...subjectAltNames];
+  const ownHost = hostOfCheck(check);
+  const otherNames = [address, ...proxyNames?.subjectAltNames ?? subjectAltNames];
   if (ownHost !== undefined && host !== undefined) otherNames.push(host);
   return { serverName: ownHost ?? host ?? address, otherNames };
 }

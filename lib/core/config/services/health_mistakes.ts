@@ -27,8 +27,9 @@ export function checkUnusedKeys(
   input: HealthCheckInput,
   combined: HealthCheckSettings,
   path: Path,
+  hasProxyTls: boolean,
 ): Problem[] {
-  const { tcp, grpc, tls } = combined;
+  const { tcp, grpc, tls = hasProxyTls } = combined;
   const isUnused = { status: tcp || grpc !== undefined, headers: tcp, host: tcp && !tls };
   return (["host", "status", "headers"] as const)
     .filter((key) => input[key] !== undefined && isUnused[key])

@@ -20,18 +20,26 @@ export function normaliseCalls(
   const fields = {
     ...(tls !== undefined && { tls }),
     ...(timeout !== undefined && { timeout: wholeMilliseconds(timeout) }),
-    ...(retries !== undefined && { retries: toRetries(retries) }),
+    ...(retries !== undefined && { retries: toRetries(retries, input.failover !== undefined) }),
   };
   return { fields, problems };
 }
 
-function toRetries(input: NonNullable<ServiceInput["retries"]>): ServiceRetries {
-  if (typeof input === "number") return { attempts: input };
-  const { perTryTimeout, backoff } = input;
+function toRetries(
+  input: NonNullable<ServiceInput["retries"]>,
+  hasFailover: boolean,
+): ServiceRetries {
+  const written: Exclude<typeof input, number> = typeof input === "number"
+    ? { attempts: input }
+    : input;
+  const { attempts, perTryTimeout, backoff } = written;
+  // Otherwise every retry would go to the locality that has just failed.
+  const isRemote = hasFailover && attempts > 0 ? true : undefined;
   return toModel<ServiceRetries>()({
-    ...input,
+    ...written,
     perTryTimeout: perTryTimeout && wholeMilliseconds(perTryTimeout),
     backoff: backoff && wholeMilliseconds(backoff),
+    retryRemoteLocalities: written.retryRemoteLocalities ?? isRemote,
   });
 }
 

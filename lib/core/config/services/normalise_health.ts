@@ -3,7 +3,12 @@ import { duration } from "../../../base/util/display.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { shorten } from "../../../base/model/describe.ts";
 import { type HealthCheck, isCheckable, type ProbeKind } from "../../../base/model/health_check.ts";
-import { originatedOn, tlsFilesOf } from "../../../base/model/origination.ts";
+import {
+  isOriginated,
+  originatedOn,
+  serverNames,
+  tlsFilesOf,
+} from "../../../base/model/origination.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
 import { type Path, type Problem, problem, warning } from "../problem.ts";
@@ -59,12 +64,13 @@ function checkHealthKeys(
   path: Path,
   environment: Environment,
   inherited: HealthCheckSettings = {},
+  hasProxyTls = false,
 ): Problem[] {
   const problems = checkClientTls(input.tls || undefined, [...path, "tls"], environment);
   problems.push(
     ...checkRequestHeaders(input.headers ?? {}, [...path, "headers"], environment),
     ...checkGrpcName(input, path),
-    ...checkUnusedKeys(input, combine(toHealthSettings(input), inherited), path),
+    ...checkUnusedKeys(input, combine(toHealthSettings(input), inherited), path, hasProxyTls),
   );
   const [first, second] = KINDS.filter((kind) => input[kind] !== undefined);
   if (second !== undefined) {
@@ -98,7 +104,9 @@ export function normaliseHealth(
   environment: Environment,
 ): NormalisedHealth {
   if (input === false || (input ?? defaults) === undefined) return UNCHECKED;
-  const problems = input === undefined ? [] : checkHealthKeys(input, AT, environment, defaults);
+  const problems = input === undefined
+    ? []
+    : checkHealthKeys(input, AT, environment, defaults, isOriginated(service.tls));
   if (problems.some(({ severity }) => severity === "error")) return { problems };
   const settings = combine(toHealthSettings(input ?? {}), defaults ?? {});
   const kind = kindOf(settings);
@@ -122,10 +130,13 @@ export function normaliseHealth(
     const names = listFirst(service.ports.filter(isTcp).map(({ name }) => name), 10);
     return { problems: [problem("config/value", [...AT, "port"], port, `use one of: ${names}`)] };
   }
-  return {
-    healthCheck: toCheck(settings, port, service),
-    problems: [...problems, ...checkPort(input, kind, port), ...checkSkipped(input, service)],
-  };
+  const healthCheck = toCheck(settings, port, service);
+  problems.push(
+    ...checkPort(input, kind, port),
+    ...checkSkipped(input, service),
+    ...checkServerName(healthCheck, port, service),
+  );
+  return { healthCheck, problems };
 }
 
 function kindOf(settings: HealthCheckSettings): Kind | undefined {
@@ -246,6 +257,22 @@ function checkPort(
     `the \`${kind}\` check will fail, because port ${port.number} is ${port.protocol}`,
     "write `healthCheck: { tcp: true }` on the service, or select another `port`",
   )];
+}
+
+/** A proxy takes the name for a wildcard host from each request, which a check does not have. */
+function checkServerName(
+  { tls, host }: HealthCheck,
+  port: ServicePort | number,
+  service: Service,
+): Problem[] {
+  const proxyTls = typeof port === "number" ? undefined : originatedOn(service, port);
+  if (proxyTls === undefined || proxyTls.insecureSkipVerify || tls === undefined) return [];
+  const hasName = (one: string): boolean =>
+    serverNames(service, proxyTls, one).subjectAltNames.length > 0;
+  if ((host ?? tls.serverName) !== undefined || service.hosts.some(hasName)) return [];
+  const message = "the health check has no name to verify, because every host is a wildcard";
+  const hint = `add \`host: ${service.hosts[0]!.replace("*", "www")}\` to \`healthCheck\``;
+  return [warning(RULE, ["tls"], message, hint)];
 }
 
 function checkSkipped(input: HealthCheckInput | undefined, { endpoints }: Service): Problem[] {

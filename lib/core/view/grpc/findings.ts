@@ -1,4 +1,5 @@
 /** Reports the parts of a service that gRPC clients do not support. */
+import type { Service } from "../../../base/model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { ServedService, Traffic } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
@@ -53,7 +54,7 @@ export class Findings {
   /** Returns the collected findings, grouped by cause. */
   all(): ViewFinding[] {
     const { key, service, traffic } = this.#served;
-    const unserved = [...unservedTraffic(traffic), ...skippedTcpRoutes(service, traffic)];
+    const unserved = [...unservedTraffic(service, traffic), ...skippedTcpRoutes(service, traffic)];
     const findings = [
       ...unservedFindings(this.#served, "gRPC clients", unserved),
       ...missingTargets(key, this.#missing),
@@ -132,13 +133,15 @@ const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
 ]);
 
 /** Describes the unsupported parts of the traffic rules, for use in findings. */
-function unservedTraffic(traffic: Traffic): string[] {
+function unservedTraffic({ failover }: Service, traffic: Traffic): string[] {
   if (traffic.http.length === 0 && traffic.policies === undefined) return [];
   const parts = traffic.http.flatMap(({ features, virtualService = traffic.virtualService }) => {
     if (features === undefined) return [];
     const faults: string[] = [];
     if (features.fault !== undefined) faultOf(features.fault, (what) => faults.push(what));
-    const retries = features.retries === undefined ? [] : grpcRetries(features.retries).unserved;
+    const retries = features.retries === undefined
+      ? []
+      : grpcRetries(features.retries, failover !== undefined).unserved;
     return [...faults, ...retries.map((what) => `the retry setting ${what}`)].map((what) =>
       `${what} (${features.of}, VirtualService ${virtualService})`
     );

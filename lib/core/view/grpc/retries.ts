@@ -24,8 +24,11 @@ const DEFAULT_CONDITIONS = ["unavailable", "cancelled"];
 /** Connection-level conditions, which gRPC clients always retry transparently. */
 const CONNECTION_CONDITIONS: ReadonlySet<string> = new Set(["connect-failure", "refused-stream"]);
 
-/** Converts an Istio retry policy and lists the settings that gRPC clients do not support. */
-export function grpcRetries(retries: HTTPRetry): GrpcRetries {
+/**
+ * Converts an Istio retry policy and lists the settings that gRPC clients do not support. With
+ * `hasFailover`, they leave an unreachable locality without needing a retry.
+ */
+export function grpcRetries(retries: HTTPRetry, hasFailover = false): GrpcRetries {
   const { attempts, retryOn, perTryTimeout, backoff } = retries;
   if (attempts <= 0) return { policy: undefined, unserved: [] };
   const parts = retryOn.split(",").map((part) => part.trim()).filter((part) => part !== "");
@@ -38,7 +41,9 @@ export function grpcRetries(retries: HTTPRetry): GrpcRetries {
   const unserved = [
     ...(unsupported.length === 0 ? [] : [`retryOn ${unsupported.join(", ")}`]),
     ...(perTryTimeout === undefined ? [] : ["perTryTimeout"]),
-    ...(retries.retryRemoteLocalities?.value === true ? ["retryRemoteLocalities"] : []),
+    ...(retries.retryRemoteLocalities?.value === true && !hasFailover
+      ? ["retryRemoteLocalities"]
+      : []),
   ];
   if (conditions.length === 0) return { policy: undefined, unserved };
   const baseInterval = clampedDuration(backoff);

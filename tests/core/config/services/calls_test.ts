@@ -178,6 +178,21 @@ Deno.test("timeout and retries: each host routes to itself, with HTTP routes onl
   assertEquals(off.routes.pay.http, [{ route: to(), retries: {} }]);
 });
 
+Deno.test("retries: beside `failover`, they may go to another locality", () => {
+  const retriesOf = (retries: unknown) =>
+    load({ ...PAY, endpoints: VERSIONS, failover: ["eu"], retries }).routes.pay.http[0].retries;
+  assertEquals(retriesOf(2), { attempts: 2, retryRemoteLocalities: true });
+  assertEquals(retriesOf(0), {});
+  const local = { attempts: 2, retryRemoteLocalities: false };
+  assertEquals(retriesOf(local), local);
+});
+
+Deno.test("tls: the health check of a wildcard needs a name", () => {
+  const service = { ...PAY, hosts: ["*.pay.example"], endpoints: ["192.0.2.1"], tls: true };
+  assertMatch(load({ ...service, healthCheck: { tcp: true } }).text, /`host: www\.pay\.example`/);
+  assertEquals(load({ ...service, healthCheck: { tcp: true, host: HOST } }).rules, []);
+});
+
 const v1 = (host = HOST, more = {}) => [{ ...to(host, { subset: "v1", ...more })[0], weight: 100 }];
 
 Deno.test("timeout and retries: join the route of `split`, which `tls` repeats for each host", () => {
