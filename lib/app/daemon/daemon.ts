@@ -40,6 +40,7 @@ import type { LiveEndpoints } from "./live_endpoints.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
 import { Holds } from "../../core/publish/holds.ts";
 import { alteredAt, blocksOf } from "../admin/blocked.ts";
+import { unencryptedFindings } from "../../core/plugin/unencrypted.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { ConfigProblems } from "./fleet/config_problems.ts";
 import { buildReport, type EdgeState } from "./fleet/edge_report.ts";
@@ -456,6 +457,7 @@ export class Daemon implements AsyncDisposable {
         ...this.#rules.findings(),
         ...this.#sinks.findings(),
         ...alteredAt(consumers()),
+        ...unencryptedFindings(consumers()),
         ...this.#options.sources.findings(),
         ...this.#options.rollouts.findings(),
         ...this.#options.health.findings(),

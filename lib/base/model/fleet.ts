@@ -49,6 +49,11 @@ export const TUNNEL_DOWN: SiteProblem = {
   remedy: "run `pinnace check` at the site",
 };
 
+/** Returns the subject with which a site reports that a service has lost its TLS. It is a wire format. */
+export function unencryptedSubject(service: string): string {
+  return `unencrypted ${service}`;
+}
+
 /** An edge's account of itself. Nothing in it changes while the edge is idle. */
 export interface SiteReport {
   readonly version: string;
@@ -192,6 +197,8 @@ export interface ReportAudience {
   /** Whether it is sent an object with this `namespace/name`. */
   readonly has: (name: string) => boolean;
   readonly blocks: Blocks | undefined;
+  /** The services that it serves without the rule that encrypts them. */
+  readonly unencrypted?: readonly string[];
   /** Undefined unless the sink has `tunnel`. */
   readonly tunnelProblems?: readonly SiteProblem[] | undefined;
   readonly box?: Box | undefined;

@@ -3,6 +3,7 @@ import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
 import { REPORT_COLLECTION, type ReportAudience, type SiteReport } from "../../base/model/fleet.ts";
 import { kindByName } from "../../base/model/kind.ts";
+import { type Destination, unencryptedAt } from "../plugin/unencrypted.ts";
 import type { Session } from "../server/session/session.ts";
 import { composeMcp } from "../../base/wire/compose.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -39,10 +40,11 @@ export async function sendReports(
 
 /** `collections` is the sink's setting of that name. */
 export function audienceOf(
-  { desired, isFiltered, blocks }: Pick<Session<unknown>, "desired" | "isFiltered" | "blocks">,
+  session: Pick<Session<unknown>, "isFiltered"> & Destination,
   sink: string,
   collections: readonly string[],
 ): ReportAudience {
+  const { desired, isFiltered, blocks } = session;
   const isSent = (kind: string): boolean =>
     collections.length === 0 || collections.includes(kindByName(kind)?.collection ?? "");
   const sent = new Map([...desired?.view.collections ?? []].filter(([kind]) => isSent(kind)));
@@ -52,5 +54,6 @@ export function audienceOf(
     services: sent.get(SERVICE_ENTRY)?.size ?? 0,
     has: (name) => sent.values().some((collection) => collection.get(name) !== undefined),
     blocks,
+    unencrypted: unencryptedAt(session).map(({ service }) => service),
   };
 }

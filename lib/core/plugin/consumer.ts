@@ -26,4 +26,6 @@ export interface Consumer {
   member?(): Member | undefined;
   /** Returns the acknowledged resources of an Istio kind or an xDS type, such as `Cluster`. */
   accepted?(kind: string): Collection | undefined;
+  /** Whether a stream has asked for a kind. Absent for a sink that takes all. */
+  requests?(kind: string): boolean;
 }

@@ -1,4 +1,5 @@
 /** Gives a refused object its remedy, which is usually the grant that would allow it. */
+import { nearest } from "../../base/util/nearest.ts";
 import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
 import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
@@ -47,10 +48,19 @@ export function refusalFor(
   return {
     ...refusal,
     ...(isHostLost && { isHostLost }),
-    remedy: `change or remove it, or ${release}have it granted at the receiver: ${
+    remedy: `${ownRemedy(grant, grants)} ${release}have it granted at the receiver: ${
       grants.isInvited && site ? command : setting
     }`,
   };
+}
+
+/** Granting a mistyped namespace would publish the service where nobody looks for it. */
+function ownRemedy([key, item]: Grant, { namespaces }: SourceGrants): string {
+  const named = key === "namespaces" ? namespaces.filter((one) => !one.includes("*")) : [];
+  const meant = nearest(item, named);
+  return meant === undefined
+    ? "change or remove it, or"
+    : `did you mean the namespace ${meant}? Only if not,`;
 }
 
 /** With such a grant, every pod would call itself. */

@@ -55,7 +55,7 @@ export async function checkPings({ fra }: World): Promise<void> {
   const viewer = `${readme} --kubeconfig ${await viewerKubeconfig()}`;
   const denied = await expect(viewer, "not checked", /not tested: .*forbidden/i);
   await setMesh({});
-  await expect(viewer, "failed at mesh", /DNS capture is off/);
+  await expect(viewer, "not checked", /warning +mesh +DNS capture is off/);
   await setMesh({ ...DNS_CAPTURE, discoverySelectors: [{ matchLabels: { mesh: "on" } }] });
   await expect(viewer, "failed at mesh", /discoverySelectors .* omit the namespace shop/);
   await setMesh(DNS_CAPTURE);

@@ -9,18 +9,18 @@ import { type PingReport, pingReport, withCompleteRemedies } from "../../daemon/
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import type { Settings } from "../../../base/model/settings.ts";
-import { failed, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { failed } from "../../../core/plugin/diagnosis/step.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
 import {
   ClusterError,
   type Connection,
-  kubectlCommand,
   NoClusterError,
   targetOf,
   withCluster,
 } from "../cluster/connection.ts";
 import { searchNamespaces } from "../fleet/cluster.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
+import { withoutReplica } from "./no_replica.ts";
 import { Pods } from "./pods.ts";
 
 const ACCESS = "check the kubeconfig; it must allow listing ServiceEntries, WorkloadEntries, and " +
@@ -77,21 +77,11 @@ async function follow(
     dial: (service, endpoints) => pods.dial(service, endpoints, namespace),
   });
   if (report.steps[0]!.status !== "failed") return report;
-  if (!cluster.showsReplica) {
-    return { ...report, steps: [...report.steps, noReplica(connection, namespace)] };
-  }
+  if (!cluster.showsReplica) return await withoutReplica(report, connection, namespace);
   if (report.hosts.length > 0) return report;
   const replicas = cluster.sites.filter(hasUnnamedBlocks).flatMap(({ replica }) => replica ?? []);
   return await pods.findBlock([...new Set(replicas)].map((name) => ({ name, namespace }))) ??
     report;
-}
-
-/** Without a replica, every site is disconnected through no fault of its own. */
-function noReplica(connection: Connection, namespace: string): Step {
-  const detail = "a possible cause: the receiver is down, since no replica holds a Lease in the " +
-    `namespace ${namespace}`;
-  const command = kubectlCommand(connection, "--namespace", namespace, "get", "pods");
-  return warning("receiver", detail, `check that its replicas run: ${command}`);
 }
 
 /** A Lease names only the first blocked objects of its site. The site's replica knows all. */

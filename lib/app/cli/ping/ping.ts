@@ -93,6 +93,8 @@ function withDefaults(flags: PingFlags, command: Command): PingFlags {
 
 function describe(report: PingReport, colours: boolean): string {
   const { service: name, hosts: [kind = name], result, steps, untested } = report;
-  return describeEntry({ role: "service", name, kind, result, steps }, colours) +
-    linesToText(untested.map((part) => `Not tested: ${part}.`));
+  const caveats = result === "failed" ? [] : untested;
+  const text = describeEntry({ role: "service", name, kind, result, steps }, colours);
+  if (caveats.length === 0) return `${text.trimEnd()}\n`;
+  return text + linesToText(caveats.map((part) => `Not tested: ${part}.`));
 }

@@ -4,6 +4,7 @@ import { delimiter } from "node:path";
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { truncate } from "../../../base/util/text.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
+import { hostIn } from "../../daemon/ping/call.ts";
 import type { Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
 import { type PingReport, pingSchema, type Verdict } from "../../daemon/ping/report.ts";
 import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
@@ -50,7 +51,8 @@ export class Pods {
     endpoints: readonly ServedEndpoint[],
     namespace: string,
   ): Promise<Verdict[]> {
-    const key = `${service.namespace}/${service.name}`;
+    // Each host has its own name to verify.
+    const key = hostIn(this.#request.service, service) ?? `${service.namespace}/${service.name}`;
     const name = endpoints.values().flatMap(({ origin }) => origin.members)
       .find(({ replica }) => replica !== undefined)?.replica;
     const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel?.replica ??

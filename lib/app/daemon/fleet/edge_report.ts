@@ -12,7 +12,12 @@ import { boundReport } from "../../../sites/fleet/report.ts";
 import { type Alert, type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
 import { Blocks } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
-import type { ReportAudience, SiteProblem, SiteReport } from "../../../base/model/fleet.ts";
+import {
+  type ReportAudience,
+  type SiteProblem,
+  type SiteReport,
+  unencryptedSubject,
+} from "../../../base/model/fleet.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
@@ -85,6 +90,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     message: `a variable is unset or not expanded, and is published as written [${finding.rule}]`,
   }));
   add(audience.tunnelProblems ?? [], (problem) => problem);
+  add(audience.unencrypted ?? [], unencryptedProblem);
   add(blocks, blockProblem);
   // A refusal names the same cause and remedy.
   const loopback = state.loopbackAt?.(audience.sink) ?? [];
@@ -116,6 +122,16 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     problems,
     omitted,
   });
+}
+
+function unencryptedProblem(service: string): SiteProblem {
+  return {
+    kind: "alert",
+    severity: "error",
+    subject: unencryptedSubject(service),
+    message: "its DestinationRule is blocked, so requests may be sent without TLS",
+    remedy: REMEDIES.alert,
+  };
 }
 
 /** Whether an alert repeats another part of the report, or concerns the stream that carries it. */

@@ -3,7 +3,7 @@ import type { PingRequest } from "../../admin/ping_route.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { shellWords } from "../../../base/util/shell.ts";
 import { kubernetesSinks, replicaSink } from "../../../base/model/kubernetes_sinks.ts";
-import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
+import type { KubernetesSinkSettings, Settings } from "../../../base/model/settings.ts";
 import { failed, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { ApiClient } from "../../../kubernetes/api/client.ts";
 import { readAccess } from "../../../kubernetes/api/kubeconfig.ts";
@@ -27,10 +27,10 @@ export async function ping(
   commands: Commands,
 ): Promise<PingReport> {
   const { service, path, timeout } = request;
-  const stop = (detail: string, remedy: string): PingReport =>
-    pingReport({ service, steps: [failed("receiver", detail, remedy)] });
+  const stop = (step: string, detail: string, remedy: string): PingReport =>
+    pingReport({ service, steps: [failed(step, detail, remedy)] });
   const newest = sources.cache.current?.snapshot;
-  if (newest === undefined) return stop("it has nothing to serve yet", "see its log");
+  if (newest === undefined) return stop("instance", "it has nothing to serve yet", "see its log");
   const { settings } = newest;
   const { folder } = sources.listenerOptions();
   const signal = AbortSignal.timeout(Math.ceil(timeout));
@@ -42,12 +42,9 @@ export async function ping(
     dial: (service, endpoints) => {
       const limit = Math.ceil(Math.min(1.8 * share(), Math.max(DIAL_TIMEOUT, share())));
       const entrance = sources.entrance?.();
-      return dialEndpoints(service, endpoints, { path, entrance, signal, timeout: limit });
+      return dialEndpoints(service, endpoints, { path, folder, entrance, signal, timeout: limit });
     },
-    untested: settings.receive !== undefined ? [] : [
-      `the way from the pods: ${settings.instance} has dialled from its own network` +
-      (settings.sinks.length > 0 ? "; if it pushes to a receiver, run ping there" : ""),
-    ],
+    untested: (delivered) => untestedWay(settings, delivered),
   };
 
   const sink = replicaSink(settings);
@@ -71,16 +68,29 @@ export async function ping(
     return await followRequest(request, cluster, tester);
   } catch (error) {
     const remedy = `run ${commands.offline("check")}`;
-    return stop(`the replica cannot read its cluster: ${errorMessage(error)}`, remedy);
+    return stop("receiver", `the replica cannot read its cluster: ${errorMessage(error)}`, remedy);
   }
 }
 
+/** A receiver is taken to be in the network of its clients. */
+function untestedWay({ receive, instance, sinks }: Settings, { readers }: Delivered): string[] {
+  if (receive !== undefined || readers === undefined) return [];
+  const own = `${instance} has dialled from its own network`;
+  if (sinks.some(({ name, kind }) => kind !== "kubernetes" && readers.sinks.includes(name))) {
+    return [
+      `the mesh and the way from the pods: ${own}; if it pushes to a receiver, run ping there`,
+    ];
+  }
+  return readers.areRemote ? [`the way from the clients: ${own}`] : [];
+}
+
 async function readMeshes(
-  sinks: readonly KubernetesSinkSettings[],
+  all: readonly KubernetesSinkSettings[],
   folder: string,
   delivered: Delivered,
   timeout: number,
 ): Promise<Step[]> {
+  const sinks = all.filter(({ name }) => delivered.readers?.sinks.includes(name) ?? true);
   if (sinks.length === 0) return unreadMesh(delivered);
   const steps = await Promise.all(sinks.map(async (sink) => {
     try {

@@ -8,7 +8,7 @@ import { namespaceOf } from "../../../base/model/resource.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { REPLICA_STAND_IN } from "../../../base/model/stand_in.ts";
-import { failed, ok, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { failed, ok, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { listLeases } from "../../../kubernetes/replica/directory.ts";
 import {
   contactsOf,
@@ -131,20 +131,23 @@ export class ClusterDestination implements Destination {
     const step = entry.isTerminating
       ? failed("delivery", `the ServiceEntry ${key} is being deleted`, "remove its finalizers")
       : ok("delivery", `the cluster has the ServiceEntry ${key}`);
-    const routes = await this.#routeSteps(service, listed.map(([endpoint]) => endpoint));
+    const rules = await this.#rules(service);
+    const routes = rules === undefined
+      ? [unverified("mesh", `you may not list the traffic rules in ${service.namespace}`)]
+      : routeSteps(service, listed.map(([endpoint]) => endpoint), rules);
     return {
       service,
       origins: [...origins.values()],
       steps: [step],
       endpoints,
       routeSteps: routes,
+      rules: rules ?? [],
     };
   }
 
-  /** Reads the rules in the service's namespace, whoever has written them. */
-  async #routeSteps(service: Service, endpoints: readonly Endpoint[]): Promise<Step[]> {
+  /** Reads the rules in the service's namespace, whoever has written them. Undefined if forbidden. */
+  async #rules({ namespace }: Service): Promise<TrafficObject[] | undefined> {
     const { resources, signal } = this.#query;
-    const { namespace } = service;
     const list = async (kind: string): Promise<readonly TrafficObject[]> => {
       const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => (
         { kind, name: `${namespace}/${metadata.name}`, spec: spec as TrafficSpec }
@@ -152,12 +155,12 @@ export class ClusterDestination implements Destination {
       return (await resources.list({ kind, namespace }, {}, read, signal)).objects;
     };
     try {
-      return routeSteps(service, endpoints, (await Promise.all(RULE_KINDS.map(list))).flat());
+      return (await Promise.all(RULE_KINDS.map(list))).flat();
     } catch (error) {
       // A cluster without the CRD has no routes.
       if (hasStatus(error, 404)) return [];
       if (!hasStatus(error, 403)) throw error;
-      return [unverified("mesh", `you may not list the traffic rules in ${namespace}`)];
+      return undefined;
     }
   }
 

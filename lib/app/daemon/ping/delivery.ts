@@ -6,6 +6,7 @@ import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/s
 import type { SinkStatus } from "../../../core/plugin/sink.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { describeUnencrypted, unencryptedAt } from "../../../core/plugin/unencrypted.ts";
 import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { tunnelOutage } from "../sink_manager.ts";
@@ -25,15 +26,30 @@ export function deliverySteps(
     ...sources.sinks().flatMap((sink) =>
       sinkFailure(key, sink, sources.consumers(), commands) ?? []
     ),
+    ...sources.consumers().flatMap((consumer) => tlsFailure(key, consumer) ?? []),
   ];
   if (steps.some(({ status }) => status === "failed")) return steps;
   const takers = new Set(sources.consumers().filter((one) => isGiven(one, key)).map(nameOf));
   if (takers.size > 0) {
     return [ok("delivery", `it is sent to ${listFirst([...takers], 5)}`), ...steps];
   }
+  return [withoutTaker(sources), ...steps];
+}
+
+/** Only an instance that stands alone, and has no client yet, may still be waiting for its first. */
+function withoutTaker(sources: AdminServiceSources): Step {
+  const others = new Set(sources.consumers().filter(({ desired }) => desired).map(nameOf));
+  if (others.size > 0) {
+    const detail = `rules keep it from every sink and client: ${listFirst([...others], 5)}`;
+    const remedy = "check the filters in `peers`, the sinks' `collections` and the service's " +
+      "revision, or connect a client that they let have it";
+    return failed("delivery", detail, remedy);
+  }
+  const isReceiver = sources.cache.current!.snapshot.settings.receive !== undefined;
   const detail = "this instance has it, but no sink or connected client gets it";
-  const remedy = "connect istiod or add a sink, and check the filters in `peers`";
-  return [warning("delivery", detail, remedy), ...steps];
+  const remedy = "connect istiod, with this instance's `listen` address as xds://HOST:PORT in " +
+    "meshConfig.configSources, or connect another client, or add a Kubernetes sink";
+  return (isReceiver ? failed : warning)("delivery", detail, remedy);
 }
 
 /** A wave without the service fails, and one with an older version gives a warning. */
@@ -81,6 +97,13 @@ function sinkFailure(
   }
   const outage = tunnelOutage(sink);
   return outage && failed("delivery", `the sink ${name}: ${outage.reason}`, check);
+}
+
+function tlsFailure(key: string, consumer: Consumer): Step | undefined {
+  const lost = unencryptedAt(consumer).find(({ service }) => service === key);
+  if (lost === undefined) return undefined;
+  const { reason, remedy } = lost.block;
+  return failed("delivery", `${describeUnencrypted(lost, consumer)}: ${reason}`, remedy);
 }
 
 export function isGiven({ desired }: Consumer, key: string): boolean {

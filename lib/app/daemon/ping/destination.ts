@@ -3,6 +3,7 @@ import type { FleetSite, SiteProblem } from "../../../base/model/fleet.ts";
 import type { Endpoint, Service, ServicePort } from "../../../base/model/service.ts";
 import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { Step } from "../../../core/plugin/diagnosis/step.ts";
+import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { NamedService } from "../find_service.ts";
 
 export interface Destination {
@@ -32,6 +33,23 @@ export interface Delivered {
   readonly routeSteps: readonly Step[];
   /** Whether a DestinationRule outside the cluster's API may decide on its TLS. */
   readonly hasRule?: boolean;
+  /** The served VirtualServices and DestinationRules. Some may be for other hosts. */
+  readonly rules: readonly TrafficObject[];
+  /** The service as written, if this instance's own files declare it. */
+  readonly declared?: Service | undefined;
+  /** Absent for a cluster. */
+  readonly readers?: Readers;
+}
+
+/** Those who get a service from an instance. */
+export interface Readers {
+  readonly sinks: readonly string[];
+  /** Whether an istiod or Pilot has connected to the instance for it. */
+  readonly hasIstiod: boolean;
+  /** Whether a cluster or another machine gets the service's own addresses. */
+  readonly areRemote: boolean;
+  /** Whether a sink gets it through a tunnel. */
+  readonly hasTunnel: boolean;
 }
 
 /** A site, source or file that declares a service. */

@@ -7,17 +7,22 @@ import { whenAborted } from "../../../base/util/until_aborted.ts";
 import { networkProbe } from "../../health/probe/probe.ts";
 import { statusIn } from "../../health/probe/request.ts";
 import { CANNOT_CONNECT, NO_SUCH_NAME, type Probe, REFUSED } from "../../health/probe/result.ts";
+import type { CheckTarget } from "../../health/target.ts";
+import type { ClientTlsSettings } from "../../../base/model/settings.ts";
 import type { HealthCheck } from "../../../base/model/health_check.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import { connectTcp } from "../../../core/net/dial/tcp.ts";
 import { probeBackend } from "../../../sites/tunnel/transport/backend_probe.ts";
 import type { ReceiverTunnels } from "../receiver_tunnels.ts";
-import type { ServedEndpoint, TunnelUse } from "./destination.ts";
+import { type CalledEndpoint, type Handshake, SYSTEM_TRUST } from "./call.ts";
+import type { TunnelUse } from "./destination.ts";
 import type { Verdict } from "./report.ts";
 import { deadBackend, failure, notTested, speaksHttp, tunnelDown } from "./verdicts.ts";
 
 export interface DialOptions {
   readonly path: string | undefined;
+  /** The start of the relative paths in the configuration. */
+  readonly folder: string;
   readonly entrance: ReceiverTunnels["entrance"];
   /** The time for one endpoint, in milliseconds. */
   readonly timeout: number;
@@ -36,15 +41,21 @@ const MAX_PARALLEL = 128;
 /** The statuses with which a gRPC server turns away another method or content type. */
 const NOT_A_CALL: readonly number[] = [405, 415];
 
+const CERTIFICATE_REMEDY = "correct the backend's certificate; the service names a private CA in " +
+  "`tls.caCertificates` or, for an HTTPS port, in `healthCheck.tls.ca`";
+
+const AT_THE_SITE = "run ping with --path at the service's site, with those files in its `tls` " +
+  "or `healthCheck.tls`";
+
 const OUT_OF_TIME = notTested("the time ran out", "raise --timeout, or name one port");
 
 /** Returns a verdict for each endpoint, at the latest when the signal aborts. */
 export async function dialEndpoints(
   service: Service,
-  endpoints: readonly ServedEndpoint[],
+  endpoints: readonly CalledEndpoint[],
   options: DialOptions,
 ): Promise<Verdict[]> {
-  const probe = networkProbe(".");
+  const probe = networkProbe(options.folder);
   const verdicts = endpoints.map(() => OUT_OF_TIME);
   await forEachConcurrently(endpoints.entries(), MAX_PARALLEL, async ([at, endpoint]) => {
     if (options.signal.aborted) return;
@@ -61,7 +72,7 @@ export async function dialEndpoints(
   return verdicts;
 }
 
-async function dialDirectly(endpoint: ServedEndpoint, attempt: Attempt): Promise<Verdict> {
+async function dialDirectly(endpoint: CalledEndpoint, attempt: Attempt): Promise<Verdict> {
   const verdict = await dial(endpoint, attempt);
   const isIntercepted = attempt.entrance?.settings.mesh !== undefined;
   const needsProof = isIntercepted && verdict.status === "ok" && verdict.httpStatus === undefined;
@@ -70,7 +81,7 @@ async function dialDirectly(endpoint: ServedEndpoint, attempt: Attempt): Promise
 
 /** The edge says whether the backend accepts. The port is then dialled, as a client would do. */
 async function dialThroughTunnel(
-  endpoint: ServedEndpoint,
+  endpoint: CalledEndpoint,
   tunnel: TunnelUse,
   attempt: Attempt,
 ): Promise<Verdict> {
@@ -102,12 +113,64 @@ async function dialThroughTunnel(
   return failure("tunnelPort", `${detail}: ${byPort.detail}`);
 }
 
-async function dial(endpoint: ServedEndpoint, attempt: Attempt): Promise<Verdict> {
-  const { address, port, servicePort } = endpoint;
-  const { service, probe, signal } = attempt;
-  const check = checkOf(servicePort, attempt);
-  const host = service.hosts.find((one) => !one.startsWith("*")) ?? address;
-  const target = { key: "", address, port, check, host, subjectAltNames: service.subjectAltNames };
+async function dial(endpoint: CalledEndpoint, attempt: Attempt): Promise<Verdict> {
+  const { tls } = endpoint.call;
+  if (tls === undefined || attempt.path === undefined) return await probeOnce(endpoint, attempt);
+  for (const settings of tls.choices) {
+    const verdict = await probeOnce(endpoint, attempt, settings, tls.proxyNames);
+    // The files of `tls` may be only on the machines of the proxies.
+    if (verdict.status === "unverified" && settings !== SYSTEM_TRUST) continue;
+    if (verdict.cause !== "request" || verdict.httpStatus !== undefined) return verdict;
+    return await explainSilence(verdict, endpoint, attempt, settings);
+  }
+  const verdict = await probeUnverified(endpoint, attempt, SYSTEM_TRUST);
+  if (verdict.status !== "ok") return withoutClientCertificate(verdict, tls);
+  const detail = `${verdict.detail}, but the certificate was not verified, as its CA is not here`;
+  return { ...verdict, status: "warning", detail, remedy: AT_THE_SITE };
+}
+
+/** A backend that responds once its certificate is not verified has failed because of that. */
+async function explainSilence(
+  silent: Verdict,
+  endpoint: CalledEndpoint,
+  attempt: Attempt,
+  settings: ClientTlsSettings,
+): Promise<Verdict> {
+  const tls = endpoint.call.tls!;
+  const second = await probeUnverified(endpoint, attempt, settings);
+  if (second.roundTripMs === undefined) {
+    return settings === SYSTEM_TRUST ? withoutClientCertificate(silent, tls) : silent;
+  }
+  if (tls.isStrict) return { ...silent, remedy: CERTIFICATE_REMEDY };
+  if (second.status === "failed") return second;
+  const detail = `${silent.detail}; without verification, it ${second.detail}`;
+  return { ...second, status: "warning", detail, remedy: AT_THE_SITE };
+}
+
+function withoutClientCertificate(verdict: Verdict, { isMutual }: Handshake): Verdict {
+  if (!isMutual || verdict.cause !== "request") return verdict;
+  return notTested(`the proxy's client certificate is not here: ${verdict.detail}`, AT_THE_SITE);
+}
+
+function probeUnverified(
+  endpoint: CalledEndpoint,
+  attempt: Attempt,
+  settings: ClientTlsSettings,
+): Promise<Verdict> {
+  const names = { subjectAltNames: [], ...endpoint.call.tls?.proxyNames, isVerified: false };
+  return probeOnce(endpoint, attempt, settings, names);
+}
+
+async function probeOnce(
+  { address, port, servicePort, call: { host } }: CalledEndpoint,
+  attempt: Attempt,
+  tls?: ClientTlsSettings,
+  proxyNames?: CheckTarget["proxyNames"],
+): Promise<Verdict> {
+  const { service: { subjectAltNames }, probe, signal } = attempt;
+  const check = { ...checkOf(servicePort, attempt), ...(tls && { tls }) };
+  const names = { host, subjectAltNames, ...(proxyNames && { proxyNames }) };
+  const target = { key: "", address, port, check, ...names };
   const start = performance.now();
   const result = await probe(target, { signal, reset: false });
   if (result.outcome === "passed") return accepted(start);
@@ -137,7 +200,6 @@ function checkOf(port: ServicePort, { path, timeout }: Attempt): HealthCheck {
     path,
     status: [],
     ...(["HTTP2", "GRPC"].includes(port.protocol) && { http2: true }),
-    ...(port.protocol === "HTTPS" && { tls: { files: { kind: "files" } } }),
   };
 }
 
@@ -146,7 +208,7 @@ function checkOf(port: ServicePort, { path, timeout }: Attempt): HealthCheck {
  * not. Only data proves that the backend is there.
  */
 async function awaitBackend(
-  { address: host, port }: ServedEndpoint,
+  { address: host, port }: CalledEndpoint,
   signal: AbortSignal,
 ): Promise<Verdict> {
   const start = performance.now();

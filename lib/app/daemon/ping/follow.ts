@@ -4,8 +4,9 @@ import { listFirst } from "../../../base/util/text.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import { failed, hasFailure, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { matchingServices } from "../find_service.ts";
-import type { Delivered, Destination, ServedEndpoint } from "./destination.ts";
-import { explainAbsence, originSteps, relatedProblems } from "./origins.ts";
+import { type CalledEndpoint, callOf } from "./call.ts";
+import type { Delivered, Destination } from "./destination.ts";
+import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
 import { type EndpointReport, type PingReport, pingReport, type Verdict } from "./report.ts";
 import { speaksHttp, verdictWithoutDial, withLoopbackWarning } from "./verdicts.ts";
 
@@ -13,11 +14,13 @@ import { speaksHttp, verdictWithoutDial, withLoopbackWarning } from "./verdicts.
 export interface Tester {
   mesh(delivered: Delivered): Promise<readonly Step[]>;
   /** Returns a verdict for each endpoint, in their order. */
-  dial(service: Service, endpoints: readonly ServedEndpoint[]): Promise<readonly Verdict[]>;
-  readonly untested?: readonly string[];
+  dial(service: Service, endpoints: readonly CalledEndpoint[]): Promise<readonly Verdict[]>;
+  untested?(delivered: Delivered): readonly string[];
 }
 
 const MAX_LISTED = 10;
+
+const CALLER = "the caller's own proxy, and its Sidecar, routes and policies";
 
 const CALLERS = "whether the mesh admits the caller to the tunnel: it admits the site's " +
   "namespaces, and those that `pinnace grant` has added with --caller";
@@ -43,10 +46,13 @@ export async function followRequest(
   if (unusable !== undefined) return stop([...steps, unusable]);
 
   // A pod may have settings of its own, so the endpoints are tested whatever the mesh's are.
-  const served = delivered.endpoints.filter(({ servicePort }) => ports.includes(servicePort));
+  const served = delivered.endpoints.filter(({ servicePort }) => ports.includes(servicePort))
+    .map((one) => ({ ...one, call: callOf(one, delivered, request.service) }));
+  const isPlain = served.every(({ call }) => call.tls?.proxyNames === undefined);
+  if (isPlain) steps.push(...unencryptedSteps(key, origins, destination));
   const [mesh, endpoints] = await Promise.all([
     tester.mesh(delivered),
-    testEndpoints(service, served, tester),
+    testEndpoints(delivered, served, tester),
   ]);
   const unserved = served.length === 0 ? [withoutEndpoints(service)] : delivered.routeSteps;
   return pingReport({
@@ -55,7 +61,8 @@ export async function followRequest(
     steps: [...steps, ...mesh, ...unserved],
     endpoints,
     untested: [
-      ...tester.untested ?? [],
+      ...mesh.length > 0 ? [CALLER] : [],
+      ...tester.untested?.(delivered) ?? [],
       ...served.some(({ tunnel }) => tunnel?.isInMesh) ? [CALLERS] : [],
     ],
   });
@@ -102,14 +109,17 @@ function withoutEndpoints({ resolution, workloadSelector }: Service): Step {
 }
 
 async function testEndpoints(
-  service: Service,
-  served: readonly ServedEndpoint[],
+  { service, readers }: Delivered,
+  served: readonly CalledEndpoint[],
   tester: Tester,
 ): Promise<EndpointReport[]> {
   const verdicts = new Map(served.map((one) => [one, verdictWithoutDial(one)]));
   const open = served.filter((one) => verdicts.get(one) === undefined);
   const dialled = await tester.dial(service, open);
-  open.forEach((one, at) => verdicts.set(one, withLoopbackWarning(one, dialled[at]!)));
+  for (const [at, one] of open.entries()) {
+    const verdict = dialled[at]!;
+    verdicts.set(one, readers?.hasTunnel ? verdict : withLoopbackWarning(one, verdict));
+  }
   return served.map((one) => ({
     site: one.origin.name,
     servicePort: one.servicePort.number,

@@ -90,14 +90,16 @@ export class InstanceDestination implements Destination {
       if (!origins.has(source)) origins.set(source, this.#origin(source));
       return origins.get(source)!;
     };
-    originOf(sourceOf(first.origins, SERVICE_ENTRY, key));
+    const owner = sourceOf(first.origins, SERVICE_ENTRY, key);
+    originOf(owner);
     const hasRemoteClients = this.#hasRemoteClients(key, service);
     const endpoints = new Map<string, ServedEndpoint>();
+    const rules = rulesIn(first, service);
     const routes: Step[] = [];
     for (const snapshot of snapshots) {
       const listed = await systemSlices().finish(this.#listed(snapshot, key));
       const own = listed.map(([endpoint]) => endpoint);
-      if (snapshot === first) routes.push(...routeSteps(service, own, rulesIn(snapshot, service)));
+      if (snapshot === first) routes.push(...routeSteps(service, own, rules));
       for (const [endpoint, source] of listed) {
         const origin = originOf(source);
         const leavesMachine = hasRemoteClients ||
@@ -108,6 +110,8 @@ export class InstanceDestination implements Destination {
         }
       }
     }
+    const given = this.#sources.consumers().filter((one) => isGiven(one, key));
+    const entry = first.collections.get(SERVICE_ENTRY)!.get(key)!;
     return {
       service,
       origins: [...origins.values()],
@@ -115,6 +119,14 @@ export class InstanceDestination implements Destination {
       endpoints: [...endpoints.values()],
       routeSteps: routes,
       hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
+      rules,
+      declared: owner === undefined ? knownService(entry, first)?.service : undefined,
+      readers: {
+        sinks: given.flatMap(({ sink }) => sink ?? []),
+        hasIstiod: given.some(({ kind, sink }) => kind === "istio" && sink === undefined),
+        areRemote: hasRemoteClients,
+        hasTunnel: given.some(({ sink }) => this.#isTunnelled(service, sink)),
+      },
     };
   }
 
@@ -166,16 +178,21 @@ export class InstanceDestination implements Destination {
   }
 
   /** Whether a cluster or another machine gets the service's own addresses. */
-  #hasRemoteClients(key: string, { annotations }: Service): boolean {
+  #hasRemoteClients(key: string, service: Service): boolean {
     const given = this.#sources.consumers().filter((one) => isGiven(one, key));
     const sessions = new Map(this.#sources.sessions().map((one) => [one.key, one]));
     return given.some(({ key: stream, sink }) => {
       const config = this.#newest.settings.sinks.find(({ name }) => name === sink);
-      if (config?.tunnel && annotations[TUNNEL_ANNOTATION] !== "false") return false;
+      if (this.#isTunnelled(service, sink)) return false;
       if (stream === undefined) return config?.kind === "kubernetes";
       const { address = "localhost" } = sessions.get(stream) ?? {};
       return !isLoopback(parseHostPort(address)?.host ?? address);
     });
+  }
+
+  #isTunnelled({ annotations }: Service, sink: string | undefined): boolean {
+    const config = this.#newest.settings.sinks.find(({ name }) => name === sink);
+    return Boolean(config?.tunnel) && annotations[TUNNEL_ANNOTATION] !== "false";
   }
 
   #healthSteps(key: string): Step[] {

@@ -2,7 +2,7 @@
 import { listFirst, plural } from "../../../base/util/text.ts";
 import { problemText } from "../../../sites/fleet/query.ts";
 import type { AlertKind } from "../../../base/model/alerts.ts";
-import { type FleetSite, SITE_SCHEME } from "../../../base/model/fleet.ts";
+import { type FleetSite, SITE_SCHEME, unencryptedSubject } from "../../../base/model/fleet.ts";
 import { failed, ok, type Step, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
@@ -69,12 +69,36 @@ export function relatedProblems(
   origins: readonly Origin[],
   { problems }: Destination,
 ): Step[] {
-  const names = new Set(origins.flatMap((one) => [one, ...one.members]).map(({ name }) => name));
+  const names = siteNames(origins);
   const isSiteWide = ({ kind, subject, site }: Problem): boolean =>
     names.has(site) &&
     (kind === "config" || (kind === "tunnel" && !subject) || DELAYS.includes(subject ?? ""));
   return problems.filter((one) => nameIn(one) === key || isSiteWide(one))
+    .filter(({ subject }) => subject !== unencryptedSubject(key))
     .slice(0, MAX_LISTED).map((one) => problemStep("delivery", one));
+}
+
+/** For a service that is served without TLS. Only its site knows that a blocked rule had any. */
+export function unencryptedSteps(
+  key: string,
+  origins: readonly Origin[],
+  { problems }: Destination,
+): Step[] {
+  const names = siteNames(origins);
+  const reported = problems
+    .find(({ site, subject }) => names.has(site) && subject === unencryptedSubject(key));
+  if (reported === undefined) return [];
+  const block = problems.find(({ site, subject }) =>
+    site === reported.site && subject === `DestinationRule ${key}`
+  );
+  const detail = `requests are not encrypted: the DestinationRule of ${reported.site} is blocked`;
+  const remedy = block?.remedy ??
+    `check that its \`kinds\` include DestinationRule, or run \`pinnace status\` on ${reported.site}`;
+  return [failed("delivery", detail, remedy)];
+}
+
+function siteNames(origins: readonly Origin[]): ReadonlySet<string> {
+  return new Set(origins.flatMap((one) => [one, ...one.members]).map(({ name }) => name));
 }
 
 /** Returns the steps for a query that matches no served service. One of them has failed. */

@@ -42,7 +42,9 @@ export const pingSchema = z.object({
   service: z.string().describe("namespace/name, or the argument if it matches no service."),
   hosts: z.array(z.string()).readonly(),
   steps: z.array(z.object({
-    step: z.string().describe("One of receiver, site, delivery, mesh and endpoint."),
+    step: z.string().describe(
+      "One of instance, receiver, connection, site, delivery, mesh and endpoint.",
+    ),
     ...outcome,
   })).readonly().describe("In the order of a request. Of the endpoints, the 20 worst have a step."),
   endpoints: z.array(endpointSchema).readonly().describe("Each endpoint, once for each port."),
@@ -63,9 +65,6 @@ const MAX_TEXT = 1500;
 
 const WORST_FIRST: readonly Step["status"][] = ["failed", "unverified", "warning", "ok"];
 
-const CALLER = "the caller's own proxy, and the routes and policies that apply to it, such as " +
-  "its Sidecar, AuthorizationPolicies and NetworkPolicies";
-
 /** Adds the flags that find the receiver to the commands in a report's remedies. */
 export function withCompleteRemedies(report: PingReport, flags: string): PingReport {
   const steps = report.steps
@@ -84,7 +83,7 @@ export function pingReport(
   const isTested = endpoints.length > 0 && !steps.some(isOpen);
   const result = hasFailure(steps) ? "failed" : isTested ? "passed" : "unchecked";
   const ok = result === "passed";
-  return { ok, result, service, hosts, steps, endpoints, untested: [CALLER, ...untested] };
+  return { ok, result, service, hosts, steps, endpoints, untested };
 }
 
 function endpointSteps(endpoints: readonly EndpointReport[]): Step[] {

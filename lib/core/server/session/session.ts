@@ -216,6 +216,10 @@ export class Session<Request> implements SessionInfo {
     return this.#machine.names?.(type);
   }
 
+  requests(kind: string): boolean {
+    return this.#requestedTypes.values().some((one) => shortTypeName(one) === kind);
+  }
+
   accepted(kind: string): Collection | undefined {
     const type = this.#requestedTypes.values().find((one) => shortTypeName(one) === kind);
     return type === undefined ? undefined : this.#machine.accepted?.(type);

@@ -1,7 +1,8 @@
 /** Finds the mesh-wide settings that keep clients from calling services. Does no I/O. */
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst } from "../../../base/util/text.ts";
-import { isVisibleTo } from "../../../base/model/audience.ts";
+import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
+import type { StringMap } from "../../../base/wire/messages/common.ts";
 import { type Mesh, type Revision, type Rule, selects } from "./settings.ts";
 
 /** A host that Pinnace writes, or a pattern for those that a source may send. */
@@ -13,16 +14,20 @@ export interface PlannedHost {
   /** Whether it comes with a DestinationRule, or has backends that are in the mesh. */
   readonly decidesTls: boolean;
   readonly isExportedToAll: boolean;
+  /** The kinds of its objects that leave `exportTo` to the mesh. */
+  readonly kindsWithoutExport?: readonly string[];
 }
 
 export interface MeshUse {
   readonly hosts: readonly PlannedHost[];
   readonly hasTunnels: boolean;
+  /** Set if an istiod also gets the services without the cluster's API. */
+  readonly isAlsoServed?: boolean;
 }
 
 export interface Obstacle {
-  /** Which requests fail: all, or those for a host that DNS lacks. Absent if most clients are spared. */
-  readonly stops?: "all" | "unresolved";
+  /** Set if every request is known to fail. Otherwise that depends on the caller. */
+  readonly stopsAll?: boolean;
   readonly detail: string;
   readonly remedy: string;
 }
@@ -33,16 +38,39 @@ const MAX_LISTED = 3;
 const TRUE = /^(?:1|t|true)$/i;
 const FALSE = /^(?:0|f|false)$/i;
 
+const DEFAULT_EXPORTS = [
+  ["ServiceEntry", "defaultServiceExportTo"],
+  ["DestinationRule", "defaultDestinationRuleExportTo"],
+  ["VirtualService", "defaultVirtualServiceExportTo"],
+] as const;
+
 export function findObstacles(mesh: Mesh, use: MeshUse): Obstacle[] {
   return [
+    checkSources,
     checkDiscovery,
     checkMutualTls,
     checkDnsCapture,
     checkAllocation,
     checkExport,
+    checkDefaultExport,
+    checkVisibility,
     checkNetworks,
   ]
     .flatMap((check) => [...check(mesh, use)]);
+}
+
+/** With any `configSources`, istiod reads the cluster's objects only if `k8s://` is among them. */
+function* checkSources({ revisions }: Mesh, { isAlsoServed }: MeshUse): Iterable<Obstacle> {
+  const ignoring = revisions.filter(({ config: { configSources } }) =>
+    configSources?.length && !configSources.some(({ address }) => /^k8s:/.test(address ?? ""))
+  );
+  if (ignoring.length === 0 || isAlsoServed) return;
+  yield {
+    stopsAll: ignoring.length === revisions.length,
+    detail: `the configSources in ${listed(ignoring.map(({ name }) => name))} lack k8s://, so ` +
+      "istiod ignores the objects in the cluster",
+    remedy: "add `address: k8s://` to meshConfig.configSources, and restart istiod",
+  };
 }
 
 function* checkDiscovery(
@@ -59,7 +87,7 @@ function* checkDiscovery(
   if (revisions.length === 0 || ignored.length === 0) return;
   const { name, config } = revisions[0]!;
   yield {
-    stops: "all",
+    stopsAll: true,
     detail: `the discoverySelectors in ${name} omit the namespace ${listed(ignored)}, ` +
       "so istiod ignores its services",
     remedy: `label the namespace to match one of ${JSON.stringify(config.discoverySelectors)}`,
@@ -73,7 +101,7 @@ function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
     const policies = [rule.trafficPolicy, ...rule.trafficPolicy?.portLevelSettings ?? []];
     if (!policies.some((one) => one?.tls?.mode === "ISTIO_MUTUAL")) continue;
     yield {
-      stops: "all",
+      stopsAll: true,
       detail: `the DestinationRule ${rule.namespace}/${rule.name} sets ISTIO_MUTUAL for ` +
         `${rule.host}, so sidecars fail to call backends outside the mesh at ${hostsOf(matched)}`,
       remedy: "remove that mode, which automatic mutual TLS replaces, or give these hosts a " +
@@ -98,21 +126,18 @@ function ruleFor(
     matching.find((one) => rootNamespaces.includes(one.namespace));
 }
 
+/** Capture is a setting of the caller, which may have its own, another revision, or ambient mode. */
 function* checkDnsCapture(
-  { revisions, namespaceLabels }: Mesh,
+  { revisions }: Mesh,
   { hosts }: MeshUse,
 ): Iterable<Obstacle> {
   const lacking = revisions.filter((one) =>
     !TRUE.test(one.proxyMetadata.ISTIO_META_DNS_CAPTURE ?? "")
   );
-  const affected = hosts.filter(({ namespace }) =>
-    namespaceLabels.get(namespace)?.["istio.io/dataplane-mode"] !== "ambient"
-  );
-  if (lacking.length === 0 || affected.length === 0) return;
+  if (lacking.length === 0 || hosts.length === 0) return;
   yield {
-    stops: "unresolved",
     detail: `DNS capture is off in ${listed(lacking.map(({ name }) => name))}, so sidecars ` +
-      `resolve ${hostsOf(affected)} only if the cluster's DNS does`,
+      `resolve ${hostsOf(hosts)} only if the cluster's DNS does`,
     remedy: 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata and ' +
       "restart the clients, unless they have that setting or use ambient mode",
   };
@@ -130,7 +155,6 @@ function* checkAllocation(
   for (const [name, { PILOT_ENABLE_IP_AUTOALLOCATE = "" }] of environments) {
     if (!FALSE.test(PILOT_ENABLE_IP_AUTOALLOCATE)) continue;
     yield {
-      stops: "unresolved",
       detail: `IP allocation is off in ${name}, so the mesh does not resolve ` +
         `${hostsOf(affected)} without \`addresses\``,
       remedy: "set PILOT_ENABLE_IP_AUTOALLOCATE=true for istiod, or give each service `addresses`",
@@ -148,6 +172,63 @@ function* checkExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<Obstacl
       remedy: "to follow the mesh, set `defaults: { exportTo: [] }`",
     };
   }
+}
+
+/** Ambient mode ignores `exportTo`, so even `~` may spare the caller. */
+function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
+  for (const [kind, key] of DEFAULT_EXPORTS) {
+    const following = hosts.filter(({ kindsWithoutExport }) => kindsWithoutExport?.includes(kind));
+    for (const { name, config: { [key]: written } } of revisions) {
+      if (following.length === 0 || !written?.length || written.includes("*")) continue;
+      // YAML reads an unquoted `~` as null.
+      const exportTo = written.map((one) => one ?? "~");
+      const audience = following.flatMap(({ namespace }) => audienceOf({ namespace, exportTo }));
+      const where = audience.length > 0 ? `only in ${listed(audience)}` : "in no namespace";
+      yield {
+        detail: `${key} in ${name} is ${JSON.stringify(exportTo)}, so sidecars get the ${kind} ` +
+          `of ${hostsOf(following)} ${where}`,
+        remedy: "list the callers' namespaces in the service's `exportTo`",
+      };
+    }
+  }
+}
+
+function* checkVisibility(
+  { revisions, namespaceLabels }: Mesh,
+  { hosts }: MeshUse,
+): Iterable<Obstacle> {
+  for (const [namespace, own] of Map.groupBy(hosts, ({ namespace }) => namespace)) {
+    const labels = namespaceLabels.get(namespace);
+    const stopsAll = revisions.every((one) =>
+      visibilityIn(one, labels) === "NONE" && one.config.serviceEntryVisibility?.applyToSidecars
+    );
+    for (const revision of revisions) {
+      const visibility = visibilityIn(revision, labels);
+      if (visibility !== "NONE" && visibility !== "NAMESPACE") continue;
+      const { applyToSidecars } = revision.config.serviceEntryVisibility!;
+      yield {
+        stopsAll,
+        detail: `serviceEntryVisibility in ${revision.name} hides ${hostsOf(own)} from ` +
+          (applyToSidecars ? "all callers" : "callers in ambient mode") +
+          (visibility === "NONE" ? "" : ` outside ${namespace || "its namespace"}`),
+        remedy: "label the namespace to match a policy with the visibility PUBLIC, or add one",
+      };
+    }
+  }
+}
+
+/** The first policy whose rules all match decides. Returns nothing if that needs unknown labels. */
+function visibilityIn(
+  { config }: Revision,
+  labels: StringMap | undefined,
+): string | null | undefined {
+  const { policies, defaultVisibility } = config.serviceEntryVisibility ?? {};
+  if (!policies?.length) return defaultVisibility;
+  if (labels === undefined) return undefined;
+  const policy = policies.find(({ matchingRules }) =>
+    (matchingRules ?? []).every(({ namespaceSelector: one }) => one && selects(one, labels))
+  );
+  return policy === undefined ? defaultVisibility : policy.visibility;
 }
 
 function* checkNetworks(

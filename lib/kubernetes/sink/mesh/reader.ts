@@ -3,7 +3,7 @@ import { loadAll, YAMLException } from "js-yaml";
 import * as z from "zod";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { REVISION_LABEL } from "../../../base/model/resource.ts";
+import { namespaceOf, REVISION_LABEL } from "../../../base/model/resource.ts";
 import type { StringMap } from "../../../base/wire/messages/common.ts";
 import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { hasStatus } from "../../api/errors.ts";
@@ -53,7 +53,8 @@ export class MeshReader {
     const homes = new Set(maps.map(({ metadata }) => metadata.namespace));
     if (homes.size === 0) homes.add(ISTIO_NAMESPACE);
     const environments = await this.#environments(homes);
-    const revisions = this.#revisions(maps, environments);
+    const shared = await this.#sharedMaps(maps, environments);
+    const revisions = this.#revisions([...maps, ...shared], environments);
     const roots = new Set(revisions.flatMap(({ config }) => config.rootNamespace || []));
     const rootNamespaces = [...roots.size > 0 ? roots : homes];
     const namespaceLabels = new Map<string, StringMap>();
@@ -104,6 +105,22 @@ export class MeshReader {
     return environments;
   }
 
+  /** Returns the ConfigMaps that SHARED_MESH_CONFIG names and `known` lacks. They need no label. */
+  async #sharedMaps(
+    known: readonly ConfigMap[],
+    environments: Mesh["environments"],
+  ): Promise<ConfigMap[]> {
+    const maps: ConfigMap[] = [];
+    for (const [deployment, { SHARED_MESH_CONFIG: name }] of environments) {
+      const namespace = namespaceOf(deployment);
+      if (!name || findMap([...known, ...maps], namespace, name) !== undefined) continue;
+      const path = `/api/v1/namespaces/${namespace}/configmaps/${encodeURIComponent(name)}`;
+      const found = await this.#object(`the ConfigMap ${namespace}/${name}`, path, configMap);
+      if (found !== undefined) maps.push(found);
+    }
+    return maps;
+  }
+
   /** A revision's own settings override those of the ConfigMap that SHARED_MESH_CONFIG names. */
   #revisions(maps: readonly ConfigMap[], environments: Mesh["environments"]): Revision[] {
     const sharedNames = new Set(environments.values().map((one) => one.SHARED_MESH_CONFIG));
@@ -111,7 +128,7 @@ export class MeshReader {
       const { namespace, name } = map.metadata;
       if (!/^istio(?:-|$)/.test(name) || sharedNames.has(name)) return [];
       const environment = environments.get(`${namespace}/${name.replace("istio", "istiod")}`);
-      const base = maps.find(({ metadata }) => metadata.name === environment?.SHARED_MESH_CONFIG);
+      const base = findMap(maps, namespace, environment?.SHARED_MESH_CONFIG);
       const shared = base && this.#yaml(base, "mesh", meshConfig);
       const own = this.#yaml(map, "mesh", meshConfig);
       if (own === undefined) return [];
@@ -154,6 +171,14 @@ export class MeshReader {
   #failed(what: string, error: unknown): void {
     this.unread.add(`${what} (${reasonOf(error)})`);
   }
+}
+
+function findMap(
+  maps: readonly ConfigMap[],
+  namespace: string,
+  name: string | undefined,
+): ConfigMap | undefined {
+  return maps.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
 }
 
 function reasonOf(error: unknown): string {

@@ -17,10 +17,25 @@ const selector = z.object({
   })).nullish(),
 });
 
+const exportTo = z.array(z.string().nullable()).nullish();
+
+const serviceEntryVisibility = z.object({
+  defaultVisibility: z.coerce.string().nullish(),
+  applyToSidecars: z.boolean().nullish(),
+  policies: z.array(z.object({
+    visibility: z.coerce.string().nullish(),
+    matchingRules: z.array(z.object({ namespaceSelector: selector.nullish() })).nullish(),
+  })).nullish(),
+});
+
 export const meshConfig = z.object({
   rootNamespace: z.string().nullish(),
   discoverySelectors: z.array(selector).nullish(),
-  defaultServiceExportTo: z.array(z.string().nullable()).nullish(),
+  defaultServiceExportTo: exportTo,
+  defaultDestinationRuleExportTo: exportTo,
+  defaultVirtualServiceExportTo: exportTo,
+  serviceEntryVisibility: serviceEntryVisibility.nullish(),
+  configSources: z.array(z.object({ address: z.string().nullish() })).nullish(),
   defaultConfig: z.object({ proxyMetadata: stringMap.nullish() }).nullish(),
 });
 

@@ -82,8 +82,8 @@ Deno.test("ping: suspects the receiver only if no Lease shows a replica", async 
   const last = async () => (await ping("away", ...cluster.flags)).steps.at(-1)!;
   assertEquals((await last()).step, "site");
   cluster.objects.shift();
-  const { detail, remedy } = await last();
-  assertMatch(`${detail} ${remedy}`, /the receiver is down.* --namespace hub get pods$/);
+  const failure = async () => failureOf(await ping("away", ...cluster.flags));
+  assertMatch(await failure(), /^connection: .*the site or the receiver.* hub get pods$/);
 });
 
 Deno.test("ping: says why a replica has taken a tunnelled endpoint out of service", async () => {

@@ -84,7 +84,7 @@ fullTest("ping: an edge tests its own endpoints, for an administrator only", asy
   ) {
     const report = await ping(name, ...flags);
     assertEquals([report.result, report.service], ["passed", "shop/web"]);
-    assertEquals(report.steps.map(({ step }) => step), ["site", "delivery", "mesh", "endpoint"]);
+    assertEquals(report.steps.map(({ step }) => step), ["site", "delivery", "endpoint"]);
     assertEquals(typeof report.endpoints[0]!.roundTripMs, "number");
   }
   assertEquals(web.requests, []);
@@ -103,10 +103,12 @@ fullTest("ping: an edge tests its own endpoints, for an administrator only", asy
   assertMatch(stdout, /^service shop\/half \(half.shop.svc.cluster.local\): failed at endpoint\n/);
   assertMatch(stdout, /FAILED +endpoint +box, 127.0.0.1:\d+, for port 80: .*refuses this port/);
   assertMatch(stdout, /accepted the connection in [\d.]+ ms, but only this machine/);
-  assertMatch(stdout, /\nNot tested: the caller's own proxy.*\nNot tested: the way from the pods/);
+  assertEquals(stdout.includes("Not tested"), false);
+  assertEquals((await ping("web", ...flags)).untested, []);
 
   const anonymous = await ping("web", "--path", "/", "--admin", edge.admin);
   assertEquals([anonymous.result, anonymous.endpoints], ["unchecked", []]);
+  assertEquals(anonymous.steps[0]!.remedy, `run ping again with ${flags.join(" ")}`);
   assertEquals((await edge.get("/api/v1/ping?service=web&path=/")).status, 404);
   assertEquals(web.requests.length, 2);
 });
@@ -187,4 +189,24 @@ fullTest("ping: a single receiver tells a dead backend from its open tunnel port
   const report = await ping("web", ...flags);
   assertMatch(failureOf(report), /^site: fra declares it, but is disconnected/);
   assert(report.endpoints.length === 0);
+  assertMatch(failureOf(await ping("web", ...flagsOf(edge))), /^site: cannot reach Pinnace/);
+});
+
+fullTest("ping: fails if a service reaches nobody, and suggests a mistyped namespace", async () => {
+  await using web = new WebBackend();
+  await using mesh = new Mesh();
+  const receive = { from: [{ source: "spiffe://example.org/edge/*", namespaces: ["shop"] }] };
+  await mesh.start(receive, { peers: [{ match: {}, namespaces: ["bank"] }] });
+  await mesh.edge("fra", [service("web", web.port), { ...service("typo", 1), namespace: "shpo" }]);
+  const failsWith = (name: string, pattern: RegExp) =>
+    eventually(async () =>
+      assertMatch(failureOf(await ping(name, ...flagsOf(mesh.receiver))), pattern)
+    );
+  await failsWith("web", /^delivery: rules keep it from every sink and client/);
+  await failsWith("typo", /did you mean the namespace shop\?/);
+
+  await mesh.stop();
+  await mesh.configure(receive);
+  await mesh.receiver.run();
+  await failsWith("web", /^delivery: .*no sink or connected client gets it; connect istiod/);
 });

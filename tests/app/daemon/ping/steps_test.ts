@@ -1,6 +1,7 @@
 /** The steps of `ping` that depend on the network or on the mesh. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { Delivered, ServedEndpoint } from "../../../../lib/app/daemon/ping/destination.ts";
+import type { CalledEndpoint } from "../../../../lib/app/daemon/ping/call.ts";
+import type { Delivered } from "../../../../lib/app/daemon/ping/destination.ts";
 import { dialEndpoints, type DialOptions } from "../../../../lib/app/daemon/ping/dial.ts";
 import { meshSteps } from "../../../../lib/app/daemon/ping/mesh.ts";
 import { originSteps, siteOrigin } from "../../../../lib/app/daemon/ping/origins.ts";
@@ -18,14 +19,14 @@ const SERVICE: Service = {
   ...{ addresses: [], endpoints: [], exportTo: [], subjectAltNames: [], aliases: [] },
 } as Service;
 
-function endpointAt(port: number): ServedEndpoint {
-  const place = { address: "127.0.0.1", port, servicePort: PORT };
+function endpointAt(port: number): CalledEndpoint {
+  const place = { address: "127.0.0.1", port, servicePort: PORT, call: { host: "web" } };
   return { ...place, origin: siteOrigin("fra", []), leavesMachine: false, hasSidecar: false };
 }
 
 function options(more: Partial<DialOptions>): DialOptions {
   const { signal } = new AbortController();
-  return { path: undefined, entrance: undefined, timeout: 60_000, signal, ...more };
+  return { path: undefined, folder: ".", entrance: undefined, timeout: 60_000, signal, ...more };
 }
 
 /** Passes each connection to `accept` until the listener is disposed. */
@@ -103,21 +104,51 @@ Deno.test("ping: a shared host fails only if none of its sites is connected", ()
 });
 
 Deno.test("ping: fails on the mesh's settings only if they stop this service's requests", async () => {
-  const judge = async (mesh: object | undefined, more: Partial<Service> = {}): Promise<string> => {
+  const judge = async (
+    mesh: object | undefined,
+    more: Partial<Service> = {},
+    rules: Delivered["rules"] = [],
+  ): Promise<string> => {
     const metadata = { namespace: "istio-system", name: "istio" };
     const call = <T>({ path }: { path: string }): Promise<T> =>
       mesh !== undefined && path.endsWith("/configmaps")
         ? Promise.resolve({ items: [{ metadata, data: { mesh: JSON.stringify(mesh) } }] } as T)
         : Promise.reject(new ApiError(mesh === undefined ? 403 : 404, "no"));
     const service = { ...SERVICE, ...more };
-    const delivered: Delivered = { service, origins: [], steps: [], endpoints: [], routeSteps: [] };
+    const delivered: Delivered = {
+      service,
+      origins: [],
+      steps: [],
+      endpoints: [],
+      routeSteps: [],
+      rules,
+    };
     const steps = await meshSteps({ call }, delivered, 60_000);
     return steps.map(({ status, detail }) => `${status}: ${detail}`).join("\n");
   };
   const capture = { defaultConfig: { proxyMetadata: { ISTIO_META_DNS_CAPTURE: "true" } } };
   assertMatch(await judge(capture), /^ok: [^\n]*$/);
-  assertMatch(await judge({}), /^failed: DNS capture is off/);
-  assertMatch(await judge({}, { hosts: ["localhost"] }), /^warning: DNS capture is off/);
-  assertMatch(await judge(capture, { exportTo: ["."] }), /\nwarning: .* namespaces: shop$/);
+  assertMatch(await judge({}), /^warning: DNS capture is off/);
+  assertMatch(await judge(capture, { exportTo: ["."] }), /^warning: .* namespaces: shop$/);
+
+  const hiding = { ...capture, defaultServiceExportTo: ["."] };
+  assertMatch(await judge(hiding), /^warning: defaultServiceExportTo .* only in shop$/);
+  assertMatch(await judge(hiding, { exportTo: ["*"] }), /^ok: /);
+  const hidingRules = { ...capture, defaultDestinationRuleExportTo: ["."] };
+  const rule = { kind: "DestinationRule", name: "shop/web", spec: { host: SERVICE.hosts[0]! } };
+  assertMatch(await judge(hidingRules), /^ok: /);
+  assertMatch(await judge(hidingRules, {}, [rule]), /^warning: .* DestinationRule .* in shop$/);
+
+  const withSources = (...all: string[]) =>
+    judge({ ...capture, configSources: all.map((address) => ({ address })) });
+  assertMatch(await withSources("xds://other:15010"), /^failed: the configSources .* lack k8s/);
+  assertMatch(await withSources("xds://other:15010", "k8s://"), /^ok: /);
+
+  const withVisibility = (defaultVisibility: string, applyToSidecars: boolean) =>
+    judge({ ...capture, serviceEntryVisibility: { defaultVisibility, applyToSidecars } });
+  assertMatch(await withVisibility("NONE", true), /^failed: .* from all callers$/);
+  assertMatch(await withVisibility("NONE", false), /^warning: .* in ambient mode$/);
+  assertMatch(await withVisibility("NAMESPACE", true), /^warning: .* outside shop$/);
+  assertMatch(await withVisibility("PUBLIC", true), /^ok: /);
   assertMatch(await judge(undefined), /^unverified: .*no permission/);
 });

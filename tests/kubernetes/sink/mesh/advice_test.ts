@@ -71,12 +71,28 @@ Deno.test("mesh advice: DNS capture, IP allocation and networks", async () => {
   const plain = configMap("");
   assertMatch(await advice(maps(plain)), /DNS capture is off in istio-system\/istio/);
   const ambient = labelled("shop", { "istio.io/dataplane-mode": "ambient" });
-  assertEquals(await advice(maps(plain), ambient), "");
+  assertMatch(await advice(maps(plain), ambient), /^warning: DNS capture is off/);
   const shared = maps(plain, configMap(CAPTURE, "istio-shared"));
   assertEquals(await advice(shared, istiod("SHARED_MESH_CONFIG", "istio-shared")), "");
   assertMatch(await advice(istiod("PILOT_ENABLE_IP_AUTOALLOCATE", "false")), /allocation is off/);
   const network = labelled("istio-system", { "topology.istio.io/network": "east" });
   assertMatch(await advice(network), /client in another network/);
+});
+
+Deno.test("mesh advice: reads the shared configuration by its name", async () => {
+  const own = { [MAPS]: DENIED, [`${MAPS}/istio`]: configMap("") };
+  const withShared = (reply: object) =>
+    advice(own, istiod("SHARED_MESH_CONFIG", "shared"), { [`${MAPS}/shared`]: reply });
+  assertEquals(await withShared(configMap(CAPTURE, "shared")), "");
+  assertMatch(await withShared(DENIED), /\nunverified: .*istio-system\/shared \(no permission\)$/);
+});
+
+Deno.test("mesh advice: the first matching policy decides on visibility", async () => {
+  const text = `serviceEntryVisibility:
+  defaultVisibility: NONE
+  policies: [{ visibility: PUBLIC, matchingRules: [namespaceSelector: { matchLabels: { a: b } }] }]`;
+  assertEquals(await advice(mesh(text), labelled("shop", { a: "b" })), "");
+  assertMatch(await advice(mesh(text), labelled("shop", {})), /serviceEntryVisibility .* hides/);
 });
 
 Deno.test("mesh advice: reads what it may, and names the rest", async () => {

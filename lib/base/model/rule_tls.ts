@@ -1,0 +1,43 @@
+/** Reads from a DestinationRule whether proxies encrypt, where no service's `tls` key is at hand. */
+import { isOriginated } from "./origination.ts";
+import type { ServiceTls } from "./service.ts";
+
+interface Policy {
+  readonly tls?: Partial<Omit<ServiceTls, "insecureSkipVerify">> & {
+    readonly insecureSkipVerify?: boolean | { readonly value: boolean };
+  };
+}
+
+/** The fields of a DestinationRule, as a decoded message or as Istio's JSON has them. */
+export interface TlsRule {
+  readonly host?: string;
+  readonly trafficPolicy?: Policy & {
+    readonly portLevelSettings?: readonly (Policy & { readonly port?: { number?: number } })[];
+  };
+}
+
+/**
+ * Returns the settings with which the rule encrypts on a port, if it does. A port's own settings
+ * inherit nothing: https://istio.io/latest/docs/reference/config/networking/destination-rule/#TrafficPolicy
+ */
+export function originatedBy({ trafficPolicy }: TlsRule, number: number): ServiceTls | undefined {
+  const own = trafficPolicy?.portLevelSettings?.find(({ port }) => port?.number === number);
+  return originationOf(own ?? trafficPolicy);
+}
+
+/** Whether the rule encrypts on any port. */
+export function originatesTls({ trafficPolicy }: TlsRule): boolean {
+  return [trafficPolicy, ...trafficPolicy?.portLevelSettings ?? []].some(originationOf);
+}
+
+function originationOf({ tls }: Policy = {}): ServiceTls | undefined {
+  const { insecureSkipVerify: skip, ...fields } = tls ?? {};
+  // A decoded message has an empty string for each field that is not set.
+  const given = Object.entries(fields).filter(([, value]) => value !== "");
+  const settings: ServiceTls = {
+    mode: "DISABLE",
+    ...Object.fromEntries(given),
+    insecureSkipVerify: typeof skip === "object" ? skip.value : skip === true,
+  };
+  return isOriginated(settings) ? settings : undefined;
+}
