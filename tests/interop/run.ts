@@ -100,6 +100,7 @@ const BACKGROUND = [
 const LONG = [
   "dubbo",
   "recipes",
+  "providers",
   "kubernetes_replicas",
   "install",
   "isolation",

@@ -12,20 +12,21 @@ import { TempFolder } from "../../core/net/tls/certificates.ts";
 export async function runInOwnNetwork(
   script: URL,
   hosts: Readonly<Record<string, string>>,
+  args: readonly string[] = [],
 ): Promise<void> {
   await using folder = await TempFolder.create();
   const entries = Object.entries({ localhost: "127.0.0.1", ...hosts });
   const file = await folder.write("hosts", entries.map(([name, ip]) => `${ip} ${name}\n`).join(""));
   const setUp = [
     "ip link set lo up",
-    ...Object.values(hosts).filter((ip) => !ip.startsWith("127."))
+    ...[...new Set(Object.values(hosts))].filter((ip) => !ip.startsWith("127."))
       .map((ip) => `ip address add ${ip}/32 dev lo`),
     'mount --bind "$0" /etc/hosts',
     'exec "$@"',
   ].join(" && ");
   const deno = [Deno.execPath(), "run", "--allow-all", "--no-check", fileURLToPath(script)];
   const { code, stderr } = await new Deno.Command("unshare", {
-    args: ["--net", "--mount", "sh", "-c", setUp, file, ...deno],
+    args: ["--net", "--mount", "sh", "-c", setUp, file, ...deno, ...args],
     stdin: "null",
   }).output();
   assertEquals(code, 0, new TextDecoder().decode(stderr));

@@ -6,6 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { blocks, section } from "../lib/guide.ts";
+import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Process } from "../lib/process.ts";
 import { installPinnace } from "../lib/terminals.ts";
 
@@ -14,6 +15,17 @@ export const HOSTS = {
   "receiver.istio-system": "192.0.2.2",
   "standby.example.org": "192.0.2.3",
   "api.example.org": "192.0.2.4",
+};
+
+/** The servers of "Call a provider". */
+export const VENDOR_HOSTS = {
+  "api.vendor.example": "192.0.2.70",
+  "reports.paas.example": "192.0.2.71",
+  "mysql.vendor.example": "192.0.2.72",
+  "redis.vendor.example": "192.0.2.73",
+  "kafka-1.vendor.example": "192.0.2.74",
+  "kafka-2.vendor.example": "192.0.2.75",
+  "kafka-3.vendor.example": "192.0.2.76",
 };
 
 /** Returns the code blocks of a recipe. */
@@ -84,6 +96,14 @@ export class Machine implements AsyncDisposable {
     const receiver = await this.serve(start!);
     const edge = await this.serve(onEdge!.replace("TOKEN", token));
     return { receiver, edge };
+  }
+
+  /** Starts an istiod that reads from the receiver. */
+  async startIstiod(): Promise<Istiod> {
+    const caCertificates = await Deno.readTextFile(this.folder.at("ca/ca.crt"));
+    const source = { tlsSettings: { mode: "SIMPLE", caCertificates } };
+    const { env, mesh } = PLAIN_ENVOY;
+    return await Istiod.start("receiver.istio-system:15012", source, env, mesh);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -6,7 +6,6 @@
  */
 import { assert, assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { Envoy } from "../lib/envoy.ts";
-import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Load, respondingUpstreams, sendMany, sum } from "../lib/load.ts";
 import type { Process } from "../lib/process.ts";
 import { callStream, HttpUpstream, linesOf, StreamUpstream } from "../lib/upstreams.ts";
@@ -25,11 +24,7 @@ await using machine = await Machine.create();
 await using stack = new AsyncDisposableStack();
 let { receiver, edge } = await machine.setUp();
 
-const caCertificates = await Deno.readTextFile(machine.folder.at("ca/ca.crt"));
-const source = { tlsSettings: { mode: "SIMPLE", caCertificates } };
-const istiod = stack.use(
-  await Istiod.start("receiver.istio-system:15012", source, PLAIN_ENVOY.env, PLAIN_ENVOY.mesh),
-);
+const istiod = stack.use(await machine.startIstiod());
 stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
 
 function backend(name: string, lastByte: number, port = 8080): HttpUpstream {

@@ -1,0 +1,142 @@
+/**
+ * An application whose connections are redirected to its proxy, as in a pod. It needs the
+ * namespaces of `runInOwnNetwork`, and `nft`.
+ *
+ * @module
+ */
+import { assertEquals, assertNotEquals } from "@std/assert";
+import http from "node:http";
+import net from "node:net";
+import { text } from "node:stream/consumers";
+import tls from "node:tls";
+import { Authority, type TempFolder } from "../../core/net/tls/certificates.ts";
+import { serveSecrets, sidecarBootstrap } from "../envoy_meaning/agent.ts";
+import { redirect, SOURCE } from "../envoy_meaning/network.ts";
+import { Envoy } from "../lib/envoy.ts";
+import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
+import type { Istiod } from "../lib/istiod.ts";
+import { run } from "../lib/run_command.ts";
+import type { Answer } from "./provider.ts";
+
+/** istiod ignores the priorities of `failover` for a pod without labels. */
+const POD = {
+  id: "sidecar~10.9.9.9~web-1.shop~shop.svc.cluster.local",
+  locality: "here",
+  metadata: { NAMESPACE: "shop", ISTIO_VERSION: "1.31.0", LABELS: { app: "web" } },
+};
+
+/** What DNS answers for a host without a virtual IP. Nothing listens there. */
+const ANY_ADDRESS = "192.0.2.250";
+
+/** Envoy's terms for a wrong name and an untrusted chain. */
+export type Refusal = "san" | "error";
+
+const SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt";
+
+export interface RequestOptions {
+  /** Default: 80. On 443, the caller itself encrypts. */
+  readonly port?: number;
+  readonly address?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/**
+ * Redirects callers' connections to `ports`. Returns a new CA, which is from now on the only one of
+ * the system. The process then no longer ends by itself.
+ */
+export async function prepareCalls(
+  folder: TempFolder,
+  ports: readonly number[],
+): Promise<Authority> {
+  const [own, parent] = ["self", Deno.ppid].map((pid) => Deno.readLinkSync(`/proc/${pid}/ns/mnt`));
+  assertNotEquals(own, parent, "not in a new mount namespace");
+  const authority = await Authority.create("public");
+  const roots = await folder.write("roots.crt", authority.cert);
+  await run("mount", "--bind", roots, SYSTEM_CAS);
+  const { cert, key } = await authority.issue();
+  await serveSecrets({ cert: cert + authority.cert, key });
+  await run("ip", "route", "add", "local", "248.0.0.0/6", "dev", "lo");
+  await redirect(ports);
+  return authority;
+}
+
+export class Caller implements AsyncDisposable {
+  readonly #envoy: Envoy;
+  readonly #istiod: Istiod | undefined;
+
+  private constructor(envoy: Envoy, istiod?: Istiod) {
+    this.#envoy = envoy;
+    this.#istiod = istiod;
+  }
+
+  /** Starts an Envoy that the Pinnace at `ads` configures. */
+  static async direct(ads: string): Promise<Caller> {
+    return new Caller(await Envoy.start({ ads, delta: true, ...POD }));
+  }
+
+  static async withSidecar(istiod: Istiod): Promise<Caller> {
+    const bootstrap = sidecarBootstrap(bootstrapFor({ ads: istiod.xds, delta: true, ...POD }));
+    return new Caller(await Envoy.run(bootstrap), istiod);
+  }
+
+  async request(
+    host: string,
+    path = "/",
+    { port = 80, address = ANY_ADDRESS, headers }: RequestOptions = {},
+  ): Promise<{ status: number; body: string }> {
+    const createConnection = (): net.Socket => {
+      const socket = this.#connect(address, port);
+      if (port !== 443) return socket;
+      return tls.connect({ socket, servername: host, ca: Deno.readTextFileSync(SYSTEM_CAS) });
+    };
+    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      const options = { createConnection, path, headers: { host, ...headers } };
+      http.get(options, resolve).on("error", reject);
+    });
+    return { status: response.statusCode!, body: await text(response) };
+  }
+
+  /** Sends a request that must succeed. */
+  async get(host: string, path = "/", options?: RequestOptions): Promise<Answer> {
+    const { status, body } = await this.request(host, path, options);
+    assertEquals(status, 200, `${host}: ${body}`);
+    return JSON.parse(body);
+  }
+
+  /** Returns the server's first line, or "" if the proxy closes the connection without one. */
+  async greeting(host: string, port: number): Promise<string> {
+    const socket = this.#connect(await this.#resolve(host), port);
+    return await new Promise<string>((resolve, reject) => {
+      socket.once("data", (data) => resolve(String(data).trim()));
+      socket.on("end", () => resolve(""));
+      socket.on("error", (error: NodeJS.ErrnoException) => {
+        return error.code === "ECONNRESET" ? resolve("") : reject(error);
+      });
+    }).finally(() => socket.destroy());
+  }
+
+  /** Counts the certificates that the proxy refused for a host, because of their name or chain. */
+  async refusals(host: string, cause: Refusal): Promise<number> {
+    const stats = await this.#envoy.stats(`ssl.fail_verify_${cause}$`);
+    const own = [...stats].filter(([name]) => name.includes(`|${host}`));
+    return own.reduce((total, [_name, count]) => total + count, 0);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#envoy[Symbol.asyncDispose]();
+  }
+
+  #connect(host: string, port: number): net.Socket {
+    const localAddress = SOURCE[this.#istiod === undefined ? "pinnace" : "istiod"];
+    const socket = net.connect({ host, port, localAddress });
+    return socket.setTimeout(15_000, () => socket.destroy(new Error("no answer")));
+  }
+
+  /** Stands in for a sidecar's DNS capture. */
+  async #resolve(host: string): Promise<string> {
+    const objects = await this.#istiod?.allObjects() ?? [];
+    const entries = objects.filter(({ kind }) => kind === "ServiceEntry")
+      .map(({ spec }) => spec as { hosts: string[]; addresses?: string[] });
+    return entries.find(({ hosts }) => hosts.includes(host))?.addresses?.[0] ?? ANY_ADDRESS;
+  }
+}

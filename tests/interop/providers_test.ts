@@ -1,0 +1,29 @@
+/** Shows `tls`, `timeout` and `retries` with real requests, on every route to a proxy. */
+import { variantsOf } from "../scale.ts";
+import { interopTest } from "./lib/binaries.ts";
+import { ENVOY } from "./lib/envoy.ts";
+import { KUBE_PEERS } from "./lib/kube.ts";
+import { runInOwnNetwork } from "./lib/own_network.ts";
+import { releasePeer } from "./lib/releases.ts";
+import { PROVIDER_HOSTS } from "./providers/cases.ts";
+import type { RouteName } from "./providers/routes.ts";
+import { HOSTS } from "./recipes/machine.ts";
+
+const MAIN = new URL("providers/main.ts", import.meta.url);
+
+const SIDECAR = [ENVOY, "istiod"];
+
+function testRoute(route: RouteName, peers: readonly string[]): void {
+  const hosts = { ...HOSTS, ...PROVIDER_HOSTS };
+  interopTest(`providers: ${route}`, peers, () => runInOwnNetwork(MAIN, hosts, [route]));
+}
+
+testRoute("Envoy directly", [ENVOY]);
+testRoute("a sidecar, by xds://", SIDECAR);
+testRoute("a sidecar, by Kubernetes", [...SIDECAR, ...KUBE_PEERS]);
+
+const INVITED: readonly RouteName[] = ["invited sites", "invited sites of a 0.5.0 receiver"];
+
+for (const route of variantsOf("the receiver of providers", INVITED)) {
+  testRoute(route, [...SIDECAR, releasePeer("0.5.0")]);
+}
