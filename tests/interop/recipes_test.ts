@@ -3,7 +3,7 @@ import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
-import { HOSTS } from "./recipes/machine.ts";
+import { HOSTS, VENDOR_HOSTS } from "./recipes/machine.ts";
 
 interopTest(
   "recipes: after each recipe for a site, a sidecar reaches its services",
@@ -16,3 +16,8 @@ interopTest(
   ["istiod", ENVOY, ...KUBE_PEERS],
   () => runInOwnNetwork(new URL("recipes/gateway_steps.ts", import.meta.url), HOSTS),
 );
+
+interopTest("recipes: a sidecar calls providers", ["istiod", ENVOY], () => {
+  const script = new URL("recipes/provider_steps.ts", import.meta.url);
+  return runInOwnNetwork(script, { ...HOSTS, ...VENDOR_HOSTS });
+});
