@@ -216,8 +216,8 @@ export const DEFAULT_HOSTS: Cases = {
   "the keys work with `failover` and `split`": {
     providers: [vendor(50), vendor(51), vendor(52)],
     services: Object.entries({
-      failover: { timeout: "1s", retries: 4 },
-      remote: { retries: { attempts: 2, retryRemoteLocalities: true } },
+      failover: { timeout: "1s", retries: { attempts: 4, retryRemoteLocalities: false } },
+      remote: { retries: 2 },
     }).map(([name, keys]) => ({
       ...HTTPS_API,
       name,
