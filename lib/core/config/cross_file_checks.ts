@@ -2,6 +2,7 @@
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
+import { kindByName } from "../../base/model/kind.ts";
 import { isOriginated } from "../../base/model/origination.ts";
 import { backendOf, callerEncrypts, tlsMismatchOf } from "../../base/model/port_tls.ts";
 import type { Settings } from "../../base/model/settings.ts";
@@ -41,6 +42,7 @@ function checkServices({ choices, settings }: Decision, converter: Converter): F
     ...settings?.sinks.length ? checkSplitHosts(entries, found) : [],
     ...checkSelectedWorkloads(services, choices),
     ...settings === undefined ? [] : checkExpectedTunnel(services, settings),
+    ...settings === undefined ? [] : checkSinksGetTls(services, settings),
     ...ports.map(({ service, problem }) => ({ service, finding: problem })),
   ];
   if (all.length === 0) return [];
@@ -79,6 +81,25 @@ function checkExpectedTunnel(
   if (sinks.some(({ tunnel }) => tunnel !== undefined)) return [];
   const service = services.findIndex(({ expectsTunnel }) => expectsTunnel);
   return service < 0 ? [] : [{ service, finding: NO_TUNNEL }];
+}
+
+const ENTRIES = kindByName("ServiceEntry")!.collection;
+const POLICIES = kindByName("DestinationRule")!.collection;
+
+/** One edit of the sink corrects all services, so only the first is reported. */
+function checkSinksGetTls(
+  services: readonly ServiceSummary[],
+  { sinks }: Settings,
+): ServiceFinding[] {
+  const sink = sinks.find(({ collections = [] }) =>
+    collections.includes(ENTRIES) && !collections.includes(POLICIES)
+  );
+  if (sink === undefined) return [];
+  const service = services.findIndex(({ tls }) => isOriginated(tls));
+  const message = `requests behind the sink ${sink.name} are not encrypted, because it does not ` +
+    "get the DestinationRule that `tls` generates";
+  const hint = `add ${POLICIES} to its \`collections\``;
+  return service < 0 ? [] : [{ service, finding: warning("config/value", ["tls"], message, hint) }];
 }
 
 const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [

@@ -156,6 +156,21 @@ Deno.test("tls: a DestinationRule that could displace the generated one is an er
   assertEquals(Object.keys(specsOf(conf, "DestinationRule")), ["pay"]);
 });
 
+Deno.test("tls: a sink that gets the service without its rule is named in a warning", () => {
+  const findingsOf = (...kinds: string[]) => {
+    const collections = kinds.map((kind) => `istio/networking/v1alpha3/${kind}`);
+    const sinks = [{ name: "mesh", address: "127.0.0.1:1", collections }];
+    using conf = new Case({
+      "c.yaml": JSON.stringify({ sinks, services: [{ ...PAY, tls: true }] }),
+    });
+    conf.load();
+    return conf.findings();
+  };
+  assertMatch(findingsOf("serviceentries").join(), /sink mesh are not encrypted.*destinationrules/);
+  assertEquals(findingsOf("serviceentries", "destinationrules"), []);
+  assertEquals(findingsOf(), []);
+});
+
 Deno.test("timeout and retries: each host routes to itself, with HTTP routes only", () => {
   const hosts = [HOST, "b.pay.example"];
   const service = { ...PAY, hosts, ports: ["80/HTTP", "443/HTTPS"], timeout: "1.1s", retries: 2 };
