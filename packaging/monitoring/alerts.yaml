@@ -28,6 +28,16 @@ groups:
             tests the connection step by step. For the reason,
             run: pinnace status --admin {{ $labels.instance }}
 
+      # Pinnace has already waited for a minute.
+      - alert: PinnaceIstiodGone
+        expr: pinnace_alerts{kind="istiodGone"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "No istiod is connected to {{ $labels.instance }}, and changes wait for it"
+          description: >-
+            Proxies keep the old services. Check that istiod runs and can reach Pinnace. For the
+            changes that wait, run: pinnace status --admin {{ $labels.instance }}
+
       - alert: PinnaceTunnelDown
         expr: pinnace_alerts{kind="tunnelDown"} > 0
         for: 1m

@@ -67,6 +67,7 @@ const KINDS: Readonly<
   configIncomplete: ["ConfigIncomplete", 1],
   failingOpen: ["FailingOpen", 1],
   held: ["Held", 0],
+  istiodGone: ["IstiodGone", 0],
   notDurable: ["StoreFailing", 5],
   pinned: ["Pinned", 60],
   refused: ["Refused", 1],

@@ -43,6 +43,14 @@ interopTest(
     });
     await pinnace.write({ services: [ORDERS] });
     await holds(pilot, ["shop/orders"]);
+
+    pilot.process.signal("SIGKILL");
+    await pilot.process.end();
+    await pinnace.write({ services });
+    await pinnace.process.expect("the change waits for Pilot", async () => {
+      const response = await fetch(`http://${pinnace.admin}/api/v1/sync`);
+      return (await response.text()).includes("no istiod or Pilot is connected");
+    });
   },
 );
 

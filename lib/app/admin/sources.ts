@@ -1,6 +1,8 @@
 /** The interface between the admin routes and the daemon. */
 import type { Outcome } from "../../core/publish/types.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { TunnelRoute } from "../../base/model/tunnel.ts";
+import type { AilingService } from "./checks.ts";
 import type { EndpointHealth } from "./checks_schema.ts";
 import type { Consumer } from "../../core/plugin/consumer.ts";
 import type { ChangeEvent, EventQuery } from "./events.ts";
@@ -13,6 +15,8 @@ import type { Sync } from "./sync_schema.ts";
 import type { BlockedAt } from "./blocked.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 
+export type SnapshotChange = Pick<ChangeEvent, "resources" | "causes">;
+
 /** An entry in the response of `/api/v1/snapshots`. */
 export interface ListedSnapshot {
   readonly id: string;
@@ -21,6 +25,8 @@ export interface ListedSnapshot {
   readonly sequence: number;
   readonly resources: number;
   readonly published: boolean;
+  /** Its difference to the snapshot before it, if that is asked for and known. */
+  readonly change?: SnapshotChange;
 }
 
 /** The state and actions that the admin routes expose. */
@@ -33,6 +39,9 @@ export interface AdminSources {
   readonly sync?: () => Promise<Sync>;
   /** Returns the endpoints that have a health check, of one service or of all. */
   readonly checks?: (service?: string) => readonly EndpointHealth[];
+  readonly ailing?: () => readonly AilingService[];
+  /** Returns the backend behind an address and port of this receiver's tunnels. */
+  readonly tunnelRoute?: (address: string, port: number) => TunnelRoute | undefined;
   /** Returns a wave's snapshot with the live endpoints that its peers get. */
   readonly served?: (id: string) => Snapshot | undefined;
   /** Returns the published changes, newest first. */

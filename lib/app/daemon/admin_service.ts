@@ -23,7 +23,8 @@ import { commandsWith, shellWords } from "../../base/util/shell.ts";
 import type { AdminServiceSources } from "./admin_sources.ts";
 import { type Commands, listenerFlags } from "./command_flags.ts";
 import { VERSION } from "../../base/util/version.ts";
-import type { HeldCandidate } from "../../core/publish/types.ts";
+import { ISTIOD } from "../../base/model/alerts.ts";
+import type { HeldCandidate, Outcome } from "../../core/publish/types.ts";
 import { withSites } from "../admin/status_sites.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import { findSite } from "../../sites/fleet/query.ts";
@@ -128,7 +129,6 @@ export class AdminService implements AsyncDisposable {
   async #listen(admin: string, access: AdminAccess | undefined): Promise<AdminListener> {
     const at = expandAddress(admin);
     if (!at.ok) throw new AdminListenError(`\`admin\`: ${at.message}; ${at.hint}`);
-    const { publisher } = this.#sources;
     const token = await this.#token();
     const listener = new AdminListener(admin, this.#sources.listenerOptions());
     try {
@@ -150,6 +150,11 @@ export class AdminService implements AsyncDisposable {
           ping: async (request) =>
             (await import("./ping/action.ts")).ping(request, this.#sources, this.commands),
           checks: (service) => this.#sources.checks()?.endpoints(service) ?? [],
+          ailing: () => this.#sources.checks()?.ailing() ?? [],
+          tunnelRoute: (address, port) => {
+            const entrance = this.#sources.entrance?.();
+            return entrance?.settings.address === address ? entrance.hub.routeAt(port) : undefined;
+          },
           served: this.#sources.served,
           events: (query) => this.#sources.events().list(query),
           consumers: this.#sources.consumers,
@@ -158,11 +163,7 @@ export class AdminService implements AsyncDisposable {
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),
           confirm: (id) => this.#sources.holds().confirm(id),
-          forget: async (name) => {
-            const outcome = await this.#sources.forget(this.#fullName(name));
-            await publisher().flushed();
-            return outcome;
-          },
+          forget: (name) => this.#forget(name),
         },
       }, access);
       return listener;
@@ -179,6 +180,17 @@ export class AdminService implements AsyncDisposable {
     const { config, store } = this.#sources;
     const instance = this.#listenerFlags ?? ["--config", config];
     return shellWords([...instance, ...store.durable ? ["--store", store.place] : []]);
+  }
+
+  /** An absent istiod comes first, so that its alert's command cannot remove a source of that name. */
+  async #forget(name: string): Promise<Outcome> {
+    const { istiods, forget, publisher } = this.#sources;
+    if (name === ISTIOD && await istiods().forget()) {
+      return { ok: true, message: "no istiod is expected any more, until one connects" };
+    }
+    const outcome = await forget(this.#fullName(name));
+    await publisher().flushed();
+    return outcome;
   }
 
   /** Accepts the short names that the fleet shows. */

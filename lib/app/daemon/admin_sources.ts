@@ -16,6 +16,7 @@ import type { SnapshotStore } from "../../core/store/store.ts";
 import type { AdminListenerOptions } from "./admin_listener.ts";
 import type { DiskState } from "./config/config_follower.ts";
 import type { ReloadState } from "./config/reloader.ts";
+import type { IstiodWatch } from "./istiod_watch.ts";
 import type { ReceiverTunnels } from "./receiver_tunnels.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
@@ -38,6 +39,7 @@ export interface AdminServiceSources {
   readonly blocked: () => readonly BlockedAt[];
   /** Whether a stage waits for an istiod that has disconnected. */
   readonly isStageInterrupted: () => boolean;
+  readonly istiods: () => Pick<IstiodWatch, "outages" | "forget">;
   readonly rollout: () => Rollout;
   readonly checks: () => CheckResults | undefined;
   readonly served: NonNullable<AdminSources["served"]>;

@@ -1,6 +1,6 @@
 /** Chooses the back end. The settings can change it while the process runs. */
 import type { buildFleet, EnrolledSite } from "../../sites/fleet/fleet.ts";
-import type { Fleet } from "../../base/model/fleet.ts";
+import { type Fleet, ISTIOD_GONE, ownerOfSite, type SiteContact } from "../../base/model/fleet.ts";
 import { replicaSink } from "../../base/model/kubernetes_sinks.ts";
 import type { KubernetesSettings, ReceiveSettings, Settings } from "../../base/model/settings.ts";
 import type { Backend } from "../../sources/receiver/backend.ts";
@@ -47,6 +47,7 @@ export class Backends implements AsyncDisposable {
     receive: ReceiveSettings,
     records: readonly EnrolledSite[],
     loopback: ReadonlyMap<string, readonly string[]>,
+    withoutIstiod: ReadonlySet<string>,
   ): Fleet | undefined {
     if (this.#buildFleet === undefined) return undefined;
     const { contacts, incomplete } = this.current.contacts(receive);
@@ -56,7 +57,7 @@ export class Backends implements AsyncDisposable {
       ? records
       : records.filter(({ source, credential }) => !credential || seen.has(source));
     return this.#buildFleet(
-      contacts,
+      contacts.map((one) => withoutIstiod.has(ownerOfSite(one)) ? withIstiodGone(one) : one),
       known,
       Date.now(),
       incomplete,
@@ -78,4 +79,8 @@ export class Backends implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.#single[Symbol.asyncDispose]();
   }
+}
+
+function withIstiodGone(contact: SiteContact): SiteContact {
+  return { ...contact, observed: [...contact.observed ?? [], ISTIOD_GONE] };
 }

@@ -74,12 +74,14 @@ export class Daemon implements AsyncDisposable {
   readonly #rollouts: RolloutController;
   readonly #live: LiveEndpoints;
   readonly #stages: Delivery["stages"];
+  readonly #istiods: Delivery["istiods"];
   readonly #retainedTargets: Delivery["retainedTargets"];
   readonly #alerting: Alerting;
   readonly #alerts = () => [
     ...this.#publisher.status().alerts,
     ...this.#holds.alerts(),
     ...this.#rollouts.alerts(),
+    ...this.#istiods.alerts(),
     ...this.#live.alerts(),
     ...this.#configState.alerts(),
     ...this.#sources.enrolmentAlerts(),
@@ -163,6 +165,7 @@ export class Daemon implements AsyncDisposable {
     this.#rollouts = delivery.rollouts;
     this.#live = delivery.live;
     this.#stages = delivery.stages;
+    this.#istiods = delivery.istiods;
     this.#retainedTargets = delivery.retainedTargets;
     this.#discovery = delivery.discovery;
     this.#storedViews = delivery.storedViews;
@@ -172,6 +175,7 @@ export class Daemon implements AsyncDisposable {
       sessions: this.#discovery.sessions,
       overlay: this.#live.overlay,
       stages: this.#stages,
+      istiods: this.#istiods,
       signal: this.#stopping.signal,
       consumers: this.#consumers,
       sinks: () => this.sinks,
@@ -264,6 +268,7 @@ export class Daemon implements AsyncDisposable {
     if (this.#sources.tunnelling) await this.#sources.backend.handOver();
     this.#clientCertificates[Symbol.dispose]();
     this.#stages[Symbol.dispose]();
+    this.#istiods[Symbol.dispose]();
     await Promise.all([
       this.#rollouts[Symbol.asyncDispose](),
       this.#live[Symbol.asyncDispose](),
@@ -331,6 +336,7 @@ export class Daemon implements AsyncDisposable {
       this.#rollouts.rollout.restore(),
       this.#live.restore(),
       this.#stages.restore(),
+      this.#istiods.restore(),
       this.#retainedTargets.restore(),
       this.#storedViews.open(),
     ]);
@@ -427,6 +433,7 @@ export class Daemon implements AsyncDisposable {
         ...this.#sources.blocks(),
       ],
       isStageInterrupted: () => this.#stages.isInterrupted,
+      istiods: () => this.#istiods,
       backend: () => this.#sources.backend,
       rollout: () => this.#rollouts.rollout,
       checks: () => this.#live.results,
@@ -445,7 +452,11 @@ export class Daemon implements AsyncDisposable {
       sources: () => this.#sources.statuses(this.#holds.list()),
       fleet: () =>
         this.#settings?.receive &&
-        this.#sources.fleet(this.#settings.receive, this.#rules.loopbackBySource()),
+        this.#sources.fleet(
+          this.#settings.receive,
+          this.#rules.loopbackBySource(),
+          this.#istiods.alertedSources(),
+        ),
       tunnels: () => this.#sources.tunnels(),
       entrance: () => this.#sources.tunnelling?.entrance,
       forget: (name) => this.#sources.sources.forget(name),
@@ -464,6 +475,7 @@ export class Daemon implements AsyncDisposable {
         ...this.#options.fleet.findings(),
         ...this.#options.views.findings(),
         ...this.#options.stages.findings(),
+        ...this.#options.istiods.findings(),
         ...this.#options.retained.findings(),
         ...this.#options.tunnelPorts.findings(),
         ...this.#sources.tunnelling?.findings() ?? [],

@@ -16,6 +16,7 @@ import {
 } from "../../core/server/session/session_info.ts";
 import type { CacheFolder } from "../../core/store/cache_folder.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
+import { IstiodWatch, type StoredIstiod } from "./istiod_watch.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
@@ -39,6 +40,7 @@ export interface DeliveryOptions {
   readonly views: StateFile<UsedView>;
   readonly viewFiles: CacheFolder;
   readonly stages: StateFile<StoredStages>;
+  readonly istiods: StateFile<StoredIstiod>;
   readonly retained: StateFile<StoredTargets>;
 }
 
@@ -57,6 +59,7 @@ interface DeliveryHooks
 export class Delivery {
   readonly rollouts: RolloutController;
   readonly stages: IstiodStages;
+  readonly istiods: IstiodWatch;
   readonly retainedTargets: RetainedTargets;
   readonly live: LiveEndpoints;
   readonly discovery: DiscoveryServer;
@@ -90,6 +93,12 @@ export class Delivery {
           hint: "keep the old machines until istiod is connected and current",
         }),
     });
+    this.istiods = new IstiodWatch({
+      file: options.istiods,
+      clock: monotonicClock,
+      suggest: commands.admin,
+      onReport: hooks.onStaged,
+    });
     this.retainedTargets = new RetainedTargets(options.retained);
     const istiods: Partial<SessionObserver> = {
       sent: (session) => isIstiod(session.peer) && stages.serves(session),
@@ -100,7 +109,10 @@ export class Delivery {
       rollout,
       options.health,
       () => lackingWithdrawals(this.consumers(), this.sinks.status()),
-      (snapshots) => stages.follow(snapshots),
+      (snapshots) => {
+        this.istiods.follow(snapshots);
+        return stages.follow(snapshots);
+      },
     );
     this.storedViews = new StoredViews({
       folder: options.viewFiles,
@@ -118,7 +130,7 @@ export class Delivery {
       sender: shared.sender,
       usedViews: options.views,
       viewCache: this.storedViews,
-      observer: combineObservers(telemetry.sessions, observer, istiods),
+      observer: combineObservers(telemetry.sessions, observer, istiods, this.istiods.observer),
       collections,
       state: shared.serving,
     });

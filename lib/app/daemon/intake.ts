@@ -7,6 +7,7 @@ import { Publisher, type PublisherEvent } from "../../core/publish/publisher.ts"
 import type { Sessions } from "../../core/server/session/sessions.ts";
 import { hasAdsClient } from "../../sources/xds/node.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
+import type { IstiodWatch } from "./istiod_watch.ts";
 import { MeshRanges } from "./mesh_ranges.ts";
 import { ServedFindings } from "./served_findings.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
@@ -41,6 +42,7 @@ interface IntakeHooks extends Pick<TunnelHost, "consumers" | "sinks" | "isStoreC
   readonly sessions: Sessions;
   readonly overlay: Overlay;
   readonly stages: IstiodStages;
+  readonly istiods: Pick<IstiodWatch, "blocksOf">;
   /** Aborted at shutdown. */
   readonly signal: AbortSignal;
   readonly onEvent: (event: PublisherEvent) => void;
@@ -102,6 +104,7 @@ export class Intake {
       waiting: (source) => [
         ...pendingRoutes.blocksOf(source),
         ...hooks.stages.blocksOf(source),
+        ...hooks.istiods.blocksOf(source),
         ...this.sources.tunnelling?.routes.blocksOf(source) ?? [],
         ...this.sources.sources.heldObjects(source),
       ],

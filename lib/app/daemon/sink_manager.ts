@@ -17,7 +17,7 @@ import { monotonicTimeOf } from "../../base/util/monotonic_time.ts";
 import type { Backend } from "../../sources/receiver/backend.ts";
 
 /** How long a sink may lack the current data before it raises an alert. Milliseconds. */
-const ALERT_AFTER = 60_000;
+export const ALERT_AFTER = 60_000;
 
 /** Returns an alert for each sink that has been behind, or without its tunnel, for a minute at `now`. */
 export function sinkAlerts(sinks: readonly SinkStatus[], now: number, offline?: Suggest): Alert[] {

@@ -205,12 +205,16 @@ export class SourceManager implements AsyncDisposable {
     return this.#backends.startFleet();
   }
 
-  /** `loopback` has the names of the objects with a misleading loopback endpoint, by source. */
+  /**
+   * `loopback` has the names of the objects with a misleading loopback endpoint, by source.
+   * `withoutIstiod` has the sources whose changes wait for an istiod that is gone.
+   */
   fleet(
     receive: ReceiveSettings,
     loopback: ReadonlyMap<string, readonly string[]>,
+    withoutIstiod: ReadonlySet<string>,
   ): Fleet | undefined {
-    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback);
+    return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback, withoutIstiod);
   }
 
   /** Returns the IP address of the last stream of each source of a single receiver. */

@@ -114,7 +114,9 @@ function* deliveryObstacles(
       yield { kind: "peer", subject: member.name, message };
     }
   }
-  if (sources.isStageInterrupted()) {
+  const outages = sources.istiods().outages();
+  for (const { message } of outages) yield { kind: "peer", subject: "istiod", message };
+  if (outages.length === 0 && sources.isStageInterrupted()) {
     const message = "the latest changes wait for istiod to reconnect, " +
       `for at most ${OUTAGE_TIMEOUT / 60_000} minutes, and then for its proxies to reconnect to it`;
     yield { kind: "peer", subject: "istiod", message };

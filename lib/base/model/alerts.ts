@@ -33,6 +33,7 @@ const TABLE = {
     title: "Sites cannot verify the receiver's certificate",
   },
   sinkBehind: { severity: "critical", title: "A sink lacks the current data" },
+  istiodGone: { severity: "critical", title: "No istiod is connected, and changes wait for it" },
   tunnelDown: { severity: "critical", title: "A tunnel is down" },
   sourceDown: { severity: "warning", title: "A source is unreachable" },
   failingOpen: { severity: "critical", title: "A service has too few healthy endpoints" },
@@ -77,6 +78,9 @@ export const ALERTS: Readonly<Record<AlertKind, AlertKindInfo>> = TABLE;
 export const ALERT_KINDS: readonly AlertKind[] = (Object.keys(TABLE) as AlertKind[]).filter((
   kind,
 ) => !ALERTS[kind].isWebhookOnly);
+
+/** The name with which `pinnace sources forget` ends the alert `istiodGone`. */
+export const ISTIOD = "istiod";
 
 /** A condition that needs an operator's attention. */
 export interface Alert {

@@ -54,6 +54,14 @@ export function unencryptedSubject(service: string): string {
   return `unencrypted ${service}`;
 }
 
+export const ISTIOD_GONE: SiteProblem = {
+  kind: "alert",
+  severity: "error",
+  subject: "istiodGone",
+  message: "no istiod is connected to the receiver, so the site's changes reach no proxy",
+  remedy: "see `pinnace status` at the receiver",
+};
+
 /** An edge's account of itself. Nothing in it changes while the edge is idle. */
 export interface SiteReport {
   readonly version: string;

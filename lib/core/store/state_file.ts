@@ -83,6 +83,16 @@ export const STAGES_STATE: StateFormat = {
   damagedHint: "istiod gets the rest of a route's change at once",
 };
 
+/** The waves that have served an istiod or Pilot, with the changes that wait for one. */
+export const ISTIOD_STATE: StateFormat = {
+  file: "istiod.state",
+  name: "pinnace-istiod",
+  format: 1,
+  key: "waves",
+  description: "the record of istiod's connections",
+  damagedHint: "the absence of istiod raises no alert until one has connected again",
+};
+
 /** On an edge, the removed tunnel targets that a receiver's stages or blocks still use. */
 export const RETAINED_STATE: StateFormat = {
   file: "retained.state",

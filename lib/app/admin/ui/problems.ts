@@ -13,7 +13,7 @@ import { checkFix } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
 import { adminCommand, configCommand, type PageInput } from "./page.ts";
 import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
-import { type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
+import { type AlertKind, ALERTS, ISTIOD } from "../../../base/model/alerts.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
 import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
@@ -277,6 +277,8 @@ function actionFor(
       return status.sources.some((one) => one.name === subject && canForget(one))
         ? run("If it is gone for good", ...forgetArguments(subject!))
         : undefined;
+    case "istiodGone":
+      return run("If it is gone for good", ...forgetArguments(ISTIOD));
     case "pinned":
       return run("Resume changes", "snapshots", "unpin");
     case "waveWaiting":

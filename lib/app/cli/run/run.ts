@@ -10,6 +10,7 @@ import type { Finding } from "../../../base/model/finding.ts";
 import { openSourceStore } from "../../../sources/ingest/store/open_source_store.ts";
 import type { SourceStore } from "../../../sources/ingest/received.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
+import type { StoredIstiod } from "../../daemon/istiod_watch.ts";
 import type { StoredStages } from "../../../core/rollout/stages/stored.ts";
 import { RolloutStore } from "../../../core/rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../../core/store/config_record.ts";
@@ -34,6 +35,7 @@ import {
   FLEET_STATE,
   HEALTH_STATE,
   type HealthFile,
+  ISTIOD_STATE,
   RETAINED_STATE,
   STAGES_STATE,
   StateFile,
@@ -100,6 +102,7 @@ interface Stores extends AsyncDisposable {
   readonly health: HealthFile;
   readonly fleet: StateFile<unknown>;
   readonly stages: StateFile<StoredStages>;
+  readonly istiods: StateFile<StoredIstiod>;
   readonly retained: StateFile<StoredTargets>;
   readonly views: StateFile<UsedView>;
   readonly viewFiles: CacheFolder;
@@ -142,6 +145,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   const fleet = new StateFile(FLEET_STATE, place, { files, onFinding, mayWrite });
   const tunnelPorts = new StateFile<PortLease>(TUNNEL_STATE, place, { files, onFinding, mayWrite });
   const stages = new StateFile<StoredStages>(STAGES_STATE, place, { files, onFinding, mayWrite });
+  const istiods = new StateFile<StoredIstiod>(ISTIOD_STATE, place, { files, onFinding, mayWrite });
   const retained = new StateFile<StoredTargets>(RETAINED_STATE, place, {
     files,
     onFinding,
@@ -159,6 +163,7 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
     fleet,
     views,
     stages,
+    istiods,
     retained,
     tunnelPorts,
     warmup,

@@ -18,7 +18,7 @@ export function addSourceCommands(program: Command, exit: Exit): void {
   );
   const forget = sources.command("forget").argument(
     "<name>",
-    "Source name, as shown by `pinnace sources list`",
+    "Source name, as shown by `pinnace sources list`, or `istiod`",
   )
     .option("--encoded", "The name is percent-encoded, as in the commands that alerts suggest")
     .description("Remove a disconnected source and its resources");
@@ -34,7 +34,10 @@ export function addSourceCommands(program: Command, exit: Exit): void {
     ["List the sources of the local instance", "sources list"],
     ["Print them as JSON", "sources list --config receiver.yaml --format json"],
   );
-  withExamples(forget, ["Remove a retired edge", "sources forget edge-1 --config receiver.yaml"]);
+  withExamples(forget, ["Remove a retired edge", "sources forget edge-1 --config receiver.yaml"], [
+    "Stop waiting for an istiod that is gone",
+    "sources forget istiod --config pinnace.yaml",
+  ]);
 }
 
 function decode(text: string): string | undefined {

@@ -110,6 +110,7 @@ Deno.test("stages: an edit without any waits for an istiod that has disconnected
   using istiod = new FakeIstiod();
   await istiod.connect(edge.address);
   await istiod.reaches(BLUE);
+  await synced(edge);
   istiod[Symbol.dispose]();
   await eventually(async () => assertEquals((await syncOf(edge)).peers, 0));
   await synced(edge);
