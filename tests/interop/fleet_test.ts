@@ -122,7 +122,13 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
   const unnamed = await spawnWith({ KUBECONFIG: cluster[1]! }, "fleet", "fra");
   assertMatch(unnamed.stderr, /no receiver answers .* so the fleet is read from the cluster/);
-  assertMatch(unnamed.stdout, new RegExp(`SERVICES\n.*\n${s.name}/fra .* served$`, "m"));
+  assertMatch(
+    unnamed.stdout,
+    new RegExp(
+      `SERVICES\n.*\n${s.name}/fra .* served +not checked: the site reports no failure$`,
+      "m",
+    ),
+  );
 
   await fra.edit(await dialling("fra", two.sink));
   await agree("ams disconnected", "new invited", "gone revoked", "fra ok", "old ok");

@@ -80,6 +80,18 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
     },
   );
 
+  await t.step("a command breaks only between its words, at any width", async () => {
+    const usual = page.viewportSize()!;
+    for (let width = 360; width <= 520; width += 10) {
+      await page.setViewportSize({ width, height: 800 });
+      const lines = await page.evaluate(`[...document.querySelectorAll(".action kbd")]
+        .filter((word) => word.textContent.startsWith("--"))
+        .map((word) => word.getClientRects().length)`);
+      assertEquals(lines, [1, 1], `at ${width} px`);
+    }
+    await page.setViewportSize(usual);
+  });
+
   using peer = await connectPeer(site.edge.address, { id: MARKUP });
 
   await t.step("updates arrive without a reload, and a peer's markup stays text", async () => {

@@ -6,6 +6,7 @@ import type { Cause } from "../../base/model/cause.ts";
 import { timestampOf } from "../../base/util/monotonic_time.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import type { Publication } from "../../core/snapshot/cache.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { ChangeEvent } from "./event_schema.ts";
 import { truncate } from "../../base/util/text.ts";
@@ -92,7 +93,7 @@ export class EventLog {
     const [services, resources] = [emptyDifference(), emptyDifference()];
     const before = this.#published;
     this.#published = snapshot;
-    addDifferences(services, before?.services, snapshot.services, "");
+    addServices(services, before, snapshot);
     const kinds = new Set<string>();
     for (const [kind, collection] of snapshot.collections) {
       const old = before?.collections.get(kind);
@@ -180,6 +181,31 @@ export class EventLog {
     const [oldest] = routine.length > this.#limit / 2 ? routine : this.#entries.values();
     this.#entries.delete(oldest!.event.seq);
   }
+}
+
+export function resourceChanges(before: Snapshot, after: Snapshot): ChangeEvent["resources"] {
+  const resources = emptyDifference();
+  for (const [kind, collection] of after.collections) {
+    addDifferences(resources, before.collections.get(kind), collection, `${kind}/`);
+  }
+  return resources;
+}
+
+/** The services of sources and manifests have no record, so their ServiceEntries count. */
+function addServices(sum: Difference, before: Snapshot | undefined, after: Snapshot): void {
+  const entries = after.collections.get(SERVICE_ENTRY)!;
+  if (before === undefined) {
+    addDifferences(sum, before, entries.size > after.services.size ? entries : after.services, "");
+    return;
+  }
+  addDifferences(sum, before.services, after.services, "");
+  const isCounted = (name: string): boolean =>
+    (after.services.get(name) ?? before.services.get(name)) !== undefined;
+  const diff = entries.diff(before.collections.get(SERVICE_ENTRY)!);
+  for (const { name } of diff.changed) {
+    if (!isCounted(name)) addName(diff.adds(name) ? sum.added : sum.changed, "", name);
+  }
+  for (const name of diff.removed) if (!isCounted(name)) addName(sum.removed, "", name);
 }
 
 /** Adds the differences between `before` and `after` to `sum`. Returns whether there were any. */

@@ -7,6 +7,10 @@ import { type AdminRules, authorize, rightsOf, UI_PATH } from "./authorization.t
 import type { Health } from "./health.ts";
 import { ResourceListings } from "./resource_listing.ts";
 import { addRolloutRoutes, respondWithOutcome, ROLLOUT_PATHS } from "./rollout_routes.ts";
+import { systemSlices } from "../../base/util/slices.ts";
+import { HealthSurvey, summarizeHealth } from "./health_survey.ts";
+import { SnapshotChanges } from "./snapshot_changes.ts";
+import type { Status } from "./status_schema.ts";
 import type { AdminSources } from "./sources.ts";
 import type { AdminToken } from "./token.ts";
 import { listBlocked, MAX_LISTED_BLOCKS } from "./blocked.ts";
@@ -47,7 +51,7 @@ const PATHS = [
   "/api/v1/checks?service=NAMESPACE/NAME",
   "/api/v1/events?after=SEQ&limit=N",
   "/api/v1/resources?kind=KIND&snapshot=ID",
-  "/api/v1/snapshots",
+  "/api/v1/snapshots?changes=true",
   "POST /api/v1/snapshots/ID/confirm",
   ...ROLLOUT_PATHS,
   ...FLEET_PATHS,
@@ -81,7 +85,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
     async (context) =>
       context.text(await sources.metrics(), 200, { "content-type": "text/plain; version=0.0.4" }),
   );
-  app.get("/api/v1/status", (context) => context.json(sources.status()));
+  app.get("/api/v1/status", async (context) => context.json(await statusWithHealth(sources)));
   const { sync } = sources;
   if (sync) app.get("/api/v1/sync", async (context) => context.json(await sync()));
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
@@ -104,11 +108,19 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   });
   const listings = new ResourceListings();
   app.get("/api/v1/resources", (context) => listResources(context, sources, listings));
+  const changes = new SnapshotChanges({
+    now: () => performance.now(),
+    find: (id) => sources.rollout.find(id),
+  });
   app.get("/api/v1/snapshots", async (context) => {
     const { held, rollout, sources: all } = sources.status();
     const heldSources = all.flatMap(({ name, held }) => held ? [{ source: name, ...held }] : []);
     const waiting = { ...(held && { held }), heldSources };
-    return context.json({ snapshots: await sources.snapshots(), rollout, ...waiting });
+    const stored = await sources.snapshots();
+    const snapshots = context.req.query("changes") === "true"
+      ? await changes.describe(stored, sources.events({}))
+      : stored;
+    return context.json({ snapshots, rollout, ...waiting });
   });
   app.post("/api/v1/snapshots/:id/confirm", (context) => {
     const confirmed = sources.confirm(context.req.param("id"));
@@ -129,6 +141,15 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   );
   app.onError((error, context) => context.json({ error: error.message }, 500));
   return app;
+}
+
+async function statusWithHealth(sources: AdminSources): Promise<Status> {
+  const status = sources.status();
+  const snapshot = sources.published()?.snapshot;
+  if (snapshot === undefined) return status;
+  const survey = new HealthSurvey(snapshot, { status, sources, fleet: sources.fleet?.() });
+  const serviceHealth = summarizeHealth(await systemSlices().finish(survey.ailing()));
+  return { ...status, ...(serviceHealth && { serviceHealth }) };
 }
 
 /** Whether HTML is the first choice. Java's default `Accept` also starts with it, then has GIF. */

@@ -237,6 +237,17 @@ export const statusSchema = z.object({
   health: healthSummarySchema.optional().describe(
     "Counts of the endpoints that have a health check. Absent if there are none.",
   ),
+  serviceHealth: z.object({
+    failing: z.int().describe("Number of services of which no backend, or too few, answer."),
+    degraded: z.int().describe("Number of services of which some backends do not answer."),
+    services: z.array(z.object({
+      name: z.string(),
+      state: z.string().describe("One of failing or degraded. More may be added."),
+      reason: z.string().optional(),
+    })).describe("The first 100, with the failing ones first."),
+  }).optional().describe(
+    "From health checks, tunnels and the reports of sites. Absent if no failure is known.",
+  ),
   alerts: z.array(
     z.object({
       kind: z.string(),

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { listServices } from "../../../lib/app/cli/fleet/services.ts";
+import { listServices, withWorkloads } from "../../../lib/app/cli/fleet/services.ts";
 import { refusedProblems } from "../../../lib/sites/fleet/blocked.ts";
 import { buildFleet } from "../../../lib/sites/fleet/fleet.ts";
 import { loopbackProblem } from "../../../lib/sites/fleet/loopback.ts";
@@ -56,6 +56,21 @@ Deno.test("fleet SITE: names the services behind a dead backend or a tunnel that
   assertEquals(statesOf(withDead(), { c: at(21001) }), ["suspect"]);
   const away = { isConnected: false, tunnel: { state: "down" } };
   assertEquals(statesOf(away, { a: at(21000) }), ["tunnelDown"]);
+});
+
+Deno.test("fleet SITE: finds a dead backend among the WorkloadEntries of a service", async () => {
+  const selecting = (app: string) => ({ workloadSelector: { labels: { app } } });
+  const entries = await withWorkloads(
+    new Map([["shop/a", selecting("a")], ["shop/b", selecting("b")]]),
+    () =>
+      Promise.resolve([
+        { name: "shop/1", labels: { app: "a" }, ports: { http: 21000 } },
+        { name: "shop/2", labels: { app: "b" }, ports: { http: 21001 } },
+        { name: "other/3", labels: { app: "b" }, ports: { http: 21000 } },
+      ]),
+  );
+  const tunnel = { state: "up", deadBackends: [{ target: "db:1", reason: "r", port: 21000 }] };
+  assertEquals(statesOf({ tunnel }, Object.fromEntries(entries)), ["unreachable", "served"]);
 });
 
 Deno.test("fleet SITE: claims no earlier version of an entry that goes on to a cluster", () => {

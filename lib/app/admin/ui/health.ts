@@ -37,13 +37,6 @@ export function healthSection(all: readonly EndpointHealth[], { query, now }: Pa
   return section("Health checks", table("Health checks", COLUMNS, rows), pager);
 }
 
-/** Returns a line for a service's row in a list, if it has unhealthy endpoints. */
-export function unhealthyDetail(all: readonly EndpointHealth[]): Content {
-  const unhealthy = all.filter(({ state }) => state === "unhealthy").length;
-  return unhealthy > 0 &&
-    detail(badge({ tone: "bad", label: `${unhealthy} of ${all.length} unhealthy` }));
-}
-
 function cellsOf(one: EndpointHealth, now: number): Content[] {
   const { address, port, check, state, since, failures, blocked, lastError, lastErrorAt } = one;
   const isShaky = failures > 0 || blocked !== undefined;

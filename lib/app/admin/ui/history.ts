@@ -1,6 +1,7 @@
 /** The list of published changes, and of the stored snapshots from before this process started. */
 import { duration } from "../../../base/util/display.ts";
 import { formatCauses } from "../../../base/model/cause.ts";
+import { changedGroups } from "../change_text.ts";
 import type { ChangeEvent } from "../events.ts";
 import type { ListedSnapshot } from "../sources.ts";
 import {
@@ -45,23 +46,16 @@ export function changeTable(events: readonly ChangeEvent[], { now }: PageInput):
   return table("Changes", ["When", "What changed", "Cause", "Responses", "Snapshot"], rows);
 }
 
-/** Lists the first few changed resources by verb. ServiceEntries go without their kind. */
+/** Lists the first few changed resources by verb. */
 export function changedNames({ seq, resources }: ChangeEvent, limit = 3): Content {
   // The first event is relative to nothing, although peers may have had all of it before a restart.
   if (seq === 1) return `started with ${count(resources.added.count, "resource")}`;
-  const parts = (["removed", "changed", "added"] as const)
-    .filter((verb) => resources[verb].count > 0).map((verb) => {
-      const names = resources[verb].names.map((name) =>
-        name.replace(/^ServiceEntry\//, "").replace(/^(\w+)\/(?=.*\/)/, "$1 ")
-      );
-      const list = commas(names, limit, resources[verb].count);
-      return [
-        html`
-          <b class="verb ${verb}">${verb}</b>
-        `,
-        list,
-      ];
-    });
+  const parts = changedGroups(resources).map((group) => [
+    html`
+      <b class="verb ${group.verb}">${group.verb}</b>
+    `,
+    commas(group.names, limit, group.count),
+  ]);
   return parts.length === 0 ? "no resources" : parts.map((part, at) => [at > 0 && "; ", part]);
 }
 

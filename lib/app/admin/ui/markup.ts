@@ -88,7 +88,15 @@ export function prose(message = ""): Content {
 /** A click selects the whole of a command. It has no copy button, because it may quote a peer. */
 function quoted(text: string): Markup {
   const isCommand = hasCommand(`\`${text}`) && text.includes(" --");
-  return isCommand ? html`<code class="command">${text}</code>` : code(text);
+  return isCommand ? html`<code class="command">${words(text)}</code>` : code(words(text));
+}
+
+/** Browsers break a line after any hyphen, as in `--config`, unless the word is a box of its own. */
+function words(command: string): Content {
+  return command.split(" ").map((word, at) => [
+    at > 0 && " ",
+    word.includes("-") ? html`<kbd>${word}</kbd>` : word,
+  ]);
 }
 
 export function note(text: Content): Markup {
@@ -126,7 +134,7 @@ export interface Action {
 
 export function action({ purpose, command }: Action): Markup {
   const copy = html`<button type="button" data-copy>Copy</button>`;
-  return html`<div class="action"><span>${purpose}</span>${code(command)}${copy}</div>`;
+  return html`<div class="action"><span>${purpose}</span>${code(words(command))}${copy}</div>`;
 }
 
 export function section(title: string, ...content: readonly Content[]): Markup {

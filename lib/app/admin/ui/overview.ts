@@ -1,4 +1,4 @@
-/** The overview: alerts, the diagram, the rollout and the latest changes. */
+/** The overview: alerts, failing services, the diagram, the rollout and the latest changes. */
 import { duration } from "../../../base/util/display.ts";
 import { formatCauses } from "../../../base/model/cause.ts";
 import { MAX_NAMED } from "../../../core/safety/guard.ts";
@@ -31,6 +31,7 @@ import {
 } from "./markup.ts";
 import { type Page, type PageInput, replicaNote } from "./page.ts";
 import { type Problem, problemsOf } from "./problems.ts";
+import { ailingServices, servicesOverview } from "./service_health.ts";
 import { serviceLink } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";
 import { fleetOverview } from "./fleet.ts";
@@ -43,7 +44,8 @@ const MAX_LISTED = 50;
 /** A lag that begins this soon after the start is taken to predate it. In milliseconds. */
 const STARTUP_MS = 10_000;
 
-export function overviewPage(input: PageInput): Page {
+export async function overviewPage(input: PageInput): Promise<Page> {
+  const ailing = await ailingServices(input);
   const problems = problemsOf(input);
   const listed = pageProblems(input);
   const cards = problems.slice(0, MAX_DETAILED + MAX_LISTED)
@@ -64,6 +66,7 @@ export function overviewPage(input: PageInput): Page {
         cards.slice(0, MAX_DETAILED),
         rest.length > 0 && html`<details>${others}</details>`,
       ),
+      servicesOverview(ailing, input),
       blockedSection(listed, input.now),
       fleetOverview(input),
       section("Delivery", diagram(input), replicaNote(input.status)),

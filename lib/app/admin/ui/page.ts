@@ -18,7 +18,7 @@ export interface PageInput {
   readonly consumers: readonly Consumer[];
   readonly sources: Pick<
     AdminSources,
-    "blocked" | "events" | "snapshots" | "rollout" | "checks"
+    "blocked" | "events" | "snapshots" | "rollout" | "checks" | "ailing" | "tunnelRoute"
   >;
   readonly query: Readonly<Record<string, string>>;
   /** Milliseconds since the epoch. */

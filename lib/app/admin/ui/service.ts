@@ -1,8 +1,11 @@
 /** The page of one service: its definition, its endpoints and who has it. */
-import { namespaceOf } from "../../../base/model/resource.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
 import { selects, type Service } from "./changed_services.ts";
+import { HealthSurvey } from "../health_survey.ts";
+import { tunnelledBackend } from "./backends.ts";
+import { healthCell } from "./service_health.ts";
 import { findingTable } from "./findings.ts";
 import { healthSection } from "./health.ts";
 import { changeTable } from "./history.ts";
@@ -13,6 +16,7 @@ import {
   byUrgency,
   commas,
   type Content,
+  detail,
   facts,
   href,
   html,
@@ -60,6 +64,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
   const findings = status.findings.filter(({ subject }) => subject === name).slice(0, PAGE_SIZE);
   const endpoints = await sliced(endpointsOf(name, spec ?? {}, snapshot));
   const checks = input.sources.checks?.(name) ?? [];
+  const health = new HealthSurvey(snapshot, input).of(entry);
   const isLive = checks.length > 0 ||
     snapshot.origins?.get("ServiceEntry")?.get(name) !== undefined;
   return {
@@ -68,7 +73,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
       heading,
       pinNote(status),
       spec === undefined && note("This release cannot decode the service."),
-      definition(spec ?? {}, originOf(snapshot, name)),
+      definition(spec ?? {}, originOf(snapshot, name), healthCell(health)),
       action({
         purpose: "See what each client type receives",
         command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
@@ -77,14 +82,15 @@ export async function servicePage(input: PageInput): Promise<Page> {
       blockedSection(listed, input.now),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
       healthSection(checks, input),
-      section("Endpoints", endpointList(endpoints, query)),
+      section("Endpoints", endpointList(entry, endpoints, input)),
       changesOf([name, ...endpoints.flatMap(({ workload }) => workload ?? [])], input),
     ],
   };
 }
 
-function definition(spec: ServiceSpec, origin: string): Content {
+function definition(spec: ServiceSpec, origin: string, health: Content): Content {
   return facts({
+    Health: health,
     Hosts: commas(spec.hosts ?? [], PAGE_SIZE),
     Addresses: spec.addresses && commas(spec.addresses, PAGE_SIZE),
     Ports: commas(portsOf(spec), PAGE_SIZE),
@@ -152,19 +158,26 @@ function* endpointsOf(
   return all;
 }
 
-function endpointList(all: readonly Endpoint[], query: PageInput["query"]): Content {
+function endpointList(entry: Resource, all: readonly Endpoint[], input: PageInput): Content {
   if (all.length === 0) return note("The service has no endpoints here.");
-  const { items, pager } = paged(all, "service", query);
-  const rows = items.map(({ address, ports, locality, weight, labels, drain, workload }) => [
-    address,
-    pairs(ports),
-    locality,
-    weight,
-    pairs(labels),
-    drain ? "draining" : workload && `WorkloadEntry ${workload}`,
+  const { items, pager } = paged(all, "service", input.query);
+  const rows = items.map((one) => [
+    addressCell(entry, one, input),
+    pairs(one.ports),
+    one.locality,
+    one.weight,
+    pairs(one.labels),
+    one.drain ? "draining" : one.workload && `WorkloadEntry ${one.workload}`,
   ]);
   const columns = ["Address", "Ports", "Locality", "Weight", "Labels", "Note"];
   return [table("Endpoints", columns, rows), pager];
+}
+
+function addressCell(entry: Resource, endpoint: EndpointSpec, input: PageInput): Content {
+  const backend = tunnelledBackend(entry, endpoint, input);
+  if (backend === undefined) return endpoint.address;
+  const entrance = input.status.replica ? "" : ` at ${endpoint.address}`;
+  return [backend, detail(`through the tunnel${entrance}`)];
 }
 
 /** Lists the latest changes to resources of any kind with one of these names. */

@@ -1,8 +1,10 @@
-/** The searchable list of services. */
+/** The searchable list of services, with the failing ones first. */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Service } from "./changed_services.ts";
-import { unhealthyDetail } from "./health.ts";
+import { HealthSurvey } from "../health_survey.ts";
+import { tunnelledBackend } from "./backends.ts";
+import { ailingServices, healthCell, healthCounts } from "./service_health.ts";
 import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
 import {
   badge,
@@ -25,14 +27,20 @@ import {
   searchFor,
   searchForm,
 } from "./page.ts";
-import { portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
+import { portsOf, specOf } from "../service_spec.ts";
 import { originOf, searchText, serviceLink } from "./service_summary.ts";
 
-const COLUMNS = ["Service", "Ports", "Endpoints", "Origin", "Who has it"];
+const COLUMNS = ["Service", "Health", "Ports", "Endpoints", "Origin", "Who has it"];
 
 export async function servicesPage(input: PageInput): Promise<Page> {
   const { snapshot, query, sliced } = input;
-  const found = snapshot === undefined ? [] : await sliced(search(snapshot, query));
+  const matching = snapshot === undefined
+    ? new Map<string, Resource>()
+    : await sliced(search(snapshot, input));
+  const ailing = (await ailingServices(input)).filter(({ name }) => matching.has(name));
+  const found = [
+    ...new Set([...ailing.map(({ name }) => matching.get(name)!), ...matching.values()]),
+  ];
   const { items, pager } = paged(found, "services", query);
   const list = snapshot === undefined || items.length === 0
     ? note(query["q"] ? "No service matches." : "There are no services here.")
@@ -42,7 +50,9 @@ export async function servicesPage(input: PageInput): Promise<Page> {
   return {
     title: "Services",
     content: [
-      html`<div class="heading"><h1>Services</h1><p>${total}</p>${form}</div>`,
+      html`<div class="heading"><h1>Services</h1><p>${total}${
+        healthCounts(ailing)
+      }</p>${form}</div>`,
       pinNote(input.status),
       replicaNote(input.status),
       list,
@@ -51,14 +61,30 @@ export async function servicesPage(input: PageInput): Promise<Page> {
   };
 }
 
-function* search(snapshot: Snapshot, query: PageInput["query"]): Generator<void, Resource[]> {
-  const matches = searchFor(query);
-  const found: Resource[] = [];
+/** A tunnelled entry is another resource once its ports change. */
+const backendTexts = new WeakMap<Resource, string>();
+
+function* search(snapshot: Snapshot, input: PageInput): Generator<void, Map<string, Resource>> {
+  const matches = searchFor(input.query);
+  const textOf = (entry: Resource): string =>
+    `${searchText(entry)} ${originOf(snapshot, entry.name)} ${backendText(entry, input)}`;
+  const found = new Map<string, Resource>();
   for (const entry of snapshot.collections.get("ServiceEntry")!) {
-    if (matches(() => `${searchText(entry)} ${originOf(snapshot, entry.name)}`)) found.push(entry);
+    if (matches(() => textOf(entry))) found.set(entry.name, entry);
     yield;
   }
   return found;
+}
+
+function backendText(entry: Resource, input: PageInput): string {
+  if (!input.fleet) return "";
+  if (!backendTexts.has(entry)) {
+    const backends = specOf(entry)?.endpoints?.flatMap((one) =>
+      tunnelledBackend(entry, one, input) ?? []
+    );
+    backendTexts.set(entry, backends?.join(" ") ?? "");
+  }
+  return backendTexts.get(entry)!;
 }
 
 interface Row extends Service {
@@ -86,22 +112,27 @@ function* rowsOf(
     }
     yield;
   }
+  const survey = new HealthSurvey(snapshot, input);
   return rows.map((row) => {
     const { entry: { name }, spec = {} } = row;
     return [
       [serviceLink(name), detail(commas(spec.hosts ?? [], 2))],
+      healthCell(survey.of(row.entry)),
       commas(portsOf(spec), 3),
-      [endpointsCell(row.spec), unhealthyDetail(input.sources.checks?.(name) ?? [])],
+      endpointsCell(row, input),
       originOf(snapshot, name),
       holdersCell(row),
     ];
   });
 }
 
-function endpointsCell(spec: ServiceSpec | undefined): Content {
+function endpointsCell({ entry, spec }: Service, input: PageInput): Content {
   if (spec === undefined) return "cannot be decoded";
   const { endpoints = [], workloadSelector, resolution } = spec;
-  if (endpoints.length > 0) return commas(endpoints.map(({ address }) => address), 2);
+  const shown = endpoints.slice(0, 2).map((one) =>
+    tunnelledBackend(entry, one, input) ?? one.address
+  );
+  if (shown.length > 0) return commas(shown, shown.length, endpoints.length);
   if (workloadSelector !== undefined) return "selected by labels";
   return resolution === "STATIC" ? "none" : `none (resolution ${resolution})`;
 }
@@ -110,7 +141,6 @@ function holdersCell({ having, lacking }: Row): Content {
   const total = having + lacking.length;
   if (total === 0) return badge({ tone: "idle", label: "Nobody" });
   const isRefused = lacking.some(({ tone }) => tone === "bad");
-  const tone = lacking.length === 0 ? "good" : isRefused ? "bad" : "warn";
   const byState = Map.groupBy(
     lacking.toSorted(byUrgency),
     ({ tone, label }) => tone === "bad" ? label.toLowerCase() : "unconfirmed",
@@ -119,5 +149,9 @@ function holdersCell({ having, lacking }: Row): Content {
     byState,
     ([label, holders]) => detail([`${label}: `, commas(holders.map(({ name }) => name), 2)]),
   );
-  return [badge({ tone, label: `${having} of ${total}` }), missing];
+  const label = `${having} of ${total}`;
+  // A green tick would suggest that the service works.
+  return lacking.length === 0
+    ? label
+    : [badge({ tone: isRefused ? "bad" : "warn", label }), missing];
 }

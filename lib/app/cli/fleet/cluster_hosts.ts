@@ -1,5 +1,4 @@
 /** Reads the shared hosts of a cluster with the reader that replicas use, and the entries of a site. */
-import type { ServiceSpec } from "../../admin/service_spec.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { type FleetSite, ownerOfSite, type SharedHost } from "../../../base/model/fleet.ts";
 import type { LeaseRecords } from "../../../kubernetes/replica/lease_records.ts";
@@ -14,7 +13,12 @@ import { OWNER_KEY, summarizeLive } from "../../../kubernetes/sink/objects.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { writtenFor } from "../cluster/search.ts";
-import type { ServedEntries } from "./services.ts";
+import {
+  type NamedWorkload,
+  type ServedEntries,
+  type ServedEntry,
+  withWorkloads,
+} from "./services.ts";
 
 /** Rejects with an ApiError or an OutageError unless it can read all of them. */
 export async function readSharedHosts(
@@ -44,20 +48,39 @@ export async function readSiteEntries(
   const own = [...leases.values()].filter((lease) => lease.owner === owner);
   const namespaces = new Set(own.flatMap(({ writtenTo }) => writtenTo));
   const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));
-  const entries = new Map<string, ServiceSpec>();
+  const entries = new Map<string, ServedEntry>();
   const read = (object: ApiObject): void => {
     const live = summarizeLive(SERVICE_ENTRY, object);
     if (writtenFor(live) !== owner && !shared.has(live.name)) return;
-    entries.set(live.name, JSON.parse(live.spec));
+    entries.set(live.name, { ...JSON.parse(live.spec), annotations: object.metadata.annotations });
   };
   try {
     await listOwned(connection, SERVICE_ENTRY, namespaces, read);
-    return entries;
+    return await withWorkloads(entries, () => readWorkloads(connection, namespaces));
   } catch (error) {
     if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
     // A site that has written nothing needs no right to list.
     return hasStatus(error, 403) && namespaces.size === 0 ? entries : error.message;
   }
+}
+
+/** Without the right to list them, the health of their services is only less certain. */
+async function readWorkloads(
+  connection: Connection,
+  namespaces: ReadonlySet<string>,
+): Promise<NamedWorkload[]> {
+  const workloads: NamedWorkload[] = [];
+  const read = (object: ApiObject): void => {
+    const { name, spec } = summarizeLive(WORKLOAD_ENTRY, object);
+    const workload: NamedWorkload = { ...JSON.parse(spec), name };
+    workloads.push({ ...workload, labels: { ...workload.labels, ...object.metadata.labels } });
+  };
+  try {
+    await listOwned(connection, WORKLOAD_ENTRY, namespaces, read);
+  } catch (error) {
+    if (!hasStatus(error, 403)) throw error;
+  }
+  return workloads;
 }
 
 /** Reads Pinnace's objects: of all namespaces, or of `fallback` if that is forbidden. */

@@ -6,8 +6,21 @@ import { isLoopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { tunnelStateOf } from "../../../sites/fleet/query.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { type Fleet, type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
-import { MAX_DEAD_BACKENDS } from "../../../base/model/tunnel.ts";
-import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
+import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import {
+  type Backend,
+  healthLabel,
+  type HealthState,
+  type JudgedEntry,
+  selectedBy,
+  type ServiceHealth,
+  serviceHealth,
+} from "../../../sites/fleet/service_health.ts";
+import type { Style } from "../output/terminal.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Located } from "../admin/locate.ts";
 import { runningSide } from "../diff/side.ts";
 import { type Cell, cell, type Column } from "../output/text_table.ts";
@@ -22,6 +35,8 @@ export interface SiteService {
    * of the blocked objects that the fleet does not name. The states of {@link Fault} are served too.
    */
   readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "withdrawn" | Fault;
+  /** That of the site's own backends. Absent if the entry is not served. */
+  readonly health?: ServiceHealth;
 }
 
 /**
@@ -30,8 +45,12 @@ export interface SiteService {
  */
 type Fault = "tunnelDown" | "unreachable" | "degraded" | "suspect" | "loopback";
 
+export type ServedEntry = ServiceSpec & Pick<JudgedEntry, "annotations">;
+
+export type NamedWorkload = Backend & { readonly name: string };
+
 /** The ServiceEntries that a receiver serves for a site, by `namespace/name`. */
-export type ServedEntries = ReadonlyMap<string, ServiceSpec>;
+export type ServedEntries = ReadonlyMap<string, ServedEntry>;
 
 /** The facts about one site that the fleet lacks. */
 export interface SiteDetails {
@@ -53,6 +72,7 @@ export const SERVICE_COLUMNS: readonly Column[] = [
   { title: "HOSTS" },
   { title: "PORTS" },
   { title: "STATE" },
+  { title: "HEALTH" },
 ];
 
 /** The hosts and ports that a row names. The JSON has all. */
@@ -64,11 +84,19 @@ const STATE_CELLS: Readonly<Record<SiteService["state"], Cell>> = {
   unconfirmed: cell("served, perhaps in an earlier version; see `pinnace status`", "warn"),
   blocked: cell("blocked, see above", "bad"),
   withdrawn: cell("withdrawn, see SHARED HOSTS", "warn"),
-  tunnelDown: cell("served, but the site's tunnel is down", "bad"),
-  unreachable: cell("served, but no backend answers; see above", "bad"),
-  degraded: cell("served, but a backend does not answer; see above", "warn"),
-  suspect: cell("served, perhaps with a backend that does not answer; see above", "warn"),
+  tunnelDown: cell("served", "plain"),
+  unreachable: cell("served", "plain"),
+  degraded: cell("served", "plain"),
+  suspect: cell("served", "plain"),
   loopback: cell("served with a loopback endpoint, see above", "warn"),
+};
+
+const HEALTH_STYLES: Readonly<Record<HealthState, Style>> = {
+  failing: "bad",
+  degraded: "warn",
+  suspect: "warn",
+  unchecked: "dim",
+  healthy: "good",
 };
 
 /** Rejects with an AdminError or a SideError. */
@@ -78,7 +106,35 @@ export async function fetchEntries(options: Located, site: FleetSite): Promise<S
   const own = objects.filter(({ source, resource }) =>
     source === ownerOfSite(site) || shared.has(resource.name)
   );
-  return new Map(own.map(({ resource }) => [resource.name, specOf(resource) ?? {}]));
+  const entries = new Map(own.map(({ resource }): [string, ServedEntry] => {
+    const spec: ServiceSpec = specOf<ServiceSpec>(resource) ?? {};
+    const annotations = decodeEntry(resource)?.annotations;
+    return [resource.name, { ...spec, annotations }];
+  }));
+  return await withWorkloads(entries, async () => {
+    const { objects: workloads } = await runningSide(options, undefined, WORKLOAD_ENTRY);
+    return workloads.map(({ resource }) => ({
+      ...specOf<Backend>(resource),
+      labels: Object.fromEntries(readWorkloadLabels(resource.bytes)),
+      name: resource.name,
+    }));
+  });
+}
+
+/** Gives each entry with a selector the endpoints that it selects. */
+export async function withWorkloads(
+  entries: ServedEntries,
+  read: () => Promise<readonly NamedWorkload[]>,
+): Promise<ServedEntries> {
+  if (!entries.values().some(({ workloadSelector }) => workloadSelector)) return entries;
+  const byNamespace = Map.groupBy(await read(), ({ name }) => namespaceOf(name));
+  return new Map(
+    entries.entries().map(([name, entry]): [string, ServedEntry] => {
+      if (entry.workloadSelector === undefined) return [name, entry];
+      const endpoints = selectedBy(entry, byNamespace.get(namespaceOf(name)) ?? []);
+      return [name, { ...entry, endpoints }];
+    }),
+  );
 }
 
 /** Adds the entries that the site shares with their owner, and those that its problems name. */
@@ -91,31 +147,42 @@ export function listServices(
   const blocked = new Set(blockedEntries(site));
   const names = new Set([...served.keys(), ...parts.keys(), ...blocked]);
   const isPartial = mayHaveUnnamedBlocks(site);
-  const stateOf = (name: string): SiteService["state"] => {
+  const stateOf = (name: string, health?: ServiceHealth): SiteService["state"] => {
     if (blocked.has(name)) return served.has(name) && !isForwarded ? "outdated" : "blocked";
     if (parts.get(name)?.state === "withdrawn") return "withdrawn";
-    return faultOf(site, name, served.get(name) ?? {}) ?? (isPartial ? "unconfirmed" : "served");
+    return faultOf(site, name, health) ?? (isPartial ? "unconfirmed" : "served");
   };
   return [...names].sort().map((name) => {
-    const spec = served.get(name) ?? { hosts: parts.get(name)?.hosts ?? [] };
-    return { name, hosts: spec.hosts ?? [], ports: portsOf(spec), state: stateOf(name) };
+    const entry = served.get(name);
+    const spec = entry ?? { hosts: parts.get(name)?.hosts ?? [] };
+    const health = entry && healthAt(site, name, entry);
+    const state = stateOf(name, health);
+    return {
+      name,
+      hosts: spec.hosts ?? [],
+      ports: portsOf(spec),
+      state,
+      ...(health && { health }),
+    };
   });
 }
 
-function faultOf(site: FleetSite, name: string, spec: ServiceSpec): Fault | undefined {
+/** Leaves out the endpoints that other sites have in a shared entry. */
+function healthAt(site: FleetSite, name: string, entry: ServedEntry): ServiceHealth {
+  const own = sourceLabel(ownerOfSite(site));
+  const endpoints = entry.endpoints?.filter(({ labels }) =>
+    (labels?.[SOURCE_LABEL] ?? own) === own
+  );
+  return serviceHealth(name, { ...entry, endpoints: endpoints ?? [] }, () => ({ site }));
+}
+
+function faultOf(site: FleetSite, name: string, health?: ServiceHealth): Fault | undefined {
   if (site.problems.some((one) => one.subject === name && isLoopbackProblem(one))) {
     return "loopback";
   }
-  if (tunnelStateOf(site) === "down") return "tunnelDown";
-  const dead = site.tunnel?.deadBackends?.map(({ port }) => port) ?? [];
-  if (dead.length === 0) return undefined;
-  const ports = spec.endpoints?.flatMap((one) => Object.values(one.ports ?? {}));
-  if (ports?.some((port) => dead.includes(port))) {
-    return ports.every((port) => dead.includes(port)) ? "unreachable" : "degraded";
-  }
-  const knowsAll = ports !== undefined && !dead.includes(undefined) &&
-    dead.length < MAX_DEAD_BACKENDS;
-  return knowsAll ? undefined : "suspect";
+  const state = health?.state;
+  if (state === "failing") return tunnelStateOf(site) === "down" ? "tunnelDown" : "unreachable";
+  return state === "degraded" || state === "suspect" ? state : undefined;
 }
 
 function blockedEntries({ problems }: FleetSite): string[] {
@@ -126,10 +193,16 @@ function blockedEntries({ problems }: FleetSite): string[] {
 }
 
 export function serviceRows(services: readonly SiteService[]): Cell[][] {
-  return services.map(({ name, hosts, ports, state }) => [
+  return services.map(({ name, hosts, ports, state, health }) => [
     name,
     listFirst(hosts, MAX_NAMED),
     listFirst(ports, MAX_NAMED),
     STATE_CELLS[state],
+    health === undefined ? "" : healthCell(health),
   ]);
+}
+
+function healthCell({ state, reason }: ServiceHealth): Cell {
+  const text = reason === undefined ? healthLabel(state) : `${healthLabel(state)}: ${reason}`;
+  return cell(text, HEALTH_STYLES[state]);
 }

@@ -35,7 +35,7 @@ export function addSnapshotCommands(program: Command, exit: Exit): void {
       return await (await import("./snapshots.ts"))[name](flags, ids);
     }, exit);
   };
-  add("list", "List snapshots, newest first, with their rollout state").addOption(
+  add("list", "List snapshots, newest first, with their changes and rollout state").addOption(
     formatOption("json"),
   );
   add("show", "Print the resources of a snapshot").argument("<id>", ID_HELP)

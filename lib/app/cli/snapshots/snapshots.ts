@@ -2,7 +2,10 @@
  * `pinnace snapshots`: inspects the snapshots of a running instance and controls their rollout.
  * Each exported function implements one subcommand and returns its exit code.
  */
-import type { ListedSnapshot } from "../../admin/sources.ts";
+import { formatCauses } from "../../../base/model/cause.ts";
+import { summarizeNames } from "../../../core/rollout/rollout_status.ts";
+import { changedGroups } from "../../admin/change_text.ts";
+import type { ListedSnapshot, SnapshotChange } from "../../admin/sources.ts";
 import type { Status } from "../../admin/status.ts";
 import { type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { postAction, runAdminCommand } from "../admin/command.ts";
@@ -36,7 +39,7 @@ interface Listing extends Pick<Status, "rollout"> {
 /** Prints the stored snapshots, newest first, then any other served or held snapshots. */
 export function list(flags: SnapshotFlags): Promise<number> {
   return runAdminCommand(flags, async (located) => {
-    const listing = await requestAdmin(located, "/api/v1/snapshots") as Listing;
+    const listing = await requestAdmin(located, "/api/v1/snapshots?changes=true") as Listing;
     const lines = flags.format === "json"
       ? [safeJson(listing, 2)]
       : linesOf(listing).map(escapeControls);
@@ -101,10 +104,9 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
   const others = new Set(waves.map(({ snapshot }) => snapshot))
     .difference(new Set(snapshots.map(({ id }) => id)));
   return [
-    ...snapshots.map(({ id, savedAt, resources, published }) =>
-      `${id}  ${savedAt}  ${plural(resources, "resource")}${published ? "  published" : ""}${
-        marksOf(id)
-      }`
+    ...snapshots.map(({ id, savedAt, resources, published, change }) =>
+      `${id}  ${savedAt}  ${plural(resources, "resource")}${published ? "  published" : ""}` +
+      marksOf(id) + (change === undefined ? "" : `  ${describeChange(change)}`)
     ),
     ...others.values().map((id) => `${id}  not in the history${marksOf(id)}`),
     ...(held === undefined ? [] : [`${held.id}  needs confirmation: ${held.message}`]),
@@ -112,4 +114,11 @@ function linesOf({ snapshots, rollout: { pin, waves }, held, heldSources }: List
       `${id}  needs confirmation (${source}): ${message}`
     ),
   ];
+}
+
+function describeChange({ resources, causes }: SnapshotChange): string {
+  const groups = changedGroups(resources)
+    .map(({ verb, names, count }) => `${verb} ${summarizeNames(names, count)}`);
+  const what = groups.join("; ") || "changed no resources";
+  return causes.length === 0 ? what : `${what} (by ${formatCauses(causes)})`;
 }

@@ -1,10 +1,38 @@
-/** Formats the results of health checks as text. */
+/** Formats the health of services and the results of health checks as text. */
 import { describeHealth } from "../../admin/checks.ts";
 import type { EndpointHealth, HealthSummary } from "../../admin/checks_schema.ts";
+import type { Status } from "../../admin/status_schema.ts";
 import { duration } from "../../../base/util/display.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural } from "../../../base/util/text.ts";
 import { type Cell, cell, type Column } from "../output/text_table.ts";
+
+export const AILING_COLUMNS: readonly Column[] = [
+  { title: "NAME", minWidth: 12 },
+  { title: "HEALTH" },
+  { title: "REASON", minWidth: 10 },
+];
+
+export function ailingRows({ serviceHealth }: Status): Cell[][] {
+  return (serviceHealth?.services ?? []).map(({ name, state, reason = "" }) => [
+    name,
+    cell(state, state === "failing" ? "bad" : "warn"),
+    reason,
+  ]);
+}
+
+/** Returns no cells if no failure is known. */
+export function ailingLine({ serviceHealth }: Status): Cell[] {
+  if (serviceHealth === undefined) return [];
+  const { failing, degraded, services } = serviceHealth;
+  return [
+    "services: ",
+    cell(`${failing} failing`, failing > 0 ? "bad" : "plain"),
+    ", ",
+    cell(`${degraded} degraded`, degraded > 0 ? "warn" : "plain"),
+    failing + degraded > services.length ? `; the first ${services.length} are listed` : "",
+  ];
+}
 
 export const HEALTH_COLUMNS: readonly Column[] = [
   { title: "SERVICE", minWidth: 12 },

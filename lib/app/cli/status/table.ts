@@ -4,7 +4,14 @@ import { Mentions } from "../../admin/mentions.ts";
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../../base/model/cause.ts";
 import { configLine, FINDING_COLUMNS, findingRows, runtimeLine } from "./findings.ts";
-import { HEALTH_COLUMNS, healthLine, healthRow } from "./health.ts";
+import {
+  AILING_COLUMNS,
+  ailingLine,
+  ailingRows,
+  HEALTH_COLUMNS,
+  healthLine,
+  healthRow,
+} from "./health.ts";
 import { peerLines } from "./peers.ts";
 import { type Section, sectionLines } from "./sections.ts";
 import { summarizeNames } from "../../../core/rollout/rollout_status.ts";
@@ -65,6 +72,7 @@ export function statusLines(status: Status, layout: StatusLayout): string[] {
     return section(title, columns, shortened, layout, isWhole && layout.rows === undefined);
   };
   const sections: readonly Section[] = [
+    section("SERVICES", AILING_COLUMNS, ailingRows(status), layout),
     section("BLOCKED", BLOCKED_COLUMNS, blocked, layout, layout.rows === undefined),
     problems("FINDINGS", FINDING_COLUMNS, findings, 2),
     problems("HEALTH", HEALTH_COLUMNS, failing, 1),
@@ -133,6 +141,7 @@ function headLines(status: Status, mentions: Mentions, layout: StatusLayout): st
     ) => [cell("not serving", "warn"), `: ${mentions.once(message, "above")}`]),
     configLine(findings, loaded, layout.verbose),
     ...siteLines(status),
+    ailingLine(status),
     healthLine(status.health),
     runtimeLine(findings, layout.verbose),
     ...alerts.map((alert) => [

@@ -65,13 +65,21 @@ export function logSessions(
     closed: (session, reason) => {
       const fields = fieldsOf(session);
       const standby = session.sink !== undefined && keptStream(reason ?? "") !== undefined;
-      if (reason === undefined || standby) return logger.debug("stream closed", fields);
+      const isRetried = session.sink !== undefined && isGzipRefusal(reason);
+      if (reason === undefined || standby || isRetried) {
+        return logger.debug("stream closed", fields);
+      }
       endThrottle.run(peerKey(session), (suppressed) => {
         if (!withinBudget("ended streams", session)) return;
         logger.info("stream ended", { ...fields, reason, ...suppressedField(suppressed) });
       });
     },
   };
+}
+
+/** grpc-go's answer to a stream that declares gzip. The link dials again at once without it. */
+function isGzipRefusal(reason: string | undefined): boolean {
+  return /^UNIMPLEMENTED: .*Decompressor is not installed/.test(reason ?? "");
 }
 
 /**

@@ -81,7 +81,7 @@ services:`;
 /** Returns the text of a page as a browser would show it, on one line. */
 export function textOf(page: string): string {
   const entities = { lt: "<", gt: ">", quot: '"', "#39": "'", amp: "&" };
-  return page.replace(/<\/?(?:a|b|code|time)\b[^>]*>/g, "").replace(/<[^>]*>/g, " ")
+  return page.replace(/<\/?(?:a|b|code|kbd|time)\b[^>]*>/g, "").replace(/<[^>]*>/g, " ")
     .replace(/\s+/g, " ").replace(/&(lt|gt|quot|#39|amp);/g, (_, name) => entities[name as "lt"]);
 }
 

@@ -119,3 +119,13 @@ Deno.test("peer log: a peer that invents types cannot flood the log or hide othe
   assertEquals(lines.length, 202);
   assertMatch(lines[200]!, /NACKs: too many to log individually/);
 });
+
+Deno.test("peer log: omits a sink's refusal of gzip, after which the link dials again", () => {
+  const { log, lines } = bench();
+  const sessions = logSessions(log);
+  const session = { ...peer(1), sink: "mesh" };
+  sessions.closed(session, 'UNIMPLEMENTED: grpc: Decompressor is not installed for "gzip"');
+  assertEquals(lines, []);
+  sessions.closed(session, "UNIMPLEMENTED: unknown service");
+  assertEquals(lines.length, 1);
+});

@@ -1,0 +1,30 @@
+/** Names the site and the backend of a tunnelled endpoint, in place of the receiver's address. */
+import type { Resource } from "../../../base/model/resource.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { sourceOf } from "../../../core/snapshot/snapshot.ts";
+import { shortName } from "../../../sites/fleet/fleet.ts";
+import { isMarked } from "../../../sites/tunnel/marks.ts";
+import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
+import { ownerOfSite } from "../../../base/model/fleet.ts";
+import type { EndpointSpec } from "../service_spec.ts";
+import type { PageInput } from "./page.ts";
+
+/** Returns a text such as `192.0.2.1:8080 at fra`, or undefined unless a tunnel leads there. */
+export function tunnelledBackend(
+  entry: Resource,
+  { address = "", ports = {}, labels = {} }: EndpointSpec,
+  { sources, snapshot, fleet }: PageInput,
+): string | undefined {
+  const routes = Object.values(ports).flatMap((port) => sources.tunnelRoute?.(address, port) ?? []);
+  if (routes[0] !== undefined) {
+    const targets = new Set(routes.map(({ target }) => target));
+    return `${[...targets].join(", ")} at ${shortName(routes[0].source)}`;
+  }
+  // A replica lists an entry as its site sent it.
+  if (!isMarked(SERVICE_ENTRY, entry)) return undefined;
+  const label = labels[SOURCE_LABEL];
+  const source = label === undefined
+    ? sourceOf(snapshot?.origins, SERVICE_ENTRY, entry.name)
+    : fleet?.sites.map(ownerOfSite).find((owner) => sourceLabel(owner) === label);
+  return source && `${address} at ${shortName(source)}`;
+}

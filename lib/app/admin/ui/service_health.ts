@@ -1,0 +1,65 @@
+/** The health of services, in their list and on the overview. */
+import {
+  healthLabel,
+  type HealthState,
+  type ServiceHealth,
+} from "../../../sites/fleet/service_health.ts";
+import { entriesOf } from "../../../core/rollout/overlay.ts";
+import { HealthSurvey, type NamedHealth } from "../health_survey.ts";
+import {
+  badge,
+  type Content,
+  count,
+  detail,
+  html,
+  link,
+  note,
+  section,
+  table,
+  type Tone,
+} from "./markup.ts";
+import type { PageInput } from "./page.ts";
+import { originOf, serviceLink } from "./service_summary.ts";
+
+/** Maximum services listed on the overview. */
+const MAX_LISTED = 5;
+
+const TONES: Readonly<Record<HealthState, Tone>> = {
+  failing: "bad",
+  degraded: "warn",
+  suspect: "warn",
+  unchecked: "idle",
+  healthy: "good",
+};
+
+export function healthCell({ state, reason }: ServiceHealth): Content {
+  const label = healthLabel(state).replace(/^./, (first) => first.toUpperCase());
+  return [badge({ tone: TONES[state], label }), detail(reason)];
+}
+
+/** Returns a badge for each state that some of the services have. */
+export function healthCounts(ailing: readonly ServiceHealth[]): Content {
+  return Array.from(Map.groupBy(ailing, ({ state }) => state), ([state, { length }]) => {
+    const label = `${length.toLocaleString("en-US")} ${healthLabel(state)}`;
+    return [" ", badge({ tone: TONES[state], label })];
+  });
+}
+
+export async function ailingServices(input: PageInput): Promise<NamedHealth[]> {
+  const { snapshot, sliced } = input;
+  return snapshot === undefined ? [] : await sliced(new HealthSurvey(snapshot, input).ailing());
+}
+
+export function servicesOverview(ailing: readonly NamedHealth[], { snapshot }: PageInput): Content {
+  if (snapshot === undefined || entriesOf(snapshot).size === 0) return false;
+  const total = count(entriesOf(snapshot).size, "service");
+  if (ailing.length === 0) return section("Services", note(`No failure is known among ${total}.`));
+  const rows = ailing.slice(0, MAX_LISTED)
+    .map((one) => [serviceLink(one.name), healthCell(one), originOf(snapshot, one.name)]);
+  return section(
+    "Services",
+    html`<p class="tally">${healthCounts(ailing)} of ${total}</p>`,
+    table("Failing and degraded services", ["Service", "Health", "Origin"], rows),
+    ailing.length > rows.length && note(link("services", "All services")),
+  );
+}

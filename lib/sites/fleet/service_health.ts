@@ -1,0 +1,199 @@
+/**
+ * Says whether the backends of a service answer, for the pages, `status` and `fleet SITE`. It uses
+ * only what health checks, tunnels and the reports of sites have already found.
+ */
+import type { FleetSite } from "../../base/model/fleet.ts";
+import { hasLabels } from "../../base/model/in_service.ts";
+import { OUT_OF_SERVICE_ANNOTATION } from "../../base/model/registry_annotation.ts";
+import { SOURCE_LABEL, UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
+import { type DeadBackend, MAX_DEAD_BACKENDS, TUNNEL_ANNOTATION } from "../../base/model/tunnel.ts";
+import { formatHostPort } from "../../base/util/host_port.ts";
+import { listFirst } from "../../base/util/text.ts";
+import { tunnelStateOf } from "./query.ts";
+
+/** The worst first. A `suspect` service may have one of the failing backends of its site. */
+export const HEALTH_STATES = ["failing", "degraded", "suspect", "unchecked", "healthy"] as const;
+
+export type HealthState = typeof HEALTH_STATES[number];
+
+export interface ServiceHealth {
+  readonly state: HealthState;
+  readonly reason?: string | undefined;
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+export interface Backend {
+  readonly address?: string;
+  readonly ports?: Readonly<Record<string, number>>;
+  readonly labels?: Labels;
+}
+
+/** A ServiceEntry, decoded or in Istio's JSON. */
+export interface JudgedEntry {
+  readonly ports?: readonly { name?: string; number?: number; targetPort?: number }[];
+  readonly endpoints?: readonly Backend[];
+  readonly workloadSelector?: { readonly labels?: Labels } | undefined;
+  readonly annotations?: Labels | undefined;
+}
+
+/** What an instance has found out about the backends of one of its own services. */
+export interface OwnEvidence {
+  readonly checks: readonly { readonly state: "healthy" | "unhealthy" | "unknown" }[];
+  readonly isFailingOpen: boolean;
+  /** Those of its sinks' tunnels. */
+  readonly deadBackends: readonly DeadBackend[];
+}
+
+/** The supplier of some endpoints. It has neither field if nothing is known of them. */
+export interface Supplier {
+  readonly site?: FleetSite | undefined;
+  readonly own?: OwnEvidence | undefined;
+}
+
+const LABELS: Readonly<Record<HealthState, string>> = {
+  failing: "failing",
+  degraded: "degraded",
+  suspect: "uncertain",
+  unchecked: "not checked",
+  healthy: "healthy",
+};
+
+/** The sites of a shared entry that a reason names. */
+const MAX_NAMED = 2;
+
+const TOO_FEW: ServiceHealth = {
+  state: "failing",
+  reason: "too few backends pass their health check",
+};
+const NONE_PASSES: ServiceHealth = {
+  state: "failing",
+  reason: "no backend passes its health check",
+};
+
+export function healthLabel(state: HealthState): string {
+  return LABELS[state];
+}
+
+export function byHealth(a: ServiceHealth, b: ServiceHealth): number {
+  return HEALTH_STATES.indexOf(a.state) - HEALTH_STATES.indexOf(b.state);
+}
+
+export function isAiling({ state }: ServiceHealth): boolean {
+  return state === "failing" || state === "degraded";
+}
+
+/** Whether the state of a site can make one of its services anything but `unchecked`. */
+export function hasBackendTrouble(site: FleetSite): boolean {
+  return tunnelStateOf(site) === "down" || site.tunnel?.deadBackends !== undefined ||
+    site.problems.some(({ kind }) => kind === "health");
+}
+
+/** Returns those of a namespace's WorkloadEntries that an entry selects. */
+export function selectedBy({ workloadSelector }: JudgedEntry, all: readonly Backend[]): Backend[] {
+  const selector = workloadSelector?.labels ?? {};
+  return Object.keys(selector).length === 0 ? [] : all.filter((one) => hasLabels(one, selector));
+}
+
+/** `supplierOf` takes the source label of endpoints, which is undefined unless they are merged. */
+export function serviceHealth(
+  name: string,
+  entry: JudgedEntry,
+  supplierOf: (label: string | undefined) => Supplier,
+): ServiceHealth {
+  const byLabel = Map.groupBy(entry.endpoints ?? [], ({ labels }) => labels?.[SOURCE_LABEL]);
+  if (byLabel.size === 0) byLabel.set(undefined, []);
+  const parts = Array.from(byLabel, ([label, endpoints]) => {
+    const supplier = supplierOf(label);
+    const health = partHealth(name, { ...entry, endpoints }, supplier);
+    return { ...health, place: supplier.site?.name ?? label };
+  }).sort(byHealth);
+  const { state, reason } = parts[0]!;
+  if (parts.length === 1 || !isAiling({ state })) return { state, reason };
+  const reasons = parts.filter(isAiling)
+    .map(({ place, reason }) => place === undefined ? reason! : `${reason} (${place})`);
+  const isAllFailing = parts.at(-1)!.state === "failing";
+  return { state: isAllFailing ? "failing" : "degraded", reason: listFirst(reasons, MAX_NAMED) };
+}
+
+/** Returns the worst that anything tells of the endpoints of one supplier. */
+function partHealth(name: string, entry: JudgedEntry, { site, own }: Supplier): ServiceHealth {
+  const isTunnelled = entry.annotations?.[TUNNEL_ANNOTATION] !== "false";
+  const findings = [
+    site && isTunnelled ? fromTunnel(entry, site) : undefined,
+    fromMarks(entry),
+    site && fromReport(name, site),
+    own && fromChecks(own),
+    own && fromDeadBackends(entry, own.deadBackends),
+  ];
+  const [worst] = findings.filter((one) => one !== undefined).sort(byHealth);
+  return worst ?? { state: "unchecked", reason: site && whyUnchecked(site) };
+}
+
+function whyUnchecked({ isConnected, report }: FleetSite): string | undefined {
+  if (!isConnected) return "the site is disconnected";
+  return report && "the site reports no failure";
+}
+
+function fromMarks({ endpoints = [], annotations = {} }: JudgedEntry): ServiceHealth | undefined {
+  if (endpoints.length > 0) {
+    return endpoints.every(({ labels = {} }) => UNHEALTHY_LABEL in labels)
+      ? NONE_PASSES
+      : undefined;
+  }
+  if (!(OUT_OF_SERVICE_ANNOTATION in annotations)) return undefined;
+  return { state: "failing", reason: "no backend is in service" };
+}
+
+function fromChecks({ checks, isFailingOpen }: OwnEvidence): ServiceHealth | undefined {
+  if (checks.length === 0) return undefined;
+  const { healthy = [], unhealthy = [] } = Object.groupBy(checks, ({ state }) => state);
+  if (unhealthy.length === checks.length) return NONE_PASSES;
+  const share = `${unhealthy.length} of ${checks.length} unhealthy`;
+  if (isFailingOpen) return { state: "failing", reason: `${share}, which leaves too few` };
+  if (unhealthy.length > 0) return { state: "degraded", reason: share };
+  if (healthy.length === 0) return { state: "unchecked", reason: "no check has passed yet" };
+  return { state: "healthy", reason: `${healthy.length} of ${checks.length} passing` };
+}
+
+/** The last report of a site that is away may be of any age. */
+function fromReport(name: string, site: FleetSite): ServiceHealth | undefined {
+  if (!site.isConnected) return undefined;
+  const reported = site.problems.filter(({ kind }) => kind === "health");
+  const own = reported.find(({ subject }) => subject === name);
+  if (own?.severity === "error") return TOO_FEW;
+  if (own !== undefined) return { state: "degraded", reason: "a backend fails its health check" };
+  if (reported.length === 0 || !site.report?.omitted) return undefined;
+  return { state: "suspect", reason: "the site has more problems than its report names" };
+}
+
+function fromTunnel(entry: JudgedEntry, site: FleetSite): ServiceHealth | undefined {
+  if (tunnelStateOf(site) === "down") {
+    return { state: "failing", reason: "the site's tunnel is down" };
+  }
+  const dead = site.tunnel?.deadBackends ?? [];
+  if (dead.length === 0) return undefined;
+  const found = fromDeadBackends(entry, dead);
+  const knowsAll = Boolean(entry.endpoints?.length) && dead.length < MAX_DEAD_BACKENDS &&
+    dead.every(({ port }) => port !== undefined);
+  if (found !== undefined || knowsAll) return found;
+  return { state: "suspect", reason: "it may have a backend that does not answer" };
+}
+
+/** An endpoint has the receiver's ports once it is mapped, and its own address before. */
+function fromDeadBackends(
+  { endpoints = [], ports = [] }: JudgedEntry,
+  dead: readonly DeadBackend[],
+): ServiceHealth | undefined {
+  if (dead.length === 0) return undefined;
+  const defaults = Object.fromEntries(ports.map((one) => [one.name, one.targetPort || one.number]));
+  const verdicts = endpoints.flatMap(({ address = "", ports: listed }) =>
+    Object.values({ ...defaults, ...listed }).map((number) => {
+      const target = formatHostPort(address.toLowerCase(), Number(number));
+      return dead.some((one) => one.port === number || one.target === target);
+    })
+  );
+  if (!verdicts.includes(true)) return undefined;
+  if (verdicts.includes(false)) return { state: "degraded", reason: "a backend does not answer" };
+  return { state: "failing", reason: "no backend answers" };
+}
