@@ -43,6 +43,9 @@ interopTest(
     );
     assertEquals(headersOf(first)["x-site"], ["fra"]);
     assertEquals(headersOf(first)["x-shard"], ["seven"]);
+    // This sink refuses the first stream, which declares gzip. That is no fault.
+    const mentions = pinnace.process.text.filter((line) => line.includes("Decompressor"));
+    assertEquals(mentions, []);
 
     await using late = await Sink.listening(b, { incremental: true });
     assertEquals(await late.holds(namesOf(services)), await first.holds(namesOf(services)));
