@@ -1,6 +1,6 @@
 /**
- * Remembers, across restarts, the removed targets that receivers still serve. They are targets that
- * this edge has published, so a receiver can prolong one but never add one.
+ * Remembers, across restarts, the targets that receivers may still serve. They are targets that this
+ * edge has published, so a receiver can prolong one but never add one.
  */
 import type { RetainedTarget, TargetRecord } from "../../base/model/tunnel.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
@@ -19,9 +19,15 @@ export class RetainedTargets {
   /** The targets of the previous run. Those of a sink that no longer runs are not saved again. */
   readonly #restored = new Map<string, readonly RetainedTarget[]>();
   readonly #bySink = new Map<string, readonly RetainedTarget[]>();
+  #saved = Promise.resolve();
 
   constructor(file: TargetFile) {
     this.#file = file;
+  }
+
+  /** Resolves once the file has the present targets, or its write has failed. */
+  get saved(): Promise<void> {
+    return this.#saved;
   }
 
   /** Await it before a sink starts. */
@@ -37,10 +43,14 @@ export class RetainedTargets {
   }
 
   #set(sink: string, targets: readonly RetainedTarget[]): void {
-    if (JSON.stringify(targets) === JSON.stringify(this.#bySink.get(sink))) return;
+    const before = this.#bySink.get(sink)!;
+    const isKnown = ({ target, mayBeLocal, object }: RetainedTarget, at: number): boolean =>
+      target === before[at]!.target && mayBeLocal === before[at]!.mayBeLocal &&
+      object === before[at]!.object;
+    if (targets.length === before.length && targets.every(isKnown)) return;
     this.#bySink.set(sink, targets);
     const stored = Array.from(this.#bySink, ([sink, targets]) => ({ sink, targets }))
       .filter(({ targets }) => targets.length > 0);
-    void this.#file.save(stored.length > 0 ? stored : undefined);
+    this.#saved = this.#file.save(stored.length > 0 ? stored : undefined);
   }
 }

@@ -153,6 +153,6 @@ for (const release of STAGING_RELEASES) {
     await retained.restore();
     const permitted = new PermittedTargets(retained.of(sink).get());
     assertEquals(permitted.lookUp(REMOVED_TARGET), { mayBeLocal: true });
-    assertEquals(permitted.retained, targets);
+    assertEquals(permitted.all, targets);
   });
 }

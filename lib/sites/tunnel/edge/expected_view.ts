@@ -1,6 +1,6 @@
 /** Predicts what a sink would be sent, for a tunnel that must open without a stream. */
 import { ruleFor, sinkFacts } from "../../../base/model/peer_rules.ts";
-import type { PeerRule } from "../../../base/model/settings.ts";
+import type { PeerRule, Settings } from "../../../base/model/settings.ts";
 import type { SinkContext } from "../../../core/plugin/sink.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { SlicedMarker } from "./sliced_marker.ts";
@@ -35,6 +35,14 @@ export class ExpectedView {
     }
     return this.#marker.apply(this.#last.own);
   }
+}
+
+/** Whether every receiver of a sink gets the same view. None gets the objects that were pulled from it. */
+export function isViewCommon(
+  { peers, pull }: Pick<Settings, "peers" | "pull">,
+  sink: string,
+): boolean {
+  return !dependsOnNode(peers, sink) && pull.every(({ kind }) => kind);
 }
 
 /** Whether the first rule that could match the sink has a condition on its node or certificate. */

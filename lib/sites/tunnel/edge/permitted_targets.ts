@@ -29,23 +29,32 @@ interface Removal {
 
 /** Permits the targets that the receiver is sent, and removed ones that it may still serve. */
 export class PermittedTargets {
-  #sent: ReadonlyMap<string, Permissions> = new Map();
+  #sent: ReadonlyMap<string, Permissions>;
+  /** The value of `#sent` before the first view. */
+  readonly #earlier: ReadonlyMap<string, Permissions>;
   readonly #removals = new Map<string, Removal>();
   /** Built at the first lookup after a change. */
   #index: Permissions | undefined;
 
-  /** `retained` are the targets that an earlier tunnel of the sink had to keep. */
-  constructor(retained: readonly RetainedTarget[] = []) {
-    for (const { object, target, mayBeLocal } of retained) {
-      this.#removals.set(`${object} ${target}`, {
-        object,
-        successors: NONE,
-        target,
-        permission: { mayBeLocal },
-        confirmedAt: undefined,
-        keptIn: object,
-      });
+  /** `earlier` are the targets of an earlier tunnel of the sink. They count as sent to the receiver. */
+  constructor(earlier: readonly RetainedTarget[] = []) {
+    const sent = new Map<string, Map<TunnelTarget, Permission>>();
+    for (const { object, target, mayBeLocal } of earlier) {
+      sent.set(object, (sent.get(object) ?? new Map()).set(target, { mayBeLocal }));
     }
+    this.#sent = this.#earlier = sent;
+  }
+
+  /** The targets that are sent, and all removed ones that are still permitted. */
+  get all(): RetainedTarget[] {
+    const all: RetainedTarget[] = [];
+    for (const [object, permissions] of this.#sent) {
+      for (const [target, { mayBeLocal }] of permissions) all.push({ target, mayBeLocal, object });
+    }
+    for (const { target, permission: { mayBeLocal }, object, keptIn } of this.#removals.values()) {
+      all.push({ target, mayBeLocal, object: keptIn ?? object });
+    }
+    return all;
   }
 
   /** The removed targets that the receiver reports to need. */
@@ -70,7 +79,8 @@ export class PermittedTargets {
       const successors = after ? NONE : added ??= new Set(sent.keys()).difference(this.#sent);
       for (const [target, permission] of before) {
         if (after?.has(target)) continue;
-        const removal = { object, successors, target, permission, confirmedAt: undefined };
+        const keptIn = this.#sent === this.#earlier ? object : undefined;
+        const removal = { object, successors, target, permission, confirmedAt: undefined, keptIn };
         this.#removals.set(`${object} ${target}`, removal);
       }
     }

@@ -39,6 +39,8 @@ export interface SinkTunnelsOptions {
   readonly clock: Clock;
   readonly limiter?: TunnelClientOptions["limiter"];
   readonly retained?: TargetRecord | undefined;
+  /** Whether all receivers of the sink are sent the same targets. Default: no. */
+  readonly isViewCommon?: () => boolean;
   readonly onClosed: (connection: ClosedConnection) => void;
   readonly open: (options: TunnelClientOptions) => Client;
 }
@@ -100,8 +102,7 @@ export class SinkTunnels implements AsyncDisposable {
     this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
     this.backends.prune((target) => this.#isPermitted(target));
-    if (this.#tunnels.size === 0) return;
-    this.#options.retained?.set([...this.#tunnels].flatMap(({ permitted }) => permitted.retained));
+    if (this.#tunnels.size > 0) this.#record();
   }
 
   /**
@@ -191,6 +192,16 @@ export class SinkTunnels implements AsyncDisposable {
     this.#closeInherited(Infinity);
     for (const tunnel of this.#tunnels) this.#close(tunnel);
     await Promise.all(this.#draining);
+  }
+
+  /**
+   * The record has a target from the time it is sent, so that no restart can come between an edit and
+   * the receiver's report. Every new tunnel gets the record, so that needs a common view.
+   */
+  #record(): void {
+    const { retained, isViewCommon } = this.#options;
+    const part = isViewCommon?.() ? "all" : "retained";
+    retained?.set([...this.#tunnels].flatMap(({ permitted }) => permitted[part]));
   }
 
   get #isRefused(): boolean {

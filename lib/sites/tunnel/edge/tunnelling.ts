@@ -1,7 +1,7 @@
 /** Connects the links of a sink that has `tunnel` to its tunnels. Only such a sink loads this file. */
 import type { SinkContext, SinkStatus } from "../../../core/plugin/sink.ts";
 import { groupOf, type SinkTarget } from "../../../core/dialout/link.ts";
-import { ExpectedView } from "./expected_view.ts";
+import { ExpectedView, isViewCommon } from "./expected_view.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { SiteProblem } from "../../../base/model/fleet.ts";
 import type { Box } from "../../../base/model/tunnel.ts";
@@ -65,6 +65,7 @@ export class Tunnelling implements TunnelHooks {
           open,
           onClosed: (connection) => connectionLog?.record(place, connection),
           retained: retainedTargets?.of(contentHash([this.#key])),
+          isViewCommon: () => isViewCommon(context.settings(), target.name),
         }),
         users: 0,
       };

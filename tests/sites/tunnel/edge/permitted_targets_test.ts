@@ -46,3 +46,15 @@ Deno.test("permitted targets: only those that a stage keeps outlast a restart", 
   after.expire(2 * REMOVAL_GRACE);
   assertEquals([after.lookUp("old:1"), after.retained], [undefined, []]);
 });
+
+Deno.test("permitted targets: an edit during a restart counts as a removal, also with a new name", () => {
+  const before = new PermittedTargets();
+  before.send(new Map([...entry("a/web", "old:1"), ...entry("a/db", "gone:1")]));
+
+  const after = new PermittedTargets(before.all);
+  after.send(new Map([...entry("a/renamed", "new:1"), ...entry("a/db", "new:2")]));
+  after.confirm(staging("a/renamed"), 0);
+  after.expire(REMOVAL_GRACE);
+  assertEquals([after.lookUp("old:1"), after.lookUp("gone:1")], [{ mayBeLocal: false }, undefined]);
+  assertEquals(after.all.map(({ target }) => target), ["new:1", "new:2", "old:1"]);
+});
