@@ -181,6 +181,7 @@ export class Daemon implements AsyncDisposable {
       sinks: () => this.sinks,
       isStoreCopied: options.record?.copied ?? false,
       onEvent: (event) => this.#configState.observe(event),
+      beforeSave: (snapshot) => delivery.saveAhead("publisher", () => snapshot),
       sinkBlocks: () => this.#sinks.consumers().flatMap(({ blocks }) => blocks?.listed ?? []),
       identified: (source, server) => {
         if (this.#configState.setServer(source, server)) this.#discovery.sessions.refresh();

@@ -79,6 +79,7 @@ export class Delivery {
       sessions: () => this.discovery.sessions.list(),
       sinks: () => this.sinks.members(),
       firstChecks: () => this.live.firstChecks,
+      beforeSave: (targets) => this.saveAhead("rollout", (wave) => targets.get(wave)),
       cache: shared.cache,
       folder,
     });
@@ -173,5 +174,10 @@ export class Delivery {
         unresolved: logUnresolved(log, commands.offline),
       },
     }, hooks.sinkFor);
+  }
+
+  /** Saves what the stages need, here and at receivers, if a restart finds these snapshots. */
+  async saveAhead(...upcoming: Parameters<IstiodStages["saveAhead"]>): Promise<void> {
+    await Promise.all([this.stages.saveAhead(...upcoming), this.retainedTargets.saved]);
   }
 }

@@ -3,7 +3,11 @@ import { monotonicClock } from "../../base/util/clock.ts";
 import type { SourceStore } from "../../sources/ingest/received.ts";
 import { resolveHost } from "../../core/net/dial/dial_target.ts";
 import { MergeController } from "../../sources/merge/merge_controller.ts";
-import { Publisher, type PublisherEvent } from "../../core/publish/publisher.ts";
+import {
+  Publisher,
+  type PublisherEvent,
+  type PublisherOptions,
+} from "../../core/publish/publisher.ts";
 import type { Sessions } from "../../core/server/session/sessions.ts";
 import { hasAdsClient } from "../../sources/xds/node.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
@@ -46,6 +50,7 @@ interface IntakeHooks extends Pick<TunnelHost, "consumers" | "sinks" | "isStoreC
   /** Aborted at shutdown. */
   readonly signal: AbortSignal;
   readonly onEvent: (event: PublisherEvent) => void;
+  readonly beforeSave: NonNullable<PublisherOptions["beforeSave"]>;
   /** The objects that the sinks without a stream have not written. */
   readonly sinkBlocks: () => readonly Block[];
   readonly identified: (source: string, server: string) => void;
@@ -91,6 +96,7 @@ export class Intake {
       createMerger: merge.createMerger,
       isWarmingUp: () => hooks.sessions.withholding.reasons.some(({ key }) => key === "warmup"),
       settle: () => this.sources.sources.reviewWinners(),
+      beforeSave: hooks.beforeSave,
       onEvent,
     });
     this.ranges = new MeshRanges(shared.settings, log);

@@ -12,7 +12,8 @@ import { httpTarget } from "../../core/net/http/target.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 
 export interface RolloutControllerOptions
-  extends Pick<RolloutOptions, "cache" | "store" | "history" | "suggest" | "firstChecks"> {
+  extends
+    Pick<RolloutOptions, "cache" | "store" | "history" | "suggest" | "firstChecks" | "beforeSave"> {
   readonly log: Log;
   /** Absolute base folder for relative paths. */
   readonly folder: string;

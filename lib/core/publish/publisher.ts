@@ -51,6 +51,8 @@ export interface PublisherOptions {
   readonly isWarmingUp?: () => boolean;
   /** Called before the merged resources are read for a publication. It may offer and pause. */
   readonly settle?: () => void;
+  /** Saves what a restart needs beside this snapshot, which is saved after it. Must not reject. */
+  readonly beforeSave?: (snapshot: Snapshot) => Promise<void>;
   /** Called for each event. Must not throw. */
   readonly onEvent?: (event: PublisherEvent) => void;
 }
@@ -98,6 +100,7 @@ export class Publisher implements AsyncDisposable {
       released: (id, why) => onEvent({ kind: "released", id, why }),
     });
     this.#saver = new Saver(store, clock, {
+      before: options.beforeSave,
       saved: (id, { ms, ...report }) => {
         if (store.durable) onEvent({ kind: "saved", id, report, ms });
       },

@@ -42,6 +42,8 @@ export interface RolloutOptions {
   readonly firstChecks?: () => FirstChecks | undefined;
   /** Builds the commands in messages. Default: commands without flags. */
   readonly suggest?: Suggest;
+  /** Saves what a restart needs beside these snapshots, by wave. Must not reject. */
+  readonly beforeSave?: (targets: ReadonlyMap<number, Snapshot>) => Promise<void>;
   /** Called when a wave's content changes in a staged rollout. Must not throw. */
   readonly onServed?: (wave: number, id: string) => void;
 }
@@ -56,10 +58,15 @@ interface WaveTarget {
   readonly step: number;
 }
 
+interface TargetedRecord extends StateRecord {
+  /** By wave, the snapshots that are served once the record is saved. */
+  readonly targets: ReadonlyMap<number, Snapshot>;
+}
+
 /** Assigns a snapshot to each wave. Create and restore it before the first publication. */
 export class Rollout implements AsyncDisposable {
   readonly #options: RolloutOptions;
-  readonly #saver: Saver<StateRecord>;
+  readonly #saver: Saver<TargetedRecord>;
   readonly #report = new RolloutReporter();
   readonly #subscription: Disposable;
   readonly #subscribers = new Set<() => void>();
@@ -86,7 +93,10 @@ export class Rollout implements AsyncDisposable {
 
   constructor(options: RolloutOptions) {
     this.#options = options;
-    this.#saver = new Saver(options.store, options.clock);
+    const { store, clock, beforeSave } = options;
+    this.#saver = new Saver<TargetedRecord>(store, clock, {
+      before: beforeSave && (({ targets }) => beforeSave(targets)),
+    });
     this.#subscription = options.cache.subscribe(({ snapshot }) => this.#onPublished(snapshot));
     this.#loop = this.#run();
   }
@@ -302,7 +312,8 @@ export class Rollout implements AsyncDisposable {
     this.#lastState = state;
     if (isSaved) return this.#serve(waveTargets);
     const bypasses = this.#bypasses;
-    this.#saving = this.#saver.save(record, SAVE_TIMEOUT).then(() => {
+    const targets = new Map(waveTargets.map(({ number, target }) => [number, target]));
+    this.#saving = this.#saver.save({ ...record, targets }, SAVE_TIMEOUT).then(() => {
       this.#saving = undefined;
       if (bypasses === this.#bypasses) this.#serve(waveTargets);
       this.#commit();

@@ -30,11 +30,13 @@ export interface SaverStatus {
 }
 
 /** The callbacks must not throw. */
-export interface SaverOptions<Report = SaveReport> {
+export interface SaverOptions<T = Snapshot, Report = SaveReport> {
   /** Default: 1 s to 60 s. */
   readonly retry?: Backoff;
   /** Stops the retries when aborted. Later calls still get one attempt each. */
   readonly signal?: AbortSignal;
+  /** Awaited before each attempt, as a part of it. */
+  readonly before?: ((value: T) => Promise<void>) | undefined;
   saved?(id: string, report: Report & { readonly ms: number }): void;
   saveFailed?(id: string, error: unknown, failing: NonNullable<SaverStatus["failing"]>): void;
 }
@@ -54,7 +56,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   implements AsyncDisposable {
   readonly #store: SaverStore<T, Report>;
   readonly #clock: Clock;
-  readonly #options: SaverOptions<Report>;
+  readonly #options: SaverOptions<T, Report>;
   readonly #shutdown = new AbortController();
   #wake = new AbortController();
   #closing = false;
@@ -67,7 +69,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
   /** Outcome of the first attempt at the most recently requested value. */
   #last = Promise.resolve<SaveOutcome>("saved");
 
-  constructor(store: SaverStore<T, Report>, clock: Clock, options: SaverOptions<Report> = {}) {
+  constructor(store: SaverStore<T, Report>, clock: Clock, options: SaverOptions<T, Report> = {}) {
     this.#store = store;
     this.#clock = clock;
     this.#options = options;
@@ -145,6 +147,7 @@ export class Saver<T extends { readonly id: string } = Snapshot, Report = SaveRe
     };
     this.#status = { ...before, running: { id: value.id, since } };
     try {
+      if (this.#options.before) await this.#options.before(value);
       const report = await this.#store.save(value, { signal: this.#shutdown.signal });
       const at = this.#clock.now();
       this.#status = { saved: { id: value.id, at } };

@@ -3,7 +3,6 @@
  * time only for what has changed.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
@@ -19,30 +18,37 @@ export class ConnectionIndex {
   #collections: Collections = new Map();
   #update: Generator<void, void> | undefined;
 
-  /** Returns the work of indexing `collections`. The next call or lookup finishes what is left of it. */
-  follow(collections: Collections): Generator<void, void> {
-    this.#finish();
+  get hasStarted(): boolean {
+    return this.#update !== undefined;
+  }
+
+  /** Indexes `collections`. It first finishes the work of an earlier call, which may continue too. */
+  *follow(collections: Collections): Generator<void, void> {
+    if (this.#update !== undefined) yield* this.#update;
     this.#update = this.#apply(this.#collections, collections);
     this.#collections = collections;
-    return this.#update;
+    yield* this.#update;
   }
 
   /**
-   * Takes time for each difference between `collections` and the indexed ones. The result is valid
-   * until the next {@link follow}.
+   * Takes a step for each difference between `collections` and the indexed ones. Call it once
+   * {@link follow} has finished. The result is valid until the next call of that.
    */
-  finderIn(collections: Collections): ObjectFinder {
-    this.#finish();
-    const finders = STAGED_KINDS.map((kind) => this.#finderOfKind(kind, collections.get(kind)));
+  *finderIn(collections: Collections): Generator<void, ObjectFinder> {
+    const finders: ObjectFinder[] = [];
+    for (const kind of STAGED_KINDS) {
+      finders.push(yield* this.#finderOfKind(kind, collections.get(kind)));
+    }
     return (host) => finders.flatMap((find) => find(host));
   }
 
-  #finderOfKind(kind: string, collection: Collection | undefined): ObjectFinder {
+  *#finderOfKind(kind: string, collection: Collection | undefined): Generator<void, ObjectFinder> {
     const outdated = new Set<string>();
     const added = new Multimap();
     for (const { name, after } of changesOf(this.#collections.get(kind), collection)) {
       outdated.add(name);
       for (const host of indexedHosts(kind, after)) added.add(host, name);
+      yield;
     }
     const prefix = keyOf({ kind, name: "" });
     return (host) => {
@@ -52,11 +58,6 @@ export class ConnectionIndex {
         .flatMap((name) => collection?.get(name) ?? [])
         .map((resource) => ({ kind, resource }));
     };
-  }
-
-  #finish(): void {
-    if (this.#update !== undefined) runToCompletion(this.#update);
-    this.#update = undefined;
   }
 
   *#apply(from: Collections, to: Collections): Generator<void, void> {

@@ -1,6 +1,6 @@
 /** Runs the stages of each wave that has an istiod as a peer. Other waves cost nothing. */
 import type { Clock } from "../../../base/util/clock.ts";
-import { systemSlices } from "../../../base/util/slices.ts";
+import { type SlicedTask, type Slices, systemSlices } from "../../../base/util/slices.ts";
 import { type BlockedObject, Blocks, keyOf } from "../../../base/model/blocks.ts";
 import { stagePauseOf } from "../../../base/model/settings.ts";
 import type { Staged } from "../../snapshot/cache.ts";
@@ -9,7 +9,8 @@ import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
 import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, RECONNECT_PAUSES } from "./istiods.ts";
 import { missedChanges } from "./missed_changes.ts";
-import { decodeSubstitute, encodeSubstitute, type StoredStages } from "./stored.ts";
+import { StageRecorder, type WaveRecord } from "./stage_recorder.ts";
+import { decodeSubstitute, type StoredStages } from "./stored.ts";
 import { type StageInput, WaveStages } from "./wave_stages.ts";
 
 /** Milliseconds between two looks at the ACKs and pauses, while a stage runs or an istiod is awaited. */
@@ -18,6 +19,8 @@ const POLL_INTERVAL = 50;
 export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly file: Pick<StateFile<StoredStages>, "load" | "save">;
   readonly clock: Clock;
+  /** Default: {@link systemSlices}. */
+  readonly slices?: Slices;
   /** Makes the overlay call {@link IstiodStages.follow} again. */
   readonly refresh: () => void;
   /** Called when a change continues although an istiod has not acknowledged its stage. */
@@ -26,10 +29,21 @@ export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly onReport: (sources: ReadonlySet<string>) => void;
 }
 
+/** The parts that save what a wave is served after a restart. */
+type Saving = "publisher" | "rollout";
+
+const NO_OBJECTS: readonly BlockedObject[] = [];
+
 interface Wave {
   snapshot: Snapshot;
   /** Undefined while the wave has no istiod, or stages are off. */
   stages: WaveStages | undefined;
+  /** The last call of {@link WaveStages.advance}. */
+  planning: SlicedTask | undefined;
+  /** The snapshots that a restart may give the wave, and that it has not had yet. */
+  readonly upcoming: Map<Saving, Snapshot>;
+  /** The list from which `blocks` were made. */
+  staged: readonly BlockedObject[];
   blocks: Blocks;
   /** Until when proxies may lack a change that was made without an istiod. Infinity until one is back. */
   missedUntil: number;
@@ -44,23 +58,24 @@ export class IstiodStages implements Disposable {
   readonly #waves = new Map<number, Wave>();
   /** The stages of the previous run, until their wave has its first snapshot. */
   readonly #resumed = new Map<number, StoredStages>();
-  #bySource: ReadonlyMap<string | undefined, readonly BlockedObject[]> = new Map();
-  /** Identifies the content of the file. */
-  #saved = "[]";
+  #bySource: ReadonlyMap<string, readonly BlockedObject[]> = new Map();
+  readonly #slices: Slices;
+  readonly #recorder: StageRecorder;
   #isPolling = false;
   #isSettleDue = false;
 
   constructor(options: IstiodStagesOptions) {
-    this.#options = options;
+    const { file, slices = systemSlices() } = this.#options = options;
+    this.#slices = slices;
+    this.#recorder = new StageRecorder({ file, slices, waves: () => this.#records() });
   }
 
   /** Await it before the first publication. */
   async restore(): Promise<void> {
-    const { file, clock } = this.#options;
-    for (const stored of await file.load() ?? []) {
+    const { clock } = this.#options;
+    for (const stored of await this.#recorder.load()) {
       this.#resumed.set(stored.wave, stored);
       this.#istiods.expect(stored.wave, stored.istiods, clock.now());
-      this.#saved = "";
     }
   }
 
@@ -129,8 +144,10 @@ export class IstiodStages implements Disposable {
 
   /** Takes the snapshot of each wave, and returns what differs for the istiods. */
   follow(snapshots: ReadonlyMap<number, Snapshot>): ReadonlyMap<number, Staged> {
-    for (const number of this.#waves.keys()) {
-      if (!snapshots.has(number)) this.#waves.delete(number);
+    for (const [number, { planning }] of this.#waves) {
+      if (snapshots.has(number)) continue;
+      planning?.stop();
+      this.#waves.delete(number);
     }
     const staged = new Map<number, Staged>();
     for (const [number, snapshot] of snapshots) {
@@ -141,16 +158,33 @@ export class IstiodStages implements Disposable {
     return staged;
   }
 
+  /**
+   * Saves the objects from which the stages to these snapshots would start. Await it before they are
+   * saved, or a crash would let istiod have them at once. Does not reject if the disk fails.
+   */
+  async saveAhead(by: Saving, snapshotOf: (wave: number) => Snapshot | undefined): Promise<void> {
+    if (!this.isActive) return;
+    for (const [number, { stages, upcoming }] of this.#waves) {
+      const snapshot = snapshotOf(number);
+      if (stages !== undefined && snapshot !== undefined) upcoming.set(by, snapshot);
+    }
+    await this.#recorder.save();
+  }
+
   /** Leaves the file as it is, although the streams then close. */
   [Symbol.dispose](): void {
     this.#end.abort();
+    for (const { planning } of this.#waves.values()) planning?.stop();
   }
 
   #advance(number: number, snapshot: Snapshot): Wave {
-    const wave = this.#waves.get(number) ??
+    const wave: Wave = this.#waves.get(number) ??
       {
         snapshot,
         stages: undefined,
+        planning: undefined,
+        upcoming: new Map(),
+        staged: NO_OBJECTS,
         blocks: Blocks.NONE,
         missed: Blocks.NONE,
         missedUntil: -Infinity,
@@ -159,13 +193,36 @@ export class IstiodStages implements Disposable {
     const input = this.#inputFor(snapshot);
     const isStaged = input.pause > 0 && this.#istiods.countOf(number, input.now) > 0;
     wave.stages = isStaged ? wave.stages ?? this.#begin(number, wave.snapshot) : undefined;
-    wave.stages?.advance(snapshot, input);
+    this.#plan(wave, snapshot, input);
     wave.missed = isStaged ? this.#missed(number, wave, snapshot, input) : Blocks.NONE;
     wave.missedUntil = isStaged ? this.#missedUntil(number, wave, snapshot, input) : -Infinity;
     wave.snapshot = snapshot;
-    wave.blocks = wave.blocks.next(wave.stages?.blocks ?? [], input.now);
+    for (const [by, { id }] of wave.upcoming) {
+      if (id === snapshot.id || !isStaged) wave.upcoming.delete(by);
+    }
+    const staged = wave.stages?.blocks ?? NO_OBJECTS;
+    if (staged !== wave.staged) wave.blocks = wave.blocks.next(staged, input.now);
+    wave.staged = staged;
     this.#resumed.delete(number);
     return wave;
+  }
+
+  /** If one time slice is not enough, the istiods keep what they have until the plan is made. */
+  #plan(wave: Wave, snapshot: Snapshot, input: StageInput): void {
+    const { clock, refresh } = this.#options;
+    const { stages } = wave;
+    if (stages === undefined) return wave.planning?.stop();
+    if (this.#end.signal.aborted) return stages.hold(snapshot);
+    if (!isPlanning(wave)) {
+      let isLate = false;
+      wave.planning = this.#slices.run(stages.advance(snapshot, input), () => {
+        if (!isLate) return;
+        stages.postpone(clock.now(), input.now);
+        refresh();
+      });
+      isLate = true;
+    }
+    if (isPlanning(wave)) stages.hold(snapshot);
   }
 
   #missed(number: number, wave: Wave, next: Snapshot, { now }: StageInput): Blocks {
@@ -199,7 +256,7 @@ export class IstiodStages implements Disposable {
       !signal.aborted && clock.now() < deadline && !this.#istiods.haveAnswered(wave)
     );
     if (signal.aborted) return;
-    const task = systemSlices().run(stages.prepare(), () => {});
+    const task = this.#slices.run(stages.prepare(), () => {});
     if (!task.over) signal.addEventListener("abort", () => task.stop());
   }
 
@@ -219,41 +276,38 @@ export class IstiodStages implements Disposable {
 
   #settle(): void {
     if (this.#end.signal.aborted) return;
-    this.#save();
+    void this.#recorder.save();
     this.#report();
     if (!this.#isPolling && this.#needsPolling()) void this.#poll();
   }
 
-  #save(): void {
+  #records(): WaveRecord[] {
     const now = this.#options.clock.now();
-    const all = [...this.#waves].flatMap(([wave, { stages }]) => {
+    return [...this.#waves].flatMap(([wave, { stages, snapshot, upcoming }]) => {
       const istiods = this.#istiods.countOf(wave, now);
-      return stages && istiods > 0 ? { wave, istiods, substitutes: stages.substitutes } : [];
+      if (stages === undefined || istiods === 0) return [];
+      return {
+        wave,
+        istiods,
+        substitutes: stages.substitutesFor([snapshot, ...upcoming.values()]),
+      };
     });
-    const id = JSON.stringify(all, (key, value) => key === "bytes" ? undefined : value);
-    if (id === this.#saved) return;
-    this.#saved = id;
-    const stored = all.map((one) => ({
-      ...one,
-      substitutes: one.substitutes.map(encodeSubstitute),
-    }));
-    void this.#options.file.save(stored.length > 0 ? stored : undefined);
   }
 
   #report(): void {
     const before = this.#bySource;
-    const bySource = new Map<string | undefined, BlockedObject[]>();
+    const bySource = new Map<string, BlockedObject[]>();
     for (const { stages } of this.#waves.values()) {
       for (const block of stages?.blocks ?? []) {
         const source = stages!.sourceOf(block);
+        if (source === undefined) continue;
         if (!bySource.has(source)) bySource.set(source, []);
         bySource.get(source)!.push(block);
       }
     }
     this.#bySource = bySource;
-    const sources = [...before.keys(), ...bySource.keys()]
-      .filter((source) => source !== undefined)
-      .filter((one) => JSON.stringify(before.get(one)) !== JSON.stringify(bySource.get(one)));
+    const sources = [...new Set([...before.keys(), ...bySource.keys()])]
+      .filter((one) => !areSameBlocks(before.get(one), bySource.get(one)));
     if (sources.length > 0) this.#options.onReport(new Set(sources));
   }
 
@@ -278,7 +332,8 @@ export class IstiodStages implements Disposable {
   }
 
   /** Records the ACKs, and returns whether the wave's stages must move on or end. */
-  #isDue(number: number, { stages, snapshot }: Wave): boolean {
+  #isDue(number: number, wave: Wave): boolean {
+    const { stages, snapshot } = wave;
     if (stages === undefined) return false;
     const input = this.#inputFor(snapshot);
     if (this.#istiods.countOf(number, input.now) === 0) {
@@ -287,11 +342,25 @@ export class IstiodStages implements Disposable {
     }
     // A proxy that returns after the pause would skip the stage.
     if (this.#istiods.mayLackProxies(number, input.now, input.pause)) {
-      stages.postpone(input.now);
+      stages.postpone(input.now); // no ACK would show that the proxies have the stage
     } else if (!this.#istiods.isAwaiting(number, input.now)) {
       stages.confirm((objects) => this.#istiods.haveAccepted(number, objects), input.now);
     }
     if (stages.isOverdue(input.now)) this.#options.onUnconfirmed();
-    return stages.isDue(input);
+    return !isPlanning(wave) && stages.isDue(input);
   }
+}
+
+function areSameBlocks(
+  a: readonly BlockedObject[] = [],
+  b: readonly BlockedObject[] = [],
+): boolean {
+  return a.length === b.length &&
+    a.every(({ kind, name, reason }, at) =>
+      kind === b[at]!.kind && name === b[at]!.name && reason === b[at]!.reason
+    );
+}
+
+function isPlanning({ planning }: Wave): boolean {
+  return planning?.over === false;
 }

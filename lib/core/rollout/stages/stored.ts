@@ -1,12 +1,10 @@
 /** The content of `stages.state`, with which a restart continues the stages of each wave. */
 import { Buffer } from "node:buffer";
 import type { ObjectName } from "../../../base/model/blocks.ts";
-import type { Resource } from "../../../base/model/resource.ts";
+import type { Replacement } from "../../safety/stages/replacements.ts";
 
 /** An object that istiod is served in another form than its wave's snapshot has. */
-export interface Substitute extends ObjectName {
-  /** Undefined if istiod does not get the object yet. */
-  readonly resource: Resource | undefined;
+export interface Substitute extends Replacement {
   /** The remote source that had the object before the change. */
   readonly source: string | undefined;
 }

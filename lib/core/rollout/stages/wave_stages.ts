@@ -1,9 +1,15 @@
 /**
  * Takes what one wave's istiods are served to each new snapshot, in stages where a route changes.
- * It has no I/O or clock.
+ * It has no I/O or clock. Its generators yield after each group or object, for time slices.
  */
+import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { sourceLabel } from "../../convert/source_label.ts";
-import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import {
+  type BlockedObject,
+  keyOf,
+  type ObjectName,
+  stagedCause,
+} from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
@@ -16,6 +22,7 @@ import {
   type StagedObject,
 } from "../../safety/stages/objects.ts";
 import { withoutParts } from "../../safety/stages/parts.ts";
+import { withReplacements } from "../../safety/stages/replacements.ts";
 import { stageBlocks } from "../../safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../safety/stages/stager.ts";
 import { ConnectionIndex } from "./connection_index.ts";
@@ -50,6 +57,16 @@ interface Run {
   readonly timing: Timing;
 }
 
+/** What the istiods are served. */
+interface Serving {
+  /** The snapshot that the wave has. */
+  readonly wanted: Snapshot;
+  readonly served: Snapshot;
+  readonly blocks: readonly BlockedObject[];
+}
+
+const NOT_PLANNED = stagedCause("the next stage is being planned");
+
 export class WaveStages {
   readonly #stager = new Stager();
   readonly #index = new ConnectionIndex();
@@ -57,61 +74,99 @@ export class WaveStages {
   #served: Snapshot;
   #substitutes: ReadonlyMap<string, Substitute>;
   #runs: readonly Run[] = [];
+  #blocks: readonly BlockedObject[] = [];
   #isResumed: boolean;
+  /** Set from {@link hold} until the end of the running {@link advance}. */
+  #held: Serving | undefined;
 
   /** `resumed` is what an earlier process served in place of the objects of `snapshot`. */
   constructor(snapshot: Snapshot, resumed: readonly Substitute[] = []) {
     this.#wanted = snapshot;
     this.#substitutes = new Map(resumed.map((one) => [keyOf(one), one]));
-    this.#served = withSubstitutes(snapshot, resumed);
+    this.#served = runToCompletion(withSubstitutes(snapshot, resumed));
     this.#isResumed = resumed.length > 0;
   }
 
   /** Equal to the last snapshot unless a stage is running. */
   get served(): Snapshot {
-    return this.#served;
+    return this.#held?.served ?? this.#served;
   }
 
   get isRunning(): boolean {
-    return this.#runs.length > 0;
+    return this.#runs.length > 0 || this.#held !== undefined;
   }
 
-  get substitutes(): Substitute[] {
-    return [...this.#substitutes.values()];
-  }
-
-  get blocks(): BlockedObject[] {
-    return this.#runs.flatMap(({ blocks }) => blocks);
+  get blocks(): readonly BlockedObject[] {
+    return this.#held?.blocks ?? this.#blocks;
   }
 
   /** Returns the remote source of a staged object, also of one that the snapshot no longer has. */
   sourceOf({ kind, name }: ObjectName): string | undefined {
-    return sourceOf(this.#wanted.origins, kind, name) ??
+    return sourceOf(this.#held?.wanted.origins, kind, name) ??
+      sourceOf(this.#wanted.origins, kind, name) ??
       this.#substitutes.get(keyOf({ kind, name }))?.source;
   }
 
-  /** Indexes the objects ahead of the first change of a route. */
-  prepare(): Generator<void, void> {
-    return this.#index.follow(this.#wanted.collections);
+  /** Indexes the objects ahead of the first change of a route. It may overlap an {@link advance}. */
+  *prepare(): Generator<void, void> {
+    if (!this.#index.hasStarted) yield* this.#index.follow(this.#wanted.collections);
   }
 
-  /** Takes the wave's snapshot, and moves on from each stage whose pause is over. */
-  advance(wanted: Snapshot, input: StageInput): void {
-    const groups = this.#groupsOf(this.#hostsToDecide(wanted, input), wanted.collections);
-    const earlier = new Map(this.#runs.flatMap((run) => run.hosts.map((host) => [host, run])));
-    const decided = new Set(groups.flatMap(({ hosts }) => hosts));
-    const untouched = this.#runs.filter(({ hosts }) => !hosts.some((host) => decided.has(host)));
-    this.#runs = untouched.concat(groups.flatMap((group) => {
-      const previous = group.hosts.values().map((host) => earlier.get(host)).find(Boolean);
-      return this.#runOf(group, previous?.timing, wanted, input) ?? [];
-    }));
+  /**
+   * Takes the wave's snapshot, and moves on from each stage whose pause is over. What is served
+   * changes only in the last step. Calls must not overlap.
+   */
+  *advance(wanted: Snapshot, input: StageInput): Generator<void, void> {
+    const hosts = yield* this.#hostsToDecide(wanted, input);
+    const runs = hosts.size > 0 ? yield* this.#nextRuns(hosts, wanted, input) : this.#runs;
+    if (runs !== this.#runs || wanted !== this.#wanted || this.#isResumed) {
+      yield* this.#serve(runs, wanted);
+    }
     this.#isResumed = false;
+    this.#held = undefined;
+  }
 
-    const substitutes = this.#runs.flatMap((run) => run.substitutes);
-    const isSame = wanted === this.#wanted && areSame(substitutes, this.#substitutes);
-    if (!isSame) this.#served = withSubstitutes(wanted, substitutes);
-    this.#substitutes = new Map(substitutes.map((one) => [keyOf(one), one]));
-    this.#wanted = wanted;
+  /** Keeps the served routes, subsets and endpoints in `newest`, while an {@link advance} is unfinished. */
+  hold(newest: Snapshot): void {
+    if (newest === this.#held?.wanted || (newest === this.#wanted && !this.#isResumed)) return;
+    const collections = new Map(newest.collections);
+    const blocks = new Map(this.#blocks.map((one) => [keyOf(one), one]));
+    for (const kind of STAGED_KINDS) {
+      const served = this.#served.collections.get(kind)!;
+      for (const { name } of changesOf(served, collections.get(kind))) {
+        const key = keyOf({ kind, name });
+        if (!blocks.has(key)) blocks.set(key, { kind, name, ...NOT_PLANNED });
+      }
+      collections.set(kind, served);
+    }
+    const served = { ...newest, collections };
+    this.#held = { wanted: newest, served, blocks: [...blocks.values()] };
+  }
+
+  /**
+   * Returns the objects with which another process would continue from what is served now, whether
+   * it starts with the last snapshot or with one of `upcoming`.
+   */
+  *substitutesFor(upcoming: readonly Snapshot[]): Generator<void, Substitute[]> {
+    const { collections, origins } = this.#wanted;
+    const runs = this.#runs;
+    const substitutes = new Map(this.#substitutes);
+    for (const next of upcoming.filter((one) => one.collections !== collections)) {
+      const keepsRules = RULE_KINDS
+        .every((kind) => collections.get(kind)?.version === next.collections.get(kind)?.version);
+      if (keepsRules && runs.length === 0) continue;
+      const running = keepsRules && new Set(runs.flatMap(({ objects }) => objects.map(keyOf)));
+      for (const kind of STAGED_KINDS) {
+        const changes = changesOf(collections.get(kind), next.collections.get(kind));
+        for (const { name, before: resource } of changes) {
+          const key = keyOf({ kind, name });
+          if (substitutes.has(key) || (running && !running.has(key))) continue;
+          substitutes.set(key, { kind, name, resource, source: sourceOf(origins, kind, name) });
+          yield;
+        }
+      }
+    }
+    return [...substitutes.values()];
   }
 
   /** Starts the pause of each stage that the istiods have accepted. */
@@ -126,9 +181,9 @@ export class WaveStages {
     for (const { timing } of this.#runs) timing.acceptedAt = undefined;
   }
 
-  /** Makes the waits for ACKs start over, because none would show that the proxies have the stage. */
-  postpone(now: number): void {
-    for (const { timing } of this.#runs) timing.servedAt = now;
+  /** Makes the waits for ACKs start over: all of them, or those that began at `since` or later. */
+  postpone(now: number, since = -Infinity): void {
+    for (const { timing } of this.#runs) if (timing.servedAt >= since) timing.servedAt = now;
   }
 
   /** Whether a stage has run out of time without the ACK of every istiod. */
@@ -142,29 +197,67 @@ export class WaveStages {
   }
 
   #isDue({ timing, substitutes }: Run, { now, isWithdrawn }: StageInput): boolean {
-    return isOver(timing, now) || this.#hasWithdrawn(substitutes, isWithdrawn);
+    return isOver(timing, now) || substitutes.some((one) => {
+      const source = one.source ?? sourceOf(this.#wanted.origins, one.kind, one.name);
+      return source !== undefined && isWithdrawn(source, one);
+    });
   }
 
   /** Returns the hosts whose rules change, and those in a stage that is due or has other objects. */
-  #hostsToDecide({ collections }: Snapshot, input: StageInput): Set<string> {
+  *#hostsToDecide({ collections }: Snapshot, input: StageInput): Generator<void, Set<string>> {
     const before = this.#wanted.collections;
-    const hosts = changedHosts(RULE_KINDS, before, collections);
+    const hosts = yield* changedHosts(RULE_KINDS, before, collections);
     if (this.#isResumed) {
-      return hosts.union(changedHosts(STAGED_KINDS, this.#served.collections, before));
+      return hosts.union(yield* changedHosts(STAGED_KINDS, this.#served.collections, before));
     }
     if (this.#runs.length === 0) return hosts;
-    const touched = changedHosts(STAGED_KINDS, before, collections);
-    const runs = this.#runs
-      .filter((run) => run.hosts.some((host) => touched.has(host)) || this.#isDue(run, input));
-    return hosts.union(new Set(runs.flatMap((run) => run.hosts)));
+    const touched = yield* changedHosts(STAGED_KINDS, before, collections);
+    for (const run of this.#runs) {
+      if (!run.hosts.some((host) => touched.has(host)) && !this.#isDue(run, input)) continue;
+      for (const host of run.hosts) hosts.add(host);
+      yield;
+    }
+    return hosts;
   }
 
-  #groupsOf(hosts: ReadonlySet<string>, wanted: Collections): Group[] {
-    if (hosts.size === 0) return [];
-    this.#index.follow(wanted);
-    const findServed = this.#index.finderIn(this.#served.collections);
-    const findWanted = this.#index.finderIn(wanted);
-    return groupsOf(hosts, (host) => ({ served: findServed(host), wanted: findWanted(host) }));
+  *#nextRuns(
+    hosts: ReadonlySet<string>,
+    wanted: Snapshot,
+    input: StageInput,
+  ): Generator<void, Run[]> {
+    yield* this.#index.follow(wanted.collections);
+    const findServed = yield* this.#index.finderIn(this.#served.collections);
+    const findWanted = yield* this.#index.finderIn(wanted.collections);
+    const earlier = new Map<string, Run>();
+    for (const run of this.#runs) {
+      for (const host of run.hosts) earlier.set(host, run);
+      yield;
+    }
+    const untouched = new Set(this.#runs);
+    const decided: Run[] = [];
+    const objectsFor = (host: string) => ({ served: findServed(host), wanted: findWanted(host) });
+    for (const group of groupsOf(hosts, objectsFor)) {
+      const previous = group.hosts.flatMap((host) => earlier.get(host) ?? []);
+      for (const run of previous) untouched.delete(run);
+      const run = this.#runOf(group, previous[0]?.timing, wanted, input);
+      if (run !== undefined) decided.push(run);
+      yield;
+    }
+    return [...untouched, ...decided];
+  }
+
+  *#serve(runs: readonly Run[], wanted: Snapshot): Generator<void, void> {
+    const substitutes = new Map<string, Substitute>();
+    for (const run of runs) {
+      for (const one of run.substitutes) substitutes.set(keyOf(one), one);
+      yield;
+    }
+    const isSame = wanted === this.#wanted && areSame(substitutes, this.#substitutes);
+    if (!isSame) this.#served = yield* withSubstitutes(wanted, [...substitutes.values()]);
+    if (runs !== this.#runs) this.#blocks = runs.flatMap(({ blocks }) => blocks);
+    this.#runs = runs;
+    this.#substitutes = substitutes;
+    this.#wanted = wanted;
   }
 
   #runOf(
@@ -235,13 +328,21 @@ export class WaveStages {
   }
 }
 
-function changedHosts(kinds: readonly string[], from: Collections, to: Collections): Set<string> {
-  const objects = kinds.flatMap((kind) =>
-    [...changesOf(from.get(kind), to.get(kind))]
-      .flatMap(({ before, after }) => [before ?? [], after ?? []].flat())
-      .map((resource) => ({ kind, resource }))
-  );
-  return new Set(objects.flatMap(hostsOf));
+function* changedHosts(
+  kinds: readonly string[],
+  from: Collections,
+  to: Collections,
+): Generator<void, Set<string>> {
+  const hosts = new Set<string>();
+  for (const kind of kinds) {
+    for (const { before, after } of changesOf(from.get(kind), to.get(kind))) {
+      for (const resource of [before, after]) {
+        for (const host of resource ? hostsOf({ kind, resource }) : []) hosts.add(host);
+      }
+      yield;
+    }
+  }
+  return hosts;
 }
 
 function isOver({ length, servedAt, acceptedAt = Infinity }: Timing, now: number): boolean {
@@ -252,19 +353,17 @@ function nameOf({ kind, resource }: StagedObject): ObjectName {
   return { kind, name: resource.name };
 }
 
-function areSame(list: readonly Substitute[], byKey: ReadonlyMap<string, Substitute>): boolean {
-  return list.length === byKey.size && list.every((one) => {
-    const known = byKey.get(keyOf(one));
+function areSame(a: ReadonlyMap<string, Substitute>, b: ReadonlyMap<string, Substitute>): boolean {
+  return a.size === b.size && a.entries().every(([key, one]) => {
+    const known = b.get(key);
     return known !== undefined && known.resource?.version === one.resource?.version;
   });
 }
 
-function withSubstitutes(snapshot: Snapshot, substitutes: readonly Substitute[]): Snapshot {
+function* withSubstitutes(
+  snapshot: Snapshot,
+  substitutes: readonly Substitute[],
+): Generator<void, Snapshot> {
   if (substitutes.length === 0) return snapshot;
-  const collections = new Map(snapshot.collections);
-  for (const [kind, own] of Map.groupBy(substitutes, ({ kind }) => kind)) {
-    const resources = own.flatMap(({ resource }) => resource ?? []);
-    collections.set(kind, collections.get(kind)!.patch(resources, own.map(({ name }) => name)));
-  }
-  return { ...snapshot, collections };
+  return { ...snapshot, collections: yield* withReplacements(snapshot.collections, substitutes) };
 }

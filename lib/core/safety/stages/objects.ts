@@ -1,5 +1,4 @@
 /** Finds the objects that go through stages together, because routes connect them. */
-import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
@@ -39,15 +38,18 @@ export function versionOf(object: StagedObject): string {
   return `${keyOfObject(object)} ${object.resource.version}`;
 }
 
-const knownHosts = cachedByIdentity((_: Resource): { hosts?: readonly string[] } => ({}));
+const knownHosts = new WeakMap<Resource, readonly string[]>();
 
 /** Like {@link readHostsOf}, but keeps the result for as long as the resource lives. */
 export function hostsOf(object: StagedObject): readonly string[] {
-  return knownHosts(object.resource).hosts ??= readHostsOf(object);
+  if (!knownHosts.has(object.resource)) knownHosts.set(object.resource, readHostsOf(object));
+  return knownHosts.get(object.resource)!;
 }
 
 /** Returns the result of {@link connectionsOf} for an encoded object. */
 export function readHostsOf({ kind, resource }: StagedObject): readonly string[] {
+  const known = knownHosts.get(resource);
+  if (known !== undefined) return known;
   const { spec, labels } = decodeObject(kind, resource);
   return connectionsOf(kind, resource.name, spec, labels);
 }
@@ -78,13 +80,12 @@ export function connectionsOf(
   return [...new Set([keyOf({ kind, name }), ...named, ...delegates, ...workloads])];
 }
 
-/** `objectsFor` returns the objects that have a host among their {@link hostsOf}. */
-export function groupsOf(
+/** Yields each group once. `objectsFor` returns the objects that have a host among their {@link hostsOf}. */
+export function* groupsOf(
   hosts: Iterable<string>,
   objectsFor: (host: string) => Pick<Group, "served" | "wanted">,
-): Group[] {
+): Generator<Group, void> {
   const visited = new Set<string>();
-  const groups: Group[] = [];
   for (const first of hosts) {
     if (visited.has(first)) continue;
     const connected = new Set([first]);
@@ -104,11 +105,10 @@ export function groupsOf(
         }
       }
     }
-    groups.push({
+    yield {
       hosts: [...connected],
       served: [...found.served.values()],
       wanted: [...found.wanted.values()],
-    });
+    };
   }
-  return groups;
 }

@@ -39,19 +39,22 @@ export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectNa
  * Returns the rules whose changes may need stages. New rules without a route change no traffic.
  * Routes alone need none either, unless their subsets `mayBePrepared` only a moment ago.
  */
-export function changedRules(
+export function* changedRules(
   planned: OwnerPlan,
   review: Review,
   mayBePrepared: boolean,
-): ObjectName[] {
+): Generator<void, ObjectName[]> {
   const { plan: { writes }, workloads } = planned;
   const changes = [...writes, ...review.removable.map((live) => ({ ...live, live }))]
     .filter(({ kind }) => STAGED_KINDS.includes(kind));
   const hasOthers = workloads.steps.length > 0 || changes.some(({ kind }) => kind !== ROUTE);
   if (!hasOthers && !mayBePrepared) return [];
-  return changes.filter((one) =>
-    one.kind === ROUTE ? movesTraffic(one) : one.kind === RULE && one.live
-  );
+  const rules: ObjectName[] = [];
+  for (const one of changes) {
+    if (one.kind === ROUTE ? movesTraffic(one) : one.kind === RULE && one.live) rules.push(one);
+    yield;
+  }
+  return rules;
 }
 
 /** Whether the change of a route is more than one of weights or settings. */

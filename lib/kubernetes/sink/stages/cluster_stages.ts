@@ -4,6 +4,7 @@
  */
 import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import { type Group, keyOfObject, versionOf } from "../../../core/safety/stages/objects.ts";
+import { type Replacement, withReplacements } from "../../../core/safety/stages/replacements.ts";
 import { stageBlocks } from "../../../core/safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts";
 import type { ObjectIndex } from "../object_index.ts";
@@ -48,9 +49,11 @@ export class ClusterStages {
     this.#isFirst = false;
     const { recoversAt } = goal;
     const mayBePrepared = isFirst && recoversAt === undefined;
-    const changed = pause > 0 ? changedRules(goal.planned, goal.review, mayBePrepared) : [];
+    const changed = pause > 0 ? yield* changedRules(goal.planned, goal.review, mayBePrepared) : [];
     const seeds = new Set([...this.#stager.hosts, ...changed.map(keyOf)]);
-    const survey = seeds.size > 0 ? new Survey(goal, this.#objects, this.#confirmed) : undefined;
+    const survey = seeds.size > 0
+      ? yield* Survey.of(goal, this.#objects, this.#confirmed)
+      : undefined;
     const isUnblocked = (key: string) => this.#wereBlocked.has(key) && !survey!.blocks.has(key);
     const staged: StagedGroup[] = [];
     const abandoned = new Set<string>();
@@ -71,7 +74,7 @@ export class ClusterStages {
     }
     this.#wereBlocked = new Set(survey?.blocks.keys());
     this.#abandoned = abandoned;
-    this.#countStages(staged);
+    yield* this.#countStages(staged);
     const free = new Set(staged.flatMap(({ group }) => [...group.free.keys()]));
     for (const key of this.#confirmed.keys()) if (!free.has(key)) this.#confirmed.delete(key);
     return staged;
@@ -80,15 +83,16 @@ export class ClusterStages {
   /** A stage may create an object under a temporary name, if no other object has that. */
   #withUnusedNames(group: ClusterGroup, { objects }: RunningStage): ClusterGroup {
     const free = new Map(group.free);
+    const keys = new Set(group.keys);
     for (const { kind, resource: { name } } of objects) {
       const key = keyOf({ kind, name });
-      const isUsed = group.keys.includes(key) || this.#objects.get(kind, name) !== undefined;
+      const isUsed = keys.has(key) || this.#objects.get(kind, name) !== undefined;
       if (!isUsed) free.set(key, { kind, name, state: "" });
     }
     return { ...group, free };
   }
 
-  #countStages(staged: readonly StagedGroup[]): void {
+  *#countStages(staged: readonly StagedGroup[]): Generator<void, void> {
     const history = new Map<string, readonly string[]>();
     for (const { group, stage } of staged) {
       const edit = editOf(group);
@@ -97,6 +101,7 @@ export class ClusterStages {
       const stages = earlier.at(-1) === current ? earlier : [...earlier, current];
       if (stages.length > MAX_STAGES) this.#abandoned.add(edit);
       history.set(edit, stages);
+      yield;
     }
     this.#history = history;
   }
@@ -114,11 +119,11 @@ export class ClusterStages {
    * Takes note of the stages that are served or refused, given their plan and its blocks. Returns
    * whether {@link find} must be repeated for that.
    */
-  learn(
+  *learn(
     staged: readonly StagedGroup[],
     planned: OwnerPlan,
     blocked: readonly BlockedObject[],
-  ): boolean {
+  ): Generator<void, boolean> {
     const writes = writesOf(planned);
     const blocks = lastingBlocks(blocked);
     // An entry that joins a shared one needs no write, but a live one with its name is not that entry.
@@ -138,38 +143,49 @@ export class ClusterStages {
         isOutdated ||= this.#confirmed.get(key)?.state !== state;
         this.#confirmed.set(key, { object, state });
       }
+      yield;
     }
     return isOutdated;
   }
 }
 
 /** Returns `desired` with the objects of the stages in place of the wanted ones. */
-export function withStages(desired: Collections, staged: readonly StagedGroup[]): Collections {
-  const free = new Map(staged.flatMap(({ group }) => [...group.free]));
-  const objects = staged.flatMap(({ stage }) => stage.objects)
-    .filter((one) => free.has(keyOfObject(one)));
-  const kept = new Set(objects.map(keyOfObject));
-  const absent = [...free.values()].filter((one) => !kept.has(keyOf(one)));
-  return new Map(Array.from(desired, ([kind, collection]) => {
-    const changed = objects.filter((one) => one.kind === kind).map(({ resource }) => resource);
-    const removed = absent.filter((one) => one.kind === kind).map(({ name }) => name);
-    return [kind, collection.patch(changed, removed)];
-  }));
+export function* withStages(
+  desired: Collections,
+  staged: readonly StagedGroup[],
+): Generator<void, Collections> {
+  const replacements = new Map<string, Replacement>();
+  for (const { group: { free }, stage } of staged) {
+    const objects = new Map(stage.objects.map((one) => [keyOfObject(one), one.resource]));
+    for (const [key, { kind, name }] of free) {
+      const resource = objects.get(key) ?? replacements.get(key)?.resource;
+      replacements.set(key, { kind, name, resource });
+    }
+    yield;
+  }
+  return yield* withReplacements(desired, [...replacements.values()]);
 }
 
 /** Lists what the stages keep back. If a write of a stage fails, the rest waits for that. */
-export function blocksOfStages(
+export function* blocksOfStages(
   staged: readonly StagedGroup[],
   blocked: readonly BlockedObject[],
-): BlockedObject[] {
+): Generator<void, BlockedObject[]> {
   const blocks = lastingBlocks(blocked);
-  return staged.flatMap(({ group, stage }) => {
+  const all: BlockedObject[] = [];
+  for (const { group, stage } of staged) {
     const failure = group.free.keys().map((key) => blocks.get(key)).find(Boolean);
-    const waiting = stageBlocks(stage, group);
-    if (failure === undefined) return waiting;
-    const { code, reason, remedy, waitsFor = keyOf(failure) } = failure;
-    return waiting.map(({ kind, name }) => ({ kind, name, code, reason, remedy, waitsFor }));
-  });
+    for (const waiting of stageBlocks(stage, group)) {
+      all.push(failure === undefined ? waiting : behind(failure, waiting));
+    }
+    yield;
+  }
+  return all;
+}
+
+function behind(failure: BlockedObject, { kind, name }: BlockedObject): BlockedObject {
+  const { code, reason, remedy, waitsFor = keyOf(failure) } = failure;
+  return { kind, name, code, reason, remedy, waitsFor };
 }
 
 /** Whether a stage changes only the objects that the owner is free to write. */

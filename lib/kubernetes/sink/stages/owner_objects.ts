@@ -55,12 +55,17 @@ export class OwnerObjects {
   /** The owner's generated WorkloadEntries, by the value that selects them. */
   readonly #generated = new Multimap<LiveObject>();
 
-  constructor(owned: readonly LiveObject[], desired: Collections, objects: ObjectIndex) {
+  constructor(objects: ObjectIndex) {
     this.#objects = objects;
+  }
+
+  /** Call it once, before any lookup. Yields after each object. */
+  *read(owned: readonly LiveObject[], desired: Collections): Generator<void, void> {
     for (const live of owned) {
       if (isGone(live) || !STAGED_KINDS.includes(live.kind)) continue;
       if (parentOf(live) === undefined) this.#add(live, connectionsOfLive(live)).live = live;
       else this.#generated.add(live.selectedAs?.replace(WITHDRAWN, "") ?? "", live);
+      yield;
     }
     for (const kind of STAGED_KINDS) {
       for (const resource of desired.get(kind) ?? []) {
@@ -68,6 +73,7 @@ export class OwnerObjects {
           ? connectionsOfWantedEntry(resource)
           : hostsOf({ kind, resource });
         this.#add({ kind, name: resource.name }, hosts).wanted = resource;
+        yield;
       }
     }
   }

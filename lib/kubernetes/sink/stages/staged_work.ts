@@ -1,12 +1,12 @@
 /** Chooses the requests for one owner: those of its wanted state, or those of the current stages. */
-import { keyOf } from "../../../base/model/blocks.ts";
+import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { keyOfObject } from "../../../core/safety/stages/objects.ts";
 import type { ClusterChange } from "../blocked_objects.ts";
 import type { Cluster } from "../cluster.ts";
 import { RULES } from "../findings.ts";
 import type { OwnerPlan } from "../planner.ts";
-import type { Progress } from "../step.ts";
+import type { Progress, Step } from "../step.ts";
 import type { Outcome, Steps } from "../steps.ts";
 import type { Review, StepsInput } from "../steps_input.ts";
 import { reviewOfStage, withHeirsOf } from "./changes.ts";
@@ -26,8 +26,20 @@ export interface WorkInput extends Omit<Goal, "blocked" | "passing"> {
   readonly time: number;
 }
 
-/** The groups that are examined without yielding to the event loop. */
-const GROUPS_PER_SLICE = 20;
+/** The running stages, and what their plan needs. */
+interface Found {
+  readonly staged: readonly StagedGroup[];
+  /** The dry runs that must precede them. */
+  readonly tests: readonly Step[];
+  /** The desired objects, with those of the stages. */
+  readonly collections: Collections;
+  readonly stagedHosts: ReadonlySet<string>;
+  /** The keys of the objects that they may replace. */
+  readonly free: readonly string[];
+}
+
+/** The time for which stages are planned without yielding to the event loop, in milliseconds. */
+const SLICE = 15;
 
 export class StagedWork {
   readonly #clock: Cluster["clock"];
@@ -61,48 +73,64 @@ export class StagedWork {
   }
 
   async #choose(input: WorkInput, signal: AbortSignal): Promise<Work | undefined> {
-    const { desired, planned, review, plan, stepsOf } = input;
+    const { planned, review, plan, stepsOf } = input;
     const causeOf: CauseOf = (change) => this.#stalled.causeOf(change);
     const direct = stepsOf(planned, review, causeOf);
-    const staged = await this.#find({
+    const goal = {
       ...input,
       blocked: () => direct.outcome().blocked,
       passing: () => direct.passing(),
-    }, signal);
-    const tests = this.#stages.takeTests(staged);
-    this.#goals = goalsOf(staged, planned, this.#goals);
-    if (staged.length === 0) return direct;
+    };
+    const found = await this.#inSlices(this.#find(goal), signal);
+    if (found === undefined) return direct;
 
-    const ofStages = withHeirsOf(planned, await plan(withStages(desired, staged)));
-    const stagedHosts = new Set(staged.flatMap(({ group }) => group.hosts));
+    const { staged, tests, collections, stagedHosts, free } = found;
+    const ofStages = withHeirsOf(planned, await plan(collections));
     const workloads = { ...ofStages.workloads, stagedHosts };
-    const free = staged.flatMap(({ group }) => [...group.free.keys()]);
     const steps = stepsOf(
       { ...ofStages, workloads },
       reviewOfStage(review, ofStages, free),
       causeOf,
     );
     const outcome = steps.outcome();
-    const mustRepeat = this.#stages.learn(staged, ofStages, outcome.blocked);
+    const learning = this.#stages.learn(staged, ofStages, outcome.blocked);
+    const mustRepeat = await this.#inSlices(learning, signal);
     if (mustRepeat && tests.length === 0) return undefined;
     const groups = staged.map(({ group }) => group);
     if (!mustRepeat && this.#stalled.add(ofStages.plan.writes, groups, () => changesOf(input))) {
       return undefined;
     }
+    const waiting = await this.#inSlices(blocksOfStages(staged, outcome.blocked), signal);
     return {
       ready: () => tests.length > 0 ? tests : steps.ready(),
       repeats: () => steps.repeats(),
       nextDue: staged.reduce((due, { stage }) => Math.min(due, stage.due), steps.nextDue),
-      outcome: () => withReport(outcome, staged, planned),
+      outcome: () => withReport(outcome, waiting, planned),
     };
   }
 
-  async #find(goal: Goal, signal: AbortSignal): Promise<StagedGroup[]> {
-    const search = this.#stages.find(goal, this.#pause(), this.#clock.now());
-    for (let count = 1;; count++) {
-      const { done, value } = search.next();
-      if (done) return value;
-      if (count % GROUPS_PER_SLICE === 0) await this.#clock.sleep(0, signal);
+  *#find(goal: Goal): Generator<void, Found | undefined> {
+    const staged = yield* this.#stages.find(goal, this.#pause(), this.#clock.now());
+    const tests = this.#stages.takeTests(staged);
+    yield;
+    this.#goals = goalsOf(staged, goal.planned, this.#goals);
+    if (staged.length === 0) return undefined;
+    const collections = yield* withStages(goal.desired, staged);
+    const stagedHosts = new Set(staged.flatMap(({ group }) => group.hosts));
+    const free = staged.flatMap(({ group }) => [...group.free.keys()]);
+    yield;
+    return { staged, tests, collections, stagedHosts, free };
+  }
+
+  /** Finishes the work also after an abort, because it updates what the stages remember. */
+  async #inSlices<Result>(work: Generator<void, Result>, signal: AbortSignal): Promise<Result> {
+    while (true) {
+      const until = this.#clock.now() + SLICE;
+      do {
+        const { done, value } = work.next();
+        if (done) return value;
+      } while (this.#clock.now() < until);
+      await this.#clock.sleep(0, signal);
     }
   }
 }
@@ -124,12 +152,12 @@ function goalsOf(
   return goals;
 }
 
-function withReport(outcome: Outcome, staged: readonly StagedGroup[], goal: OwnerPlan): Outcome {
+function withReport(outcome: Outcome, waiting: readonly BlockedObject[], goal: OwnerPlan): Outcome {
   // Two versions may share an address during a stage, which the user cannot change.
   const isLasting = new Set(goal.workloads.problems.map(({ subject }) => subject));
   return {
     ...outcome,
-    blocked: [...blocksOfStages(staged, outcome.blocked), ...outcome.blocked],
+    blocked: [...waiting, ...outcome.blocked],
     problems: outcome.problems.filter(({ rule, subject }) =>
       rule !== RULES.sharedAddress.id || isLasting.has(subject)
     ),

@@ -64,9 +64,25 @@ export class Survey {
   readonly #removals: ReadonlySet<string>;
   readonly #displaced: ReadonlySet<string>;
 
-  constructor(goal: Goal, objects: ObjectIndex, confirmed: ReadonlyMap<string, Confirmed>) {
-    const { planned, review, desired } = this.#goal = goal;
-    this.#objects = new OwnerObjects(planned.plan.owned, desired, objects);
+  /** Yields after each of the owner's objects. */
+  static *of(
+    goal: Goal,
+    index: ObjectIndex,
+    confirmed: ReadonlyMap<string, Confirmed>,
+  ): Generator<void, Survey> {
+    const objects = new OwnerObjects(index);
+    const survey = new Survey(goal, objects, confirmed);
+    yield* objects.read(goal.planned.plan.owned, goal.desired);
+    return survey;
+  }
+
+  private constructor(
+    goal: Goal,
+    objects: OwnerObjects,
+    confirmed: ReadonlyMap<string, Confirmed>,
+  ) {
+    const { planned, review } = this.#goal = goal;
+    this.#objects = objects;
     this.#confirmed = confirmed;
     this.#writes = writesOf(planned);
     const failed = this.#writes.keys().filter((key) => this.#writes.get(key)!.some(goal.hasFailed));

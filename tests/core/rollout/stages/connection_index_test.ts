@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { runToCompletion } from "../../../../lib/base/util/run_to_completion.ts";
 import { ConnectionIndex } from "../../../../lib/core/rollout/stages/connection_index.ts";
 import {
   hostsOf,
@@ -22,9 +23,9 @@ Deno.test("connection index: finds what a scan finds, also in a snapshot that it
     const index = new ConnectionIndex();
     const hosts = new Set(all.flatMap(objectsOf).flatMap(hostsOf));
     all.forEach((followed, at) => {
-      index.follow(followed.collections);
+      runToCompletion(index.follow(followed.collections));
       for (const snapshot of [followed, all[0]!, all[at + 1] ?? followed]) {
-        const find = index.finderIn(snapshot.collections);
+        const find = runToCompletion(index.finderIn(snapshot.collections));
         const objects = objectsOf(snapshot);
         for (const host of hosts) {
           const expected = objects.filter((one) => hostsOf(one).includes(host));

@@ -63,7 +63,7 @@ export class FakeIstiod implements Disposable {
     };
     stream.onRequest((bytes) => {
       const { typeUrl, resources, nonce, versionInfo } = discoveryResponseCodec.decode(bytes);
-      this.#take(typeUrl.split("/").at(-1)!, resources.map(({ value }) => value));
+      this.take(typeUrl.split("/").at(-1)!, resources.map(({ value }) => value));
       const ack = () => request(typeUrl, nonce, versionInfo);
       if (this.#unsent === undefined) ack();
       else this.#unsent.push(ack);
@@ -111,7 +111,7 @@ export class FakeIstiod implements Disposable {
     return (this.#specs.get(kind) ?? []) as SpecByKind[One][];
   }
 
-  #take(kind: string, resources: readonly Uint8Array[]): void {
+  protected take(kind: string, resources: readonly Uint8Array[]): void {
     const decode = (bytes: Uint8Array) => decodeObject(kind, { name: "", version: "", bytes }).spec;
     this.#specs.set(kind, resources.map(decode));
     if (this.#specs.size < KINDS.length) return;
@@ -121,4 +121,9 @@ export class FakeIstiod implements Disposable {
       return !defined || !this.endpoints.some((one) => hasLabels(one, defined.labels));
     });
   }
+}
+
+/** Acknowledges every push without reading its objects. */
+export class AckingIstiod extends FakeIstiod {
+  protected override take(): void {}
 }

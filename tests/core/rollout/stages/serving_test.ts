@@ -1,10 +1,12 @@
 /** A running Pinnace stages a route's change for istiod. A stage lasts while its ACK is kept back. */
 import { assert, assertEquals, assertFalse, assertMatch, assertNotEquals } from "@std/assert";
 import type { Sync } from "../../../../lib/app/admin/sync_schema.ts";
+import { pinnace } from "../../../app/cli/command.ts";
 import { quickLaunch, Running } from "../../../app/daemon/running.ts";
 import { pause } from "../../../interop/lib/wait.ts";
 import { eventually, greeting, Mesh, shows } from "../../../sources/receiver/single/tunnel/mesh.ts";
 import { fullTest } from "../../../scale.ts";
+import { crashPoints, restartAt } from "./crash_points.ts";
 import { FakeIstiod } from "./fake_istiod.ts";
 
 const PUSH = { stagePause: "40ms" };
@@ -157,6 +159,48 @@ fullTest(
   },
 );
 
+for (const isPinned of [false, true]) {
+  const change = isPinned ? "the end of a pin" : "an edit";
+  fullTest(`stages: a crash between any two writes of ${change} skips none`, async () => {
+    await using edge = await Running.start("in-process", configOf({ blue: 100 }));
+    const snapshots = async (...args: string[]) => {
+      const place = ["--config", edge.config, "--store", edge.store];
+      const { code, stderr } = await pinnace("snapshots", ...args, ...place);
+      assertEquals(code, 0, stderr);
+    };
+    using first = new FakeIstiod();
+    await first.connect(edge.address);
+    await first.reaches(BLUE);
+    await synced(edge);
+    if (isPinned) {
+      await snapshots("pin", (await syncOf(edge)).snapshot!);
+      await edge.write(configOf({ green: 100 }));
+      await shows(edge, "sync", "to serve the current configuration");
+    }
+    await pause(ALL_PAUSES);
+    first.holdAcks();
+    const points = await crashPoints(edge, async () => {
+      await (isPinned ? snapshots("unpin") : edge.write(configOf({ green: 100 })));
+      await first.reaches(PREPARED);
+      await pause(ALL_PAUSES);
+    });
+    assert(points.length > 3, `only ${points.length} points`);
+    first[Symbol.dispose]();
+
+    for (const [at, files] of points.entries()) {
+      await restartAt(edge, files);
+      if (isPinned && (await edge.get("/api/v1/sync")).text.includes("is pinned")) {
+        await snapshots("unpin");
+      }
+      using istiod = new FakeIstiod();
+      await istiod.connect(edge.address);
+      await istiod.reaches(GREEN);
+      assertEquals(istiod.history, [PREPARED, SWITCHED, ...istiod.history.slice(2)], `point ${at}`);
+      assertFalse(istiod.wasBroken);
+    }
+  });
+}
+
 fullTest("stages: the next wave gets a change after the last stage", async () => {
   const waves = {
     push: { ...PUSH, waves: { hold: 0 } },
@@ -231,6 +275,27 @@ fullTest(
     await assertFinishes(istiod);
   },
 );
+
+fullTest("stages: a tunnel carries both sides after a crash at any point of the edit", async () => {
+  await using mesh = new Mesh();
+  using istiod = new FakeIstiod();
+  const { edge, deploy } = await startSite(mesh, istiod, { stagePause: "1m" });
+  await edge.end("SIGTERM");
+  edge.launcher = "in-process";
+  await edge.run();
+  await synced(edge);
+  const points = await crashPoints(edge, async () => {
+    await deploy("green");
+    await istiod.reaches(PREPARED);
+    await pause(ALL_PAUSES);
+  });
+  assert(points.length > 2, `only ${points.length} points`);
+
+  for (const files of points) {
+    await restartAt(edge, files);
+    await eventually(async () => assertEquals(await backendsOf(istiod), ["blue", "green"]));
+  }
+});
 
 fullTest(
   "stages: an edge's new endpoint waits for istiod after its receiver's restart",

@@ -1,7 +1,11 @@
-import { assert, assertEquals, assertFalse } from "@std/assert";
+import { assert, assertEquals, assertFalse, assertNotEquals } from "@std/assert";
+import { runToCompletion } from "../../../../lib/base/util/run_to_completion.ts";
+import { Slices } from "../../../../lib/base/util/slices.ts";
 import { IstiodStages } from "../../../../lib/core/rollout/stages/istiod_stages.ts";
 import { ISTIOD_TIMEOUT, OUTAGE_TIMEOUT } from "../../../../lib/core/rollout/stages/istiods.ts";
 import { WaveStages } from "../../../../lib/core/rollout/stages/wave_stages.ts";
+import { STAGED_KINDS } from "../../../../lib/core/safety/stages/objects.ts";
+import { NO_ORIGINS } from "../../../../lib/core/snapshot/snapshot.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
 import { snapshotOf } from "../../view/istio_objects.ts";
 
@@ -13,6 +17,7 @@ function stagesOf(clock, snapshot, options = {}) {
   const stages = new IstiodStages({
     file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
     clock,
+    slices: new Slices({ longest: Infinity, now: () => 0, defer() {} }),
     refresh,
     isWithdrawn: () => false,
     onUnconfirmed() {},
@@ -36,7 +41,8 @@ function release(version, address) {
 
 Deno.test("stages: one is overdue only if its time runs out without an ACK", () => {
   const stages = new WaveStages(release("blue", "192.0.2.1"));
-  stages.advance(release("green", "192.0.2.2"), { now: 0, pause: PAUSE, isWithdrawn: () => false });
+  const input = { now: 0, pause: PAUSE, isWithdrawn: () => false };
+  runToCompletion(stages.advance(release("green", "192.0.2.2"), input));
   assertFalse(stages.isOverdue(ISTIOD_TIMEOUT));
   assert(stages.isOverdue(ISTIOD_TIMEOUT + PAUSE));
   stages.confirm(() => true, 1000);
@@ -116,4 +122,59 @@ Deno.test("stages: a burst of istiods is counted once, and not for each that com
 
   assertEquals(savedCounts, [1, 1000, 2]);
   assert(reads < 30 * istiods.length, `the streams were read ${reads} times`);
+});
+
+/** Returns slices of one step each, and a function that runs those that are due. */
+function steppedSlices() {
+  const due = [];
+  const slices = new Slices({ longest: 0, now: () => 0, defer: (next) => void due.push(next) });
+  const finish = () => {
+    while (due.length > 0) due.shift()();
+  };
+  return { slices, finish };
+}
+
+function versionsIn({ collections }) {
+  return STAGED_KINDS.map((kind) => collections.get(kind).version);
+}
+
+Deno.test("stages: istiod keeps its objects while they are planned in slices, and then gets the same", () => {
+  const [blue, green, red] = ["blue", "green", "red"]
+    .map((version, at) => release(version, `192.0.2.${at + 1}`));
+  const clock = new FakeClock();
+  const { slices, finish } = steppedSlices();
+  let snapshot = blue;
+  using whole = stagesOf(clock, () => snapshot);
+  using sliced = stagesOf(clock, () => snapshot, { slices });
+  for (const stages of [whole, sliced]) stages.serves({ wave: 1 });
+
+  for (snapshot of [green, red]) {
+    whole.refresh();
+    const held = sliced.refresh().get(1);
+    assertEquals(versionsIn(held.snapshot), versionsIn(blue));
+    assertEquals([held.blocks.size, held.blocks.isOnlyStaged], [3, true]);
+  }
+  finish();
+  const [expected, actual] = [whole, sliced].map((stages) => stages.refresh().get(1));
+  assertNotEquals(versionsIn(actual.snapshot), versionsIn(blue));
+  assertEquals(versionsIn(actual.snapshot), versionsIn(expected.snapshot));
+  assertEquals(actual.blocks.listed, expected.blocks.listed);
+});
+
+Deno.test("stages: a site's objects are reported from the first slice of their plan", () => {
+  const ofSite = (snapshot) => {
+    const origin = { name: "shop/web", version: "fra", bytes: new Uint8Array() };
+    const origins = new Map(STAGED_KINDS.map((kind) => [kind, NO_ORIGINS.patch([origin], [])]));
+    return { ...snapshot, origins };
+  };
+  const reported = [];
+  let snapshot = ofSite(release("blue", "192.0.2.1"));
+  using stages = stagesOf(new FakeClock(), () => snapshot, {
+    slices: steppedSlices().slices,
+    onReport: (sources) => reported.push(...sources),
+  });
+  stages.serves({ wave: 1 });
+  snapshot = ofSite(release("green", "192.0.2.2"));
+  stages.refresh();
+  assertEquals([reported, stages.blocksOf("fra").length], [["fra"], 3]);
 });

@@ -273,7 +273,7 @@ Deno.test("stages: a group has the objects of a host, and none of another", () =
   const groups = groupsOf([HOST, HOST], (host) => ({
     served: having(host, served),
     wanted: having(host, wanted),
-  }));
+  })).toArray();
   const sets = groups.map((group) => [new Set(group.served), new Set(group.wanted)]);
   assertEquals(sets, [[new Set(served), new Set(wanted)]]);
 });
