@@ -93,7 +93,7 @@ export const ISTIOD_STATE: StateFormat = {
   damagedHint: "the absence of istiod raises no alert until one has connected again",
 };
 
-/** On an edge, the removed tunnel targets that a receiver's stages or blocks still use. */
+/** On an edge, the tunnel targets that a receiver may still use, also for its stages or blocks. */
 export const RETAINED_STATE: StateFormat = {
   file: "retained.state",
   name: "pinnace-retained",

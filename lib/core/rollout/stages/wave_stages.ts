@@ -128,7 +128,9 @@ export class WaveStages {
 
   /** Keeps the served routes, subsets and endpoints in `newest`, while an {@link advance} is unfinished. */
   hold(newest: Snapshot): void {
-    if (newest === this.#held?.wanted || (newest === this.#wanted && !this.#isResumed)) return;
+    if (newest === this.#held?.wanted) return;
+    this.#held = undefined;
+    if (newest === this.#wanted && !this.#isResumed) return;
     const collections = new Map(newest.collections);
     const blocks = new Map(this.#blocks.map((one) => [keyOf(one), one]));
     for (const kind of STAGED_KINDS) {

@@ -46,9 +46,9 @@ export class FakeIstiod implements Disposable {
     return `route ${routed} | subsets ${subsets} | endpoints ${versions}`;
   }
 
-  /** Keeps the objects of an earlier stream, as istiod does. */
-  async connect(address: string): Promise<void> {
-    const stream = this.#stream = await openStream(address, PEER_PROTOCOLS.sotw.path);
+  /** Keeps the objects of an earlier stream, as istiod does. `lifetime` is in milliseconds. */
+  async connect(address: string, lifetime?: number): Promise<void> {
+    const stream = this.#stream = await openStream(address, PEER_PROTOCOLS.sotw.path, lifetime);
     const node = {
       id: this.#id,
       userAgentName: this.#userAgentName,

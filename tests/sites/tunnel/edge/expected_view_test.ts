@@ -1,6 +1,6 @@
 /** Tests that a tunnel without a stream permits no more than a stream would publish. */
 import { assertEquals } from "@std/assert";
-import { ExpectedView } from "../../../../lib/sites/tunnel/edge/expected_view.ts";
+import { ExpectedView, isViewCommon } from "../../../../lib/sites/tunnel/edge/expected_view.ts";
 import { NO_ORIGINS, type Snapshot } from "../../../../lib/core/snapshot/snapshot.ts";
 import { desiredOf, entry } from "../../../kubernetes/sink/objects.ts";
 
@@ -35,4 +35,10 @@ Deno.test("expected view: is unknown if a rule for the receiver's node could lim
     true,
     true,
   ]);
+});
+
+Deno.test("expected view: receivers may differ by a rule for their node, or by a pull", () => {
+  const cases = [{}, { peers: [{ match: { id: "hq-*" } }] }, { pull: [{ url: "xds://hq:1" }] }];
+  const results = cases.map((one) => isViewCommon({ peers: [], pull: [], ...one } as never, "hq"));
+  assertEquals(results, [true, false, false]);
 });

@@ -10,6 +10,7 @@ import type { TunnelStatus } from "../../../../lib/base/model/tunnel.ts";
 import { Blocks } from "../../../../lib/base/model/blocks.ts";
 import type { Snapshot } from "../../../../lib/core/snapshot/snapshot.ts";
 import { REMOVAL_GRACE } from "../../../../lib/sites/tunnel/edge/permitted_targets.ts";
+import { RetainedTargets } from "../../../../lib/sites/tunnel/retained_targets.ts";
 import { sinkAlerts } from "../../../../lib/app/daemon/sink_manager.ts";
 import { TUNNEL_DOWN } from "../../../../lib/base/model/fleet.ts";
 import { buildFleet } from "../../../../lib/sites/fleet/fleet.ts";
@@ -25,12 +26,18 @@ class Bench {
   /** The state of every client. */
   readonly state = { host: undefined as string | undefined, isInUse: false, isEmpty: false };
   readonly clients = new Set<TunnelClientOptions>();
+  isViewCommon = false;
   readonly tunnels = new SinkTunnels({
     sink: "hq",
     process: "a1",
     target: { host: "hq.example.org", port: 9901, headers: {} },
     log: {} as Logger,
     clock: { ...systemClock, now: () => this.now },
+    retained: new RetainedTargets({
+      load: () => Promise.resolve([]),
+      save: () => Promise.resolve(),
+    }).of("hq"),
+    isViewCommon: () => this.isViewCommon,
     onClosed: () => {},
     open: (options) => {
       this.clients.add(options);
@@ -252,4 +259,15 @@ Deno.test("sink tunnels: a receiver's return ends the backoff of the stream to t
   const [client] = bench.clients;
   client!.onReturn!("b");
   assertEquals(retried, ["b"]);
+});
+
+Deno.test("sink tunnels: a new one inherits the sent targets only if all receivers get the same", () => {
+  for (const isViewCommon of [true, false]) {
+    const bench = Object.assign(new Bench(), { isViewCommon });
+    const first = link("a", "one", sending("old:1"));
+    bench.hostsAfter(first);
+    bench.hostsAfter(first, link("b", "two", sending("new:1")));
+    const [, second] = bench.clients;
+    assertEquals(second!.lookup("old:1") !== undefined, isViewCommon);
+  }
 });
