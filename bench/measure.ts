@@ -53,13 +53,14 @@ function workloadOf({ name, only }: Pick<Task, "name" | "only">): Workload {
 async function measure(task: Task): Promise<Result> {
   const { name, context, machine, runs } = task;
   const workload = workloadOf(task);
-  await buildPrograms({
+  const needs = {
     istiod: workload.needsIstiod === true || "istiod" in workload.contenders,
     java: "java-control-plane" in workload.contenders,
     kube: workload.needsKube === true,
     envoy: workload.needsEnvoy === true,
     registry: workload.needsRegistry,
-  });
+  };
+  if (!workload.needsNoPrograms) await buildPrograms(needs);
   await using kube = workload.needsKube ? await startCluster(context) : undefined;
   const all = Object.entries(workload.contenders).map(([who, run]) => ({
     who,

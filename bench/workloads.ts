@@ -29,6 +29,7 @@ import {
 } from "./pinnace_server.ts";
 import { measurePushes, type PushWorkload } from "./push_workload.ts";
 import { measureSelectors } from "./selectors.ts";
+import { measureStages, type Route } from "./stages.ts";
 import { measureWan } from "./wan.ts";
 import { type Alternative, ALTERNATIVES, type Starter } from "./alternatives.ts";
 import { measureAdmission, measureUncheckedAdmission } from "./admission.ts";
@@ -76,6 +77,8 @@ export interface Workload {
   /** Whether all its runs share a Kubernetes API. */
   readonly needsKube?: boolean;
   readonly needsEnvoy?: boolean;
+  /** Set if it starts only Pinnace, so that nothing else is built. */
+  readonly needsNoPrograms?: boolean;
   /** Set if it starts istiod, which is not among its contenders. */
   readonly needsIstiod?: boolean;
   /** The registry to install. */
@@ -322,6 +325,9 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     ],
     runs: { [BARE_CLIENT]: BASELINE_RUNS },
   },
+  "stages": stages("xds", 10_000, "by `xds://`"),
+  "stages-site": stages("site", 1000, "of one site, on its receiver"),
+  "stages-kubernetes": stages("kubernetes", 1000, "by Kubernetes"),
   ...withTenfold("nacos", {
     title: "1,000 services and 3,000 instances in Nacos",
     needsRegistry: "nacos",
@@ -431,6 +437,18 @@ function standalone(title: string, run: Run, bounds: Figures, floor?: Run): Work
     targets: atMost(bounds),
     contenders: { [PINNACE]: run, ...(floor && { [DENO]: floor }) },
     runs: { [DENO]: BASELINE_RUNS },
+  };
+}
+
+function stages(route: Route, routes: number, how: string): Workload {
+  return {
+    ...standalone(
+      `an edit of ${routes.toLocaleString("en")} routes ${how}`,
+      (context) => measureStages(context, route, routes),
+      { stagedHoldFew: 2, stagedHoldMany: 2, stagedGrowth: 12 },
+    ),
+    needsNoPrograms: true,
+    runs: { [PINNACE]: 1 },
   };
 }
 
