@@ -68,7 +68,13 @@ for (const [name, create] of Object.entries(BACK_ENDS)) {
       assertEquals(JSON.parse(stdout), await get("fleet"));
       for (const [site, state] of [["a", "served"], ["b", "withdrawn"], ["d", "served"]]) {
         const one = await runCommand(time, ["fleet", `site-${site}`, "-o", "json", ...cluster]);
-        const service = { name: "shop/pos", hosts: ["pos.test"], ports: ["80/HTTP"], state };
+        const service = {
+          name: "shop/pos",
+          hosts: ["pos.test"],
+          ports: ["80/HTTP"],
+          state,
+          health: { state: "unchecked" },
+        };
         const [own, ...others] = JSON.parse(one.stdout).services;
         assertEquals([own.name, own.state, others], [`shop/own-${site}`, "served", [service]]);
       }
