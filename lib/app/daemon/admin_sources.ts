@@ -39,7 +39,7 @@ export interface AdminServiceSources {
   readonly blocked: () => readonly BlockedAt[];
   /** Whether a stage waits for an istiod that has disconnected. */
   readonly isStageInterrupted: () => boolean;
-  readonly istiods: () => Pick<IstiodWatch, "outages" | "forget">;
+  readonly istiods: () => Pick<IstiodWatch, "isMissing" | "outages" | "forget">;
   readonly rollout: () => Rollout;
   readonly checks: () => CheckResults | undefined;
   readonly served: NonNullable<AdminSources["served"]>;

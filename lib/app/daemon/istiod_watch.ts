@@ -3,7 +3,12 @@
  * none is connected. Unlike the stages, it never gives up on one.
  */
 import { type Alert, ISTIOD } from "../../base/model/alerts.ts";
-import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import {
+  type BlockedObject,
+  ISTIOD_GONE,
+  keyOf,
+  type ObjectName,
+} from "../../base/model/blocks.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { forgetArguments, type Suggest } from "../../base/util/shell.ts";
 import { summarizeNames } from "../../core/rollout/rollout_status.ts";
@@ -97,10 +102,19 @@ export class IstiodWatch implements Disposable {
     this.#update();
   }
 
-  /** Returns a condition for each wave in which a change waits, however briefly. */
-  outages(): Alert[] {
+  /** Whether a wave has lost its istiods, even if no change waits. */
+  get isMissing(): boolean {
+    return this.#absences.size > 0;
+  }
+
+  /**
+   * Returns a condition for each wave in which a change waits, however briefly. With `only`, it must
+   * be a change to an object with that `namespace/name`.
+   */
+  outages(only?: string): Alert[] {
     return [...this.#absences].flatMap(([wave, { waiting, since }]): Alert[] => {
       if (since === undefined) return [];
+      if (only !== undefined && !waiting.some(({ name }) => name === only)) return [];
       const place = this.#snapshots.size > 1 ? ` in wave ${wave}` : "";
       const names = summarizeNames([...new Set(waiting.map(({ name }) => name))]);
       const message = `no istiod or Pilot is connected${place}, so the changes to ${names} reach ` +
@@ -118,13 +132,8 @@ export class IstiodWatch implements Disposable {
 
   /** Edges of every release wait for a `staged` object, and keep its old tunnel targets. */
   blocksOf(source: string): BlockedObject[] {
-    return (this.#bySource.get(source) ?? []).map(({ kind, name }) => ({
-      kind,
-      name,
-      code: "staged",
-      reason: "istiod was not connected to the receiver, so the change has reached no proxy",
-      remedy: "it continues when istiod connects; see `pinnace status` at the receiver",
-    }));
+    const waiting = this.#bySource.get(source) ?? [];
+    return waiting.map(({ kind, name }) => ({ kind, name, ...ISTIOD_GONE }));
   }
 
   /** Returns the remote sources with a change that an alert is about. */

@@ -76,6 +76,18 @@ export function stagedCause(stage: string): BlockCause {
   };
 }
 
+/** A receiver's cause while it has lost istiod. Edges recognize its reason, which must not change. */
+export const ISTIOD_GONE: BlockCause = {
+  code: "staged",
+  reason: "istiod was not connected to the receiver, so the change has reached no proxy",
+  remedy: "it continues when istiod connects; see `pinnace status` at the receiver",
+};
+
+/** Unlike a stage, such a block does not end by itself. */
+export function awaitsIstiod({ code, reason }: BlockCause): boolean {
+  return code === ISTIOD_GONE.code && reason === ISTIOD_GONE.reason;
+}
+
 /** Returns the cause and the remedy of a block. */
 export function explainBlock({ reason, remedy, waitsFor }: Omit<BlockCause, "code">): string {
   return `${waitsFor === undefined ? "" : `waits for ${waitsFor}: `}${reason}; ${remedy}`;

@@ -1,5 +1,6 @@
 /** Decides whether a sink lacks the current data of its wave, why, and since when. */
 import { isIP } from "node:net";
+import { awaitsIstiod } from "../../base/model/blocks.ts";
 import { KINDS } from "../../base/model/kind.ts";
 import type { Lag } from "../plugin/sink_member.ts";
 import type { SessionInfo } from "../server/session/session_info.ts";
@@ -60,6 +61,7 @@ export class LagTracker {
   #blocker(session: LagSession): string | undefined {
     const shortfall = shortfallOf(session.member?.()?.refusal, session.blocks);
     if (shortfall !== undefined) return shortfall;
+    if (session.blocks?.listed.some(awaitsIstiod)) return session.blocks.describe();
     const requested = new Set(session.subscriptions().map(({ type }) => type));
     const missing = KINDS.filter(({ kind, collection }) =>
       (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&

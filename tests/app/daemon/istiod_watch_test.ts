@@ -6,6 +6,7 @@ import { freePorts } from "../../interop/lib/ports.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { service } from "../admin/ui/site.ts";
 import { pinnace } from "../cli/command.ts";
+import { failureOf, flagsOf, ping } from "../cli/ping/rig.ts";
 import { quickLaunch, Running } from "./running.ts";
 
 const MINUTE = 60_000;
@@ -200,7 +201,7 @@ Deno.test("istiod watch: a site waits while its receiver has lost istiod", async
   await receiver.run();
   const configOf = (endpoint: string): string =>
     `instance: fra\nsinks: ["${address}"]\nservices:\n${service("orders", [endpoint])}\n`;
-  await using edge = await Running.start(quickLaunch(), configOf("192.0.2.1"));
+  await using edge = await Running.start(quickLaunch(), configOf("127.0.0.1"));
   const syncOf = async () => JSON.parse((await edge.get("/api/v1/sync")).text);
   {
     using istiod = new FakeIstiod();
@@ -208,7 +209,7 @@ Deno.test("istiod watch: a site waits while its receiver has lost istiod", async
     await until("istiod has the service", () => istiod.endpoints.length === 1);
   }
   await until("istiod has left", async () => (await receiver.status()).peers.length === 0);
-  await edge.write(configOf("192.0.2.2"));
+  await edge.write(configOf("127.0.0.2"));
   await until(
     "the site waits for istiod",
     async () => /istiod was not connected to the receiver/.test(JSON.stringify(await syncOf())),
@@ -217,7 +218,14 @@ Deno.test("istiod watch: a site waits while its receiver has lost istiod", async
     "the receiver counts the site's service as changed",
     async () => (await receiver.status()).events[0].services.changed.count === 1,
   );
+  // The alert `sinkBehind` follows a minute later.
+  assertMatch((await edge.status()).sinks[0].behind.reason, /istiod was not connected/);
+  for (const instance of [edge, receiver]) {
+    const report = await ping("orders", ...flagsOf(instance));
+    assertMatch(failureOf(report), /^delivery: .*(?:reach|reached) no proxy/);
+  }
   using returned = new FakeIstiod();
   await returned.connect(receiver.address);
   await until("the site is in sync", async () => (await syncOf()).synced);
+  assertEquals((await edge.status()).sinks[0].behind, undefined);
 });

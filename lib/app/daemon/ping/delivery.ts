@@ -1,7 +1,8 @@
 /** The second step of `ping` at an instance: whether its waves, sinks and peers have a service. */
 import type { Consumer } from "../../../core/plugin/consumer.ts";
-import { listFirst } from "../../../base/util/text.ts";
-import { BLOCK_CODES, keyOf } from "../../../base/model/blocks.ts";
+import { listFirst, truncate } from "../../../base/util/text.ts";
+import { awaitsIstiod, BLOCK_CODES, keyOf } from "../../../base/model/blocks.ts";
+import type { Service } from "../../../base/model/service.ts";
 import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { SinkStatus } from "../../../core/plugin/sink.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -12,8 +13,12 @@ import type { Commands } from "../command_flags.ts";
 import { tunnelOutage } from "../sink_manager.ts";
 import { waveObstacles } from "../sync_report.ts";
 
+/** Longest text from a client, in UTF-16 code units. */
+const MAX_CLIENT_TEXT = 500;
+
 export function deliverySteps(
   key: string,
+  { hosts }: Pick<Service, "hosts">,
   sources: AdminServiceSources,
   commands: Commands,
 ): Step[] {
@@ -27,6 +32,11 @@ export function deliverySteps(
       sinkFailure(key, sink, sources.consumers(), commands) ?? []
     ),
     ...sources.consumers().flatMap((consumer) => tlsFailure(key, consumer) ?? []),
+    ...sources.istiods().outages(key).map(({ message }) => failed("delivery", message, status)),
+    ...rejectionSteps(key, hosts, sources.consumers(), status),
+    ...sources.findings()
+      .filter(({ rule, subject }) => rule === "view/port-taken" && subject === key)
+      .map(({ message }) => warning("delivery", `at Envoys, ${message}`, status)),
   ];
   if (steps.some(({ status }) => status === "failed")) return steps;
   const takers = new Set(sources.consumers().filter((one) => isGiven(one, key)).map(nameOf));
@@ -47,6 +57,10 @@ function withoutTaker(sources: AdminServiceSources): Step {
   }
   const isReceiver = sources.cache.current!.snapshot.settings.receive !== undefined;
   const detail = "this instance has it, but no sink or connected client gets it";
+  if (sources.istiods().isMissing) {
+    const gone = `${detail}; istiod was connected, and has left`;
+    return failed("delivery", gone, "check that istiod runs and can reach this instance");
+  }
   const remedy = "connect istiod, with this instance's `listen` address as xds://HOST:PORT in " +
     "meshConfig.configSources, or connect another client, or add a Kubernetes sink";
   return (isReceiver ? failed : warning)("delivery", detail, remedy);
@@ -85,7 +99,7 @@ function sinkFailure(
   if (own.length > 0 && given.length === 0 && behind === undefined) return undefined;
   const block = own.values()
     .map(({ blocks }) => blocks?.get(keyOf({ kind: SERVICE_ENTRY, name: key }))).find(Boolean);
-  if (block !== undefined && BLOCK_CODES[block.code].isRefusal) {
+  if (block !== undefined && (BLOCK_CODES[block.code].isRefusal || awaitsIstiod(block))) {
     const detail = `the sink ${name} has blocked it (${block.code}): ${block.reason}`;
     return failed("delivery", detail, block.remedy);
   }
@@ -97,6 +111,36 @@ function sinkFailure(
   }
   const outage = tunnelOutage(sink);
   return outage && failed("delivery", `the sink ${name}: ${outage.reason}`, check);
+}
+
+/** A client rejects a push as a whole, so only a host in its message proves that it concerns this one. */
+function rejectionSteps(
+  key: string,
+  hosts: readonly string[],
+  consumers: readonly Consumer[],
+  remedy: string,
+): Step[] {
+  const rejections = consumers.filter((one) => one.sink === undefined && isGiven(one, key))
+    .flatMap((one) => {
+      const message = one.member?.()?.refusal?.message;
+      return message === undefined ? [] : [{ client: nameOf(one), message }];
+    });
+  const own = rejections.find(({ message }) => {
+    const words = message.toLowerCase().split(/[^\w.*-]+/);
+    return hosts.some((host) => words.includes(host.toLowerCase()));
+  });
+  const shown = own ?? rejections[0];
+  if (shown === undefined) return [];
+  const reason = truncate(shown.message, MAX_CLIENT_TEXT);
+  return own === undefined
+    ? [
+      warning(
+        "delivery",
+        `${shown.client} has rejected a push, which may affect it: ${reason}`,
+        remedy,
+      ),
+    ]
+    : [failed("delivery", `${shown.client} has rejected it: ${reason}`, remedy)];
 }
 
 function tlsFailure(key: string, consumer: Consumer): Step | undefined {

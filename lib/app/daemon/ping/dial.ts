@@ -41,8 +41,8 @@ const MAX_PARALLEL = 128;
 /** The statuses with which a gRPC server turns away another method or content type. */
 const NOT_A_CALL: readonly number[] = [405, 415];
 
-const CERTIFICATE_REMEDY = "correct the backend's certificate; the service names a private CA in " +
-  "`tls.caCertificates` or, for an HTTPS port, in `healthCheck.tls.ca`";
+const CERTIFICATE_REMEDY = "correct the backend's certificate, or name its CA in " +
+  "`tls.caCertificates` and its name in `tls.sni`; for an HTTPS port, set `healthCheck.tls.ca`";
 
 const AT_THE_SITE = "run ping with --path at the service's site, with those files in its `tls` " +
   "or `healthCheck.tls`";

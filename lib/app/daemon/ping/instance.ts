@@ -25,6 +25,7 @@ import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
+import type { DiskState } from "../config/config_follower.ts";
 import { type KnownService, knownService } from "../find_service.ts";
 import { deliverySteps, isGiven } from "./delivery.ts";
 import {
@@ -58,6 +59,7 @@ export class InstanceDestination implements Destination {
     commands: Commands,
     newest: Snapshot,
     services: readonly KnownService[],
+    disk: DiskState,
   ) {
     this.#sources = sources;
     this.#commands = commands;
@@ -65,7 +67,11 @@ export class InstanceDestination implements Destination {
     this.name = newest.settings.instance;
     this.services = services;
     this.sites = sources.fleet?.()?.sites ?? [];
-    this.problems = withOwnProblems(this.name, this.sites, sources);
+    const isPending = disk.kind === "changed" || disk.kind === "unfinished";
+    this.problems = [
+      ...isPending ? [pendingEdit(this.name, commands)] : [],
+      ...withOwnProblems(this.name, this.sites, sources),
+    ];
   }
 
   static async read(
@@ -74,7 +80,7 @@ export class InstanceDestination implements Destination {
     commands: Commands,
   ): Promise<InstanceDestination> {
     const services = await systemSlices().finish(servicesOf(newest, sources));
-    return new InstanceDestination(sources, commands, newest, services);
+    return new InstanceDestination(sources, commands, newest, services, await sources.disk());
   }
 
   portsOf(key: string): Service["ports"] {
@@ -115,7 +121,10 @@ export class InstanceDestination implements Destination {
     return {
       service,
       origins: [...origins.values()],
-      steps: [...deliverySteps(key, this.#sources, this.#commands), ...this.#healthSteps(key)],
+      steps: [
+        ...deliverySteps(key, service, this.#sources, this.#commands),
+        ...this.#healthSteps(key),
+      ],
       endpoints: [...endpoints.values()],
       routeSteps: routes,
       hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
@@ -204,6 +213,16 @@ export class InstanceDestination implements Destination {
       return warning("delivery", detail, "repair the endpoint or the check");
     });
   }
+}
+
+function pendingEdit(instance: string, { admin }: Commands): Problem {
+  return {
+    kind: "config",
+    severity: "error",
+    site: instance,
+    message: "an edit of its files is not loaded yet",
+    remedy: `run ${admin("status", "--wait")}, and ping again`,
+  };
 }
 
 /** Returns the fleet's problems, after the blocks, holds and errors that this process has in full. */

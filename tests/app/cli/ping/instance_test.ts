@@ -47,6 +47,14 @@ Deno.test("ping: a release without the route leaves everything unchecked", async
   assertMatch(`${steps[0]!.detail} ${steps[0]!.remedy}`, /release without ping.*upgrade/);
 });
 
+Deno.test("ping: says that an edit is not loaded yet", async () => {
+  const slow = "push: { quiet: 1m, max: 1m }";
+  await using edge = await Running.start(quickLaunch(), config([], slow));
+  await edge.write(config([service("web", 1)], slow));
+  const { steps } = await ping("web", ...flagsOf(edge));
+  assertMatch(JSON.stringify(steps), /an edit of its files is not loaded yet.*status --wait/);
+});
+
 fullTest("ping: does not pass a split to a subset without endpoints", async () => {
   await using web = new WebBackend();
   const selecting = (name: string, split: object) => (
