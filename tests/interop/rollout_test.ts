@@ -93,7 +93,10 @@ interopTest(
     const { id } = (await reaches(pinnace, "settled settled")).snapshot!;
     await pinnace.write({ ...config, services: servicesOf("a", "b") });
     await reaches(pinnace, "manual settled");
-    assertMatch((await pinnace.snapshots("list")).out, /published {2}wave 1 \(manual\)\n.*wave 2/);
+    assertMatch(
+      (await pinnace.snapshots("list")).out,
+      /published {2}wave 1 \(manual\) {2}added default\/b \(by pinnace\.yaml\)\n.*wave 2/,
+    );
     assertEquals(
       (await pinnace.snapshots("show", id, "--format=names")).out,
       "ServiceEntry/default/a\n",
