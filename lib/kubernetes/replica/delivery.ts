@@ -5,7 +5,7 @@ import type { Settings } from "../../base/model/settings.ts";
 import type { Delivery } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
 import type { Select } from "../../core/view/select.ts";
-import type { Cluster } from "../sink/cluster.ts";
+import type { Cluster } from "../sink/live/cluster.ts";
 import type { Leases } from "./lease.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Liveness } from "./liveness.ts";

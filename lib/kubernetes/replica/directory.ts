@@ -5,8 +5,8 @@ import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { ApiClient } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
 import { type ApiObject, LEASE, Resources, type Scope, type WatchEvent } from "../api/resources.ts";
-import type { Cluster } from "../sink/cluster.ts";
-import { MANAGED_BY } from "../sink/objects.ts";
+import type { Cluster } from "../sink/live/cluster.ts";
+import { MANAGED_BY } from "../sink/live/objects.ts";
 import {
   contactsOf,
   type LeaseRecord,

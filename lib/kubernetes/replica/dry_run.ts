@@ -3,7 +3,7 @@ import { systemSlices } from "../../base/util/slices.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import { mergeModeOf } from "../../base/model/settings.ts";
 import { dryRunInCluster } from "../sink/dry_run.ts";
-import { standInFor } from "../sink/placement.ts";
+import { standInFor } from "../sink/live/placement.ts";
 import { isRestricted } from "../../sources/grants/rights.ts";
 import { emptySnapshot } from "../../core/snapshot/snapshot.ts";
 import { PortTable } from "../../sites/tunnel/port_table.ts";

@@ -5,7 +5,7 @@
  * next stream's guard would let it pass.
  */
 import { isExcessive } from "../../core/safety/guard.ts";
-import type { ClusterHold } from "../sink/deletion_guard.ts";
+import type { ClusterHold } from "../sink/guard/deletion_guard.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 export class LastingHold {

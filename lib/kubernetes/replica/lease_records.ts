@@ -2,10 +2,10 @@
 import { parseReport, readTime } from "../../sites/fleet/report.ts";
 import { readRefusals, type Refusals, withRefusals } from "../../sites/fleet/refusals.ts";
 import { readTolerated } from "../../sites/fleet/tolerated.ts";
-import { parseMapping } from "../sink/placement.ts";
+import { parseMapping } from "../sink/live/placement.ts";
 import type { SiteContact, SiteProblem, SiteReport } from "../../base/model/fleet.ts";
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
-import { OWNER_KEY } from "../sink/objects.ts";
+import { OWNER_KEY } from "../sink/live/objects.ts";
 import {
   ANNOTATIONS,
   claimedName,

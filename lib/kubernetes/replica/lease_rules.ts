@@ -7,7 +7,7 @@ import {
   parseLabel,
   relationOfLabels,
 } from "../../core/server/session/duplicate_streams.ts";
-import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../sink/objects.ts";
+import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../sink/live/objects.ts";
 import { formatOffers, type Offers, parseOffers } from "./lease_offers.ts";
 
 export interface LeaseObject {

@@ -1,6 +1,6 @@
 /** Implements `kubernetes.liveness`, and cleans up the Leases that no stream will release. */
 import { forEachConcurrently } from "../../base/util/semaphore.ts";
-import type { Cluster } from "../sink/cluster.ts";
+import type { Cluster } from "../sink/live/cluster.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Leases } from "./lease.ts";
 import type { LeaseRecord } from "./lease_records.ts";

@@ -8,7 +8,7 @@ import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
 import type { Claimant, Delivery, DryRunRequest } from "../../sources/receiver/backend.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
-import type { Cluster } from "../sink/cluster.ts";
+import type { Cluster } from "../sink/live/cluster.ts";
 import { NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import { Leases } from "./lease.ts";
 import {

@@ -1,6 +1,6 @@
 /** The Lease by which a replica shows that it runs. It grants nothing, so it is no fence. */
-import type { Cluster } from "../sink/cluster.ts";
-import { MANAGED_BY } from "../sink/objects.ts";
+import type { Cluster } from "../sink/live/cluster.ts";
+import { MANAGED_BY } from "../sink/live/objects.ts";
 import { type Leases, RELEASE_TIMEOUT } from "./lease.ts";
 import {
   holderOf,

@@ -13,7 +13,7 @@ import { leaseName } from "./lease_rules.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { SharedHost } from "../../base/model/fleet.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
-import { SELECTOR_KEY } from "../sink/spec_summary.ts";
+import { SELECTOR_KEY } from "../sink/live/spec_summary.ts";
 import { mergeModeOf } from "../../base/model/settings.ts";
 import {
   sameAddressFinding,
@@ -21,11 +21,11 @@ import {
   suspendedFinding,
   withdrawnFinding,
 } from "../../sources/hosts/findings.ts";
-import { type LiveObject, ownerNameOf } from "../sink/objects.ts";
+import { type LiveObject, ownerNameOf } from "../sink/live/objects.ts";
 import { forEachConcurrently } from "../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../sink/step_queue.ts";
-import { Writer } from "../sink/writer.ts";
-import { isWithdrawn, WITHDRAWN } from "../sink/index_keys.ts";
+import { MAX_SLOW } from "../sink/write/step_queue.ts";
+import { Writer } from "../sink/write/writer.ts";
+import { isWithdrawn, WITHDRAWN } from "../sink/live/index_keys.ts";
 
 /** Milliseconds. */
 const CHECK_INTERVAL = 1000;

@@ -1,7 +1,7 @@
 /** Shares a replica's refusals through one Lease, so that writes do not grow with the dials or sites. */
 import { addRefusal, formatRefusals, type RefusedDial } from "../../sites/fleet/refusals.ts";
 import type { SiteRefusal } from "../../base/model/fleet.ts";
-import { MANAGED_BY } from "../sink/objects.ts";
+import { MANAGED_BY } from "../sink/live/objects.ts";
 import type { Leases } from "./lease.ts";
 import { refusalsIn } from "./lease_records.ts";
 import { ANNOTATIONS, ROLE_KEY } from "./lease_rules.ts";

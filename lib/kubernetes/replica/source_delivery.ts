@@ -12,10 +12,10 @@ import {
   LoopbackObjects,
 } from "../../core/snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../core/view/select.ts";
-import type { Plan } from "../sink/plan.ts";
+import type { Plan } from "../sink/plan/plan.ts";
 import { Reconciler } from "../sink/reconciler.ts";
-import type { Outcome } from "../sink/steps.ts";
-import type { Review } from "../sink/steps_input.ts";
+import type { Outcome } from "../sink/write/steps.ts";
+import type { Review } from "../sink/order/steps_input.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import {
   ANNOTATIONS,

@@ -2,9 +2,13 @@
 import { EmptyStart } from "../../core/publish/empty_start.ts";
 import type { Hold } from "../../core/publish/types.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
-import { type ClusterHold, DeletionGuard, describeClusterHold } from "../sink/deletion_guard.ts";
-import type { Plan } from "../sink/plan.ts";
-import { RecentLosses } from "../sink/recent_losses.ts";
+import {
+  type ClusterHold,
+  DeletionGuard,
+  describeClusterHold,
+} from "../sink/guard/deletion_guard.ts";
+import type { Plan } from "../sink/plan/plan.ts";
+import { RecentLosses } from "../sink/guard/recent_losses.ts";
 import type { ReplicaContext } from "./delivery.ts";
 import { LastingHold } from "./lasting_hold.ts";
 import type { LeaseKeeper } from "./lease_keeper.ts";

@@ -3,9 +3,9 @@ import type { RuleInfo } from "../../core/convert/rules/rule.ts";
 import { listFirst, plural } from "../../base/util/text.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { resourceNameOf, type Scope } from "../api/resources.ts";
-import type { ScopeFailure } from "./cluster.ts";
-import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./objects.ts";
-import { SELECTOR_KEY } from "./spec_summary.ts";
+import type { ScopeFailure } from "./live/cluster.ts";
+import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./live/objects.ts";
+import { SELECTOR_KEY } from "./live/spec_summary.ts";
 import { DEFINITION_ID_PREFIX } from "../../sources/hosts/definition.ts";
 import { type BlockCause, type BlockCode, keyOf } from "../../base/model/blocks.ts";
 

@@ -1,16 +1,16 @@
 /** Connects the Kubernetes sink to its cluster. */
-import { serviceRangesOf } from "./service_ranges.ts";
+import { serviceRangesOf } from "./live/service_ranges.ts";
 import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { ApiClient } from "../api/client.ts";
 import { readAccess } from "../api/kubeconfig.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "./live/cluster.ts";
 import { runSingleOwner } from "./single_owner.ts";
 import { warningLog } from "../api/warnings.ts";
 import { OutageError } from "../api/errors.ts";
-import { Outages } from "./recovery.ts";
+import { Outages } from "./live/recovery.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 
 const outagesOf = cachedByIdentity((_: SinkContext): Outages => new Outages());

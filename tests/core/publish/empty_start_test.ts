@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
 import { EmptyStart } from "../../../lib/core/publish/empty_start.ts";
-import { DeletionGuard } from "../../../lib/kubernetes/sink/deletion_guard.ts";
+import { DeletionGuard } from "../../../lib/kubernetes/sink/guard/deletion_guard.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";
 import { settle } from "../../base/util/fake_clock.ts";
 import {

@@ -5,18 +5,18 @@ import { renderResource } from "../../../lib/core/convert/render.ts";
 import { runToCompletion } from "../../../lib/base/util/run_to_completion.ts";
 import { LocalConfigState } from "../../../lib/core/publish/local_config_state.ts";
 import { GuardedSet } from "../../../lib/core/publish/source_states.ts";
-import { DeletionGuard } from "../../../lib/kubernetes/sink/deletion_guard.ts";
-import { ObjectIndex } from "../../../lib/kubernetes/sink/object_index.ts";
+import { DeletionGuard } from "../../../lib/kubernetes/sink/guard/deletion_guard.ts";
+import { ObjectIndex } from "../../../lib/kubernetes/sink/live/object_index.ts";
 import {
   DURING_HOLD_KEY,
   manifestOf,
   summarizeLive,
-} from "../../../lib/kubernetes/sink/objects.ts";
-import { Planner } from "../../../lib/kubernetes/sink/planner.ts";
-import { Removals } from "../../../lib/kubernetes/sink/removals.ts";
-import { Retries } from "../../../lib/kubernetes/sink/retries.ts";
-import { firstPhase } from "../../../lib/kubernetes/sink/phases.ts";
-import { Steps } from "../../../lib/kubernetes/sink/steps.ts";
+} from "../../../lib/kubernetes/sink/live/objects.ts";
+import { Planner } from "../../../lib/kubernetes/sink/plan/planner.ts";
+import { Removals } from "../../../lib/kubernetes/sink/guard/removals.ts";
+import { Retries } from "../../../lib/kubernetes/sink/write/retries.ts";
+import { firstPhase } from "../../../lib/kubernetes/sink/order/phases.ts";
+import { Steps } from "../../../lib/kubernetes/sink/write/steps.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { type Objects, snapshotOf } from "../view/istio_objects.ts";
 import { sitePlanner } from "../../../lib/kubernetes/replica/sharing/site_plan.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { ApiError } from "../../../lib/kubernetes/api/errors.ts";
-import { Cluster } from "../../../lib/kubernetes/sink/cluster.ts";
+import { Cluster } from "../../../lib/kubernetes/sink/live/cluster.ts";
 import { LeaseDirectory } from "../../../lib/kubernetes/replica/directory.ts";
 import { Leases } from "../../../lib/kubernetes/replica/lease.ts";
 import { LeaseKeeper } from "../../../lib/kubernetes/replica/lease_keeper.ts";

@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { readSites } from "../../../lib/kubernetes/replica/sharing/offers.ts";
 import { moveMark } from "../../../lib/kubernetes/replica/lease_offers.ts";
-import { ENTRY_KEY, OWNER_KEY } from "../../../lib/kubernetes/sink/objects.ts";
-import { SELECTOR_KEY } from "../../../lib/kubernetes/sink/spec_summary.ts";
+import { ENTRY_KEY, OWNER_KEY } from "../../../lib/kubernetes/sink/live/objects.ts";
+import { SELECTOR_KEY } from "../../../lib/kubernetes/sink/live/spec_summary.ts";
 
 const ENTRY = {
   kind: "ServiceEntry",

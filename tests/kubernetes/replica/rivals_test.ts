@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { SourceRivals } from "../../../lib/kubernetes/replica/sharing/rivals.ts";
-import type { LiveObject } from "../../../lib/kubernetes/sink/objects.ts";
-import { plan, type PlanInput } from "../../../lib/kubernetes/sink/plan.ts";
+import type { LiveObject } from "../../../lib/kubernetes/sink/live/objects.ts";
+import { plan, type PlanInput } from "../../../lib/kubernetes/sink/plan/plan.ts";
 import { desiredOf, entry, handMade, indexOf, names, stored } from "../sink/objects.ts";
 
 const OWN = entry("shop/a");

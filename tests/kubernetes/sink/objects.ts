@@ -2,13 +2,13 @@
 import { convertManifest } from "../../../lib/core/convert/manifest/manifest.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
 import type { Resource } from "../../../lib/base/model/resource.ts";
-import { ObjectIndex } from "../../../lib/kubernetes/sink/object_index.ts";
+import { ObjectIndex } from "../../../lib/kubernetes/sink/live/object_index.ts";
 import {
   type LiveObject,
   manifestOf,
   summarizeLive,
-} from "../../../lib/kubernetes/sink/objects.ts";
-import { plan, type PlanInput } from "../../../lib/kubernetes/sink/plan.ts";
+} from "../../../lib/kubernetes/sink/live/objects.ts";
+import { plan, type PlanInput } from "../../../lib/kubernetes/sink/plan/plan.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";
 import { mcpResourceCodec } from "../../../lib/base/wire/messages.ts";
 import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";

@@ -4,7 +4,7 @@ import { renderResource } from "../../../core/convert/render.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
 import { type Problem, RULES } from "../../../kubernetes/sink/findings.ts";
-import { ObjectIndex } from "../../../kubernetes/sink/object_index.ts";
+import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
 import {
   FIELD_MANAGER,
   isGone,
@@ -16,20 +16,23 @@ import {
   ownerNameOf,
   selectsGenerated,
   VERSION_KEY,
-} from "../../../kubernetes/sink/objects.ts";
-import { EMPTIED_LABEL } from "../../../kubernetes/sink/emptied_entries.ts";
+} from "../../../kubernetes/sink/live/objects.ts";
+import { EMPTIED_LABEL } from "../../../kubernetes/sink/plan/emptied_entries.ts";
 import {
   plan,
   type PlanInput,
   type RefusedWrite,
   type Write,
-} from "../../../kubernetes/sink/plan.ts";
+} from "../../../kubernetes/sink/plan/plan.ts";
 import type { JsonObject } from "../../../base/wire/proto_json.ts";
 import { type ComparedObject, diffObjects, type DiffReport } from "../diff/report.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
-import { type ClusterChange, withReferences } from "../../../kubernetes/sink/blocked_objects.ts";
-import { ClusterDestination } from "../../../kubernetes/sink/cluster_destination.ts";
-import { noProgress } from "../../../kubernetes/sink/step.ts";
+import {
+  type ClusterChange,
+  withReferences,
+} from "../../../kubernetes/sink/live/blocked_objects.ts";
+import { ClusterDestination } from "../../../kubernetes/sink/order/cluster_destination.ts";
+import { noProgress } from "../../../kubernetes/sink/plan/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { resolve } from "../../../core/safety/resolve/resolve.ts";
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";

@@ -1,5 +1,5 @@
 /** Collects what Pinnace has written to a cluster, by owner. */
-import type { LiveObject } from "../../../kubernetes/sink/objects.ts";
+import type { LiveObject } from "../../../kubernetes/sink/live/objects.ts";
 import type { Connection } from "./connection.ts";
 import { describeLeaseGap, findLeases, type OwnerLease } from "./leases.ts";
 import { describeGaps, requireListed, type Search, search, writtenFor } from "./search.ts";

@@ -1,6 +1,6 @@
 /** Finds the Leases that receiver replicas hold for owners. */
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
-import { OWNER_KEY, ownerLabel } from "../../../kubernetes/sink/objects.ts";
+import { OWNER_KEY, ownerLabel } from "../../../kubernetes/sink/live/objects.ts";
 import {
   leaseName,
   leasesPath,

@@ -2,7 +2,7 @@
 import { monotonicClock } from "../../../base/util/clock.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { Log } from "../../../base/log/log.ts";
-import { Cluster } from "../../../kubernetes/sink/cluster.ts";
+import { Cluster } from "../../../kubernetes/sink/live/cluster.ts";
 import { LeaseDirectory } from "../../../kubernetes/replica/directory.ts";
 import { Leases } from "../../../kubernetes/replica/lease.ts";
 import { cleanUp } from "../../../kubernetes/replica/tunnel/cleanup.ts";

@@ -5,7 +5,11 @@ import { listFirst, plural } from "../../../base/util/text.ts";
 import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { ApiError } from "../../../kubernetes/api/errors.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
-import { type LiveObject, ownerLabel, summarizeLive } from "../../../kubernetes/sink/objects.ts";
+import {
+  type LiveObject,
+  ownerLabel,
+  summarizeLive,
+} from "../../../kubernetes/sink/live/objects.ts";
 import { instanceOf, LEASE_SECONDS, leasesPath } from "../../../kubernetes/replica/lease_rules.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import type { Screens } from "../output/terminal.ts";
@@ -16,14 +20,14 @@ import { leasesOf, type OwnerLease } from "./leases.ts";
 import { writtenFor } from "./search.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { findSuccessors } from "./successors.ts";
-import { positionOf } from "../../../kubernetes/sink/phases.ts";
-import { deleteStep, type Step } from "../../../kubernetes/sink/step.ts";
-import { MERGE_PATCH } from "../../../kubernetes/sink/writer.ts";
+import { positionOf } from "../../../kubernetes/sink/order/phases.ts";
+import { deleteStep, type Step } from "../../../kubernetes/sink/plan/step.ts";
+import { MERGE_PATCH } from "../../../kubernetes/sink/write/writer.ts";
 import {
   type Departure,
   type HandoverPatch,
   handoverPatch,
-} from "../../../kubernetes/sink/departure.ts";
+} from "../../../kubernetes/sink/plan/departure.ts";
 
 /** An object to delete, in the state in which it was listed. */
 interface Deletion {

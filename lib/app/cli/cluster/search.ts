@@ -10,7 +10,7 @@ import {
   OWNER_KEY,
   ownerLabel,
   summarizeLive,
-} from "../../../kubernetes/sink/objects.ts";
+} from "../../../kubernetes/sink/live/objects.ts";
 import { ClusterError, type Connection, MAX_NAMES } from "./connection.ts";
 
 export interface Search {

@@ -1,14 +1,14 @@
 /** Finds the objects that other sites still need when their owner is removed. */
 import type { Inventory, Owner } from "./inventory.ts";
-import type { LiveObject } from "../../../kubernetes/sink/objects.ts";
-import { ObjectIndex } from "../../../kubernetes/sink/object_index.ts";
+import type { LiveObject } from "../../../kubernetes/sink/live/objects.ts";
+import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
 import {
   departureFrom,
   unfinishedHandovers,
 } from "../../../kubernetes/replica/sharing/handover.ts";
 import { findCopyHeirs } from "../../../kubernetes/replica/sharing/copy_heirs.ts";
 import type { SiteFacts } from "../../../kubernetes/replica/sharing/offers.ts";
-import type { Departure } from "../../../kubernetes/sink/departure.ts";
+import type { Departure } from "../../../kubernetes/sink/plan/departure.ts";
 import { SERVICE_DOMAIN } from "../../../sources/grants/hosts.ts";
 
 /**

@@ -8,8 +8,8 @@ import { SharedEntries } from "../../../kubernetes/replica/sharing/shared_entrie
 import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { ApiError, hasStatus, OutageError } from "../../../kubernetes/api/errors.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
-import { ObjectIndex } from "../../../kubernetes/sink/object_index.ts";
-import { OWNER_KEY, summarizeLive } from "../../../kubernetes/sink/objects.ts";
+import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
+import { OWNER_KEY, summarizeLive } from "../../../kubernetes/sink/live/objects.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { writtenFor } from "../cluster/search.ts";

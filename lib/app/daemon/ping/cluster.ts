@@ -20,13 +20,13 @@ import { ClusterSiteStore } from "../../../kubernetes/replica/site_store.ts";
 import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
 import type { ApiObject, Resources } from "../../../kubernetes/api/resources.ts";
-import { encodeLive, resourceOfLive } from "../../../kubernetes/sink/live_resources.ts";
+import { encodeLive, resourceOfLive } from "../../../kubernetes/sink/live/live_resources.ts";
 import {
   type LiveObject,
   OWNER_KEY,
   ownerNameOf,
   summarizeLive,
-} from "../../../kubernetes/sink/objects.ts";
+} from "../../../kubernetes/sink/live/objects.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { TrafficObject, TrafficSpec } from "../../../core/safety/resolve/needs.ts";

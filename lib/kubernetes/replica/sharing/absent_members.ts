@@ -1,8 +1,8 @@
 /** Finds the rules that a disconnected member still has for its owner's hosts. Does no I/O. */
-import { rulesInHandover } from "../../sink/departure.ts";
-import { ruleKey, splitKey } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import { type LiveObject, ownerNameOf } from "../../sink/objects.ts";
+import { rulesInHandover } from "../../sink/plan/departure.ts";
+import { ruleKey, splitKey } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import { type LiveObject, ownerNameOf } from "../../sink/live/objects.ts";
 import { isShareable } from "./definition.ts";
 import { isWrittenRule } from "./lost_objects.ts";
 import { workloadsOf } from "./members.ts";

@@ -3,11 +3,17 @@ import type { SiteName } from "../../../sources/hosts/offer.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { type Departure, rulesInHandover } from "../../sink/departure.ts";
-import { splitKey } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import { isGone, type LiveObject, ownerLabel, ownerNameOf, parentOf } from "../../sink/objects.ts";
-import type { PlanInput } from "../../sink/plan.ts";
+import { type Departure, rulesInHandover } from "../../sink/plan/departure.ts";
+import { splitKey } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import {
+  isGone,
+  type LiveObject,
+  ownerLabel,
+  ownerNameOf,
+  parentOf,
+} from "../../sink/live/objects.ts";
+import type { PlanInput } from "../../sink/plan/plan.ts";
 import { isPolicy } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { emptyMark, ruleMark, waitMark } from "../lease_offers.ts";

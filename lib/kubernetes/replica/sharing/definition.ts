@@ -6,8 +6,8 @@ import {
   DEFINITION_ID_PREFIX,
 } from "../../../sources/hosts/definition.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import { isGone, type LiveObject, summarizeDesired } from "../../sink/objects.ts";
-import { mappings, SELECTOR_KEY } from "../../sink/spec_summary.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../../sink/live/objects.ts";
+import { mappings, SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";

@@ -1,10 +1,10 @@
 /** Finds the traffic splits that need the endpoints of a site that has left. Does no I/O. */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
-import { isWithdrawn } from "../../sink/index_keys.ts";
-import type { LiveObject } from "../../sink/objects.ts";
-import { mappings } from "../../sink/spec_summary.ts";
-import { ROUTE_KIND } from "../../sink/phases.ts";
+import { isWithdrawn } from "../../sink/live/index_keys.ts";
+import type { LiveObject } from "../../sink/live/objects.ts";
+import { mappings } from "../../sink/live/spec_summary.ts";
+import { ROUTE_KIND } from "../../sink/order/phases.ts";
 import { withTraffic } from "../../../core/safety/resolve/needs.ts";
 import type { StringMap } from "../../../base/wire/messages/common.ts";
 import { isReachable } from "./members.ts";

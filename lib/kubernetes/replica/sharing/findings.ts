@@ -1,6 +1,6 @@
 /** The findings about hosts that several sites serve through replicas. */
 import { type Problem, problem, RULES } from "../../sink/findings.ts";
-import { type LiveObject, OWNER_KEY } from "../../sink/objects.ts";
+import { type LiveObject, OWNER_KEY } from "../../sink/live/objects.ts";
 import type { RuleInfo } from "../../../core/convert/rules/rule.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { listFirst } from "../../../base/util/text.ts";

@@ -1,6 +1,6 @@
 /** Tells which routes of other sources end with a write. Does no I/O. */
-import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/objects.ts";
-import type { Write } from "../../sink/plan.ts";
+import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
+import type { Write } from "../../sink/plan/plan.ts";
 import { claimMarksOf, marksOfSent } from "./copies.ts";
 import type { OtherSites } from "./other_sites.ts";
 

@@ -5,9 +5,9 @@
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { liveClaims } from "../../sink/confinement.ts";
-import { rulesInHandover } from "../../sink/departure.ts";
-import { type LiveObject, parentOf, summarizeDesired } from "../../sink/objects.ts";
+import { liveClaims } from "../../sink/judge/confinement.ts";
+import { rulesInHandover } from "../../sink/plan/departure.ts";
+import { type LiveObject, parentOf, summarizeDesired } from "../../sink/live/objects.ts";
 import { existingWorkloads } from "../../sink/workloads/changes.ts";
 import { newestVersionsOf } from "../../sink/workloads/kept_entries.ts";
 import { claimsOfResource } from "../../../sources/grants/claims.ts";

@@ -1,9 +1,9 @@
 /** Finds what follows for a source's rules from the names that it has lost. Does no I/O. */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { ruleKey } from "../../sink/index_keys.ts";
-import { isGone, type LiveObject, ownerLabel } from "../../sink/objects.ts";
-import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan.ts";
+import { ruleKey } from "../../sink/live/index_keys.ts";
+import { isGone, type LiveObject, ownerLabel } from "../../sink/live/objects.ts";
+import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
 import {

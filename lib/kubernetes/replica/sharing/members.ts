@@ -1,9 +1,9 @@
 /** Finds the generated WorkloadEntries of shared entries, and the reverse. Does no I/O. */
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { WITHDRAWN } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import { type LiveObject } from "../../sink/objects.ts";
-import { SELECTOR_KEY } from "../../sink/spec_summary.ts";
+import { WITHDRAWN } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import { type LiveObject } from "../../sink/live/objects.ts";
+import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
 import { entriesSelecting, workloadsFor } from "../../sink/workloads/selection.ts";
 import { isShareable, sharedIdOf } from "./definition.ts";
 

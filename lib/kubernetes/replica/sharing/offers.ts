@@ -9,9 +9,9 @@ import type {
   SiteName,
 } from "../../../sources/hosts/offer.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { isWithdrawn } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import { type LiveObject, ownerNameOf, parentOf } from "../../sink/objects.ts";
+import { isWithdrawn } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import { type LiveObject, ownerNameOf, parentOf } from "../../sink/live/objects.ts";
 import { definitionMark, emptyMark, leaveMark, moveMark, type Offers } from "../lease_offers.ts";
 import { liveDefinitionOf } from "./definition.ts";
 import { entriesOf, isReachable, workloadsOf } from "./members.ts";

@@ -6,9 +6,9 @@ import { type BlockedObject, keyOf, stagedCause } from "../../../base/model/bloc
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
-import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/objects.ts";
-import type { Plan, PlanInput, Write } from "../../sink/plan.ts";
-import type { Outcome } from "../../sink/steps.ts";
+import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
+import type { Plan, PlanInput, Write } from "../../sink/plan/plan.ts";
+import type { Outcome } from "../../sink/write/steps.ts";
 import { exportForms } from "../../../core/snapshot/default_export.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { stageMark } from "../lease_offers.ts";

@@ -11,21 +11,21 @@ import type { SiteName } from "../../../sources/hosts/offer.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import type { OwnerHistory } from "../../sink/confinement.ts";
-import type { Departure } from "../../sink/departure.ts";
+import type { OwnerHistory } from "../../sink/judge/confinement.ts";
+import type { Departure } from "../../sink/plan/departure.ts";
 import { blockCauseOf, type Problem } from "../../sink/findings.ts";
-import { claimedHostsOf, findLostHosts, isLost, isUnserved } from "../../sink/lost_hosts.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
+import { claimedHostsOf, findLostHosts, isLost, isUnserved } from "../../sink/judge/lost_hosts.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import {
   isGone,
   type LiveObject,
   ownerLabel,
   selectsGenerated,
   summarizeDesired,
-} from "../../sink/objects.ts";
-import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan.ts";
-import type { Rivals, SitePlan } from "../../sink/site_planner.ts";
-import { writeStep } from "../../sink/step.ts";
+} from "../../sink/live/objects.ts";
+import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
+import type { Rivals, SitePlan } from "../../sink/plan/site_planner.ts";
+import { writeStep } from "../../sink/plan/step.ts";
 import type { ShapeInput } from "../../sink/workloads/changes.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { LabelUsers } from "../../sink/workloads/label_users.ts";

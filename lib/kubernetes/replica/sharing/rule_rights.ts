@@ -2,9 +2,9 @@
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { ruleKey } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import { isGone, type LiveObject, ownerLabel } from "../../sink/objects.ts";
+import { ruleKey } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import { isGone, type LiveObject, ownerLabel } from "../../sink/live/objects.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import {
   routedSubsets,

@@ -1,6 +1,6 @@
 /** Keeps the shared entries of a cluster, and reads again only those that have changed. */
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import type { LiveObject } from "../../sink/objects.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import type { LiveObject } from "../../sink/live/objects.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { entriesOf } from "./members.ts";
 import { readSharedEntry, type SharedEntry } from "./withdrawal.ts";

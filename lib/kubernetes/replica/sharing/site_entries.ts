@@ -17,9 +17,9 @@ import {
   ownerLabel,
   selectsGenerated,
   summarizeDesired,
-} from "../../sink/objects.ts";
-import { HAS_SIBLING, staysInline } from "../../sink/sibling_entries.ts";
-import type { Step } from "../../sink/step.ts";
+} from "../../sink/live/objects.ts";
+import { HAS_SIBLING, staysInline } from "../../sink/plan/sibling_entries.ts";
+import type { Step } from "../../sink/plan/step.ts";
 import type { Obstacle } from "../../sink/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

@@ -1,7 +1,7 @@
 /** Plans the objects of one site when replicas merge endpoints. Does no I/O. */
-import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/objects.ts";
-import { type Membership, type Plan, plan, type PlanInput } from "../../sink/plan.ts";
-import type { SharingInput, SitePlan, SitePlanner } from "../../sink/site_planner.ts";
+import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
+import { type Membership, type Plan, plan, type PlanInput } from "../../sink/plan/plan.ts";
+import type { SharingInput, SitePlan, SitePlanner } from "../../sink/plan/site_planner.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
 import { departureFrom, rulesLeftBehind, unfinishedHandovers } from "./handover.ts";
@@ -9,7 +9,7 @@ import { failingSplits, inheritedRules } from "./inherited_entries.ts";
 import type { FactsOfSite } from "./offers.ts";
 import { planRules } from "./site_rules.ts";
 import { isLeftToMembers, type SiteInput } from "./site_verdict.ts";
-import { type GrantsOf, liveClaims } from "../../sink/confinement.ts";
+import { type GrantsOf, liveClaims } from "../../sink/judge/confinement.ts";
 import { type EntryAction, type EntryPlan, SiteEntries } from "./site_entries.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
@@ -18,11 +18,11 @@ import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { existingWorkloads } from "../../sink/workloads/changes.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { definitionOf, isShareable, sharedIdOf } from "./definition.ts";
-import { ObjectIndex } from "../../sink/object_index.ts";
+import { ObjectIndex } from "../../sink/live/object_index.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { blockCauseOf, type Problem } from "../../sink/findings.ts";
-import { hideSiblings } from "../../sink/sibling_entries.ts";
-import type { Departure } from "../../sink/departure.ts";
+import { hideSiblings } from "../../sink/plan/sibling_entries.ts";
+import type { Departure } from "../../sink/plan/departure.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export function sitePlanner(siteFacts: FactsOfSite): SitePlanner {

@@ -3,11 +3,16 @@ import { judgeRule } from "../../../sources/hosts/rules.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { liveClaims } from "../../sink/confinement.ts";
+import { liveClaims } from "../../sink/judge/confinement.ts";
 import type { Problem } from "../../sink/findings.ts";
-import { ruleContentKey } from "../../sink/index_keys.ts";
-import { type LiveObject, ownerLabel, ownerNameOf, summarizeDesired } from "../../sink/objects.ts";
-import type { PlanInput } from "../../sink/plan.ts";
+import { ruleContentKey } from "../../sink/live/index_keys.ts";
+import {
+  type LiveObject,
+  ownerLabel,
+  ownerNameOf,
+  summarizeDesired,
+} from "../../sink/live/objects.ts";
+import type { PlanInput } from "../../sink/plan/plan.ts";
 import { withEitherExport } from "../../../core/snapshot/default_export.ts";
 import { claimsOfResource } from "../../../sources/grants/claims.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

@@ -1,11 +1,11 @@
 /** Plans the generated WorkloadEntries of one site's entry. Does no I/O. */
-import { isWithdrawn } from "../../sink/index_keys.ts";
-import { configuredPorts, foldEntry } from "../../sink/live_resources.ts";
+import { isWithdrawn } from "../../sink/live/index_keys.ts";
+import { configuredPorts, foldEntry } from "../../sink/live/live_resources.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { terminating } from "../../sink/findings.ts";
-import { type LiveObject, summarizeDesired } from "../../sink/objects.ts";
-import { SELECTOR_KEY } from "../../sink/spec_summary.ts";
-import type { Step } from "../../sink/step.ts";
+import { type LiveObject, summarizeDesired } from "../../sink/live/objects.ts";
+import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
+import type { Step } from "../../sink/plan/step.ts";
 import {
   deletesFor,
   findObstacle,

@@ -3,9 +3,9 @@ import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import type { Offer, SiteName } from "../../../sources/hosts/offer.ts";
 import { findSameAddresses, type SameAddress } from "../../../sources/hosts/same_addresses.ts";
 import type { WithdrawalReason } from "../../../sources/hosts/verdict.ts";
-import { isWithdrawn } from "../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../sink/object_index.ts";
-import type { LiveObject } from "../../sink/objects.ts";
+import { isWithdrawn } from "../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../sink/live/object_index.ts";
+import type { LiveObject } from "../../sink/live/objects.ts";
 import { workloadsOf } from "./members.ts";
 import { type EntryOffers, groupBySite, readSites, REPLICA_POLICY } from "./offers.ts";
 

@@ -5,7 +5,7 @@
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ApiError, hasStatus } from "../../api/errors.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import type { TunnelContext } from "./context.ts";
 import { DeadReplicas } from "./dead_replicas.ts";
 import { Follower } from "./follower.ts";

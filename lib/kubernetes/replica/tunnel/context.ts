@@ -1,8 +1,8 @@
 /** The services that the parts of a replica's tunnels share. */
 import type { BlockCause } from "../../../base/model/blocks.ts";
-import type { LiveObject } from "../../sink/objects.ts";
-import { tunnelledKey, tunnelSourceKey } from "../../sink/index_keys.ts";
-import type { Cluster } from "../../sink/cluster.ts";
+import type { LiveObject } from "../../sink/live/objects.ts";
+import { tunnelledKey, tunnelSourceKey } from "../../sink/live/index_keys.ts";
+import type { Cluster } from "../../sink/live/cluster.ts";
 import type { Leases } from "../lease.ts";
 import type { LeaseDirectory } from "../directory.ts";
 import type { Logger } from "../../../base/log/log.ts";

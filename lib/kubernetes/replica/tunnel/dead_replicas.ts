@@ -3,7 +3,7 @@ import { holderOf, instanceOf, replicaLeaseName } from "../lease_rules.ts";
 import type { TunnelContext } from "./context.ts";
 import { DIAL_BACKOFF } from "../../../base/util/backoff.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import { MAX_SPARE_DELAY } from "../../../sites/tunnel/transport/redial.ts";
 import { abandoned, tunnelLease } from "./records.ts";
 

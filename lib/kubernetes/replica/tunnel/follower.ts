@@ -3,13 +3,13 @@
  * address, and every replica removes the endpoints of a tunnel that none holds. Neither changes
  * what the owner has planned, so neither needs the owner's Lease or its stream.
  */
-import { Writer } from "../../sink/writer.ts";
+import { Writer } from "../../sink/write/writer.ts";
 import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";
 import type { Finding } from "../../../base/model/finding.ts";
-import { isGone, type LiveObject } from "../../sink/objects.ts";
+import { isGone, type LiveObject } from "../../sink/live/objects.ts";
 import { entranceIn, readTunnel, tunnelLeaseName, type TunnelRecord } from "./records.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import type { EntryNames } from "./mesh/entry_names.ts";
 
 /** The time before a refused write is tried again, in milliseconds. */

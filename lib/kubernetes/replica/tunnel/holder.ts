@@ -11,7 +11,7 @@ import type { TunnelPlacement, TunnelSettings, TunnelStatus } from "../../../bas
 import { cannotWatch, type TunnelContext, tunnelledObjectsOf } from "./context.ts";
 import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import { mustRecord, timeToNextWrite } from "./holding.ts";
 import type { TunnelKeeper } from "../host.ts";
 import type { ReplicaLease } from "../replica_lease.ts";

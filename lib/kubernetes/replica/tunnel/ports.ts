@@ -10,7 +10,7 @@ import { type LeaseRecord, recordOf } from "../lease_records.ts";
 import type { TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import { forEachConcurrently, Semaphore } from "../../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import { portLease, portLeaseName } from "./records.ts";
 
 /** Attempts at an allocation for which other replicas have chosen the same ports. */

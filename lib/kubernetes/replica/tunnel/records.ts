@@ -9,10 +9,10 @@ import {
   withDeadBackends,
 } from "../../../base/model/tunnel.ts";
 import type { PortLease } from "../../../sites/tunnel/port_table.ts";
-import { MANAGED_BY, ownerSlug } from "../../sink/objects.ts";
+import { MANAGED_BY, ownerSlug } from "../../sink/live/objects.ts";
 import { instanceOf, type LeaseObject, ROLE_KEY } from "../lease_rules.ts";
-import { list, mappings } from "../../sink/spec_summary.ts";
-import { type Entrance, parseMapping } from "../../sink/placement.ts";
+import { list, mappings } from "../../sink/live/spec_summary.ts";
+import { type Entrance, parseMapping } from "../../sink/live/placement.ts";
 
 /** The annotation with a Lease's content, as JSON. */
 const RECORD_KEY = "pinnace/record";

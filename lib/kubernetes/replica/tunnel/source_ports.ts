@@ -4,7 +4,7 @@ import { refuseEndpointsAt, Rewriter, type WantedObjects } from "./rewriter.ts";
 import { cannotWatch, type TunnelContext } from "./context.ts";
 import type { TunnelSettings, TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { DeliveryState } from "../../../sources/receiver/backend.ts";
-import { standInFor } from "../../sink/placement.ts";
+import { standInFor } from "../../sink/live/placement.ts";
 import { addressIn, tunnelLeaseName } from "./records.ts";
 import { liveTunnel } from "../lease_records.ts";
 import { systemSlices } from "../../../base/util/slices.ts";
@@ -15,7 +15,7 @@ import {
   selectedIn,
   type SelectedLabels,
 } from "../../../sites/tunnel/roles.ts";
-import { selectorLabelKey, subsetLabelKey } from "../../sink/index_keys.ts";
+import { selectorLabelKey, subsetLabelKey } from "../../sink/live/index_keys.ts";
 import { isRestricted } from "../../../sources/grants/rights.ts";
 
 /**

@@ -4,7 +4,7 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.
 import { type TunnelContext, tunnelledObjects } from "./context.ts";
 import { ClusterPorts, type StoredPort } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { MAX_SLOW } from "../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import type { LeaseRecord } from "../lease_records.ts";
 import { leaseName } from "../lease_rules.ts";
 

@@ -26,7 +26,7 @@ import { Throttle } from "../../../base/log/throttle.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { TunnelSettings } from "../../../base/model/tunnel.ts";
 import { shortHostDomain } from "../../../base/model/full_host.ts";
-import type { TunnelPlaces } from "../../sink/placement.ts";
+import type { TunnelPlaces } from "../../sink/live/placement.ts";
 import { EntryNames } from "./mesh/entry_names.ts";
 import { MeshTunnels } from "./mesh/mesh_tunnels.ts";
 

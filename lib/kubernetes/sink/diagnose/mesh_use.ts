@@ -8,7 +8,7 @@ import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import { expectedHosts } from "../mesh/advice.ts";
 import type { MeshUse, PlannedHost } from "../mesh/obstacles.ts";
-import { summarizeDesired } from "../objects.ts";
+import { summarizeDesired } from "../live/objects.ts";
 
 export function meshUseOf(
   { name, kubernetes }: KubernetesSinkSettings,

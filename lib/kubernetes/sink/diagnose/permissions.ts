@@ -18,7 +18,7 @@ import {
 import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { hasStatus } from "../../api/errors.ts";
 import { pluralOf, resourceNameOf, type Scope } from "../../api/resources.ts";
-import { scopesOf } from "../scopes.ts";
+import { scopesOf } from "../live/scopes.ts";
 import type { Call } from "./connection.ts";
 import { DISCOVERY } from "../../api/reply_shapes.ts";
 

@@ -15,7 +15,7 @@ import {
   unverified,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { type ApiClient, TIMEOUT } from "../../api/client.ts";
-import { Cluster } from "../cluster.ts";
+import { Cluster } from "../live/cluster.ts";
 import { dryRunInCluster } from "../dry_run.ts";
 
 /** Returns the `earlier` steps with the result. */

@@ -4,11 +4,11 @@ import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { type TrafficSpec, withTraffic } from "../../../core/safety/resolve/needs.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ROUTE, RULE, STAGED_KINDS } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../blocked_objects.ts";
-import type { LiveObject } from "../objects.ts";
-import type { OwnerPlan } from "../planner.ts";
-import { type Step, writeStep } from "../step.ts";
-import type { Review } from "../steps_input.ts";
+import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { LiveObject } from "../live/objects.ts";
+import type { OwnerPlan } from "../plan/planner.ts";
+import { type Step, writeStep } from "../plan/step.ts";
+import type { Review } from "../order/steps_input.ts";
 
 /** Returns the writes of a plan by the key of their object, or of a WorkloadEntry's parent. */
 export function writesOf({ plan, workloads }: OwnerPlan): Map<string, Step[]> {

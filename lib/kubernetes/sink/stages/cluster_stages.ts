@@ -7,9 +7,9 @@ import { type Group, keyOfObject, versionOf } from "../../../core/safety/stages/
 import { type Replacement, withReplacements } from "../../../core/safety/stages/replacements.ts";
 import { stageBlocks } from "../../../core/safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts";
-import type { ObjectIndex } from "../object_index.ts";
-import type { OwnerPlan } from "../planner.ts";
-import type { Step } from "../step.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import type { OwnerPlan } from "../plan/planner.ts";
+import type { Step } from "../plan/step.ts";
 import { changedRules, lastingBlocks, writesOf } from "./changes.ts";
 import { type ClusterGroup, type Confirmed, type Goal, Survey } from "./survey.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";

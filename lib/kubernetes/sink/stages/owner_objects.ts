@@ -16,11 +16,11 @@ import {
   type StagedObject,
 } from "../../../core/safety/stages/objects.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
-import { isWithdrawn, splitKey, WITHDRAWN, workloadsKey } from "../index_keys.ts";
-import { foldEntry, resourceOfLive } from "../live_resources.ts";
-import type { ObjectIndex } from "../object_index.ts";
-import { isGone, type LiveObject, parentOf, summarizeDesired } from "../objects.ts";
-import { SELECTOR_KEY } from "../spec_summary.ts";
+import { isWithdrawn, splitKey, WITHDRAWN, workloadsKey } from "../live/index_keys.ts";
+import { foldEntry, resourceOfLive } from "../live/live_resources.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import { isGone, type LiveObject, parentOf, summarizeDesired } from "../live/objects.ts";
+import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** The two versions of an object. At least one exists. */

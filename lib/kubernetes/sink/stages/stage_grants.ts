@@ -2,7 +2,7 @@
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { CONFINED_QUOTA } from "../../../sources/grants/quota.ts";
 import type { SourceGrants } from "../../../sources/grants/rights.ts";
-import type { Confinement, GrantsOf } from "../confinement.ts";
+import type { Confinement, GrantsOf } from "../judge/confinement.ts";
 
 /** A source may be above a quota that was lowered, so twice a small one might not be enough. */
 const MIN_ROOM = 100;

@@ -5,11 +5,11 @@
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../blocked_objects.ts";
+import type { ClusterChange } from "../live/blocked_objects.ts";
 import { blockCauseOf } from "../findings.ts";
-import type { Write } from "../plan.ts";
-import { type Progress, type Step, writeStep } from "../step.ts";
-import type { Steps } from "../steps.ts";
+import type { Write } from "../plan/plan.ts";
+import { type Progress, type Step, writeStep } from "../plan/step.ts";
+import type { Steps } from "../write/steps.ts";
 import type { ClusterGroup } from "./survey.ts";
 
 export type Work = Pick<Steps, "ready" | "repeats" | "nextDue" | "outcome">;

@@ -9,10 +9,10 @@ import {
   type StagedObject,
 } from "../../../core/safety/stages/objects.ts";
 import type { StageOptions } from "../../../core/safety/stages/stager.ts";
-import type { ObjectIndex } from "../object_index.ts";
-import type { OwnerPlan } from "../planner.ts";
-import type { Step } from "../step.ts";
-import type { Review } from "../steps_input.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import type { OwnerPlan } from "../plan/planner.ts";
+import type { Step } from "../plan/step.ts";
+import type { Review } from "../order/steps_input.ts";
 import { lastingBlocks, removalsOf, writesOf } from "./changes.ts";
 import { OwnerObjects, type Versions } from "./owner_objects.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";

@@ -1,8 +1,8 @@
 /** Compares generated WorkloadEntries with the cluster. Does no I/O. */
 import { resourceNameOf, SERVICE } from "../../api/resources.ts";
 import { nameConflict, type Problem } from "../findings.ts";
-import { isCurrent, type PlanInput, type Write } from "../plan.ts";
-import { deleteStep, type Step, writeStep } from "../step.ts";
+import { isCurrent, type PlanInput, type Write } from "../plan/plan.ts";
+import { deleteStep, type Step, writeStep } from "../plan/step.ts";
 import type { Generated } from "./generate.ts";
 import {
   isGone,
@@ -12,13 +12,13 @@ import {
   ownerLabel,
   parentOf,
   VERSION_KEY,
-} from "../objects.ts";
+} from "../live/objects.ts";
 import { LabelUsers } from "./label_users.ts";
 import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { formatLabels } from "../../../core/convert/analysis/label_index.ts";
-import type { ClusterView } from "../cluster_destination.ts";
-import { isWithdrawn } from "../index_keys.ts";
+import type { ClusterView } from "../order/cluster_destination.ts";
+import { isWithdrawn } from "../live/index_keys.ts";
 
 export interface ShapeInput extends PlanInput, Pick<ClusterView, "limitsOf"> {
   /** Returns why a step keeps failing, if it does. */

@@ -1,8 +1,8 @@
 /** Keeps generated WorkloadEntries from preceding the write of their entry. Does no I/O. */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import type { ClusterChange } from "../blocked_objects.ts";
-import type { Step } from "../step.ts";
+import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { Step } from "../plan/step.ts";
 
 /** Returns the ServiceEntry that the WorkloadEntry of a step was generated for. */
 export function entryOf({ parent }: Step): ObjectName {

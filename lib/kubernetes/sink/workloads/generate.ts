@@ -1,7 +1,7 @@
 /** Expresses the endpoints of a ServiceEntry as WorkloadEntries that it selects. */
 import { SHARED_ADDRESS_ANNOTATION } from "../../../base/model/registry_annotation.ts";
 import { type EntryFields, onPorts } from "../../../core/snapshot/endpoints.ts";
-import { ENTRY_KEY } from "../objects.ts";
+import { ENTRY_KEY } from "../live/objects.ts";
 import { encodeResource, type Metadata } from "../../../base/wire/encode_resource.ts";
 import { namespaceOf, type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
 import type { StringMap } from "../../../base/wire/messages/common.ts";
@@ -10,7 +10,7 @@ import { isOfRegistry, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.t
 import { specCodec } from "../../../base/wire/istio.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import { serviceEntryCodec } from "../../../base/wire/messages.ts";
-import { SELECTOR_KEY } from "../spec_summary.ts";
+import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { scaleWeights, UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";

@@ -13,9 +13,9 @@ import {
   type KeptEntry,
   type NewestVersion,
 } from "../../../core/safety/resolve/kept_entry.ts";
-import { type ClusterChange, withReferences } from "../blocked_objects.ts";
-import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../objects.ts";
-import { ownedObjects } from "../plan.ts";
+import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
+import { ownedObjects } from "../plan/plan.ts";
 import type { ShapeInput } from "./changes.ts";
 
 /** `served` has the existing WorkloadEntries as its endpoints. */

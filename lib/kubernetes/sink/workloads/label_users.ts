@@ -1,14 +1,14 @@
 /** Finds the objects that read the labels of a WorkloadEntry. */
-import { type LiveObject, summarizeDesired } from "../objects.ts";
+import { type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { ObjectIndex } from "../object_index.ts";
+import { ObjectIndex } from "../live/object_index.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import type { StringMap } from "../../../base/wire/messages/common.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { labelPairsOf } from "../../../core/safety/references.ts";
-import { ruleKey, selectorKey } from "../index_keys.ts";
+import { ruleKey, selectorKey } from "../live/index_keys.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 export class LabelUsers {

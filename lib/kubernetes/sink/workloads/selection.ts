@@ -1,9 +1,9 @@
 /** Follows the selector between an entry and its generated WorkloadEntries. Does no I/O. */
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { selectorKey, WITHDRAWN, workloadsKey } from "../index_keys.ts";
-import type { ObjectIndex } from "../object_index.ts";
-import { isGone, type LiveObject, parentOf } from "../objects.ts";
-import { SELECTOR_KEY } from "../spec_summary.ts";
+import { selectorKey, WITHDRAWN, workloadsKey } from "../live/index_keys.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import { isGone, type LiveObject, parentOf } from "../live/objects.ts";
+import { SELECTOR_KEY } from "../live/spec_summary.ts";
 
 /** Returns the entries that select a generated WorkloadEntry, or would if it were not withdrawn. */
 export function entriesSelecting(

@@ -9,24 +9,24 @@
  */
 import { type Scope, SERVICE } from "../../api/resources.ts";
 import { type Problem, sharedAddress, terminating } from "../findings.ts";
-import type { Step } from "../step.ts";
+import type { Step } from "../plan/step.ts";
 import {
   type LiveObject,
   ownerLabel,
   parentOf,
   selectsGenerated,
   summarizeDesired,
-} from "../objects.ts";
+} from "../live/objects.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { foldEntry } from "../live_resources.ts";
+import { foldEntry } from "../live/live_resources.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import { LabelUsers } from "./label_users.ts";
-import { HAS_SIBLING, hasMainPort, hideSiblings, staysInline } from "../sibling_entries.ts";
+import { HAS_SIBLING, hasMainPort, hideSiblings, staysInline } from "../plan/sibling_entries.ts";
 import { isOutOfService, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
-import { ObjectIndex } from "../object_index.ts";
+import { ObjectIndex } from "../live/object_index.ts";
 import {
   OUT_OF_SERVICE_ANNOTATION,
   REGISTRY_ANNOTATION,

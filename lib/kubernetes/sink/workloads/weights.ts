@@ -5,7 +5,7 @@ import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { editEntry, exceedsTotalWeight } from "../../../core/snapshot/endpoints.ts";
 import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
-import type { LiveObject } from "../objects.ts";
+import type { LiveObject } from "../live/objects.ts";
 import type { Generated } from "./generate.ts";
 
 const liveWeight = cachedByIdentity(({ spec }: LiveObject): number => JSON.parse(spec).weight ?? 0);

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { ownerLabel } from "../../../../lib/kubernetes/sink/objects.ts";
+import { ownerLabel } from "../../../../lib/kubernetes/sink/live/objects.ts";
 import { leaseName } from "../../../../lib/kubernetes/replica/lease_rules.ts";
 import { pinnace } from "../command.ts";
 import { StubCluster } from "./stub_cluster.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ownerLabel } from "../../../../lib/kubernetes/sink/objects.ts";
+import { ownerLabel } from "../../../../lib/kubernetes/sink/live/objects.ts";
 import { leaseName } from "../../../../lib/kubernetes/replica/lease_rules.ts";
 import { folder } from "../command.ts";
 

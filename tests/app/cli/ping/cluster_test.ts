@@ -9,7 +9,11 @@ import {
   ROLE_KEY,
 } from "../../../../lib/kubernetes/replica/lease_rules.ts";
 import { portLease, tunnelLease } from "../../../../lib/kubernetes/replica/tunnel/records.ts";
-import { place, PLACEMENT_KEY, standInFor } from "../../../../lib/kubernetes/sink/placement.ts";
+import {
+  place,
+  PLACEMENT_KEY,
+  standInFor,
+} from "../../../../lib/kubernetes/sink/live/placement.ts";
 import { StubCluster } from "../cluster/stub_cluster.ts";
 import { processLaunch } from "../../../program.ts";
 import { fullTest } from "../../../scale.ts";

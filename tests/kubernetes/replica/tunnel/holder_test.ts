@@ -3,7 +3,7 @@ import { recordOf } from "../../../../lib/kubernetes/replica/lease_records.ts";
 import { TunnelHolder } from "../../../../lib/kubernetes/replica/tunnel/holder.ts";
 import { ClusterPorts } from "../../../../lib/kubernetes/replica/tunnel/ports.ts";
 import { tunnelLeaseName } from "../../../../lib/kubernetes/replica/tunnel/records.ts";
-import { ObjectIndex } from "../../../../lib/kubernetes/sink/object_index.ts";
+import { ObjectIndex } from "../../../../lib/kubernetes/sink/live/object_index.ts";
 
 const SOURCES = ["a", "b", "c"];
 const UP = { state: "up", since: "2026-01-01T00:00:00Z", connections: 0 };

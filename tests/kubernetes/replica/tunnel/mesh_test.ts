@@ -15,8 +15,8 @@ import {
   tunnelLeaseName,
 } from "../../../../lib/kubernetes/replica/tunnel/records.ts";
 import { ApiError } from "../../../../lib/kubernetes/api/errors.ts";
-import { ObjectIndex } from "../../../../lib/kubernetes/sink/object_index.ts";
-import { place, standInFor, unplace } from "../../../../lib/kubernetes/sink/placement.ts";
+import { ObjectIndex } from "../../../../lib/kubernetes/sink/live/object_index.ts";
+import { place, standInFor, unplace } from "../../../../lib/kubernetes/sink/live/placement.ts";
 
 const identity = "spiffe://cluster.local/ns/pinnace/sa/pinnace";
 const LABEL = "networking.istio.io/tunnel";

@@ -7,7 +7,7 @@ import {
 } from "../../../../lib/kubernetes/replica/lease_rules.ts";
 import { ClusterPorts } from "../../../../lib/kubernetes/replica/tunnel/ports.ts";
 import { SourcePorts } from "../../../../lib/kubernetes/replica/tunnel/source_ports.ts";
-import { summarizeLive } from "../../../../lib/kubernetes/sink/objects.ts";
+import { summarizeLive } from "../../../../lib/kubernetes/sink/live/objects.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
 import { entry } from "../../../sites/tunnel/objects.ts";
 import { desiredOf, indexOf } from "../../sink/objects.ts";

@@ -1,8 +1,8 @@
 /** Tests the parts of a replica's tunnels that need no cluster. */
 import { assert, assertEquals, assertFalse, assertMatch, assertStrictEquals } from "@std/assert";
 import { runToCompletion } from "../../../../lib/base/util/run_to_completion.ts";
-import { manifestOf } from "../../../../lib/kubernetes/sink/objects.ts";
-import { place, standInFor, unplace } from "../../../../lib/kubernetes/sink/placement.ts";
+import { manifestOf } from "../../../../lib/kubernetes/sink/live/objects.ts";
+import { place, standInFor, unplace } from "../../../../lib/kubernetes/sink/live/placement.ts";
 import { type Holding, mustRecord } from "../../../../lib/kubernetes/replica/tunnel/holding.ts";
 import { ClusterPorts } from "../../../../lib/kubernetes/replica/tunnel/ports.ts";
 import {

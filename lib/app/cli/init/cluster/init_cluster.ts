@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { plainCommand, shellWords } from "../../../../base/util/shell.ts";
 import { hasStatus } from "../../../../kubernetes/api/errors.ts";
-import { readServiceRanges } from "../../../../kubernetes/sink/service_ranges.ts";
+import { readServiceRanges } from "../../../../kubernetes/sink/live/service_ranges.ts";
 import { keyProtectionNotes } from "../../certs/key_protection.ts";
 import { ArgumentError, linesToText, reportErrors, SetupError } from "../../certs/setup_error.ts";
 import { exists, writeFiles } from "../../certs/write_files.ts";

@@ -5,8 +5,8 @@ import { readProblem } from "../../../../sites/fleet/report.ts";
 import type { SiteProblem } from "../../../../base/model/fleet.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import { RULES } from "../../../sink/findings.ts";
-import type { LiveObject } from "../../../sink/objects.ts";
-import { mappings } from "../../../sink/spec_summary.ts";
+import type { LiveObject } from "../../../sink/live/objects.ts";
+import { mappings } from "../../../sink/live/spec_summary.ts";
 import { WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 
 const TLS_MODE = "security.istio.io/tlsMode";

@@ -2,11 +2,11 @@
 import { isMapping } from "../../../../base/util/is_mapping.ts";
 import { hasLabels } from "../../../../base/model/in_service.ts";
 import { namespaceOf } from "../../../../base/model/resource.ts";
-import { selectorKey, WITHDRAWN, workloadsKey } from "../../../sink/index_keys.ts";
-import type { ObjectIndex } from "../../../sink/object_index.ts";
-import { isGone, type LiveObject } from "../../../sink/objects.ts";
-import type { PlannedObject } from "../../../sink/placement.ts";
-import { SELECTOR_KEY } from "../../../sink/spec_summary.ts";
+import { selectorKey, WITHDRAWN, workloadsKey } from "../../../sink/live/index_keys.ts";
+import type { ObjectIndex } from "../../../sink/live/object_index.ts";
+import { isGone, type LiveObject } from "../../../sink/live/objects.ts";
+import type { PlannedObject } from "../../../sink/live/placement.ts";
+import { SELECTOR_KEY } from "../../../sink/live/spec_summary.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 import type { StringMap } from "../../../../base/wire/messages/common.ts";
 

@@ -9,7 +9,7 @@ import { policyOf, type SourceRules } from "../../../../sources/ingest/source_ru
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { PortLease } from "../../../../sites/tunnel/port_table.ts";
 import { ApiError } from "../../../api/errors.ts";
-import { MAX_SLOW } from "../../../sink/step_queue.ts";
+import { MAX_SLOW } from "../../../sink/write/step_queue.ts";
 import type { TunnelContext } from "../context.ts";
 import type { ClusterPorts } from "../ports.ts";
 import { portLeaseName, readPort, tunnelLeaseName } from "../records.ts";

@@ -1,0 +1,186 @@
+/** Presents one owner's plan and its cluster to `resolve`, and turns the result into writes. No I/O. */
+import { MAX_ENDPOINTS } from "../../../core/convert/crd/field_limits.ts";
+import { renderResource } from "../../../core/convert/render.ts";
+import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { References } from "../../../core/safety/references.ts";
+import type {
+  Change,
+  Destination,
+  EndpointLimits,
+} from "../../../core/safety/resolve/destination.ts";
+import { ROUTE } from "../../../core/safety/resolve/host_changes.ts";
+import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
+import type { Kept } from "../../../core/safety/resolve/resolve.ts";
+import type { ClusterChange } from "../live/blocked_objects.ts";
+import { ruleKey, splitKey, workloadsKey } from "../live/index_keys.ts";
+import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
+import { SELECTOR_KEY } from "../live/spec_summary.ts";
+import type { Progress, Step } from "../plan/step.ts";
+import { entriesSelecting } from "../workloads/selection.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
+
+export interface ClusterView {
+  readonly desired: Collections;
+  readonly objects: ObjectIndex;
+  /** The label of the plan's owner. Without it, all objects count as its own. */
+  readonly owner?: string;
+  /** The hosts for which `desired` has the objects of a stage. */
+  readonly stagedHosts?: ReadonlySet<string>;
+  /** Returns a desired entry with its endpoints, also if it is planned with a selector. */
+  readonly inlineOf: (planned: Resource) => Resource;
+  /** Applies the grants of an entry's source. Absent if no source has restrictions. */
+  readonly limitsOf?: ((served: Resource, newest: Resource) => EndpointLimits) | undefined;
+}
+
+export interface PlannedChange extends Omit<Change, "resource">, ClusterChange {
+  readonly hasRefusedEndpoints?: boolean;
+  /** Absent if the change is refused, held or delayed. */
+  readonly step?: Step;
+}
+
+export class ClusterDestination implements Destination<PlannedChange> {
+  readonly writesSingly = true;
+  readonly #view: ClusterView;
+  readonly #progress: Progress;
+  /** For each entry, the lists of endpoints that the cluster has refused, the best first. */
+  readonly #refused = new Map<PlannedChange, readonly Step[]>();
+
+  constructor(view: ClusterView, progress: Progress) {
+    this.#view = view;
+    this.#progress = progress;
+  }
+
+  /** Returns the step of a generated WorkloadEntry as a change for the hosts of its entry. */
+  generated(step: Step, cause: BlockCause | undefined): PlannedChange {
+    const { desired, objects } = this.#view;
+    const parent = desired.get(SERVICE_ENTRY)?.get(step.parent!);
+    const { selectedAs = "" } = step.live ?? summarizeDesired(step.resource!);
+    const selecting = entriesSelecting({ name: step.name, selectedAs }, objects);
+    const entries = parent ? [summarizeDesired(parent), ...selecting] : selecting;
+    const references = { ...NO_REFERENCES, hosts: entries.flatMap(({ hosts }) => hosts) };
+    return { ...step, step, cause, isGenerated: true, before: references, after: references };
+  }
+
+  servedOf({ live }: PlannedChange): Resource | undefined {
+    return live && !isGone(live) ? resourceOfLive(live) : undefined;
+  }
+
+  sentOf({ kind, resource }: PlannedChange): Resource | undefined {
+    return resource && kind === SERVICE_ENTRY ? this.#view.inlineOf(resource) : resource;
+  }
+
+  isStaged(host: string): boolean {
+    return this.#view.stagedHosts?.has(host) === true;
+  }
+
+  isOfRegistry({ step }: PlannedChange): boolean {
+    const { desired, objects } = this.#view;
+    const own = objects.get(SERVICE_ENTRY, step!.parent!);
+    const entry = desired.get(SERVICE_ENTRY)?.get(step!.parent!) ?? (own && resourceOfLive(own));
+    return entry !== undefined && isOfRegistry(entry);
+  }
+
+  objectsFor(kind: string, host: string): Iterable<TrafficObject> {
+    const key = kind === SERVICE_ENTRY ? host : kind === ROUTE ? splitKey(host) : ruleKey(host);
+    const { objects, owner, desired } = this.#view;
+    const found = trafficObjectsOf(objects.find(key), owner);
+    const routes = kind === ROUTE ? desired.get(ROUTE) : undefined;
+    if (routes === undefined) return found;
+    return found.map((one) => ({ ...one, isUnsent: !one.isForeign && !routes.get(one.name) }));
+  }
+
+  workloadsOf({ name, spec }: TrafficObject): Iterable<TrafficObject> {
+    const { objects, owner } = this.#view;
+    const id = spec.workloadSelector?.labels?.[SELECTOR_KEY];
+    if (id !== undefined) {
+      return trafficObjectsOf(objects.find(workloadsKey(namespaceOf(name), id)), owner);
+    }
+    const written = objects.ofKind(WORKLOAD_ENTRY)
+      .filter((one) => one.selectedAs === undefined && namespaceOf(one.name) === namespaceOf(name));
+    return trafficObjectsOf(written, owner);
+  }
+
+  limitsOf(change: PlannedChange, served: Resource, newest: Resource): EndpointLimits {
+    if (this.#isSettled(change, newest)) return NO_WRITES;
+    this.#refused.delete(change);
+    return {
+      ...this.#view.limitsOf?.(served, newest),
+      maxEndpoints: MAX_ENDPOINTS,
+      mayWrite: (entry) => {
+        const step = endpointsStep(change, newest, entry);
+        if (!this.#progress.retries.hasFailed(step)) return true;
+        this.#refused.set(change, [...this.#refused.get(change) ?? [], step]);
+        return false;
+      },
+    };
+  }
+
+  /** Returns the write of a kept entry's endpoints, and another attempt at a list that has failed. */
+  endpointSteps(change: PlannedChange, { entry, newest }: Kept): Step[] {
+    if (entry === undefined) return [];
+    const isChanged = entry !== this.servedOf(change);
+    const write = isChanged ? endpointsStep(change, newest!, entry) : [];
+    return [write, this.#retryOf(change) ?? []].flat();
+  }
+
+  /** The best list is retried. If its failure changes, as after an outage, a part may pass. */
+  #retryOf(change: PlannedChange): Step | undefined {
+    const [best, ...parts] = this.#refused.get(change) ?? [];
+    return parts.find((part) => this.#progress.retries.predates(part, best!)) ?? best;
+  }
+
+  /** Whether a write of the entry's endpoints would race with another, or have no effect. */
+  #isSettled(change: PlannedChange, newest: Resource): boolean {
+    const { running, unchangedBy } = this.#progress;
+    if (change.cause?.code === "slow" && change.resource !== undefined) return true;
+    if (running.values().some((step) => step.endpoints && keyOf(step) === keyOf(change))) {
+      return true;
+    }
+    return unchangedBy.get(newest) === change.live!.digest ||
+      summarizeDesired(newest).problem !== undefined;
+  }
+}
+
+const NO_WRITES: EndpointLimits = { mayAdd: () => false, mayWrite: () => false };
+
+const NO_REFERENCES: References = {
+  identities: [],
+  roles: [],
+  provides: [],
+  needs: [],
+  uses: [],
+  hosts: [],
+  selector: {},
+  denies: false,
+};
+
+function endpointsStep(
+  { kind, name, live }: PlannedChange,
+  newest: Resource,
+  kept: Resource,
+): Step {
+  const { endpoints = [] }: { endpoints?: object[] } = renderResource(kept).spec;
+  return { kind, name, verb: "update", live, resource: newest, endpoints, target: kept.version };
+}
+
+/** Only the objects that have an owner are kept with their content. */
+function* trafficObjectsOf(
+  objects: Iterable<LiveObject>,
+  owner: string | undefined,
+): Generator<TrafficObject, void> {
+  for (const live of objects) {
+    if (live.owner === undefined || isGone(live)) continue;
+    const object = {
+      kind: live.kind,
+      name: live.name,
+      isForeign: (owner ?? live.owner) !== live.owner,
+    };
+    const spec = JSON.parse(live.spec);
+    if (live.kind !== WORKLOAD_ENTRY) yield { ...object, spec };
+    else yield { ...object, spec: { labels: { ...spec.labels, ...withoutMarks(live.labels) } } };
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Chooses the next requests of one owner so that they break no route in the cluster. Does no I/O.
+ *
+ * The phases give the order. A step that would break a route lets the later ones pass, up to those of
+ * the routes. If none of them can, a rule first gets its new subsets beside the old ones. If that does
+ * not help either, no order is safe or the source wants the result, and the step is made.
+ */
+import { Multimap } from "../../../base/util/indexes/multimap.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { renderResource } from "../../../core/convert/render.ts";
+import { Dependences } from "../../../core/safety/dependence.ts";
+import { RULE } from "../../../core/safety/resolve/host_changes.ts";
+import { subsetLabels, type TrafficSpec } from "../../../core/safety/resolve/needs.ts";
+import { withReferences } from "../live/blocked_objects.ts";
+import { encodeLive } from "../live/live_resources.ts";
+import type { LiveRoutes } from "./live_routes.ts";
+import { firstPhase, followsRoutes, losesPlacement, ROUTE_KIND } from "./phases.ts";
+import type { Step } from "../plan/step.ts";
+
+export interface Batch {
+  readonly steps: readonly Step[];
+  /** The changes of rules that wait for another owner. Complete only without `steps`. */
+  readonly waiting: readonly Step[];
+}
+
+/**
+ * Only rules wait for another owner's route. Endpoints do not, because their source, a health check or
+ * a registry may remove them at any time.
+ */
+export interface Patience {
+  /** Whether a rule that drops a subset of such a route, or an evicted route, still has time. */
+  readonly mayWait: (step: Step) => boolean;
+  /** Whether an object must go at once, because its source may no longer have it. */
+  readonly isWithdrawn: (step: Step) => boolean;
+}
+
+export function nextBatch(
+  ready: readonly Step[],
+  routes: LiveRoutes,
+  { mayWait, isWithdrawn }: Patience,
+): Batch {
+  if (ready.every(({ isDryRun }) => isDryRun)) return { steps: ready, waiting: [] };
+  if (!hasChoice(ready) && !ready.some(mayWait)) return { steps: firstPhase(ready), waiting: [] };
+  const postponed: Step[] = [];
+  const waiting: Step[] = [];
+  for (let rest = ready; rest.length > 0;) {
+    const phase = firstPhase(rest);
+    if (postponed.length > 0 && followsRoutes(phase[0]!)) break;
+    const isAwaiting = dependenceOn(waiting, rest);
+    const isEarly = dependenceOn(postponed, rest);
+    const harmful = findHarmful(phase, routes, postponed.length + waiting.length > 0);
+    const isDelayed = (step: Step): boolean =>
+      mayWait(step) && (step.kind === RULE ? routes.dropsForeignSubset(step) : !step.isDryRun);
+    const waits = (step: Step): boolean =>
+      RULE_KINDS.includes(step.kind) && (isAwaiting(step) || isDelayed(step)) && !isWithdrawn(step);
+    const steps: Step[] = [];
+    for (const step of phase) {
+      if (waits(step)) waiting.push(step);
+      else if (harmful.has(step) || isEarly(step)) postponed.push(step);
+      else steps.push(step);
+    }
+    if (steps.length > 0) return { steps, waiting };
+    const seen = new Set(phase);
+    rest = rest.filter((step) => !seen.has(step));
+  }
+  const additions = [...postponed, ...waiting].flatMap((step) => addingSubsets(step) ?? []);
+  if (additions.length > 0) return { steps: additions, waiting };
+  // Once its endpoints have changed, a route can follow without a moment of undefined subsets.
+  const first = firstPhase(postponed);
+  const ofEndpoints = first.filter(({ kind }) => kind !== RULE);
+  return { steps: ofEndpoints.length > 0 ? ofEndpoints : first, waiting };
+}
+
+/** Changes of endpoints alone have no better order, and are too frequent to pay for the search. */
+function hasChoice(steps: readonly Step[]): boolean {
+  return steps.some(({ kind }) => kind === RULE || kind !== steps[0]!.kind);
+}
+
+/**
+ * Judges each step alone, and after the harmless ones before it, because they are sent together. The
+ * updates of one entry's WorkloadEntries count as one step. A route's write is judged only if it
+ * `overtakes` another, as it would otherwise gain nothing by waiting.
+ */
+function findHarmful(
+  phase: readonly Step[],
+  routes: LiveRoutes,
+  overtakes: boolean,
+): Set<Step> {
+  const judged = phase.filter((step) =>
+    (overtakes || step.kind !== ROUTE_KIND) && routes.hostsOf(step).length > 0 &&
+    !(step.parent && losesPlacement(step))
+  );
+  const harmless = new Multimap<Step>();
+  const harmful = new Set<Step>();
+  for (const unit of Map.groupBy(judged, (step) => step.parent ?? keyOf(step)).values()) {
+    const hosts = new Set(unit.flatMap((step) => routes.hostsOf(step)));
+    const earlier = new Set(hosts.values().flatMap((host) => harmless.get(host)));
+    const breaks = routes.breaks(unit) || (earlier.size > 0 && routes.breaks(unit, [...earlier]));
+    for (const step of unit) {
+      if (breaks) harmful.add(step);
+      else for (const host of hosts) harmless.add(host, step);
+    }
+  }
+  return harmful;
+}
+
+/** Returns the test whether one of `later` must not be made before one of `steps`. */
+function dependenceOn(steps: readonly Step[], later: readonly Step[]): (step: Step) => boolean {
+  const changesOf = (all: readonly Step[]) =>
+    all.filter(({ parent, isDryRun }) => parent === undefined && !isDryRun).map(withReferences);
+  if (steps.length === 0) return () => false;
+  const dependences = new Dependences(changesOf(later));
+  const dependents = changesOf(steps).flatMap((one) => [...dependences.dependentsOf(one)]);
+  const keys = new Set(dependents.map(keyOf));
+  return (step) => keys.has(keyOf(step));
+}
+
+/** Returns the part of a rule's update that only adds subsets, if it has any. */
+function addingSubsets(step: Step): Step | undefined {
+  if (step.kind !== RULE || step.verb !== "update") return undefined;
+  const served: TrafficSpec = JSON.parse(step.live!.spec);
+  const wanted: TrafficSpec = renderResource(step.resource!).spec;
+  const added = wanted.subsets?.filter(({ name = "" }) => !subsetLabels(served, name)) ?? [];
+  if (served.host !== wanted.host || added.length === 0) return undefined;
+  const resource = encodeLive(step.live!, {
+    ...served,
+    subsets: [...served.subsets ?? [], ...added],
+  });
+  return resource && { ...step, resource };
+}

@@ -1,0 +1,126 @@
+/** Orders the requests of a plan. Does no I/O. */
+import { AUTHORIZATION_POLICY } from "../../../base/model/kind.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { decodeObject } from "../../../core/snapshot/decode_object.ts";
+import { isOfRegistry, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { RULE } from "../../../core/safety/resolve/host_changes.ts";
+import { added, removed } from "../../../core/safety/dependence.ts";
+import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import type { Departure } from "../plan/departure.ts";
+import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
+import type { Change } from "../write/retries.ts";
+import { type DnsEndpoint, placementOf } from "../../../core/safety/dns_placement.ts";
+
+export interface PhasedStep extends Change, ClusterChange {
+  /** Set if the write is only tested, because other writes must not precede its rejection. */
+  readonly isDryRun?: boolean;
+  /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
+  readonly parent?: string;
+  readonly departure?: Departure | undefined;
+}
+
+export const ROUTE_KIND = "VirtualService";
+
+export const HOST_KINDS: readonly string[] = [SERVICE_ENTRY, RULE, ROUTE_KIND];
+
+/** Each phase ends before the next begins, unless a live route needs another order (`next_batch.ts`). */
+const PHASES = [
+  // The new owner of a host must have all its rules, or it would change one without the others.
+  "finishHandovers",
+  // An entry that selects them must not be empty for a moment.
+  "writeWorkloads",
+  // A write that would be rejected must be known before those that depend on it are made.
+  "dryRuns",
+  // The other objects may bring a workload the requests that these policies deny.
+  ...POLICY_PHASES.slice(0, POLICY_PHASES.indexOf("endAllowances")),
+  "writeOthers",
+  // See {@link createsFurtherPort}.
+  "createFurtherPorts",
+  // Routes refer to hosts and subsets, so they come after them, and go before them.
+  "writeRoutes",
+  // An heir that edits its copy before it has the entry loses the host, and deletes its rules.
+  "passEntries",
+  "deleteRoutes",
+  // An entry whose deletion fails still gets requests, which need its rule.
+  "deleteEntries",
+  "deleteOthers",
+  // An heir that still saw the objects that it has lost to would delete such a rule at once.
+  "passLostRules",
+  "deleteWorkloads",
+  ...POLICY_PHASES.slice(POLICY_PHASES.indexOf("endAllowances")),
+] as const;
+
+export function firstPhase<Step extends PhasedStep>(steps: readonly Step[]): Step[] {
+  const first = steps.reduce((lowest, step) => Math.min(lowest, positionOf(step)), Infinity);
+  const phase = steps.filter((step) => positionOf(step) === first);
+  const ready = withoutYielding(withoutRelabelling(phase));
+  // Updates come first, so that a backlog of creates does not delay an edit.
+  const { create = [], other = [] } = Object.groupBy(
+    ready,
+    ({ verb }) => verb === "create" ? verb : "other",
+  );
+  return [...other, ...create];
+}
+
+/** A generated WorkloadEntry may leave a subset only once the new ones of its entry have joined it. */
+function withoutRelabelling<Step extends PhasedStep>(steps: readonly Step[]): readonly Step[] {
+  const growing = new Set(
+    steps.filter(({ verb }) => verb === "create").map(({ parent }) => parent),
+  );
+  return steps.filter((step) =>
+    step.verb !== "update" || !step.parent || !growing.has(step.parent) || losesPlacement(step)
+  );
+}
+
+/** An endpoint gives up its locality first, because istiod may crash on DNS endpoints in several. */
+export function losesPlacement({ kind, live, resource }: PhasedStep): boolean {
+  if (live === undefined || resource === undefined) return false;
+  const isPlaced = (endpoint: DnsEndpoint): boolean => placementOf(endpoint).length > 0;
+  return isPlaced(JSON.parse(live.spec)) && !isPlaced(decodeObject(kind, resource).spec);
+}
+
+/** An update that gives up a host waits for the write that takes it over, unless all wait in a circle. */
+function withoutYielding<Step extends PhasedStep>(steps: readonly Step[]): readonly Step[] {
+  const hasHosts = ({ kind, parent, isDryRun, endpoints }: Step) =>
+    HOST_KINDS.includes(kind) && parent === undefined && !isDryRun && endpoints === undefined;
+  const writes = steps.filter((step) => hasHosts(step) && step.resource !== undefined);
+  if (writes.length < 2) return steps;
+  const lossOf = (step: Step) => step.live ? removed(withReferences(step), "identities") : [];
+  if (writes.every((step) => lossOf(step).length === 0)) return steps;
+  const taken = new Set(writes.flatMap((step) => added(withReferences(step), "identities")));
+  const yielding = new Set(writes.filter((step) => lossOf(step).some((one) => taken.has(one))));
+  return yielding.size === steps.length ? steps : steps.filter((step) => !yielding.has(step));
+}
+
+/** Whether a step comes after those of all routes. */
+export function followsRoutes(step: PhasedStep): boolean {
+  return positionOf(step) > PHASES.indexOf("deleteRoutes");
+}
+
+export function positionOf(step: PhasedStep): number {
+  return PHASES.indexOf(phaseOf(step));
+}
+
+function phaseOf(step: PhasedStep): typeof PHASES[number] {
+  const { kind, verb, isDryRun, parent } = step;
+  if (parent !== undefined) return verb === "delete" ? "deleteWorkloads" : "writeWorkloads";
+  // The rules that wait for the endpoints of a blocked entry must not precede their rejection.
+  if (step.endpoints !== undefined) return "writeWorkloads";
+  if (isDryRun) return "dryRuns";
+  if (step.departure && !step.departure.copy && RULE_KINDS.includes(kind)) return "finishHandovers";
+  if (step.departure?.awaitsDeletions) return "passLostRules";
+  if (step.departure?.copy && kind === SERVICE_ENTRY) return "passEntries";
+  if (kind === AUTHORIZATION_POLICY) return policyPhaseOf(step);
+  if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";
+  if (verb === "delete") return kind === SERVICE_ENTRY ? "deleteEntries" : "deleteOthers";
+  if (createsFurtherPort(step)) return "createFurtherPorts";
+  return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
+}
+
+/**
+ * Whether a step creates a second entry for a registry's host. Ambient mode keeps only the oldest,
+ * by whole seconds, which must be that of the main port.
+ */
+export function createsFurtherPort({ verb, name, resource, isDryRun }: PhasedStep): boolean {
+  return verb === "create" && !isDryRun && /\.\d+$/.test(name) && isOfRegistry(resource!);
+}

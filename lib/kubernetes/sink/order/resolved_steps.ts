@@ -1,0 +1,190 @@
+/** Passes the changes of a plan through `resolve`, and turns its decision into steps. No I/O. */
+import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { Dependences } from "../../../core/safety/dependence.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
+import { withReferences } from "../live/blocked_objects.ts";
+import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
+import { type Problem, removalDeferred } from "../findings.ts";
+import { positionOf } from "./phases.ts";
+import { deferredRemovals, failureOf, forcedRemovals, type Planned } from "./planned_changes.ts";
+import type { Step } from "../plan/step.ts";
+import type { StepsInput } from "./steps_input.ts";
+import { entryOf, withoutEarlyWrites } from "../workloads/early_writes.ts";
+
+export interface ResolvedSteps {
+  /** The changes that pass, further attempts at blocked ones, and the endpoints of kept entries. */
+  readonly steps: readonly Step[];
+  /** The steps of generated WorkloadEntries that need not wait. */
+  readonly generated: readonly Step[];
+  readonly blocked: readonly BlockedObject[];
+  readonly problems: readonly Problem[];
+}
+
+interface Decision {
+  readonly input: StepsInput;
+  readonly changes: readonly PlannedChange[];
+  readonly dependences: Dependences<PlannedChange>;
+  /** Also has the changes of generated WorkloadEntries that wait. */
+  readonly kept: ReadonlyMap<PlannedChange, Kept>;
+  /** The planned changes that wait, without those of generated WorkloadEntries. */
+  readonly waiting: readonly PlannedChange[];
+}
+
+export function resolveSteps(
+  planned: readonly Planned[],
+  generated: readonly Step[],
+  input: StepsInput,
+): ResolvedSteps {
+  const { sourceOf, workloads, progress } = input;
+  const all = [...planned, ...deferredRemovals(input)];
+  const isBlocked = all.some(({ cause }) => cause !== undefined) ||
+    generated.some((step) => failureOf(step, progress) !== undefined);
+  if (!isBlocked && areIndependent(planned)) {
+    return { steps: planned.map(({ step }) => step!), generated, blocked: [], problems: [] };
+  }
+
+  // 1. Decide which changes wait.
+  const cluster = new ClusterDestination(workloads, progress);
+  const changes: PlannedChange[] = all
+    .map((one) => ({ ...withReferences(one), source: sourceOf?.(one) }));
+  const dependences = dependencesAmong(changes);
+  const stalled = stalledRenames(changes, generated, dependences);
+  if (stalled.size > 0) {
+    return resolveSteps(
+      planned.map((one) => stalled.has(keyOf(one)) ? { ...one, cause: undefined } : one),
+      generated.filter((step) => step.verb === "delete" || !stalled.has(keyOf(entryOf(step)))),
+      input,
+    );
+  }
+  const endpoints = (isBlocked ? retainable(generated, input) : [])
+    .map((step) => cluster.generated(step, failureOf(step, progress)));
+  const kept = resolve([...changes, ...endpoints], cluster, dependences);
+  const waiting = changes.filter((change) => kept.has(change));
+
+  // 2. A new entry that waits gets no WorkloadEntries. One that is refused inline may pass with them.
+  const timely = withoutEarlyWrites(generated, waiting.filter(({ cause }) => !cause));
+  if (timely.length < generated.length) return resolveSteps(planned, timely, input);
+
+  // 3. Turn the decision into steps and reports.
+  const decision = { input, changes, dependences, kept, waiting };
+  const { blocked, problems } = report(decision);
+  return {
+    steps: [
+      ...passingSteps(decision),
+      ...retriesOf(decision),
+      ...waiting.flatMap((change) => cluster.endpointSteps(change, kept.get(change)!)),
+    ],
+    generated: withoutRetained(generated, decision),
+    blocked: withRetainingEntries(blocked, decision),
+    problems,
+  };
+}
+
+function areIndependent(planned: readonly Planned[]): boolean {
+  return planned.every(({ kind, live }) => kind === SERVICE_ENTRY && (!live || planned.length < 2));
+}
+
+/**
+ * Returns the keys of the new entries that await their WorkloadEntries, but would wait for another
+ * change too. A shared entry selects these at once, so they would be half of a rename.
+ */
+function stalledRenames(
+  changes: readonly PlannedChange[],
+  generated: readonly Step[],
+  dependences: Dependences<PlannedChange>,
+): Set<string> {
+  const awaiting = new Set(generated.filter((step) => step.isAwaited).map(entryOf).map(keyOf));
+  if (awaiting.size === 0) return awaiting;
+  const waiting = dependences.block((one) => awaiting.has(keyOf(one)) ? undefined : one.cause);
+  const stalled = changes.filter((one) => one.cause && waiting.has(one)).map(keyOf);
+  return awaiting.intersection(new Set(stalled));
+}
+
+/** The endpoints of an entry that must go are not kept for a route. */
+function retainable(generated: readonly Step[], input: StepsInput): Step[] {
+  const leaving = new Set(forcedRemovals(input).values().map(keyOf));
+  return generated.filter((step) => !leaving.has(keyOf(entryOf(step))));
+}
+
+/** A write is tested first if its rejection would make an earlier or concurrent step wait. */
+function passingSteps({ input, changes, dependences, kept }: Decision): Step[] {
+  // A rename passes whole, so a service's new entry and rules are all tested before one is created.
+  const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
+  const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
+  return changes.filter((change) => change.step && !kept.has(change)).map((change) => {
+    const { step, resource } = change;
+    const isAtRisk = (other: PlannedChange): boolean =>
+      (other.resource === undefined && renamedKinds.includes(other.kind)) ||
+      (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
+    const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
+      dependences.possibleDependentsOf(change).some(isAtRisk);
+    return { ...step!, isDryRun: step!.isDryRun ?? isDryRun };
+  });
+}
+
+/** A failed step that also waits for another is only tested, to learn when its own cause ends. */
+function retriesOf({ waiting, dependences }: Decision): Step[] {
+  const visited = new Set<string>();
+  const dependent = new Set(waiting.flatMap((one) => [...dependences.dependentsOf(one, visited)]));
+  // The new half of a rename also waits while a blocked change of another kind keeps the old half.
+  const failed = waiting.filter(({ step, cause }) => step && cause);
+  for (const [kind, own] of Map.groupBy(failed, ({ kind }) => kind)) {
+    const byOthers = dependences.block((one) => one.kind === kind ? undefined : one.cause);
+    for (const change of own) if (byOthers.has(change)) dependent.add(change);
+  }
+  return waiting.flatMap((change) => {
+    const { step, cause } = change;
+    return step && cause ? { ...step, isDryRun: step.isDryRun || dependent.has(change) } : [];
+  });
+}
+
+function report(
+  { input, waiting, kept, dependences }: Decision,
+): Pick<ResolvedSteps, "blocked" | "problems"> {
+  // A confirmation would not remove the old half of a refused rename, so it shows that cause.
+  const apartFromHold = input.review.hold &&
+    dependences.block(({ cause }) => cause?.code === "held" ? undefined : cause);
+  const blocked: BlockedObject[] = [];
+  const deferred: ObjectName[] = [];
+  for (const change of waiting) {
+    const { kind, name, resource } = change;
+    const cause = apartFromHold?.get(change) ?? kept.get(change)!.cause;
+    blocked.push({ kind, name, ...cause });
+    const needsFix = cause.code !== "slow" && cause.code !== "deferred";
+    if (!resource && change.step && !change.cause && needsFix) deferred.push(change);
+  }
+  return { blocked, problems: removalDeferred(deferred, "a change that it depends on is blocked") };
+}
+
+/** Whether this is the change of a generated WorkloadEntry that waits only for a route. */
+function isRetained({ isGenerated, cause }: PlannedChange): boolean {
+  return isGenerated === true && cause === undefined;
+}
+
+/** Adds the entries whose WorkloadEntries stay for a route. */
+function withRetainingEntries(
+  blocked: readonly BlockedObject[],
+  { kept }: Decision,
+): BlockedObject[] {
+  const reported = new Map(blocked.map((one) => [keyOf(one), one]));
+  for (const [change, { cause }] of kept) {
+    if (!isRetained(change)) continue;
+    const entry = entryOf(change.step!);
+    const waitsFor = cause.waitsFor === keyOf(entry) ? undefined : cause.waitsFor;
+    if (!reported.has(keyOf(entry))) reported.set(keyOf(entry), { ...entry, ...cause, waitsFor });
+  }
+  return [...reported.values()];
+}
+
+function withoutRetained(generated: readonly Step[], { input, kept, waiting }: Decision): Step[] {
+  const retained = new Set(kept.keys().filter(isRetained).map(({ step }) => step));
+  const awaited = new Set(waiting.map((change) => kept.get(change)!.cause.waitsFor));
+  // The route that waits for a failed update may still need the old labels, so it is only tested.
+  const isTested = (step: Step): boolean =>
+    step.verb === "update" && failureOf(step, input.progress) !== undefined &&
+    awaited.has(keyOf(entryOf(step)));
+  return generated.filter((step) => !retained.has(step))
+    .map((step) => isTested(step) ? { ...step, isDryRun: true } : step);
+}

@@ -1,0 +1,64 @@
+/** Times the changes of one owner's rules that wait for a change of another owner. No I/O or clock. */
+import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
+import { PAUSES } from "../../../core/safety/stages/stager.ts";
+import type { LiveRoutes } from "./live_routes.ts";
+import { isGone } from "../live/objects.ts";
+import type { Plan } from "../plan/plan.ts";
+import { deleteStep, type Step, writeStep } from "../plan/step.ts";
+
+/** The other owner may be offline, or wait for the change itself, so every wait has an end. */
+export class RuleWaits {
+  /** By key. An end stays while its change is wanted, so the stages of a change count towards it. */
+  #ends: ReadonlyMap<string, number> = new Map();
+  /** The keys of the routes that another site may evict, as of the last plan. */
+  #evictable: ReadonlySet<string> = new Set();
+
+  /** Must get every plan of the wanted state. `pause` is `push.stagePause` in milliseconds. */
+  follow(plan: Plan, routes: LiveRoutes, now: number, pause: number): void {
+    const ends = new Map<string, number>();
+    const wait = (change: ObjectName, length: number) =>
+      ends.set(keyOf(change), this.#ends.get(keyOf(change)) ?? now + length);
+    for (const step of ruleChangesOf(plan)) {
+      if (routes.dropsForeignSubset(step)) wait(step, pause * PAUSES.drain);
+    }
+    // A route that has vanished is not restored at once, as the write that evicted it may follow.
+    for (const write of plan.writes.filter(({ kind }) => kind === ROUTE)) {
+      const wasEvicted = this.#evictable.has(keyOf(write)) || this.#ends.has(keyOf(write));
+      if (wasEvicted && write.live === undefined) wait(write, pause * PAUSES.prepare);
+    }
+    this.#ends = ends;
+    this.#evictable = evictableIn(plan);
+  }
+
+  isWaiting(change: ObjectName, now: number): boolean {
+    return now < (this.#ends.get(keyOf(change)) ?? now);
+  }
+
+  /** Returns when the next wait ends, or Infinity. */
+  nextEnd(now: number): number {
+    return this.#ends.values().filter((end) => end > now)
+      .reduce((first, end) => Math.min(first, end), Infinity);
+  }
+}
+
+/** Returns the updates and deletions of DestinationRules. */
+function ruleChangesOf({ writes, orphans, displaced }: Plan): Step[] {
+  return [
+    ...writes.filter(({ kind, live }) => kind === RULE && live).map((one) => writeStep(one, false)),
+    ...[...orphans, ...displaced].filter(({ kind }) => kind === RULE).map(deleteStep),
+  ];
+}
+
+/**
+ * Only a source with offers can lose a host or a name to another. The owner of an identical route
+ * passes it on, and deletes it only if the source is about to lose.
+ */
+function evictableIn({ offers, owned, copies, orphans, displaced }: Plan): Set<string> {
+  if (!offers?.size) return new Set();
+  const leaving = new Set([...orphans, ...displaced]);
+  const routes = [...owned, ...copies].filter((live) =>
+    live.kind === ROUTE && !isGone(live) && !leaving.has(live)
+  );
+  return new Set(routes.map(keyOf));
+}

@@ -1,0 +1,39 @@
+/** The input from which `Steps` chooses the requests for one plan. */
+import type { BlockCause, BlockedObject, ObjectName } from "../../../base/model/blocks.ts";
+import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterView } from "./cluster_destination.ts";
+import type { ClusterHold } from "../guard/deletion_guard.ts";
+import type { Problem } from "../findings.ts";
+import type { LiveObject } from "../live/objects.ts";
+import type { Plan } from "../plan/plan.ts";
+import type { Progress, Step } from "../plan/step.ts";
+
+/** The decision on what a plan would remove. */
+export interface Review {
+  readonly hold: ClusterHold | undefined;
+  /** The orphans that may be deleted, unless they are held. */
+  readonly removable: readonly LiveObject[];
+  /** The orphans to delete even if they depend on a blocked change, which their source controls. */
+  readonly withdrawn?: readonly LiveObject[];
+  /** The reasons why the others stay. */
+  readonly problems: readonly Problem[];
+}
+
+export interface StepsInput {
+  readonly plan: Plan;
+  readonly review: Review;
+  readonly workloads: ClusterView & {
+    readonly steps: readonly Step[];
+    readonly problems: readonly Problem[];
+    readonly blocked?: readonly BlockedObject[];
+  };
+  /** The problems of the scopes that the plan could not cover. */
+  readonly unwatched: readonly Problem[];
+  readonly progress: Progress;
+  readonly describeHold: (hold: ClusterHold) => BlockCause;
+  readonly sourceOf?: ((object: ObjectName) => string | undefined) | undefined;
+  /** Returns why a change that could be made must wait. */
+  readonly delayOf?: ((change: ClusterChange) => BlockCause | undefined) | undefined;
+  /** Steps are due if their time has come by then. */
+  readonly time: number;
+}

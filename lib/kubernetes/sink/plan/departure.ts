@@ -1,0 +1,51 @@
+/** How a site leaves an object that other sites have too. */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { type LiveObject, OWNER_KEY, ownerLabel } from "../live/objects.ts";
+
+/**
+ * The annotation of an entry that has changed hands. It lists the rules that pass with it, so that
+ * the cluster alone tells how to finish. Commas separate them, and each is `KIND NAME UID`.
+ */
+const HANDOVER_KEY = "pinnace/handover";
+
+/** Takes the place of deleting an object that other sites serve or have sent too. */
+export interface Departure {
+  /** The site that gets the entry and its rules. Absent if the one that leaves does not own them. */
+  readonly successor?: string;
+  /** The entry, unless it has passed already, and then its rules. */
+  readonly handedOver: readonly LiveObject[];
+  /** The endpoints of the site that leaves. */
+  readonly workloads: readonly LiveObject[];
+  /** Set if one object passes to a site with a copy of it. `spec` is a merge patch for the object. */
+  readonly copy?: { readonly spec?: object };
+  /** Whether the successor may have the object only once the site's other objects are deleted. */
+  readonly awaitsDeletions?: boolean;
+}
+
+type RuleReference = Pick<LiveObject, "kind" | "name" | "uid">;
+
+export interface HandoverPatch {
+  readonly metadata: object;
+  readonly spec?: object;
+}
+
+/** Returns the merge patch that passes one object of a departure to the successor. */
+export function handoverPatch(live: LiveObject, departure: Departure): HandoverPatch {
+  const { successor, handedOver, copy } = departure;
+  const rules = handedOver.slice(1).map(({ kind, name, uid }) => `${kind} ${name} ${uid}`);
+  // In a merge patch, null removes the list of an earlier handover.
+  const list = live.kind === SERVICE_ENTRY && { [HANDOVER_KEY]: rules.join() || null };
+  const metadata = {
+    labels: { [OWNER_KEY]: ownerLabel(successor!) },
+    annotations: { [OWNER_KEY]: successor, ...list },
+  };
+  return { metadata, ...copy };
+}
+
+export const rulesInHandover = cachedByIdentity((entry: LiveObject): readonly RuleReference[] => {
+  return (entry.annotations[HANDOVER_KEY]?.split(",") ?? []).map((text) => {
+    const [kind = "", name = "", uid = ""] = text.split(" ");
+    return { kind, name, uid };
+  });
+});

@@ -1,0 +1,233 @@
+/** Makes the plans of one owner: applies its grants, shapes its entries, and compares. No I/O. */
+import { shortHostDomain } from "../../../base/model/full_host.ts";
+import type { Settings } from "../../../base/model/settings.ts";
+import type { Scope } from "../../api/resources.ts";
+import type { Cluster } from "../live/cluster.ts";
+import { withoutLosersRules } from "../judge/lost_hosts.ts";
+import { PlacementIndex } from "../judge/placement_index.ts";
+import { type Plan, plan, type PlanInput } from "./plan.ts";
+import type { Step } from "./step.ts";
+import type { StepsInput } from "../order/steps_input.ts";
+import { StepRunner } from "../write/step_runner.ts";
+import type { ShapeInput } from "../workloads/changes.ts";
+import { entriesToShape, scopesToShape, type Shaped, Shapes } from "../workloads/shapes.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import {
+  confine,
+  type Confinement,
+  type GrantsOf,
+  type OwnerHistory,
+  readClaims,
+} from "../judge/confinement.ts";
+import type { BlockedObject, ObjectName } from "../../../base/model/blocks.ts";
+import { isGone, type LiveObject, ownerLabel, parentOf } from "../live/objects.ts";
+import { WorkloadGenerator } from "../workloads/generate.ts";
+import type { Rivals, SharingInput, SitePlan, SitePlanner } from "./site_planner.ts";
+import { type MeshNetwork, meshNetworkOf } from "../../../sources/grants/mesh_network.ts";
+import { serviceRangesOf } from "../live/service_ranges.ts";
+import { withinGoal } from "../stages/stage_grants.ts";
+import { withSafeGroups } from "../judge/safe_groups.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
+
+export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
+  readonly cluster: Cluster;
+  readonly settings: () => Pick<Settings, "defaults" | "receive" | "push">;
+  readonly isJudged?: MeshNetwork["isJudged"];
+  /** Returns one while the owner's endpoints are merged with those of other owners. */
+  readonly sitePlanner?: () => SitePlanner | undefined;
+  /** Set if the owner is one of a receiver's sources. */
+  readonly rivals?: Rivals;
+}
+
+export interface DesiredState extends Pick<PlanInput, "refused" | "resolvedAtSite" | "isStage"> {
+  readonly collections: Collections;
+  /** Whether the owner may no longer have an object, so that a refusal does not keep it. */
+  readonly isWithdrawn?: (object: ObjectName) => boolean;
+  readonly stagedGoals?: OwnerHistory["stagedGoals"];
+}
+
+export interface OwnerPlan extends Pick<StepsInput, "plan" | "workloads"> {
+  /** The objects that stay although they exceed the grants. */
+  readonly tolerated: readonly BlockedObject[];
+  /** The verdict of the grants, if any source has restrictions. */
+  readonly confinement: Confinement | undefined;
+  /** Whether it has a problem that can end without a change of what it has read. */
+  readonly needsRecheck: boolean;
+  /** The keys of its lookups. An object that none of them finds cannot change the plan. */
+  readonly reads: ReadonlySet<string>;
+  /** Whether a change of an object that it has read can change the plan. */
+  readonly dependsOn: (live: LiveObject) => boolean;
+}
+
+interface Comparison<Input> {
+  /** Without the entries that give way. */
+  readonly input: Input;
+  readonly compared: Plan;
+  readonly shaped: Shaped;
+  readonly site: SitePlan | undefined;
+}
+
+export class Planner {
+  readonly #options: PlannerOptions;
+  readonly #runner: Pick<StepRunner, "retries" | "storedAs">;
+  readonly #shapes = new Shapes();
+  readonly #generator = new WorkloadGenerator();
+  readonly #placements = new PlacementIndex();
+  #network: MeshNetwork | undefined;
+
+  constructor(options: PlannerOptions, runner: Pick<StepRunner, "retries" | "storedAs">) {
+    this.#options = options;
+    this.#runner = runner;
+  }
+
+  get clusterDomain(): string {
+    return shortHostDomain(this.#options.settings().defaults);
+  }
+
+  /** Returns the scopes that a plan reads, besides those of the owner's objects. */
+  scopesFor(desired: Collections): Scope[] {
+    const { cluster: { objects }, owner } = this.#options;
+    const names = entriesToShape(desired, objects, owner);
+    const sites = this.#sitePlannerFor(desired);
+    if (sites === undefined) return scopesToShape(names);
+    return scopesToShape([...names, ...sites.entriesToShare(desired, objects)], RULE_KINDS);
+  }
+
+  /** `goal` is the plan of the wanted state, if this one is for a stage. */
+  *plan(
+    state: DesiredState,
+    grantsOf: GrantsOf | undefined,
+    goal?: OwnerPlan,
+  ): Generator<void, OwnerPlan> {
+    const { cluster, owner, mayWrite, rivals } = this.#options;
+    const { retries, storedAs } = this.#runner;
+    const { clusterDomain } = this;
+    const label = ownerLabel(owner);
+    const reads = new Set<string>();
+    const objects = cluster.objects.recordingTo(reads, label);
+    const { collections: desired, resolvedAtSite, isStage } = state;
+    const refused = refusalsToKeep(state, objects, label);
+    let asSent: PlanInput = {
+      owner,
+      desired,
+      refused,
+      resolvedAtSite,
+      isStage,
+      stagedGoals: state.stagedGoals,
+      mayWrite,
+      clusterDomain,
+      storedAs,
+      objects,
+      isWatched: (scope) => cluster.isWatched(scope),
+    };
+    if (grantsOf !== undefined) yield* readClaims(asSent, clusterDomain);
+    const sites = this.#sitePlannerFor(desired);
+    const mayJoin = sites?.joinRule(asSent, grantsOf);
+    if (sites && mayJoin) {
+      asSent = { ...asSent, memberships: sites.findMemberships(asSent, mayJoin) };
+    }
+    const verdict = grantsOf && confine(
+      asSent,
+      grantsOf,
+      {
+        ...cluster.holders.existingHostsFor(owner, clusterDomain, reads),
+        network: this.#currentNetwork(),
+      },
+      {
+        hasFailed: (object) => retries.hasObjectFailed(object),
+        stagedGoals: state.stagedGoals,
+        isKnownCopy: rivals?.knownCopies(asSent),
+      },
+    );
+    const confinement = verdict && withinGoal(verdict, goal?.confinement);
+    const grouped = withSafeGroups({ ...asSent, ...confinement }, {
+      grantsOf,
+      merges: sites !== undefined,
+      isJudged: this.#options.isJudged !== undefined,
+      index: this.#placements,
+    });
+    const judged = { ...grouped.input, problemOf: (step: Step) => retries.problemOf(step) };
+    const prepared = rivals?.prepare(judged, sites !== undefined) ?? judged;
+    const { input, compared, shaped, site } = yield* this.#compare(prepared, sites, mayJoin);
+    const result = rivals?.settle(compared, input, site?.results) ??
+      withoutLosersRules(compared, input);
+    const inlineOf = (planned: Resource) =>
+      shaped.desired.get(SERVICE_ENTRY)?.get(planned.name) === planned
+        ? input.desired.get(SERVICE_ENTRY)!.get(planned.name)!
+        : planned;
+    const hasRefusals = (confinement?.refused.size ?? 0) > (refused?.size ?? 0);
+    return {
+      plan: result,
+      workloads: {
+        ...shaped,
+        ...site?.results,
+        objects: cluster.objects,
+        owner: label,
+        inlineOf,
+        limitsOf: confinement?.limitsOf,
+      },
+      tolerated: [...confinement?.tolerated ?? [], ...grouped.notes],
+      confinement,
+      needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true ||
+        result.awaitsOtherSites === true,
+      reads,
+      // Or each edit at one site of a shared host would cost a plan at all the others.
+      dependsOn: (live) =>
+        site === undefined || grouped.readsOthers || live.owner === label || !isGenerated(live) ||
+        site.dependsOn(live),
+    };
+  }
+
+  /** Only a comparison shows which entries give way to another source, so it then repeats. */
+  *#compare<Input extends ShapeInput>(
+    input: Input,
+    sites: SitePlanner | undefined,
+    mayJoin: SharingInput["mayJoin"] | undefined,
+  ): Generator<void, Comparison<Input>> {
+    const { desired, objects, owner } = input;
+    const site = sites && mayJoin && (yield* sites.plan({ ...input, mayJoin }, this.#generator));
+    const toShape = site ? new Set<string>() : entriesToShape(desired, objects, owner);
+    const shaped = site?.shaped ?? (yield* this.#shapes.shape(toShape, input));
+    const compared = site?.plan ?? plan({ ...input, desired: shaped.desired });
+    const rest = this.#options.rivals?.withoutYielding(compared, input, site !== undefined) ??
+      input;
+    if (rest === input) return { input, compared, shaped, site };
+    return yield* this.#compare(rest, sites, mayJoin);
+  }
+
+  #currentNetwork(): MeshNetwork {
+    const { cluster, settings, isJudged } = this.#options;
+    const latest = meshNetworkOf(settings(), serviceRangesOf(cluster).known);
+    if (latest.id === this.#network?.id) return this.#network;
+    return this.#network = {
+      ...latest,
+      ...(isJudged && { isJudged }),
+      ...(!latest.hasServiceRanges && { isClusterIp: (ip) => cluster.holders.isClusterIp(ip) }),
+    };
+  }
+
+  #sitePlannerFor(desired: Collections): SitePlanner | undefined {
+    return desired.has(SERVICE_ENTRY) ? this.#options.sitePlanner?.() : undefined;
+  }
+}
+
+/** Without its refusal, a withdrawn object is an orphan. Once it is deleted, the refusal returns. */
+function refusalsToKeep(
+  { refused, isWithdrawn }: DesiredState,
+  objects: PlanInput["objects"],
+  label: string,
+): PlanInput["refused"] {
+  if (refused === undefined || isWithdrawn === undefined) return refused;
+  return new Map(
+    refused.entries().filter(([, { kind, resource: { name } }]) => {
+      const live = objects.get(kind, name);
+      return live?.owner !== label || isGone(live) || !isWithdrawn(live);
+    }),
+  );
+}
+
+function isGenerated(live: LiveObject): boolean {
+  return live.owner !== undefined && parentOf(live) !== undefined;
+}

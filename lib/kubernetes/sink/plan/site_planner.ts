@@ -1,0 +1,53 @@
+/** The planner's inputs for an owner that is one of a receiver's sources. */
+import type { BlockedObject } from "../../../base/model/blocks.ts";
+import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import type { LiveObject } from "../live/objects.ts";
+import type { Membership, Plan, PlanInput } from "./plan.ts";
+import type { WorkloadGenerator } from "../workloads/generate.ts";
+import type { ShapeInput } from "../workloads/changes.ts";
+import type { Shaped } from "../workloads/shapes.ts";
+import type { Collections } from "../../../core/snapshot/collection.ts";
+
+export interface SharingInput extends ShapeInput {
+  /** Whether the site may add its endpoints to another owner's entry. */
+  readonly mayJoin: (entry: LiveObject) => boolean;
+}
+
+export interface SitePlan {
+  readonly plan: Plan;
+  readonly shaped: Shaped;
+  readonly results: {
+    /** The entries that have been accepted without some of their endpoints. */
+    readonly blocked: readonly BlockedObject[];
+    /** The marks of the changes that the site wants for other owners' entries. */
+    readonly votes: readonly string[];
+  };
+  /** Whether it can change without a change of any object. */
+  readonly needsRecheck: boolean;
+  /** Whether a change of another site's rule or endpoint can change the plan. */
+  readonly dependsOn: (live: LiveObject) => boolean;
+}
+
+/** Applies the rules between sources that hold with and without merging. */
+export interface Rivals {
+  /** Returns the test for the source's copies of other sources' objects, as of its last plan. */
+  knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"];
+  /** Without merging, leaves out the entries that another source has written. */
+  prepare<Input extends PlanInput>(input: Input, merges: boolean): Input;
+  /** Leaves out those of a plan's entries that give way. Returns `input` itself if none does. */
+  withoutYielding<Input extends PlanInput>(plan: Plan, input: Input, merges: boolean): Input;
+  /** `site` is set if endpoints are merged. */
+  settle(plan: Plan, input: ShapeInput, site: SitePlan["results"] | undefined): Plan;
+}
+
+/** Merges the endpoints of an owner with those of other owners. */
+export interface SitePlanner {
+  /** Returns the names of a site's entries, and of the others that have their hosts. */
+  entriesToShare(desired: Collections, objects: ObjectIndex): string[];
+  joinRule(input: PlanInput, grantsOf: GrantsOf | undefined): SharingInput["mayJoin"];
+  /** Returns the other owners' entries that the site serves, by the name of its own entry. */
+  findMemberships(input: PlanInput, mayJoin: SharingInput["mayJoin"]): Map<string, Membership>;
+  /** `input.desired` must have the kind ServiceEntry. */
+  plan(input: SharingInput, generator: WorkloadGenerator): Generator<void, SitePlan>;
+}

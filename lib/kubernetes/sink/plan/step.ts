@@ -1,0 +1,54 @@
+/** One request to the API server, and the record of earlier ones. */
+import type { Resource } from "../../../base/model/resource.ts";
+import type { Departure } from "./departure.ts";
+import { isCreatedDuringHold, isGone, type LiveObject } from "../live/objects.ts";
+import type { PhasedStep } from "../order/phases.ts";
+import type { Write } from "./plan.ts";
+import { Retries } from "../write/retries.ts";
+
+/** One request. It writes `endpoints` if they are set, or else `resource`, or else deletes `live`. */
+export interface Step extends PhasedStep {
+  readonly isDuringHold?: boolean;
+  /** Set if a generated WorkloadEntry shows what a blocked site offers, so it needs no entry. */
+  readonly isOffer?: boolean;
+  /** Set on an offer if nothing else blocks its entry, which is the new half of a rename. */
+  readonly isAwaited?: boolean;
+  /** Set on the deletion of an entry that stays for other sites. */
+  readonly departure?: Departure | undefined;
+  /** Set on the deletion of a rule because another site owns this entry. */
+  readonly evictedBy?: LiveObject | undefined;
+  /** The routes of other owners that are deleted just before this write, which would break them. */
+  readonly evicts?: readonly LiveObject[];
+}
+
+/** The results of earlier requests. */
+export interface Progress {
+  readonly retries: Retries;
+  /** The requests that have not been answered yet, by {@link attemptKey}. */
+  readonly running: ReadonlyMap<string, Step>;
+  /** The resources that have passed a dry run. */
+  readonly tested: Pick<WeakSet<Resource>, "has">;
+  /** The digest of an entry that the endpoints of this resource do not change, as a webhook undoes them. */
+  readonly unchangedBy: Pick<WeakMap<Resource, string>, "get">;
+}
+
+/** The state before any request. */
+export function noProgress(): Progress {
+  return {
+    retries: new Retries(),
+    running: new Map(),
+    tested: new WeakSet(),
+    unchangedBy: new WeakMap(),
+  };
+}
+
+export function writeStep(write: Write, isHeld: boolean): Step {
+  const { resource, live } = write;
+  const isNew = live === undefined || isGone(live);
+  const isDuringHold = isHeld && (isNew || isCreatedDuringHold(live));
+  return { ...write, verb: isNew ? "create" : "update", target: resource.version, isDuringHold };
+}
+
+export function deleteStep(live: LiveObject): Step {
+  return { kind: live.kind, name: live.name, verb: "delete", target: live.uid, live };
+}

@@ -1,0 +1,85 @@
+/**
+ * Prepares objects that swap their hosts. Whichever is written first leaves a host without its entry
+ * or rule, so each first gets a copy under a temporary name. Later plans find that among the objects
+ * to delete, and deletions follow the writes. Does no I/O.
+ */
+import { Multimap } from "../../../base/util/indexes/multimap.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { added, removed } from "../../../core/safety/dependence.ts";
+import { exceedsTotalWeight } from "../../../core/snapshot/endpoints.ts";
+import { temporaryName } from "../../../core/safety/stages/objects.ts";
+import { withReferences } from "../live/blocked_objects.ts";
+import { isWithdrawn, workloadsKey } from "../live/index_keys.ts";
+import { encodeLive, foldEntry } from "../live/live_resources.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
+import { isGone, type LiveObject } from "../live/objects.ts";
+import { HOST_KINDS } from "../order/phases.ts";
+import type { Retries } from "../write/retries.ts";
+import { SELECTOR_KEY } from "../live/spec_summary.ts";
+import { type Step, writeStep } from "./step.ts";
+
+/** Maps each step of a swap that lacks a copy to the write of its own, or to undefined if it has it. */
+export function findSwaps(
+  steps: readonly Step[],
+  objects: ObjectIndex,
+  retries: Retries,
+): Map<Step, Step | undefined> {
+  const updates = steps.filter(({ kind, verb }) => verb === "update" && HOST_KINDS.includes(kind));
+  const preparations = new Map<Step, Step | undefined>();
+  for (const circle of updates.length < 2 ? [] : circlesAmong(updates)) {
+    const copies = circle.map((step) => copyOf(step, objects, retries));
+    if (copies.every((copy) => copy === undefined)) continue;
+    for (const [at, step] of circle.entries()) preparations.set(step, copies[at]);
+  }
+  return preparations;
+}
+
+/** Returns the groups of updates in which each takes a host from another. */
+function circlesAmong(updates: readonly Step[]): Step[][] {
+  const givers = new Multimap<Step>();
+  for (const step of updates) {
+    for (const host of removed(withReferences(step), "identities")) givers.add(host, step);
+  }
+  const giversOf = (step: Step): Step[] =>
+    added(withReferences(step), "identities").flatMap((host) => [...givers.get(host)]);
+  const circles: Step[][] = [];
+  const known = new Set<Step>();
+  for (const step of givers.size === 0 ? [] : updates) {
+    if (known.has(step)) continue;
+    const reached = new Set(giversOf(step));
+    for (const one of reached) for (const next of giversOf(one)) reached.add(next);
+    if (!reached.has(step)) continue;
+    circles.push([...reached]);
+    for (const one of reached) known.add(one);
+  }
+  return circles;
+}
+
+/** Returns undefined if the copy exists or cannot be made. */
+function copyOf(step: Step, objects: ObjectIndex, retries: Retries): Step | undefined {
+  const { kind, spec } = step.live!;
+  const { host, hosts = [host] } = JSON.parse(spec);
+  const name = temporaryName(step.name, hosts);
+  const resource = objects.get(kind, name)
+    ? undefined
+    : contentOf({ ...step.live!, name }, objects);
+  const copy = resource && writeStep({ kind, name, resource, live: undefined }, false);
+  return copy && !retries.hasFailed(copy) ? copy : undefined;
+}
+
+/**
+ * An entry takes its generated WorkloadEntries in. It has no copy if other sites have some, or if
+ * Envoy could not add up the weights of both.
+ */
+function contentOf(live: LiveObject, objects: ObjectIndex): Resource | undefined {
+  const spec = JSON.parse(live.spec);
+  const id = live.selector?.[SELECTOR_KEY];
+  const selected = id === undefined
+    ? []
+    : [...objects.find(workloadsKey(namespaceOf(live.name), id))];
+  const workloads = selected.filter((one) => !isGone(one) && !isWithdrawn(one));
+  if (workloads.some(({ owner }) => owner !== live.owner)) return undefined;
+  const endpoints = spec.endpoints ?? workloads.map((one) => JSON.parse(one.spec));
+  if (exceedsTotalWeight([...endpoints, ...endpoints])) return undefined;
+  return id === undefined ? encodeLive(live, spec) : foldEntry(live, workloads);
+}
