@@ -3,7 +3,7 @@ import type { BlockedItem, BlockedList } from "./blocked_schema.ts";
 import { Blocks, keyOf } from "../../base/model/blocks.ts";
 import type { Consumer } from "../../core/plugin/consumer.ts";
 import { timestampOf } from "../../base/util/monotonic_time.ts";
-import { Meters, type Reading } from "./meters.ts";
+import { Meters, type MetricReading } from "./meters.ts";
 import { truncateLabel } from "./counters.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { leftOutFinding } from "../../sources/grants/dns_notes.ts";
@@ -66,7 +66,7 @@ export function addBlockMetrics(meters: Meters, blocked: () => readonly BlockedA
     "pinnace_blocked_objects",
     "Objects that a destination does not serve as their source wants them, by cause.",
     () => {
-      const readings = new Map<string, Reading>();
+      const readings = new Map<string, MetricReading>();
       for (const [index, { destination = "", source = "", blocks }] of blocked().entries()) {
         const label = (name: string) =>
           name && (index < MAX_LABELS ? truncateLabel(name) : "other");

@@ -1,6 +1,6 @@
 /** The results of health checks as the admin listener reads them, and their metrics. */
 import type { EndpointHealth, HealthSummary } from "./checks_schema.ts";
-import type { Meters, Reading } from "./meters.ts";
+import type { Meters, MetricReading } from "./meters.ts";
 
 /** Maximum distinct `service` labels. */
 const MAX_SERVICE_LABELS = 200;
@@ -50,7 +50,7 @@ export function describeHealth(one: EndpointHealth): string {
 
 /** Registers metrics that have no samples until a service has a check. */
 export function addCheckMetrics(meters: Meters, checks: () => CheckResults | undefined): void {
-  const read = (readings: (results: CheckResults) => Reading[]) => () => {
+  const read = (readings: (results: CheckResults) => MetricReading[]) => () => {
     const results = checks();
     return results === undefined ? [] : readings(results);
   };

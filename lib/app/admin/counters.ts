@@ -8,7 +8,7 @@ import {
   MESH_CONFIG_TYPE_URL,
   TRIGGER_COLLECTION,
 } from "../../base/model/kind.ts";
-import type { Labels, Reading } from "./meters.ts";
+import type { MetricLabels, MetricReading } from "./meters.ts";
 
 /** The label value used once the cardinality limit is reached. */
 const OTHER = "other";
@@ -35,7 +35,7 @@ export interface LabeledCounterOptions {
 export class LabeledCounter {
   readonly #label: string;
   readonly #max: number;
-  readonly #counts = new Map<string, { readonly labels: Labels; value: number }>();
+  readonly #counts = new Map<string, { readonly labels: MetricLabels; value: number }>();
 
   constructor(label: string, { known = [], max }: LabeledCounterOptions) {
     this.#label = label;
@@ -49,7 +49,7 @@ export class LabeledCounter {
     count.value += by;
   }
 
-  readings(): readonly Reading[] {
+  readings(): readonly MetricReading[] {
     return [...this.#counts.values()];
   }
 
@@ -64,7 +64,7 @@ export class LabeledCounter {
 
 /** Push counters for one protocol and type. */
 export interface TypeCounts {
-  readonly labels: Labels;
+  readonly labels: MetricLabels;
   pushes: number;
   bytes: number;
   acks: number;
@@ -110,7 +110,7 @@ export class TypeCounters {
   }
 
   /** Returns the samples of one counter for every protocol and type. */
-  readings(count: "pushes" | "bytes" | "acks" | "nacks"): readonly Reading[] {
+  readings(count: "pushes" | "bytes" | "acks" | "nacks"): readonly MetricReading[] {
     return [...this.#byProtocol.values()].flatMap((byType) =>
       [...byType.values()].map((counts) => ({ value: counts[count], labels: counts.labels }))
     );

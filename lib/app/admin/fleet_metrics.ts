@@ -2,7 +2,7 @@
 import { countFleet, tunnelStateOf } from "../../sites/fleet/query.ts";
 import type { Fleet, FleetSite } from "../../base/model/fleet.ts";
 import { truncateLabel } from "./counters.ts";
-import type { Meters, Reading, ReadSamples } from "./meters.ts";
+import type { Meters, MetricReading, ReadSamples } from "./meters.ts";
 
 /** Edges choose their version. The rarest beyond this number are counted as `other`. */
 const MAX_VERSIONS = 20;
@@ -13,7 +13,7 @@ export function addFleetMetrics(
   current: () => Fleet | undefined,
   isReplica: () => boolean,
 ): void {
-  const read = (readings: (fleet: Fleet) => Reading[]): ReadSamples => () => {
+  const read = (readings: (fleet: Fleet) => MetricReading[]): ReadSamples => () => {
     const fleet = current();
     return fleet === undefined ? [] : readings(fleet);
   };
@@ -82,14 +82,14 @@ export function addFleetMetrics(
 export function siteReadings(
   { sites }: Fleet,
   valueOf: (site: FleetSite) => number | undefined,
-): Reading[] {
+): MetricReading[] {
   return sites.filter(({ state }) => state !== "invited" && state !== "revoked").flatMap((site) => {
     const value = valueOf(site);
     return value === undefined ? [] : [{ value, labels: { source: truncateLabel(site.source) } }];
   });
 }
 
-function versionReadings(fleet: Fleet): Reading[] {
+function versionReadings(fleet: Fleet): MetricReading[] {
   const commonFirst = Object.entries(countFleet(fleet).versions).sort(([, a], [, b]) => b - a);
   const counts = new Map<string, number>();
   for (const [index, [version, count]] of commonFirst.entries()) {

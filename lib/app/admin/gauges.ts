@@ -5,7 +5,7 @@ import type { HeldCandidate, PublisherStatus } from "../../core/publish/types.ts
 import type { RolloutStatus } from "../../core/rollout/rollout_status.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { addCheckMetrics, type CheckResults } from "./checks.ts";
-import type { Meters, Reading } from "./meters.ts";
+import type { Meters, MetricReading } from "./meters.ts";
 import type { StatusCertificate, StatusSource } from "./status.ts";
 import { PROTOCOL_NAMES, truncateLabel } from "./counters.ts";
 import { PHASES } from "../../core/rollout/wave.ts";
@@ -344,7 +344,7 @@ function addRollout(meters: Meters, { rollout, alerts, notices }: MetricSources)
   );
 }
 
-function singleReading(value: number | undefined): Reading[] {
+function singleReading(value: number | undefined): MetricReading[] {
   return value === undefined ? [] : [{ value }];
 }
 
@@ -366,7 +366,7 @@ function countBy(
   values: readonly string[],
   label: string,
   known: readonly string[],
-): Reading[] {
+): MetricReading[] {
   const counts = new Map(known.map((value) => [value, 0]));
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
   return [...counts].map(([key, value]) => ({ value, labels: { [label]: key } }));

@@ -14,9 +14,9 @@ import type { Collection } from "../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import {
-  type Backend,
   byHealth,
   hasBackendTrouble,
+  type HealthEndpoint,
   isAiling,
   selectedBy,
   type ServiceHealth,
@@ -56,7 +56,7 @@ export class HealthSurvey {
   readonly #sites: ReadonlyMap<string, FleetSite>;
   /** Only these make it worth reading the WorkloadEntries. */
   readonly #hasDeadBackends: boolean;
-  readonly #workloads = new Map<string, readonly Backend[]>();
+  readonly #workloads = new Map<string, readonly HealthEndpoint[]>();
   #byLabel: ReadonlyMap<string, FleetSite> | undefined;
 
   constructor(snapshot: Snapshot, { status, fleet, sources }: SurveyInput) {
@@ -111,14 +111,14 @@ export class HealthSurvey {
     return names;
   }
 
-  #workloadsIn(namespace: string): readonly Backend[] {
+  #workloadsIn(namespace: string): readonly HealthEndpoint[] {
     const known = this.#workloads.get(namespace);
     if (known !== undefined) return known;
     const own = [...workloadsOf(this.#snapshot)].filter(({ name }) =>
       namespaceOf(name) === namespace
     );
     const workloads = own.map((one) => ({
-      ...decodeObject(WORKLOAD_ENTRY, one).spec as Backend,
+      ...decodeObject(WORKLOAD_ENTRY, one).spec as HealthEndpoint,
       labels: Object.fromEntries(readWorkloadLabels(one.bytes)),
     }));
     this.#workloads.set(namespace, workloads);

@@ -7,16 +7,16 @@ import type { Attributes, Histogram, Meter, Observable } from "@opentelemetry/ap
 import { PrometheusSerializer } from "@opentelemetry/exporter-prometheus";
 import { type CollectionResult, MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
 
-export type Labels = Readonly<Record<string, string>>;
+export type MetricLabels = Readonly<Record<string, string>>;
 
 /** One sample of a counter or gauge. */
-export interface Reading {
+export interface MetricReading {
   readonly value: number;
-  readonly labels?: Labels;
+  readonly labels?: MetricLabels;
 }
 
 /** Returns all samples of one metric. */
-export type ReadSamples = () => readonly Reading[];
+export type ReadSamples = () => readonly MetricReading[];
 
 /** Registers and renders metrics. */
 export class Meters implements AsyncDisposable {

@@ -1,6 +1,6 @@
 /** Admin routes that control a rollout. */
 import type { Context, Hono } from "hono";
-import type { Outcome } from "../../core/publish/types.ts";
+import type { ActionOutcome } from "../../core/publish/types.ts";
 import type { Promotion } from "../../core/rollout/plan.ts";
 import type { Rollout } from "../../core/rollout/rollout.ts";
 
@@ -32,7 +32,7 @@ export function addRolloutRoutes(app: Hono, rollout: RolloutControl): void {
 }
 
 /** Responds with `{ok, message}`, or with 409 and `{error}`. */
-export function respondWithOutcome(context: Context, outcome: Outcome): Response {
+export function respondWithOutcome(context: Context, outcome: ActionOutcome): Response {
   return outcome.ok ? context.json(outcome) : context.json({ error: outcome.message }, 409);
 }
 

@@ -1,5 +1,5 @@
 /** The interface between the admin routes and the daemon. */
-import type { Outcome } from "../../core/publish/types.ts";
+import type { ActionOutcome } from "../../core/publish/types.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { TunnelRoute } from "../../base/model/tunnel.ts";
 import type { AilingService } from "./checks.ts";
@@ -57,7 +57,7 @@ export interface AdminSources {
   /** Dials a service's endpoints, and returns the report of `pinnace ping`. */
   readonly ping?: (request: PingRequest) => Promise<object>;
   /** Removes a disconnected source. */
-  readonly forget: (name: string) => Promise<Outcome>;
+  readonly forget: (name: string) => Promise<ActionOutcome>;
   readonly confirm: (
     id: string,
   ) => { readonly ok: true } | { readonly ok: false; readonly message: string };

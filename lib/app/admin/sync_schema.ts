@@ -37,4 +37,4 @@ export const syncSchema = z.object({
 /** The response body of `/api/v1/sync`. */
 export type Sync = z.infer<typeof syncSchema>;
 
-export type Obstacle = z.infer<typeof obstacle>;
+export type SyncObstacle = z.infer<typeof obstacle>;

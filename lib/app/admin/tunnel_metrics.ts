@@ -1,10 +1,10 @@
 /** The metrics of the tunnels that end in this process. They have no samples without one. */
 import type { BackendCounts, TunnelStatus } from "../../base/model/tunnel.ts";
-import type { Labels, Meters, ReadSamples } from "./meters.ts";
+import type { Meters, MetricLabels, ReadSamples } from "./meters.ts";
 
 /** The tunnel of a source, or those of a sink, which may lead to several receivers. */
 export interface MeteredTunnels {
-  readonly labels: Labels;
+  readonly labels: MetricLabels;
   readonly tunnels: readonly TunnelStatus[];
 }
 
@@ -18,13 +18,13 @@ type Count = Exclude<keyof TunnelStatus, "state" | "since" | "lastError" | "dead
 
 export function addTunnelMetrics(meters: Meters, current: () => readonly MeteredTunnels[]): void {
   const read =
-    (valueOf: (all: readonly TunnelStatus[]) => number, more?: Labels): ReadSamples => () =>
+    (valueOf: (all: readonly TunnelStatus[]) => number, more?: MetricLabels): ReadSamples => () =>
       current().filter(({ tunnels }) => tunnels.length > 0)
         .map(({ labels, tunnels }) => ({
           value: valueOf(tunnels),
           labels: { ...labels, ...more },
         }));
-  const sum = (count: Count, more?: Labels): ReadSamples =>
+  const sum = (count: Count, more?: MetricLabels): ReadSamples =>
     read((all) => all.reduce((total, one) => total + one[count], 0), more);
 
   meters.gauge(
@@ -65,7 +65,7 @@ export function addTunnelMetrics(meters: Meters, current: () => readonly Metered
 
 /** Only an edge has these, because a receiver would have series for every backend of every site. */
 export function addBackendMetrics(meters: Meters, sinks: () => readonly MeteredBackends[]): void {
-  const read = (count: keyof BackendCounts, more?: Labels): ReadSamples => () =>
+  const read = (count: keyof BackendCounts, more?: MetricLabels): ReadSamples => () =>
     sinks().flatMap(({ name: sink, backends }) =>
       Array.from(backends ?? [], ([backend, counts]) => ({
         value: counts[count],

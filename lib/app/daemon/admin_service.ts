@@ -24,7 +24,7 @@ import type { AdminServiceSources } from "./admin_sources.ts";
 import { type Commands, listenerFlags } from "./command_flags.ts";
 import { VERSION } from "../../base/util/version.ts";
 import { ISTIOD } from "../../base/model/alerts.ts";
-import type { HeldCandidate, Outcome } from "../../core/publish/types.ts";
+import type { ActionOutcome, HeldCandidate } from "../../core/publish/types.ts";
 import { withSites } from "../admin/status_sites.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import { findSite } from "../../sites/fleet/query.ts";
@@ -183,7 +183,7 @@ export class AdminService implements AsyncDisposable {
   }
 
   /** An absent istiod comes first, so that its alert's command cannot remove a source of that name. */
-  async #forget(name: string): Promise<Outcome> {
+  async #forget(name: string): Promise<ActionOutcome> {
     const { istiods, forget, publisher } = this.#sources;
     if (name === ISTIOD && await istiods().forget()) {
       return { ok: true, message: "no istiod is expected any more, until one connects" };

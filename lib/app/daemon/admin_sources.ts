@@ -6,7 +6,7 @@ import type { AdminSources } from "../admin/sources.ts";
 import type { StatusCertificate, StatusSource } from "../admin/status.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { ListenerStatus } from "../../core/net/listen/listeners.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
 import type { Rollout } from "../../core/rollout/rollout.ts";
 import type { SessionInfo } from "../../core/server/session/session.ts";
@@ -45,7 +45,7 @@ export interface AdminServiceSources {
   readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
-  readonly backend: () => Pick<Backend, "name" | "publishesSources" | "whyNotReady">;
+  readonly backend: () => Pick<ReceiverBackend, "name" | "publishesSources" | "whyNotReady">;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
   /** Counts of webhook notifications by outcome. */

@@ -3,7 +3,7 @@ import type { buildFleet, EnrolledSite } from "../../sites/fleet/fleet.ts";
 import { type Fleet, ISTIOD_GONE, ownerOfSite, type SiteContact } from "../../base/model/fleet.ts";
 import { replicaSink } from "../../base/model/kubernetes_sinks.ts";
 import type { KubernetesSettings, ReceiveSettings, Settings } from "../../base/model/settings.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import { ReplicaBackend, type ReplicaBackendOptions } from "../../kubernetes/replica/backend.ts";
 import { SingleBackend, type SingleBackendOptions } from "../../sources/receiver/single/backend.ts";
 import type { ReceivedStreamInfo } from "../../sources/receiver/stream/receiver_observer.ts";
@@ -24,7 +24,7 @@ export class Backends implements AsyncDisposable {
     this.#replica = new ReplicaBackend(options);
   }
 
-  get current(): Backend {
+  get current(): ReceiverBackend {
     return this.#replica.sink === undefined ? this.#single : this.#replica;
   }
 

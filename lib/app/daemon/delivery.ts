@@ -29,7 +29,7 @@ import { lackingWithdrawals } from "../admin/blocked.ts";
 import type { ReportAudience, SiteReport } from "../../base/model/fleet.ts";
 import type { UsedView } from "../../core/server/session/wave_assignments.ts";
 import { RetainedTargets, type StoredTargets } from "../../sites/tunnel/retained_targets.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 
 export interface DeliveryOptions {
   readonly store: SnapshotStore;
@@ -45,7 +45,9 @@ export interface DeliveryOptions {
 }
 
 interface DeliveryHooks
-  extends Pick<StatefulSinkServices, "incomplete" | "onServiceRanges">, Pick<Backend, "sinkFor"> {
+  extends
+    Pick<StatefulSinkServices, "incomplete" | "onServiceRanges">,
+    Pick<ReceiverBackend, "sinkFor"> {
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
   readonly onBlocked: () => void;

@@ -6,7 +6,7 @@ import { listFirst } from "../../base/util/text.ts";
 import { untilAborted } from "../../base/util/until_aborted.ts";
 import { withRemedy } from "../../sites/enrol/error.ts";
 import { FileSiteStore } from "../../sites/enrol/file_store.ts";
-import type { Outcome } from "../../sites/enrol/issuer.ts";
+import type { IssueOutcome } from "../../sites/enrol/issuer.ts";
 import { type CertificateRequest, ENROL_PROTOCOL } from "../../sites/enrol/messages.ts";
 import { readProfile } from "../../sites/enrol/profile.ts";
 import {
@@ -291,7 +291,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
     raw.destroy();
   }
 
-  async #issue(request: CertificateRequest, cas: string): Promise<Outcome> {
+  async #issue(request: CertificateRequest, cas: string): Promise<IssueOutcome> {
     const { issue } = await import("../../sites/enrol/issuer.ts");
     if (this.#store === undefined) throw new Error("the cluster is unreachable");
     if (!this.#roster.isCurrent) throw new Error("the site records cannot be read");

@@ -23,7 +23,7 @@ import { SentHosts } from "../../sources/receiver/single/tunnel/sent_hosts.ts";
 import { endpointsOf } from "../../sites/tunnel/targets.ts";
 import { TunnelHub, type TunnelHubOptions } from "../../sites/tunnel/transport/hub.ts";
 import type { SharedParts } from "./shared_parts.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** The parts of the daemon, other than the sources, that tunnels use. */
@@ -38,7 +38,7 @@ export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache
 
 export interface ReceiverTunnelsOptions extends TunnelHost, Pick<TunnelHubOptions, "authorize"> {
   readonly sources: Sources;
-  readonly backend: () => Backend;
+  readonly backend: () => ReceiverBackend;
 }
 
 /** The time that open connections get to finish at shutdown, in milliseconds. */

@@ -5,7 +5,7 @@ import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Hidden } from "../../sources/merge/union.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
 import type { HeldCandidate } from "../../core/publish/types.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import type { LostConflicts, ServingReport } from "../../core/server/services/admission.ts";
 
 /** The decisions of the guard and the union about the updates of sources. */
@@ -29,7 +29,7 @@ export function reportServing(
   name: string,
   sources: Pick<Sources, "standing">,
   verdicts: Verdicts,
-  { hasAllSources }: Pick<Backend, "hasAllSources">,
+  { hasAllSources }: Pick<ReceiverBackend, "hasAllSources">,
 ): ServingReport | undefined {
   const standing = sources.standing(name);
   if (standing === undefined) return undefined;

@@ -14,7 +14,7 @@ import type { Alert } from "../../base/model/alerts.ts";
 import { whyDown } from "../../base/model/tunnel.ts";
 import type { Lag } from "../../core/plugin/sink_member.ts";
 import { monotonicTimeOf } from "../../base/util/monotonic_time.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 
 /** How long a sink may lack the current data before it raises an alert. Milliseconds. */
 export const ALERT_AFTER = 60_000;
@@ -67,10 +67,10 @@ interface SinkKey {
 
 /** Starts, restarts and stops sinks as the settings change. Disposing it stops all. */
 export class SinkManager implements AsyncDisposable {
-  readonly #sinkFor: Backend["sinkFor"];
+  readonly #sinkFor: ReceiverBackend["sinkFor"];
   readonly #sinks: Supervisor<SinkKey, RunningSink>;
 
-  constructor(host: Omit<SinkHost, "instance">, sinkFor: Backend["sinkFor"]) {
+  constructor(host: Omit<SinkHost, "instance">, sinkFor: ReceiverBackend["sinkFor"]) {
     this.#sinkFor = sinkFor;
     this.#sinks = new Supervisor(({ config, instance }) => {
       const sink = sinkFor(config) ?? pluginOf<Sink>(kinds, config.kind ?? "mcp");

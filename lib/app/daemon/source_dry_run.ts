@@ -19,7 +19,7 @@ import { type DryRun, MAX_REFUSALS } from "../../base/model/dry_run.ts";
 import { kubernetesSinks } from "../../base/model/kubernetes_sinks.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { TunnelSettings, TunnelTarget } from "../../base/model/tunnel.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import { withStandIns } from "../../sources/receiver/single/tunnel/stand_ins.ts";
 import type { DryRunSource } from "../../sources/receiver/stream/dry_runs.ts";
 import { isRestricted, rankingNamespaces } from "../../sources/grants/rights.ts";
@@ -33,7 +33,7 @@ export interface DryRunHost extends Pick<SourceServices, "allowed"> {
   readonly settings: Settings;
   /** With the rules of invited sites. */
   readonly rules: SourceRules;
-  readonly backend: Backend;
+  readonly backend: ReceiverBackend;
   readonly sources: Pick<Sources, "has" | "inboundSets">;
   readonly tunnels: Pick<SourceTunnels, "refusal"> | undefined;
   /** The tunnel ports of a single receiver. */
@@ -128,7 +128,10 @@ async function judge(
 }
 
 /** Converts tunnelled objects as the stream of a tunnel does, without asking for ports. */
-function conversionFor(owner: string, { publishesSources }: Backend): TunnelScreen["stream"] {
+function conversionFor(
+  owner: string,
+  { publishesSources }: ReceiverBackend,
+): TunnelScreen["stream"] {
   return {
     convert: (kind, resource) => {
       const found = endpointsOf(kind, resource);

@@ -43,7 +43,7 @@ import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import type { Outage } from "./fleet/edge_report.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
-import type { Backend } from "../../sources/receiver/backend.ts";
+import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import { Backends, clusterOf } from "./backends.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
 import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
@@ -176,7 +176,7 @@ export class SourceManager implements AsyncDisposable {
     });
   }
 
-  get backend(): Backend {
+  get backend(): ReceiverBackend {
     return this.#backends.current;
   }
 
@@ -445,7 +445,7 @@ export class SourceManager implements AsyncDisposable {
   }
 }
 
-function rulesOf(settings: Settings, { overrides }: Backend): SourceRules {
+function rulesOf(settings: Settings, { overrides }: ReceiverBackend): SourceRules {
   const { receive, pull } = settings;
   return {
     ...(receive && { receive: { ...receive, ...overrides } }),

@@ -1,6 +1,6 @@
 /** Works out what keeps the files on disk from having reached every sink and peer. */
 import type { EndpointHealth } from "../admin/checks_schema.ts";
-import type { Obstacle, Sync } from "../admin/sync_schema.ts";
+import type { Sync, SyncObstacle } from "../admin/sync_schema.ts";
 import { formatFinding } from "../../base/model/finding.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
@@ -74,7 +74,7 @@ function* configObstacles(
   disk: DiskState,
   { config: path, reload, holds, withheld }: AdminServiceSources,
   { admin }: Commands,
-): Iterable<Obstacle> {
+): Iterable<SyncObstacle> {
   const config = (message: string) => ({ kind: "config", message });
   if (disk.kind === "starting") yield { kind: "instance", message: "the instance is starting" };
   if (disk.kind === "changed") yield config("an edit of the files is not loaded yet");
@@ -96,7 +96,7 @@ function* deliveryObstacles(
   newest: Snapshot,
   sources: AdminServiceSources,
   commands: Commands,
-): Iterable<Obstacle> {
+): Iterable<SyncObstacle> {
   const rollout = sources.rollout();
   const members = rollout.members();
   yield* waveObstacles(newest, rollout, members, commands.admin);
@@ -128,7 +128,9 @@ function* deliveryObstacles(
   }
 }
 
-function checkObstacle({ service, address, port, failures, lastError }: EndpointHealth): Obstacle {
+function checkObstacle(
+  { service, address, port, failures, lastError }: EndpointHealth,
+): SyncObstacle {
   const endpoint = formatHostPort(address, port);
   const failure = failures > 0 ? ` (${lastError}); start it, or remove it from the service` : "";
   const message = `${service}: the new endpoint ${endpoint} is not served until its health check ` +
@@ -141,7 +143,7 @@ export function* waveObstacles(
   rollout: Rollout,
   members: readonly Member[],
   admin: Suggest,
-): Iterable<Obstacle> {
+): Iterable<SyncObstacle> {
   const { pin, waves } = rollout.status(members);
   const at = waves.findIndex(({ wave }) => {
     const served = rollout.of(wave)?.snapshot;

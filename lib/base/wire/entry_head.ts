@@ -109,12 +109,12 @@ function readFromEach(bytes: Uint8Array, list: number, member: number): string[]
   return texts;
 }
 
-export type Labels = ReadonlyMap<string, string>;
+export type LabelMap = ReadonlyMap<string, string>;
 
 /** The endpoint fields of a ServiceEntry. `inline` is true if it lists at least one endpoint. */
 export interface EndpointSource {
   readonly inline: boolean;
-  readonly selector?: Labels;
+  readonly selector?: LabelMap;
 }
 
 /** Reads the endpoint fields of a ServiceEntry. Malformed bytes count as having no endpoints. */
@@ -136,7 +136,7 @@ export function readEndpointSource(bytes: Uint8Array): EndpointSource {
 }
 
 /** Reads the labels of a WorkloadEntry. As in Istio, metadata labels override spec labels. */
-export function readWorkloadLabels(bytes: Uint8Array): Labels {
+export function readWorkloadLabels(bytes: Uint8Array): LabelMap {
   try {
     return new Map([
       ...mapEntries(specOf(bytes), WORKLOAD_LABELS),

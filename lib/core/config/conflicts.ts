@@ -4,15 +4,15 @@
  */
 import type { Conflict } from "../../base/model/conversion.ts";
 import type { Finding } from "../../base/model/finding.ts";
-import type { Claimant, Converter } from "./converter.ts";
+import type { Converter, HostDeclarer } from "./converter.ts";
 import { cachedConcat } from "./cached_concat.ts";
 import type { Path } from "./problem.ts";
-import type { Content, SourceFile } from "./source_file.ts";
+import type { FileContent, SourceFile } from "./source_file.ts";
 
 /** A file and the content selected for it. */
 export interface FileChoice {
   readonly file: SourceFile;
-  readonly content: Content;
+  readonly content: FileContent;
   /**
    * Whether this is the file's current content. If not, its paths do not refer to the file on disk.
    */
@@ -33,11 +33,13 @@ interface ClaimLocation {
   readonly choice: FileChoice;
   /** Path in the file. */
   readonly path: Path;
-  readonly claimant: Claimant;
+  readonly claimant: HostDeclarer;
 }
 
 /** Returns the services and objects of the files, in the order that conflict indexes refer to. */
-export const claimantsOf: (files: readonly FileChoice[]) => Claimant[] = cachedConcat<Claimant>((
+export const claimantsOf: (files: readonly FileChoice[]) => HostDeclarer[] = cachedConcat<
+  HostDeclarer
+>((
   { services, manifests },
 ) => [
   ...services.map(({ summary }) => summary),
@@ -125,7 +127,7 @@ function nameOf({ path, claimant }: ClaimLocation): string {
 }
 
 /** Returns the path of the claimed host or alias. For an object, falls back to its name. */
-function pathIn(claimant: Claimant, claimed: string): Path {
+function pathIn(claimant: HostDeclarer, claimed: string): Path {
   const isObject = "kind" in claimant;
   const { hosts } = claimant;
   const lists = isObject ? { hosts } : { hosts, aliases: claimant.aliases };

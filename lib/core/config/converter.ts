@@ -37,7 +37,7 @@ export interface Converter {
     services: readonly ServiceOutline[],
   ) => OwnRoutes;
   /** Returns the names and hosts that are claimed more than once. */
-  readonly conflicts: (claimants: readonly Claimant[]) => readonly Conflict[];
+  readonly conflicts: (claimants: readonly HostDeclarer[]) => readonly Conflict[];
   /** Returns warnings about services and ServiceEntries that interfere with each other. */
   readonly checkAcrossServices: (
     services: readonly EntryOutline[],
@@ -63,4 +63,4 @@ export interface AnyObject {
 }
 
 /** A service or manifest object that claims a name and hosts. */
-export type Claimant = ServiceSummary | ObjectClaims;
+export type HostDeclarer = ServiceSummary | ObjectClaims;

@@ -13,7 +13,7 @@ import { cachedConcat } from "./cached_concat.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { type Path, warning } from "./problem.ts";
 import { checkListenerPorts } from "./settings/envoy.ts";
-import type { Content, SourceFile } from "./source_file.ts";
+import type { FileContent, SourceFile } from "./source_file.ts";
 import { checkSplitHosts } from "./split_hosts.ts";
 import { suppliedHosts } from "./supplied_hosts.ts";
 import { checkSelectedWorkloads } from "./unchecked_selectors.ts";
@@ -185,7 +185,7 @@ class Origins {
     this.#wanted.set(this.#index, { name: content.services[at]!.name, file, ...paths });
   }
 
-  nextManifest({ file, current }: FileChoice, manifest: Content["manifests"][number]): void {
+  nextManifest({ file, current }: FileChoice, manifest: FileContent["manifests"][number]): void {
     if (!this.#wanted.has(++this.#index)) return;
     const paths = current && { path: manifest.path, spec: [...manifest.path, "spec"] };
     this.#wanted.set(this.#index, { name: manifest.value.name, file, ...paths });

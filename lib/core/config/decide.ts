@@ -12,7 +12,7 @@ import { type FileChoice, findFileConflicts } from "./conflicts.ts";
 import type { Converter } from "./converter.ts";
 import type { FileSet } from "./files/file_set.ts";
 import type { Included } from "./files/files.ts";
-import type { Layout } from "./files/layout.ts";
+import type { FileLayout } from "./files/layout.ts";
 import { findUnreachable, includeSupplied } from "./files/missing_files.ts";
 import { itemsOf, resourceKeysOf } from "./items.ts";
 import { crdLimitErrors } from "./kubernetes/crd_limits.ts";
@@ -25,12 +25,12 @@ import { normaliseSettings } from "./settings/settings.ts";
 import { includedFiles } from "./settings/include.ts";
 import { checkPeerReferences } from "./settings/peers.ts";
 import { checkPortClashes } from "./port_clashes.ts";
-import { type Content, isError, type SourceFile } from "./source_file.ts";
+import { type FileContent, isError, type SourceFile } from "./source_file.ts";
 import { checkTruncation, INCLUDE_GONE, mayDropKey } from "./truncation.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 export interface DecisionInput {
-  readonly layout: Layout;
+  readonly layout: FileLayout;
   readonly files: FileSet;
   readonly converter: Converter;
   readonly hostName: string;
@@ -250,7 +250,7 @@ class Decider {
     file: SourceFile,
     settings: Settings,
     declared: () => ReadonlySet<string>,
-  ): Content | undefined {
+  ): FileContent | undefined {
     const body = file.body(settings.defaults);
     const errors = crdLimitErrors(body, settings);
     for (const [warning, error] of errors) this.#escalated.set(warning, error);

@@ -11,7 +11,7 @@ import type { Decision } from "./decide.ts";
 import { findRoot, RootError } from "./files/files.ts";
 import { type Item, itemsOf, keyOf } from "./items.ts";
 import { readBounded } from "./files/read_file.ts";
-import type { Content, SourceFile } from "./source_file.ts";
+import type { FileContent, SourceFile } from "./source_file.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
 
 /** Content in effect. If `waitsFor` is set, it holds items that were removed from their file. */
@@ -159,7 +159,7 @@ function withoutConflicts(
   });
 }
 
-function subset({ settings: _, ...content }: Content, items: readonly Item[]): Content {
+function subset({ settings: _, ...content }: FileContent, items: readonly Item[]): FileContent {
   const kept = new Set(items);
   return {
     ...content,

@@ -3,11 +3,11 @@ import type { Finding } from "../../base/model/finding.ts";
 import { checkAcrossFiles } from "./cross_file_checks.ts";
 import type { Decision, DecisionInput } from "./decide.ts";
 import { describeDeferred, type EffectiveContent } from "./deferred_removals.ts";
-import type { Layout } from "./files/layout.ts";
+import type { FileLayout } from "./files/layout.ts";
 import { describeSkipped } from "./skipped.ts";
 
 export interface Draft {
-  readonly layout: Layout;
+  readonly layout: FileLayout;
   /** Its choices begin with `deferred`. */
   readonly decision: Decision;
   readonly deferred: readonly EffectiveContent[];

@@ -1,14 +1,14 @@
 /** Helpers that treat services and manifest objects alike. */
 import { differing } from "./by_identity.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
-import type { Content } from "./source_file.ts";
+import type { FileContent } from "./source_file.ts";
 import type { LoadedService } from "./services/loaded_service.ts";
 
 /** A service or an Istio object in a file. */
 export type Item = LoadedService | LoadedManifest;
 
 /** Returns the services of a file, followed by its objects. */
-export function itemsOf(content: Content | undefined): Item[] {
+export function itemsOf(content: FileContent | undefined): Item[] {
   if (content === undefined) return [];
   return ([] as Item[]).concat(content.services, content.manifests.map(({ value }) => value));
 }
@@ -26,8 +26,8 @@ export function resourceKeysOf(item: Item): string[] {
 
 /** Returns the items that only `before` has and those that only `after` has, by identity. */
 export function differingItems(
-  before: Content | undefined,
-  after: Content | undefined,
+  before: FileContent | undefined,
+  after: FileContent | undefined,
 ): [removed: Item[], added: Item[]] {
   return differing(itemsOf(before), itemsOf(after));
 }

@@ -22,7 +22,7 @@ import { type Environment, processEnvironment } from "./settings/expand.ts";
 import type { Capture } from "./files/capture.ts";
 import { FileSet } from "./files/file_set.ts";
 import type { Root } from "./files/files.ts";
-import { Layout } from "./files/layout.ts";
+import { FileLayout } from "./files/layout.ts";
 import { PollPlan, type Turn, WHOLE } from "./files/poll_plan.ts";
 import { boundFindings, locateFindings } from "./findings.ts";
 import { findInputs } from "./inputs.ts";
@@ -96,7 +96,7 @@ export class ConfigReader {
   #early: (Draft & { readonly writes: Writes; readonly start: number }) | undefined;
   #folder: string | undefined;
   /** The files that the last load found, or the message that says why there are none. */
-  #layout: Layout | string | undefined;
+  #layout: FileLayout | string | undefined;
   /** Whether the next usable result must hold the complete state. */
   #needsFull = true;
   #findings: readonly Finding[] = [];
@@ -161,7 +161,7 @@ export class ConfigReader {
       this.#layout = root.message;
       return this.#unusable([root], this.#inputs, id, start);
     }
-    const input = this.#inputFor(this.#layout = capture?.layout ?? new Layout(root));
+    const input = this.#inputFor(this.#layout = capture?.layout ?? new FileLayout(root));
     this.#files.begin(capture);
     this.#writes?.begin(writes, this.#last === undefined);
     const decided = decide(input);
@@ -246,7 +246,7 @@ export class ConfigReader {
     return this.#last?.decision.choices ?? [];
   }
 
-  #inputFor(layout: Layout): DecisionInput {
+  #inputFor(layout: FileLayout): DecisionInput {
     return {
       layout,
       files: this.#files,

@@ -9,9 +9,9 @@ import type { FileChoice } from "./conflicts.ts";
 import { decide, type DecisionInput, hasSettings, readMainFiles } from "./decide.ts";
 import { type Draft, draftOf } from "./draft.ts";
 import type { Scope } from "./files/file_set.ts";
-import type { Layout } from "./files/layout.ts";
+import type { FileLayout } from "./files/layout.ts";
 import { isWithin } from "./files/paths.ts";
-import type { Content, SourceFile } from "./source_file.ts";
+import type { FileContent, SourceFile } from "./source_file.ts";
 import { endsAsBefore, standsAlone } from "./watch/content_loss.ts";
 import { type Events, isOpen, type Writes } from "./watch/watch_messages.ts";
 
@@ -24,7 +24,7 @@ export interface ShortcutOptions {
   /** The input of an ordinary load with the layout of `last`. */
   readonly input: DecisionInput;
   /** Lists the folders again. Returns undefined if `--config` cannot be read. */
-  readonly relist: () => Layout | undefined;
+  readonly relist: () => FileLayout | undefined;
 }
 
 /** A file, folder or symlink that was put in place by a rename. */
@@ -53,7 +53,7 @@ export function tryShortcut(options: ShortcutOptions): Draft | undefined {
   const decision = decide(input);
   const changed = new Set(input.files.changed);
   if (changed.size === 0 || decision.refused.some((file) => changed.has(file))) return undefined;
-  const isSafe = (file: SourceFile, before: Content | undefined, after: Content) =>
+  const isSafe = (file: SourceFile, before: FileContent | undefined, after: FileContent) =>
     changed.has(file) && standsAlone(before, after) &&
     (replacement === undefined || isComplete(replacement, file, before, after));
   if (!everyChange(last.decision.choices, decision.choices, isSafe)) return undefined;
@@ -65,7 +65,7 @@ export function tryShortcut(options: ShortcutOptions): Draft | undefined {
 function everyChange(
   before: readonly FileChoice[],
   after: readonly FileChoice[],
-  test: (file: SourceFile, before: Content | undefined, after: Content) => boolean,
+  test: (file: SourceFile, before: FileContent | undefined, after: FileContent) => boolean,
 ): boolean {
   let kept = 0; // both lists are in the order of the layout
   return after.every(({ file, content }) => {
@@ -78,8 +78,8 @@ function everyChange(
 function isComplete(
   { target, isFinished }: Replacement,
   file: SourceFile,
-  before: Content | undefined,
-  after: Content,
+  before: FileContent | undefined,
+  after: FileContent,
 ): boolean {
   return isWithin(target, realPathOf(file.path) ?? "") &&
     (isFinished || (before !== undefined && endsAsBefore(before, after)));
@@ -112,7 +112,7 @@ function findReplacement(writes: Writes): Replacement | undefined {
 /** Returns the files to reread, and the layout, which is listed again only if it may differ. */
 function planReads(
   { events, isEarly, last, relist }: ShortcutOptions,
-): { readonly scope: Scope; readonly layout: Layout | undefined } {
+): { readonly scope: Scope; readonly layout: FileLayout | undefined } {
   if (!events.isComplete) return { scope: "all", layout: isEarly ? relist() : undefined };
   const { writes } = events;
   const { present } = last.decision;

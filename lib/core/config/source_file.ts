@@ -44,7 +44,7 @@ import type { LoadedService } from "./services/loaded_service.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 
 /** The content of a valid file. */
-export interface Content {
+export interface FileContent {
   readonly services: readonly LoadedService[];
   /** The path of the service list in the file. */
   readonly servicesPath: Path;
@@ -78,7 +78,7 @@ export interface Outline {
 
 /** The result of validating a whole file. It has only findings if there is any error. */
 export interface Body {
-  readonly content?: Content;
+  readonly content?: FileContent;
   readonly outline?: Outline;
   readonly findings: readonly Finding[];
 }
@@ -120,7 +120,7 @@ export class SourceFile implements ConfigFile {
   #bodyKey: string | undefined;
   #known: ReadonlyMap<string, LoadedService> = new Map();
   #knownManifests: ReadonlyMap<string, LoadedManifest> = new Map();
-  #effective: Content | undefined;
+  #effective: FileContent | undefined;
   /** The seeded content, until it is converted on first use or replaced. */
   #seed: FileSeed;
   #seedFindings: readonly Finding[] = [];
@@ -135,20 +135,20 @@ export class SourceFile implements ConfigFile {
   }
 
   /** The last good content. */
-  get effective(): Content | undefined {
+  get effective(): FileContent | undefined {
     if (this.#effective === undefined && countOf(this.#seed) > 0) this.#loadSeed();
     return this.#effective;
   }
 
   /** Makes `content` the effective content. */
-  commit(content: Content): void {
+  commit(content: FileContent): void {
     this.#effective = content;
     this.#seed = NO_SEED;
     this.#seedFindings = [];
   }
 
   /** Returns whether `content` is the effective content, by identity. */
-  isEffective(content: Content | undefined): boolean {
+  isEffective(content: FileContent | undefined): boolean {
     return content !== undefined && this.#effective === content;
   }
 
@@ -393,6 +393,6 @@ function outlineOf({ native, manifests }: Documents): Outline {
   };
 }
 
-function countOf({ services, manifests }: FileSeed | Content): number {
+function countOf({ services, manifests }: FileSeed | FileContent): number {
   return services.length + manifests.length;
 }

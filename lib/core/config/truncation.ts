@@ -7,7 +7,7 @@ import { plural } from "../../base/util/text.ts";
 import { isPrefix, lostFinalNewline } from "./files/read_file.ts";
 import { differingItems, itemsOf, keyOf, resourceKeysOf } from "./items.ts";
 import { type Problem, problem } from "./problem.ts";
-import type { Content, Outline, SourceFile } from "./source_file.ts";
+import type { FileContent, Outline, SourceFile } from "./source_file.ts";
 import { TRUNCATION_REMEDIES } from "./truncation_remedies.ts";
 import { lossBetween } from "./watch/content_loss.ts";
 
@@ -22,7 +22,7 @@ export const INCLUDE_GONE: Problem = problem(
 /** The current version of a valid file. */
 export interface Save {
   readonly file: SourceFile;
-  readonly content: Content;
+  readonly content: FileContent;
   readonly outline: Outline;
   /** Whether the file was renamed into place, so that no writer can have stopped halfway. */
   readonly isWhole: boolean;
@@ -37,7 +37,7 @@ export function checkTruncation(save: Save): Finding | undefined {
 }
 
 /** Returns whether a file may drop `services` or `include` without an empty list in its place. */
-export function mayDropKey(isWhole: boolean, content: Content | undefined): boolean {
+export function mayDropKey(isWhole: boolean, content: FileContent | undefined): boolean {
   return isWhole && content !== undefined && content.manifests.length > 0;
 }
 
@@ -88,7 +88,8 @@ function checkEnd(save: Save): Finding | undefined {
 /** Returns whether a resource is in no file any more, or `include` has lost an entry. */
 function removesResource({ file, content, declared }: Save): boolean {
   const before = file.effective!;
-  const includeCount = ({ settings }: Content): number => [settings?.include ?? []].flat().length;
+  const includeCount = ({ settings }: FileContent): number =>
+    [settings?.include ?? []].flat().length;
   if (includeCount(content) < includeCount(before)) return true;
   const [removed] = differingItems(before, content);
   return removed.flatMap(resourceKeysOf).some((key) => !declared().has(key));

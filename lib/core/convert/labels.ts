@@ -18,8 +18,8 @@ import {
   MAX_FINDINGS_PER_RULE,
   overflowFinding,
   type Path,
-  type Problem,
   type RuleInfo,
+  type RuleViolation,
   toFinding,
 } from "./rules/rule.ts";
 
@@ -100,14 +100,14 @@ class LabelFilter {
       : Object.fromEntries(Object.entries(map).filter(([key]) => !bad.has(key)));
   }
 
-  #add(rule: RuleInfo, problem: Problem): void {
+  #add(rule: RuleInfo, problem: RuleViolation): void {
     if (++this.count <= MAX_FINDINGS_PER_RULE) {
       this.#findings.push(toFinding(rule, this.#subject, [], problem));
     }
   }
 }
 
-function labelProblem(key: string, value: string, goodKey: boolean, path: Path): Problem {
+function labelProblem(key: string, value: string, goodKey: boolean, path: Path): RuleViolation {
   if (!goodKey) {
     const message = `dropping label with invalid key ${quote(key)}`;
     return { path, message, hint: LABEL_KEY_HINT };

@@ -3,7 +3,7 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { audienceOf } from "../../base/model/audience.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
 import { quote } from "./rules/names.ts";
-import { type Problem, type RuleInfo, toFinding } from "./rules/rule.ts";
+import { type RuleInfo, type RuleViolation, toFinding } from "./rules/rule.ts";
 
 export const SHARED_HOST_RULE: RuleInfo = { id: "pinnace/shared-host", severity: "warning" };
 
@@ -27,7 +27,7 @@ export function checkSharedHosts(entries: readonly EntryOutline[]): ServiceFindi
   const users = new Map<string, HostUsers>();
   const findings: ServiceFinding[] = [];
   entries.forEach((entry, index) => {
-    let problem: Problem | undefined;
+    let problem: RuleViolation | undefined;
     entry.hosts.forEach((host, at) => {
       const key = `${entry.namespace} ${host.toLowerCase()}`;
       const earlier = users.get(key);
@@ -55,7 +55,11 @@ function hasRepeatedHost(entries: readonly EntryOutline[]): boolean {
   return seen.size < count;
 }
 
-function unmergeable(entry: EntryOutline, at: number, other: EntryOutline): Problem | undefined {
+function unmergeable(
+  entry: EntryOutline,
+  at: number,
+  other: EntryOutline,
+): RuleViolation | undefined {
   const fields = Object.entries(MERGE_FIELDS)
     .filter(([, read]) => canonicalJson(read(entry)) !== canonicalJson(read(other)))
     .map(([field]) => `\`${field}\``).join(" and ");
@@ -69,7 +73,11 @@ function unmergeable(entry: EntryOutline, at: number, other: EntryOutline): Prob
 }
 
 /** Records the entry's port names, and returns a problem for one that another number has. */
-function sharedPortName(entry: EntryOutline, host: string, users: HostUsers): Problem | undefined {
+function sharedPortName(
+  entry: EntryOutline,
+  host: string,
+  users: HostUsers,
+): RuleViolation | undefined {
   const { first } = users;
   const taken = users.byPortName ??= new Map(
     first.ports.map(({ name, number }) => [name, { entry: first, number }]),

@@ -9,7 +9,7 @@ import type {
   KindName,
   VirtualService,
 } from "../../base/wire/istio.ts";
-import type { Problem, RuleInfo } from "./rules/rule.ts";
+import type { RuleInfo, RuleViolation } from "./rules/rule.ts";
 import { isSubsetOf } from "./rules/virtual_service/virtual_hosts.ts";
 
 export const SHORT_SNI_RULE: RuleInfo = { id: "pinnace/short-sni-host", severity: "warning" };
@@ -45,7 +45,7 @@ export function completeShortHosts<Spec extends object>(
 }
 
 /** Reports a short host that a completed spec kept for `sniHosts`, if it affects HTTP routes. */
-export function checkKeptHosts(kind: KindName, completed: object): Problem[] {
+export function checkKeptHosts(kind: KindName, completed: object): RuleViolation[] {
   if (kind !== "VirtualService") return [];
   const { hosts, http } = completed as VirtualService;
   return http.length === 0 || !hosts.some(isShortHost) ? [] : [{

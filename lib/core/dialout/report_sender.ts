@@ -3,7 +3,7 @@ import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
 import { REPORT_COLLECTION, type ReportAudience, type SiteReport } from "../../base/model/fleet.ts";
 import { kindByName } from "../../base/model/kind.ts";
-import { type Destination, unencryptedAt } from "../plugin/unencrypted.ts";
+import { type DeliveringSink, unencryptedAt } from "../plugin/unencrypted.ts";
 import type { Session } from "../server/session/session.ts";
 import { composeMcp } from "../../base/wire/compose.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -40,7 +40,7 @@ export async function sendReports(
 
 /** `collections` is the sink's setting of that name. */
 export function audienceOf(
-  session: Pick<Session<unknown>, "isFiltered"> & Destination,
+  session: Pick<Session<unknown>, "isFiltered"> & DeliveringSink,
   sink: string,
   collections: readonly string[],
 ): ReportAudience {

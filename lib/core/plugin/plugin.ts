@@ -3,7 +3,7 @@ import type { KindSchema } from "../config/settings/kinds.ts";
 import { expandAddress } from "../config/settings/expand_address.ts";
 import { processEnvironment } from "../config/settings/expand.ts";
 import type { Logger } from "../../base/log/log.ts";
-import type { DiagnosisContext, Step } from "./diagnosis/step.ts";
+import type { CheckStep, DiagnosisContext } from "./diagnosis/step.ts";
 import { ReconnectLoop, type Timing } from "./reconnect_loop.ts";
 
 /** How long `run` may take to end after its signal is aborted. Milliseconds. */
@@ -23,7 +23,7 @@ export interface Plugin<Config, Entry, Context> extends KindSchema<Config> {
    * Tests one entry for `pinnace check`, and returns its steps up to the first failure. It must
    * change nothing and must not disturb a running instance. A rejection counts as a failed step.
    */
-  diagnose?(config: Config & Entry, context: DiagnosisContext): Promise<readonly Step[]>;
+  diagnose?(config: Config & Entry, context: DiagnosisContext): Promise<readonly CheckStep[]>;
 }
 
 /** Looks up a kind. Stored settings may name one that this build lacks; running that one fails. */

@@ -12,7 +12,10 @@ import type { Consumer } from "./consumer.ts";
 
 const RULE = "DestinationRule";
 
-export type Destination = Pick<Consumer, "sink" | "blocks" | "desired" | "accepted" | "requests">;
+export type DeliveringSink = Pick<
+  Consumer,
+  "sink" | "blocks" | "desired" | "accepted" | "requests"
+>;
 
 export interface Unencrypted {
   /** `namespace/name`. */
@@ -33,7 +36,7 @@ const unrequestedIn = cachedByIdentity((rules: Collection): BlockedObject[] =>
 );
 
 /** Lists each service once. */
-export function unencryptedAt(destination: Destination): Unencrypted[] {
+export function unencryptedAt(destination: DeliveringSink): Unencrypted[] {
   const { blocks, desired } = destination;
   const entries = desired?.view.collections.get(SERVICE_ENTRY);
   const found = new Map<string, Unencrypted>();
@@ -53,7 +56,7 @@ export function unencryptedAt(destination: Destination): Unencrypted[] {
 }
 
 /** A sink does not say which rule it serves in place of a blocked one. */
-export function describeUnencrypted({ block }: Unencrypted, { sink }: Destination): string {
+export function describeUnencrypted({ block }: Unencrypted, { sink }: DeliveringSink): string {
   return "requests are not encrypted, unless an earlier or another rule has TLS: " +
     `the sink ${sink} blocks the ${keyOf(block)}`;
 }
@@ -74,7 +77,7 @@ export function unencryptedFindings(consumers: readonly Consumer[]): Finding[] {
 }
 
 /** A rule that is only on its way, as in a stage, does not count. */
-function blockedTlsRules(destination: Destination): readonly BlockedObject[] {
+function blockedTlsRules(destination: DeliveringSink): readonly BlockedObject[] {
   const rules = destination.desired?.view.collections.get(RULE);
   if (rules === undefined || destination.sink === undefined) return [];
   const hasEntries = destination.accepted?.(SERVICE_ENTRY) !== undefined;

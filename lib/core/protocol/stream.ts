@@ -16,11 +16,11 @@ export interface Push {
   readonly nonce: string;
   /** `version_info` or `system_version_info`. */
   readonly version: string;
-  readonly content: Content;
+  readonly content: PushContent;
 }
 
 /** The resources of a push: a full collection or a diff. */
-export type Content =
+export type PushContent =
   /** If `only` is set, the peer keeps the other resources, so only its changes are written. */
   | { readonly kind: "full"; readonly collection: Collection; readonly only?: Diff }
   /**

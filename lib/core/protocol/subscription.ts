@@ -15,7 +15,7 @@ import { ReplyTally } from "./reply_tally.ts";
 import { Resends } from "./resends.ts";
 import type { ServedType } from "./resolve.ts";
 import { adaptSelection } from "./adapt_selection.ts";
-import type { Content, Event, Push, SubscriptionStatus } from "./stream.ts";
+import type { Event, Push, PushContent, SubscriptionStatus } from "./stream.ts";
 import { isRetained } from "./verdicts.ts";
 import { shortTypeName } from "../../base/model/kind.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -407,12 +407,12 @@ export class Subscription {
     this.#stateUnknown = false;
   }
 
-  #full(proposal: Proposal): Content | undefined {
+  #full(proposal: Proposal): PushContent | undefined {
     const { collection, retried } = proposal;
     // Stand-ins are not part of the peer's recorded state, so a real resource always replaces them.
     const standIns = this.absent.takeDue().map((name) => this.served.standIn!(name));
     if (standIns.length > 0) return { kind: "full", collection: collection.patch(standIns, []) };
-    const content: Content = { kind: "full", collection };
+    const content: PushContent = { kind: "full", collection };
     const uncertain = retried !== undefined && this.#traits.partial;
     const { accepted } = this.#parking;
     if (this.#stateUnknown || this.#responseDue || uncertain || accepted === undefined) {
@@ -430,7 +430,7 @@ export class Subscription {
     return undefined;
   }
 
-  #delta(proposal: Proposal, accepted: Collection): Content | undefined {
+  #delta(proposal: Proposal, accepted: Collection): PushContent | undefined {
     const { collection } = proposal;
     const { wildcard, names } = this.subscribed;
     const allExist = !wildcard && proposal.target.size === names.size;

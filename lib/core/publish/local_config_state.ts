@@ -6,7 +6,7 @@ import { type Cause, mergeCauses } from "../../base/model/cause.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import { applyChangesInSteps } from "../snapshot/apply.ts";
 import { emptySnapshot, type Snapshot } from "../snapshot/snapshot.ts";
-import { describeHold, Guard, heldCause, type Verdict } from "../safety/guard.ts";
+import { describeHold, Guard, type GuardVerdict, heldCause } from "../safety/guard.ts";
 import type { HeldCandidate, Load, TakeOptions } from "./types.ts";
 import { holdLosses } from "../safety/loss.ts";
 import { keyOf } from "../../base/model/blocks.ts";
@@ -30,7 +30,7 @@ interface Held extends HeldCandidate {
 }
 
 /** The result of checking a candidate or applying a confirmed one. */
-export interface Step {
+export interface ConfigStep {
   readonly due: PendingChange;
   /** The snapshot now in effect. It lacks the changes that are held. */
   readonly adopted: Snapshot;
@@ -39,7 +39,7 @@ export interface Step {
 
 /** Called when a snapshot is held or released. Must not throw. */
 export interface LocalConfigHooks {
-  held(id: string, verdict: Verdict): void;
+  held(id: string, verdict: GuardVerdict): void;
   released(id: string, why: "confirmed" | "replaced"): void;
 }
 
@@ -133,7 +133,7 @@ export class LocalConfigState {
   }
 
   /** Applies or holds the next pending snapshot. Returns undefined if there is none. */
-  step(): Step | undefined {
+  step(): ConfigStep | undefined {
     const confirmed = this.#confirmed;
     this.#confirmed = undefined;
     const next = confirmed ?? this.#candidate;
@@ -159,7 +159,7 @@ export class LocalConfigState {
     return verdict.pass;
   }
 
-  #hold(snapshot: Snapshot, verdict: Verdict, causes: readonly Cause[]): void {
+  #hold(snapshot: Snapshot, verdict: GuardVerdict, causes: readonly Cause[]): void {
     const { id } = snapshot;
     const message = `snapshot ${id} ${describeHold(verdict)}`;
     this.#held = { id, snapshot, verdict, since: this.#now(), message, causes };

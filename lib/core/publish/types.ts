@@ -6,7 +6,7 @@ import type { Settings } from "../../base/model/settings.ts";
 import type { Publication } from "../snapshot/cache.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { SaveReport, StoredSnapshot } from "../store/store.ts";
-import type { Verdict } from "../safety/guard.ts";
+import type { GuardVerdict } from "../safety/guard.ts";
 import type { SaveOutcome, SaverStatus } from "../store/saver.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 
@@ -41,7 +41,7 @@ export type HoldEvent =
     readonly kind: "held";
     readonly id: string;
     readonly part?: string;
-    readonly verdict: Verdict;
+    readonly verdict: GuardVerdict;
   }
   | {
     readonly kind: "released";
@@ -82,7 +82,7 @@ export interface HeldCandidate {
   readonly id: string;
   /** The name of the source. Absent for the local configuration. */
   readonly part?: string;
-  readonly verdict: Verdict;
+  readonly verdict: GuardVerdict;
   /** In milliseconds since the epoch. */
   readonly since: number;
   /** Explains why the change is held. */
@@ -123,7 +123,7 @@ export type Confirmation =
   | { readonly ok: false; readonly message: string };
 
 /** The result of an operator action, with a message to display. */
-export interface Outcome {
+export interface ActionOutcome {
   readonly ok: boolean;
   readonly message: string;
 }

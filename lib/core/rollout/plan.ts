@@ -4,7 +4,7 @@
  * the members and the time in milliseconds.
  */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
-import type { Outcome } from "../publish/types.ts";
+import type { ActionOutcome } from "../publish/types.ts";
 import { DEFAULT_WAVES, type Settings } from "../../base/model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Member } from "./member.ts";
@@ -35,7 +35,7 @@ export interface Promotion {
 }
 
 /** Decides which snapshot each wave is served. */
-export class Plan {
+export class RolloutPlan {
   #newest: Snapshot;
   #pin: Pin | undefined;
   #waves: readonly Wave[];
@@ -102,7 +102,7 @@ export class Plan {
   }
 
   /** Serves `snapshot` to every wave immediately, until {@link unpin} is called. */
-  pin(snapshot: Snapshot, now: number, suggest: Suggest = plainCommand): Outcome {
+  pin(snapshot: Snapshot, now: number, suggest: Suggest = plainCommand): ActionOutcome {
     this.#pin = { snapshot, since: now };
     for (const wave of this.#waves) wave.settle(now, snapshot);
     return success(
@@ -111,7 +111,7 @@ export class Plan {
   }
 
   /** Removes the pin and rolls out the newest snapshot wave by wave. */
-  unpin(now: number): Outcome {
+  unpin(now: number): ActionOutcome {
     if (this.#pin === undefined) return failure("no snapshot is pinned");
     const { id } = this.#pin.snapshot;
     this.#pin = undefined;
@@ -120,7 +120,7 @@ export class Plan {
   }
 
   /** Passes a wave's pending change to the next wave immediately. */
-  promote({ wave: number, id = "", force = false }: Promotion, now: number): Outcome {
+  promote({ wave: number, id = "", force = false }: Promotion, now: number): ActionOutcome {
     if (this.#pin !== undefined) {
       return failure(`${this.#pin.snapshot.id} is pinned; unpin it first`);
     }
@@ -180,5 +180,5 @@ function waveNumbers({ peers, sinks }: Settings): number[] {
   return [...new Set([1, ...named])].sort((a, b) => a - b);
 }
 
-const success = (message: string): Outcome => ({ ok: true, message });
-const failure = (message: string): Outcome => ({ ok: false, message });
+const success = (message: string): ActionOutcome => ({ ok: true, message });
+const failure = (message: string): ActionOutcome => ({ ok: false, message });

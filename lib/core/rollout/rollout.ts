@@ -10,9 +10,9 @@ import type { SnapshotStore } from "../store/store.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import type { Member } from "./member.ts";
-import { Plan, type Promotion, type RolloutState } from "./plan.ts";
+import { type Promotion, RolloutPlan, type RolloutState } from "./plan.ts";
 import { SAVE_TIMEOUT } from "../publish/publisher_status.ts";
-import type { Outcome } from "../publish/types.ts";
+import type { ActionOutcome } from "../publish/types.ts";
 import { RolloutReporter, type RolloutStatus, type RolloutStatusInput } from "./rollout_status.ts";
 import type { RolloutStore } from "./rollout_store.ts";
 import { Saver } from "../store/saver.ts";
@@ -81,7 +81,7 @@ export class Rollout implements AsyncDisposable {
   #bypasses = 0;
   #stored: RolloutState = NO_STATE;
   #lost: RolloutStatusInput["lost"];
-  #plan: Plan | undefined;
+  #plan: RolloutPlan | undefined;
   /** ID of the last record passed to the saver. */
   #lastRecordId = recordOf(NO_STATE).id;
   /** The state of that record, or a later one that needed no save. */
@@ -174,19 +174,19 @@ export class Rollout implements AsyncDisposable {
   }
 
   /** Pins the snapshot with this ID prefix for every peer. Throws `StoreError`. */
-  async pin(prefix: string): Promise<Outcome> {
+  async pin(prefix: string): Promise<ActionOutcome> {
     const found = await this.find(prefix);
     if (typeof found === "string") return { ok: false, message: found };
     return await this.#runAction((plan) => plan.pin(found, this.#now, this.#suggest));
   }
 
   /** Removes the pin and resumes rolling out published snapshots. */
-  unpin(): Promise<Outcome> {
+  unpin(): Promise<ActionOutcome> {
     return this.#runAction((plan) => plan.unpin(this.#now));
   }
 
   /** Passes a wave's pending change to the next wave immediately. */
-  promote(promotion: Promotion): Promise<Outcome> {
+  promote(promotion: Promotion): Promise<ActionOutcome> {
     this.#poll();
     return this.#runAction((plan) => plan.promote(promotion, this.#now));
   }
@@ -235,7 +235,7 @@ export class Rollout implements AsyncDisposable {
 
   #onPublished(snapshot: Snapshot): void {
     if (this.#plan === undefined) {
-      this.#plan = new Plan(snapshot, this.#stored, this.#now);
+      this.#plan = new RolloutPlan(snapshot, this.#stored, this.#now);
       this.#stored = NO_STATE;
     }
     this.#plan.bypassed = this.#bypassed;
@@ -252,7 +252,7 @@ export class Rollout implements AsyncDisposable {
     );
   }
 
-  async #runAction(action: (plan: Plan) => Outcome): Promise<Outcome> {
+  async #runAction(action: (plan: RolloutPlan) => ActionOutcome): Promise<ActionOutcome> {
     if (this.#plan === undefined || this.#closed) {
       return { ok: false, message: "Pinnace is starting or stopping; try again" };
     }
@@ -356,7 +356,7 @@ export class Rollout implements AsyncDisposable {
   }
 }
 
-function waveTargetsOf({ waves }: Plan): WaveTarget[] {
+function waveTargetsOf({ waves }: RolloutPlan): WaveTarget[] {
   return waves.map(({ number, target, candidate, input, retrying, step }) =>
     target === candidate && retrying.length > 0
       ? { number, target, step, variant: input, retrying }

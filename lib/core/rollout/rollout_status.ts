@@ -3,7 +3,7 @@ import type { Suggest } from "../../base/util/shell.ts";
 import { DEFAULT_WAVES } from "../../base/model/settings.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type Member, refusalOf } from "./member.ts";
-import type { Pin, Plan } from "./plan.ts";
+import type { Pin, RolloutPlan } from "./plan.ts";
 import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, StopReason, Wave } from "./wave.ts";
 import type { Alert } from "../../base/model/alerts.ts";
@@ -55,7 +55,7 @@ export interface RolloutStatusInput {
 export class RolloutReporter {
   #firstSeenAt = new Map<string, number>();
 
-  of(plan: Plan, input: RolloutStatusInput): RolloutStatus {
+  of(plan: RolloutPlan, input: RolloutStatusInput): RolloutStatus {
     const { now, suggest } = input;
     const before = this.#firstSeenAt;
     this.#firstSeenAt = new Map();

@@ -22,7 +22,7 @@ const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
 const SHARED_BASELINE = { age: 10_000, growth: 1.1 };
 
 /** The result of checking a change. */
-export interface Verdict {
+export interface GuardVerdict {
   readonly pass: boolean;
   /** Resources that would be lost, recent losses included. */
   readonly removed: number;
@@ -34,7 +34,7 @@ export interface Verdict {
   readonly lost?: readonly string[];
 }
 
-/** Names kept in {@link Verdict.lost}. */
+/** Names kept in {@link GuardVerdict.lost}. */
 export const MAX_NAMED = 100;
 
 export interface GuardOptions {
@@ -51,7 +51,7 @@ export interface GuardOptions {
 }
 
 /** The losses of one kind. */
-export interface Tally extends Pick<Verdict, "removed" | "of"> {
+export interface Tally extends Pick<GuardVerdict, "removed" | "of"> {
   readonly kind: string;
 }
 
@@ -69,7 +69,7 @@ export class Guard {
   #strict = false;
 
   /** Checks whether `after` may replace the accepted resources. The caller applies a change that passes. */
-  check(accepted: Collections, after: Collections, options: GuardOptions): Verdict {
+  check(accepted: Collections, after: Collections, options: GuardOptions): GuardVerdict {
     const { limit, now, strict = false, startedEmpty = false } = options;
     this.#strict ||= strict;
     if (limit >= 1) this.reset();
@@ -121,7 +121,7 @@ export const STARTED_EMPTY =
  * `whyStrict` explains the hold of a loss below the limit.
  */
 export function describeHold(
-  verdict: Verdict,
+  verdict: GuardVerdict,
   whyStrict = "the resources were served before this start",
 ): string {
   const { removed, of, limit } = verdict;
@@ -139,7 +139,7 @@ export function heldCause({ id, message }: { id: string; message: string }): Blo
   return { code: "held", reason: message, remedy };
 }
 
-function compare(before: Collections, after: Collections, limit: number): Verdict {
+function compare(before: Collections, after: Collections, limit: number): GuardVerdict {
   const losses = countLosses(before, after);
   const tallies = Array.from(before, ([kind, { size }]) => (
     { kind, removed: losses.get(kind) ?? 0, of: size }
@@ -147,8 +147,8 @@ function compare(before: Collections, after: Collections, limit: number): Verdic
   return judge(tallies, limit);
 }
 
-function judge(tallies: readonly Tally[], limit: number): Verdict {
-  const sumOf = (some: readonly Tally[]): Omit<Verdict, "pass"> => ({
+function judge(tallies: readonly Tally[], limit: number): GuardVerdict {
+  const sumOf = (some: readonly Tally[]): Omit<GuardVerdict, "pass"> => ({
     removed: some.reduce((sum, { removed }) => sum + removed, 0),
     of: some.reduce((sum, { of }) => sum + of, 0),
     limit,
@@ -167,7 +167,7 @@ function nameLosses(before: Collections, after: Collections): string[] {
 }
 
 /** Whether a loss is large enough to need confirmation. */
-export function isExcessive({ removed, of, limit }: Omit<Verdict, "pass">): boolean {
+export function isExcessive({ removed, of, limit }: Omit<GuardVerdict, "pass">): boolean {
   return limit < 1 && of >= GUARD_MIN_RESOURCES && removed > 0 && removed >= limit * of;
 }
 

@@ -4,7 +4,7 @@ import { OUT_OF_SERVICE_ANNOTATION } from "../../base/model/registry_annotation.
 import type { EndpointFields } from "./endpoints.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "./instances.ts";
 
-export interface Backend {
+export interface BackendAddress {
   readonly address: string;
   readonly ports: readonly number[];
   /** Whether it has the label of a merged entry. A source can set that label too. */
@@ -26,13 +26,13 @@ interface EntrySpec {
   readonly workloadSelector?: object;
 }
 
-const NONE: readonly Backend[] = [];
+const NONE: readonly BackendAddress[] = [];
 
 export function backendsOf(
   kind: string,
   spec: object,
   metadataKeys: readonly string[],
-): readonly Backend[] {
+): readonly BackendAddress[] {
   if (kind === WORKLOAD_ENTRY) {
     const { address = "", ports = {} }: EndpointFields = spec;
     return [{ address, ports: Object.values(ports), isMerged: false }];
@@ -51,8 +51,8 @@ export function targetPortOf({ targetPort, number }: Port): number {
 }
 
 /** Returns the test whether a backend leads only to places that one of `backends` leads to. */
-export function isAmong(backends: readonly Backend[]): (backend: Backend) => boolean {
-  const placesOf = ({ address, ports }: Backend): string[] =>
+export function isAmong(backends: readonly BackendAddress[]): (backend: BackendAddress) => boolean {
+  const placesOf = ({ address, ports }: BackendAddress): string[] =>
     ports.length === 0 ? [address] : ports.map((port) => `${address} ${port}`);
   const known = new Set(backends.flatMap(placesOf));
   return (backend) => placesOf(backend).every((place) => known.has(place));

@@ -2,7 +2,7 @@
 import type { Service, ServicePort } from "../../base/model/service.ts";
 import type { EnvoySettings } from "../../base/model/settings.ts";
 import type { Headers } from "../../base/wire/messages.ts";
-import type { RouteFeatures, Target } from "./rules/route_features.ts";
+import type { RouteFeatures, RouteTarget } from "./rules/route_features.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
 
 /**
@@ -72,7 +72,7 @@ export interface ExternalDestination {
 }
 
 /** A destination for a share of the traffic. */
-export interface WeightedTarget extends Target {
+export interface WeightedTarget extends RouteTarget {
   /** Weight relative to the other targets. Greater than 0. */
   readonly weight: number;
   /** Header changes for requests to this target and for their responses. */

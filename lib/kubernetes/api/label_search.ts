@@ -1,7 +1,7 @@
 /** Finds the namespaces in which objects have a value of one label. Concurrent searches share lists. */
 import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
-import type { ApiObject, Resources, Scope } from "./resources.ts";
+import type { ApiObject, ApiResources, Scope } from "./resources.ts";
 
 /** Keeps the URL below the 8 KiB that proxies commonly allow. */
 const MAX_VALUES = 100;
@@ -19,7 +19,7 @@ interface Batch {
 }
 
 export class LabelSearch {
-  readonly #resources: Pick<Resources, "list">;
+  readonly #resources: Pick<ApiResources, "list">;
   readonly #label: string;
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
@@ -29,7 +29,7 @@ export class LabelSearch {
   readonly #last = new Map<string, Batch>();
 
   constructor(
-    resources: Pick<Resources, "list">,
+    resources: Pick<ApiResources, "list">,
     label: string,
     clock: Clock,
     signal: AbortSignal,

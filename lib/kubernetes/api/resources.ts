@@ -94,7 +94,7 @@ interface FailureEvent {
   readonly object: { readonly code?: number; readonly message?: string };
 }
 
-export class Resources {
+export class ApiResources {
   readonly client: ApiClient;
   /** Called once, when a short watch first works where a long one got no answer. */
   onBuffered: (() => void) | undefined;

@@ -11,11 +11,11 @@ import kubernetes from "../sink/mod.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
 import type {
-  Backend,
-  Claimant,
+  ArrivingSource,
   Contacts,
   Delivery,
   DryRunRequest,
+  ReceiverBackend,
 } from "../../sources/receiver/backend.ts";
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
@@ -24,7 +24,7 @@ import type { RefusedDial } from "../../sites/fleet/refusals.ts";
 export interface ReplicaBackendOptions {
   readonly log: Log;
   readonly sources: () => Pick<Sources, "delivered">;
-  readonly offer: Backend["offer"];
+  readonly offer: ReceiverBackend["offer"];
   readonly tunnels: () => { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
 }
 
@@ -33,7 +33,7 @@ const KEEP = 60_000;
 
 const CONNECTING = "it is still connecting";
 
-export class ReplicaBackend implements Backend, ReplicaHost {
+export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
   readonly name = "replica";
   readonly hasAllSources = false;
   readonly publishesSources = false;
@@ -57,11 +57,11 @@ export class ReplicaBackend implements Backend, ReplicaHost {
     return this.#tunnelKeeper === undefined ? this.#problem : this.#tunnelKeeper.whyNotReady;
   }
 
-  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+  async claim(claimant: ArrivingSource, signal: AbortSignal): Promise<Delivery | EndStatus> {
     return await this.#connected?.claim(claimant, signal) ?? this.#unavailable();
   }
 
-  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+  async refusal(claimant: ArrivingSource, signal: AbortSignal): Promise<EndStatus | undefined> {
     if (this.#connected === undefined) return this.#unavailable();
     return await this.#connected.refusal(claimant, signal);
   }
@@ -76,7 +76,7 @@ export class ReplicaBackend implements Backend, ReplicaHost {
   }
 
   /** Withdraws what this process has published as a single receiver. */
-  readonly offer: Backend["offer"] = (name, _, options) =>
+  readonly offer: ReceiverBackend["offer"] = (name, _, options) =>
     this.#options.offer(name, undefined, options);
 
   sinkFor(config: SinkSettings): Sink | undefined {

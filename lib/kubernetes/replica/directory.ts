@@ -4,7 +4,13 @@ import type { SiteContact } from "../../base/model/fleet.ts";
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { ApiClient } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
-import { type ApiObject, LEASE, Resources, type Scope, type WatchEvent } from "../api/resources.ts";
+import {
+  type ApiObject,
+  ApiResources,
+  LEASE,
+  type Scope,
+  type WatchEvent,
+} from "../api/resources.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
 import { MANAGED_BY } from "../sink/live/objects.ts";
 import {
@@ -48,7 +54,7 @@ export async function listLeases(
     // The names of the other Leases are not looked up, and may repeat across namespaces.
     return [record.role === "replica" || record.tunnel ? record.name : lease.metadata.uid, record];
   };
-  const { objects } = await new Resources(client).list(leaseScope(namespace), {}, read, signal);
+  const { objects } = await new ApiResources(client).list(leaseScope(namespace), {}, read, signal);
   return new Map(objects);
 }
 

@@ -1,18 +1,18 @@
 /** The interface between a replica's back end and each of its connections to the cluster. */
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
-import type { Admission, Backend, Contacts } from "../../sources/receiver/backend.ts";
+import type { Admission, Contacts, ReceiverBackend } from "../../sources/receiver/backend.ts";
 
 /** A replica while it is connected to its cluster. */
 export interface ConnectedReplica
   extends
     Required<Pick<Admission, "claim" | "refusal" | "refused">>,
-    Required<Pick<Backend, "sharedHosts" | "dryRun">> {
+    Required<Pick<ReceiverBackend, "sharedHosts" | "dryRun">> {
   contacts(): Contacts;
 }
 
 /** Publishes the tunnels of a replica. It outlives each connection to the cluster. */
-export type TunnelKeeper = Pick<Backend, "placementOf" | "handOver" | "whyNotReady">;
+export type TunnelKeeper = Pick<ReceiverBackend, "placementOf" | "handOver" | "whyNotReady">;
 
 export interface ReplicaHost {
   /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */

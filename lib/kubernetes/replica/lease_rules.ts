@@ -1,7 +1,7 @@
 /** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
 import { isAuthenticated } from "../../sources/ingest/source_rules.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
-import type { Claimant, StreamRefusal } from "../../sources/receiver/backend.ts";
+import type { ArrivingSource, StreamRefusal } from "../../sources/receiver/backend.ts";
 import {
   formatLabel,
   parseLabel,
@@ -92,7 +92,7 @@ export const LEASE_SECONDS = 15;
 const SYNC_TIMEOUT = 20_000;
 
 /** A stream that wants the Lease of an owner. */
-export interface LeaseClaim extends Claimant {
+export interface LeaseClaim extends ArrivingSource {
   readonly owner: string;
   /** Identifies the process: its `instance`, a slash and a random string. */
   readonly replica: string;
@@ -185,7 +185,10 @@ export function replicaOf(holder: string): string {
 }
 
 /** Denies an unauthenticated claim to a name that the Lease records as authenticated. */
-export function denialOf(lease: LeaseObject | undefined, claim: Claimant): EndStatus | undefined {
+export function denialOf(
+  lease: LeaseObject | undefined,
+  claim: ArrivingSource,
+): EndStatus | undefined {
   const { annotations = {} } = lease?.metadata ?? {};
   const isProtected = annotations[ANNOTATIONS.source] === claim.name &&
     annotations[ANNOTATIONS.authenticated];

@@ -5,7 +5,7 @@ import { policyOf, siteSourceName } from "../../sources/ingest/source_rules.ts";
 import { Throttle } from "../../base/log/log.ts";
 import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
-import type { Claimant, Delivery, DryRunRequest } from "../../sources/receiver/backend.ts";
+import type { ArrivingSource, Delivery, DryRunRequest } from "../../sources/receiver/backend.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
@@ -140,7 +140,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     this.#report();
   }
 
-  async claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+  async claim(claimant: ArrivingSource, signal: AbortSignal): Promise<Delivery | EndStatus> {
     const result = await this.#claim(claimant, signal);
     if ("code" in result && result.code === "UNAVAILABLE" && !signal.aborted) {
       const fields = { source: claimant.name, reason: result.message };
@@ -152,7 +152,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return result;
   }
 
-  async refusal(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined> {
+  async refusal(claimant: ArrivingSource, signal: AbortSignal): Promise<EndStatus | undefined> {
     const { cluster, leases } = this.#context;
     const claim = this.#claimOf(claimant);
     try {
@@ -220,7 +220,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     return `${this.#context.liveness.problem} ${this.#tunnels?.obstacle?.reason}`;
   }
 
-  #claimOf(claimant: Claimant): LeaseClaim {
+  #claimOf(claimant: ArrivingSource): LeaseClaim {
     const { site } = policyOf(claimant, this.#context.settings()) ?? {};
     return {
       ...claimant,
@@ -230,7 +230,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     };
   }
 
-  async #claim(claimant: Claimant, signal: AbortSignal): Promise<Delivery | EndStatus> {
+  async #claim(claimant: ArrivingSource, signal: AbortSignal): Promise<Delivery | EndStatus> {
     const { cluster, liveness } = this.#context;
     const claim = this.#claimOf(claimant);
     const use = liveness.use(claim.holder);

@@ -13,7 +13,7 @@ import {
 } from "../../sites/enrol/record.ts";
 import type { ApiClient, ApiRequest } from "../api/client.ts";
 import { hasStatus } from "../api/errors.ts";
-import { type ApiObject, LEASE, Resources } from "../api/resources.ts";
+import { type ApiObject, ApiResources, LEASE } from "../api/resources.ts";
 import { digestLease, SiteCopies } from "./records/copies.ts";
 import {
   LABEL,
@@ -28,7 +28,7 @@ const SECRET_KEY = "enrolment-ca.pem";
 
 /** Returns the namespaces in which a receiver has published its profile. */
 export async function receiverNamespaces(
-  resources: Resources,
+  resources: ApiResources,
   signal: AbortSignal,
 ): Promise<string[]> {
   const scope = { kind: LEASE, namespace: "", labelSelector: `${LABEL}=receiver` };
@@ -37,7 +37,7 @@ export async function receiverNamespaces(
 
 /** Reads the profile of a namespace's receiver, for a user who may only list Leases. */
 export async function listedProfile(
-  resources: Resources,
+  resources: ApiResources,
   namespace: string,
   signal: AbortSignal,
 ): Promise<Profile | undefined> {
@@ -59,7 +59,7 @@ export class ClusterSiteStore implements SiteStore {
   constructor(client: ApiClient, namespace: string, signal: AbortSignal) {
     this.place = `the namespace ${namespace}`;
     const scope = { kind: LEASE, namespace, labelSelector: `${LABEL}=site` };
-    this.#leases = new Objects(new Resources(client), scope, signal);
+    this.#leases = new Objects(new ApiResources(client), scope, signal);
     this.copies = new SiteCopies(this.#leases);
     this.#secrets = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
     this.#signal = signal;

@@ -12,9 +12,9 @@ import {
   LoopbackObjects,
 } from "../../core/snapshot/loopback_objects.ts";
 import { SnapshotViews } from "../../core/view/select.ts";
-import type { Plan } from "../sink/plan/plan.ts";
+import type { ClusterPlan } from "../sink/plan/plan.ts";
 import { Reconciler } from "../sink/reconciler.ts";
-import type { Outcome } from "../sink/write/steps.ts";
+import type { ReconcileOutcome } from "../sink/write/steps.ts";
 import type { Review } from "../sink/order/steps_input.ts";
 import { describeEnd, NO_PROBLEMS, type ReplicaContext, type RunningDelivery } from "./delivery.ts";
 import {
@@ -66,7 +66,7 @@ export class SourceDelivery implements RunningDelivery {
   #hasEntries = false;
   /** The marks of the last plan. */
   #offers: ReadonlySet<string> = new Set();
-  #inOwnerStages: Plan["inOwnerStages"];
+  #inOwnerStages: ClusterPlan["inOwnerStages"];
 
   /** `taken` is the Lease as the claim has just written it. */
   static start(context: ReplicaContext, claim: LeaseClaim, taken: LeaseObject): SourceDelivery {
@@ -175,7 +175,7 @@ export class SourceDelivery implements RunningDelivery {
     await this.#keeper.release();
   }
 
-  #report(state: State, planned: Outcome, tolerated: readonly BlockedObject[]): void {
+  #report(state: State, planned: ReconcileOutcome, tolerated: readonly BlockedObject[]): void {
     const outcome = withOwnerStages(planned, this.#inOwnerStages);
     const loopback = this.#loopback.writtenIn(state.collections, outcome.blocked);
     this.#setProblems(outcome, loopback);
@@ -185,7 +185,7 @@ export class SourceDelivery implements RunningDelivery {
     state.report(outcome.blocked, tolerated);
   }
 
-  #review(plan: Plan, state: State): Review {
+  #review(plan: ClusterPlan, state: State): Review {
     const hold = this.#guard.check(plan, state);
     this.#offers = plan.offers!;
     this.#inOwnerStages = plan.inOwnerStages;
@@ -221,7 +221,10 @@ export class SourceDelivery implements RunningDelivery {
     if (this.#guard.confirm(id)) this.#reconciler.wake();
   }
 
-  #setProblems({ problems: planned, hold }: Outcome, loopback: readonly LoopbackObject[]): void {
+  #setProblems(
+    { problems: planned, hold }: ReconcileOutcome,
+    loopback: readonly LoopbackObject[],
+  ): void {
     const problems = [...planned, ...boundedFindings(loopback.map(loopbackFinding))];
     const held = hold && { ...this.#guard.describe(hold), confirm: () => this.#confirm(hold.id) };
     const before = this.problems;

@@ -7,7 +7,7 @@ import {
   DeletionGuard,
   describeClusterHold,
 } from "../sink/guard/deletion_guard.ts";
-import type { Plan } from "../sink/plan/plan.ts";
+import type { ClusterPlan } from "../sink/plan/plan.ts";
 import { RecentLosses } from "../sink/guard/recent_losses.ts";
 import type { ReplicaContext } from "./delivery.ts";
 import { LastingHold } from "./lasting_hold.ts";
@@ -58,7 +58,7 @@ export class SourceGuard {
   }
 
   /** Returns undefined if the plan passes. */
-  check(plan: Plan, { collections, isFilteredOut }: GuardedState): ClusterHold | undefined {
+  check(plan: ClusterPlan, { collections, isFilteredOut }: GuardedState): ClusterHold | undefined {
     const { cluster, settings } = this.#context;
     const { instance } = this.#claim;
     const isOtherInstance = (this.#keeper.lease.annotation("instance") ?? instance) !== instance;

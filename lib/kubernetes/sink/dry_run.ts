@@ -13,12 +13,12 @@ import type { GrantsOf } from "./judge/confinement.ts";
 import { DeletionGuard, describeClusterHold } from "./guard/deletion_guard.ts";
 import { blockCauseOf } from "./findings.ts";
 import { isGone } from "./live/objects.ts";
-import type { Plan } from "./plan/plan.ts";
+import type { ClusterPlan } from "./plan/plan.ts";
 import { type DesiredState, Planner, type PlannerOptions } from "./plan/planner.ts";
 import { OwnerScopes } from "./live/scopes.ts";
 import { serviceRangesOf } from "./live/service_ranges.ts";
 import { planInSlices } from "./plan/sliced_plan.ts";
-import { noProgress, type Step } from "./plan/step.ts";
+import { noProgress, type WriteStep } from "./plan/step.ts";
 import { Steps } from "./write/steps.ts";
 import { entryOf } from "./workloads/early_writes.ts";
 import { Writer } from "./write/writer.ts";
@@ -75,7 +75,7 @@ export async function dryRunInCluster(
 
 async function testWrites(
   { cluster, owner }: ClusterDryRunOptions,
-  writes: readonly Step[],
+  writes: readonly WriteStep[],
   signal: AbortSignal,
 ): Promise<{ readonly rejected: readonly BlockedObject[]; readonly untested: number }> {
   const writer = new Writer(cluster, owner, signal, undefined);
@@ -95,11 +95,14 @@ async function testWrites(
 }
 
 /** A generated WorkloadEntry stands for its ServiceEntry. */
-function subjectOf(step: Step): ObjectName {
+function subjectOf(step: WriteStep): ObjectName {
   return step.parent === undefined ? { kind: step.kind, name: step.name } : entryOf(step);
 }
 
-function heldLoss({ cluster, owner, settings }: ClusterDryRunOptions, plan: Plan): DryRun["held"] {
+function heldLoss(
+  { cluster, owner, settings }: ClusterDryRunOptions,
+  plan: ClusterPlan,
+): DryRun["held"] {
   const hold = new DeletionGuard(owner).check({
     plan,
     owned: plan.owned,

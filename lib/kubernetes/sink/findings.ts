@@ -34,7 +34,7 @@ export const RULES = {
 export const KUBERNETES_RULES: readonly RuleInfo[] = Object.values(RULES);
 
 /** A finding about one object, or about all objects of a kind in a namespace. */
-export interface Problem extends Finding {
+export interface SinkProblem extends Finding {
   readonly kind: string;
   /** Set if it is about a whole namespace. */
   readonly namespace?: string;
@@ -42,7 +42,7 @@ export interface Problem extends Finding {
 
 type Named = Pick<LiveObject, "kind" | "name">;
 
-export const CANNOT_SEARCH: Problem = {
+export const CANNOT_SEARCH: SinkProblem = {
   kind: "ServiceEntry",
   rule: RULES.blocked.id,
   severity: "warning",
@@ -53,7 +53,7 @@ export const CANNOT_SEARCH: Problem = {
 /** The finalizers that a message names. The rest are counted. */
 const MAX_QUOTED = 3;
 
-export function problem(rule: RuleInfo, about: Named, message: string, hint: string): Problem {
+export function problem(rule: RuleInfo, about: Named, message: string, hint: string): SinkProblem {
   const { kind, name: subject } = about;
   return { kind, subject, rule: rule.id, severity: rule.severity, message, hint };
 }
@@ -67,12 +67,12 @@ const BLOCK_CODE_BY_RULE: Readonly<Record<string, BlockCode>> = {
 };
 
 /** Returns the cause of the blocks that a problem leads to. */
-export function blockCauseOf({ rule, message, hint = "" }: Problem): BlockCause {
+export function blockCauseOf({ rule, message, hint = "" }: SinkProblem): BlockCause {
   const cause = { code: BLOCK_CODE_BY_RULE[rule] ?? "conflict", reason: message, remedy: hint };
   return rule === RULES.hostConflict.id ? { ...cause, isHostLost: true } : cause;
 }
 
-export function nameConflict(live: LiveObject, owner: string): Problem {
+export function nameConflict(live: LiveObject, owner: string): SinkProblem {
   const command = `kubectl label --overwrite ${kubectlName(live)} ` +
     `${OWNER_KEY}=${ownerLabel(owner)}`;
   const message = `the ${live.kind} is not written, because the cluster has one of that name ${
@@ -97,7 +97,7 @@ export function nameConflict(live: LiveObject, owner: string): Problem {
 }
 
 /** `part` is the result of `findInvalidMetadata`. */
-export function invalidMetadata(object: Named, part: string): Problem {
+export function invalidMetadata(object: Named, part: string): SinkProblem {
   return problem(
     RULES.invalidMetadata,
     object,
@@ -112,7 +112,7 @@ export function hostConflict(
   host: string,
   holder: LiveObject,
   isRefused: boolean,
-): Problem {
+): SinkProblem {
   const cause = `its host ${host} is also a host of ${holder.name} ${whose(holder)}`;
   const hint = "change the host of one entry, or delete one";
   if (!isRefused) {
@@ -121,7 +121,7 @@ export function hostConflict(
   return problem(RULES.hostConflict, entry, `the ServiceEntry is not written: ${cause}`, hint);
 }
 
-export function serviceHost(entry: Named, host: string, service: string): Problem {
+export function serviceHost(entry: Named, host: string, service: string): SinkProblem {
   return problem(
     RULES.serviceHost,
     entry,
@@ -131,7 +131,7 @@ export function serviceHost(entry: Named, host: string, service: string): Proble
   );
 }
 
-export function addressConflict(entry: Named, listener: string, holder: LiveObject): Problem {
+export function addressConflict(entry: Named, listener: string, holder: LiveObject): SinkProblem {
   return problem(
     RULES.addressConflict,
     entry,
@@ -146,7 +146,7 @@ export function undefinedSubset(
   route: LiveObject,
   host: string,
   subset: string,
-): Problem {
+): SinkProblem {
   return problem(
     { id: "pinnace/unknown-subset", severity: "warning" },
     entry,
@@ -156,7 +156,10 @@ export function undefinedSubset(
   );
 }
 
-export function sharedAddress(name: string, obstacle: Pick<Problem, "message" | "hint">): Problem {
+export function sharedAddress(
+  name: string,
+  obstacle: Pick<SinkProblem, "message" | "hint">,
+): SinkProblem {
   return problem(
     RULES.sharedAddress,
     { kind: "ServiceEntry", name },
@@ -166,7 +169,7 @@ export function sharedAddress(name: string, obstacle: Pick<Problem, "message" | 
   );
 }
 
-export function servicesUnread(namespace: string): Problem {
+export function servicesUnread(namespace: string): SinkProblem {
   return {
     kind: "ServiceEntry",
     rule: RULES.serviceHost.id,
@@ -176,7 +179,7 @@ export function servicesUnread(namespace: string): Problem {
   };
 }
 
-export function mutated(live: LiveObject): Problem {
+export function mutated(live: LiveObject): SinkProblem {
   return problem(
     RULES.mutated,
     live,
@@ -185,7 +188,7 @@ export function mutated(live: LiveObject): Problem {
   );
 }
 
-export function terminating(live: LiveObject): Problem {
+export function terminating(live: LiveObject): SinkProblem {
   return problem(
     RULES.terminating,
     live,
@@ -196,7 +199,7 @@ export function terminating(live: LiveObject): Problem {
   );
 }
 
-export function unmanagedCopy(live: LiveObject): Problem {
+export function unmanagedCopy(live: LiveObject): SinkProblem {
   return problem(
     RULES.unmanagedCopy,
     live,
@@ -206,7 +209,7 @@ export function unmanagedCopy(live: LiveObject): Problem {
   );
 }
 
-export function removalDeferred(objects: readonly Named[], reason: string): Problem[] {
+export function removalDeferred(objects: readonly Named[], reason: string): SinkProblem[] {
   return Array.from(Map.groupBy(objects, ({ kind }) => kind), ([kind, all]) => ({
     kind,
     rule: RULES.removalDeferred.id,
@@ -218,7 +221,7 @@ export function removalDeferred(objects: readonly Named[], reason: string): Prob
 }
 
 /** Explains why nothing can be read or written in a scope. */
-export function scopeProblem({ kind, namespace }: Scope, failure: ScopeFailure): Problem {
+export function scopeProblem({ kind, namespace }: Scope, failure: ScopeFailure): SinkProblem {
   const { id: rule, severity } = RULES.blocked;
   const [cause, hint] = explainScope({ kind, namespace }, failure);
   const message = `cannot write ${kind} objects in the namespace ${namespace}: ${cause}`;

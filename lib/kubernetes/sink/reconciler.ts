@@ -3,10 +3,10 @@ import { inBatches } from "../../base/util/slices.ts";
 import type { Logger } from "../../base/log/log.ts";
 import type { NamespaceRecord } from "../../core/plugin/sink_host.ts";
 import { isSummarized, type LiveObject, ownerLabel, summarizeDesired } from "./live/objects.ts";
-import type { Plan } from "./plan/plan.ts";
+import type { ClusterPlan } from "./plan/plan.ts";
 import { RecoveryDelays } from "./order/recovery_delays.ts";
 import { OwnerScopes } from "./live/scopes.ts";
-import { type Outcome, Steps } from "./write/steps.ts";
+import { type ReconcileOutcome, Steps } from "./write/steps.ts";
 import type { Review, StepsInput } from "./order/steps_input.ts";
 import { Writer } from "./write/writer.ts";
 import { planInSlices } from "./plan/sliced_plan.ts";
@@ -29,7 +29,7 @@ import type { Collections } from "../../core/snapshot/collection.ts";
 export interface ReconcilerOptions<State> extends PlannerOptions {
   readonly log: Logger;
   readonly namespaces: NamespaceRecord;
-  readonly review: (plan: Plan, state: State) => Review;
+  readonly review: (plan: ClusterPlan, state: State) => Review;
   /** Awaited before the result of a review is reported or carried out. */
   readonly saveReview?: (review: Review) => Promise<void>;
   readonly describeHold: StepsInput["describeHold"];
@@ -40,7 +40,11 @@ export interface ReconcilerOptions<State> extends PlannerOptions {
   /** Called after each plan. The result is awaited before each request that carries it out. */
   readonly fence?: () => () => Promise<void>;
   /** Called again for the same state whenever the cluster has changed. */
-  readonly onOutcome: (state: State, outcome: Outcome, tolerated: readonly BlockedObject[]) => void;
+  readonly onOutcome: (
+    state: State,
+    outcome: ReconcileOutcome,
+    tolerated: readonly BlockedObject[],
+  ) => void;
 }
 
 /** How long a large sync continues after a newer state has arrived, in milliseconds. */
@@ -199,7 +203,7 @@ export class Reconciler<State extends DesiredState> {
   }
 
   /** Returns undefined unless the cluster is recovering from an outage. */
-  #delaysIn(plan: Plan, { collections }: State): StepsInput["delayOf"] {
+  #delaysIn(plan: ClusterPlan, { collections }: State): StepsInput["delayOf"] {
     const { recovery, clock } = this.#options.cluster;
     if (recovery === undefined || clock.now() >= recovery.end) return undefined;
     this.#delays.follow(plan, collections);

@@ -15,11 +15,11 @@ import { certificatesOf } from "../../core/net/tls/tls_files.ts";
 import { verifyChain } from "../../core/net/tls/x509/verify_chain.ts";
 import { EnrolError, RefusalError, type Setback, TransientError } from "./error.ts";
 import {
-  type Answer,
   answerSchema,
   BUSY,
   type CertificateRequest,
   ENROL_PROTOCOL,
+  type EnrolmentAnswer,
   type Issued,
   MAX_ANSWER,
   readLine,
@@ -27,7 +27,7 @@ import {
 } from "./messages.ts";
 import { parseJson, sha256 } from "./record.ts";
 
-export interface Route {
+export interface EnrolmentRoute {
   readonly host: string;
   readonly port: number;
   readonly serverName?: string | undefined;
@@ -35,7 +35,7 @@ export interface Route {
 }
 
 interface Exchange {
-  readonly answer: Answer;
+  readonly answer: EnrolmentAnswer;
   /** The receiver's certificates. */
   readonly chain: readonly Buffer[];
 }
@@ -50,7 +50,11 @@ const CHECK_RECEIVER = "check that the receiver runs at that address with `recei
   "that no load balancer terminates TLS; it is safe to try again";
 
 /** Returns the CA with this hash, as PEM. Nothing else in the unverified answer is used. */
-export async function fetchCa(route: Route, hash: string, signal: AbortSignal): Promise<string> {
+export async function fetchCa(
+  route: EnrolmentRoute,
+  hash: string,
+  signal: AbortSignal,
+): Promise<string> {
   const { answer } = await exchange(route, undefined, { type: "cas" }, signal);
   const offered = answer.type === "cas" ? certificatesOf(answer.cas, ANSWER) : [];
   const pinned = offered.find(({ raw }) => sha256(raw) === hash);
@@ -63,7 +67,7 @@ export async function fetchCa(route: Route, hash: string, signal: AbortSignal): 
 
 /** Sends the request to a receiver that `ca` verifies, and returns a certificate for `key`. */
 export async function requestCertificate(
-  route: Route,
+  route: EnrolmentRoute,
   { ca, key }: { readonly ca: string; readonly key: KeyObject },
   request: CertificateRequest,
   signal: AbortSignal,
@@ -87,7 +91,7 @@ export async function requestCertificate(
 
 /** Without `ca` the server is not verified, so the request must hold no secret. */
 async function exchange(
-  route: Route,
+  route: EnrolmentRoute,
   ca: string | undefined,
   request: Request,
   parent: AbortSignal,

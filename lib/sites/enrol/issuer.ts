@@ -22,7 +22,7 @@ const MAX_EARLIER_ISSUERS = 3;
 
 type Credential = NonNullable<SiteRecord["credential"]>;
 
-export interface Outcome {
+export interface IssueOutcome {
   readonly record: SiteRecord;
   /** Undefined if the site got the certificate that was already issued to it. */
   readonly event: "joined" | "renewed" | undefined;
@@ -49,7 +49,7 @@ export async function issue(
   now: number,
   known: readonly SiteRecord[] = [],
   cas?: string,
-): Promise<Outcome> {
+): Promise<IssueOutcome> {
   const publicKey = await requestedKey(Buffer.from(request.csr, "base64"));
   if (publicKey === undefined) {
     throw new RefusalError("the request is not signed by a P-256 key", inviteAgain(request.source));
@@ -68,7 +68,7 @@ export async function issue(
       expires: validity.notAfter,
     };
   };
-  let event: Outcome["event"];
+  let event: IssueOutcome["event"];
   const record = await editRecord(store, source, async (before) => {
     if (before.revoked?.keys.includes(key)) {
       throw new RefusalError(`this key of ${source} is revoked`, inviteAgain(source));

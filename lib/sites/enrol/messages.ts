@@ -56,15 +56,15 @@ export const answerSchema = z.discriminatedUnion("type", [
 
 export type Request = z.output<typeof requestSchema>;
 export type CertificateRequest = Exclude<Request, { type: "cas" }>;
-export type Answer = z.output<typeof answerSchema>;
-export type Issued = Extract<Answer, { type: "issued" }>;
+export type EnrolmentAnswer = z.output<typeof answerSchema>;
+export type Issued = Extract<EnrolmentAnswer, { type: "issued" }>;
 
 /** `join` recognizes this answer by its message, which 0.3.0 sends too. */
 export const BUSY = {
   type: "unavailable",
   message: "the receiver has too many enrolment requests",
   hint: "try again in a minute",
-} as const satisfies Answer;
+} as const satisfies EnrolmentAnswer;
 
 /** Resolves with the first line. Destroys the stream if it ever carries over `limit` bytes. */
 export function readLine(stream: Readable, limit: number): Promise<string> {

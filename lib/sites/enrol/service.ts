@@ -4,11 +4,11 @@ import { type Rate, TokenBucket } from "../../base/util/token_bucket.ts";
 import { type Logger, Throttle } from "../../base/log/log.ts";
 import { clientOfAddress } from "../../core/net/listen/client_name.ts";
 import { RefusalError, withRemedy } from "./error.ts";
-import type { Outcome } from "./issuer.ts";
+import type { IssueOutcome } from "./issuer.ts";
 import {
-  type Answer,
   BUSY,
   type CertificateRequest,
+  type EnrolmentAnswer,
   MAX_REQUEST,
   readLine,
   requestSchema,
@@ -20,7 +20,7 @@ export interface ServiceOptions {
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
   readonly cas: () => Promise<string>;
-  readonly issue: (request: CertificateRequest, cas: string) => Promise<Outcome>;
+  readonly issue: (request: CertificateRequest, cas: string) => Promise<IssueOutcome>;
 }
 
 const CLIENT_RATE: Rate = { burst: 30, perSecond: 3 };
@@ -50,7 +50,7 @@ export class EnrolService {
   }
 
   /** Never rejects. */
-  async answer(line: string, address: string): Promise<Answer> {
+  async answer(line: string, address: string): Promise<EnrolmentAnswer> {
     const { log } = this.#options;
     if (!this.#admit(clientOfAddress(address))) {
       this.#throttle.run("busy", () => log.warn("too many enrolment requests", { address }));
@@ -75,7 +75,7 @@ export class EnrolService {
     }
   }
 
-  async #decide(line: string, address: string): Promise<Answer> {
+  async #decide(line: string, address: string): Promise<EnrolmentAnswer> {
     const request = parseJson(requestSchema, line);
     if (request === undefined) {
       throw new RefusalError("the request is malformed", "upgrade the receiver before its edges");

@@ -23,7 +23,7 @@ export interface ServiceHealth {
 
 type Labels = Readonly<Record<string, string>>;
 
-export interface Backend {
+export interface HealthEndpoint {
   readonly address?: string;
   readonly ports?: Readonly<Record<string, number>>;
   readonly labels?: Labels;
@@ -32,7 +32,7 @@ export interface Backend {
 /** A ServiceEntry, decoded or in Istio's JSON. */
 export interface JudgedEntry {
   readonly ports?: readonly { name?: string; number?: number; targetPort?: number }[];
-  readonly endpoints?: readonly Backend[];
+  readonly endpoints?: readonly HealthEndpoint[];
   readonly workloadSelector?: { readonly labels?: Labels } | undefined;
   readonly annotations?: Labels | undefined;
 }
@@ -90,7 +90,10 @@ export function hasBackendTrouble(site: FleetSite): boolean {
 }
 
 /** Returns those of a namespace's WorkloadEntries that an entry selects. */
-export function selectedBy({ workloadSelector }: JudgedEntry, all: readonly Backend[]): Backend[] {
+export function selectedBy(
+  { workloadSelector }: JudgedEntry,
+  all: readonly HealthEndpoint[],
+): HealthEndpoint[] {
   const selector = workloadSelector?.labels ?? {};
   return Object.keys(selector).length === 0 ? [] : all.filter((one) => hasLabels(one, selector));
 }

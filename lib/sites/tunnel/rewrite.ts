@@ -21,7 +21,7 @@ import {
   workloadEntryCodec,
 } from "../../base/wire/messages.ts";
 import {
-  type Endpoints,
+  type DeclaredEndpoints,
   endpointsOf,
   targetsByPort,
   type Unsupported,
@@ -61,7 +61,7 @@ export function isResolvedAtSite(kind: string, resource: Resource): boolean {
 /** Returns undefined unless every port is mapped: any other would lead to the receiver's own. */
 export function atEntrance(
   endpoint: WorkloadEntry,
-  ports: Endpoints["ports"],
+  ports: DeclaredEndpoints["ports"],
   { address, portOf }: Entrance,
 ): WorkloadEntry | undefined {
   const mapped: [string, number][] = [];

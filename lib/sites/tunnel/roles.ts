@@ -12,7 +12,7 @@ import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { readEndpointSource } from "../../base/wire/entry_head.ts";
 import { contentHash } from "../../base/wire/hash.ts";
 import type { ServiceEntry, StringMap, WorkloadEntry } from "../../base/wire/messages.ts";
-import { type Endpoints, targetsByPort } from "./targets.ts";
+import { type DeclaredEndpoints, targetsByPort } from "./targets.ts";
 
 export type Roles = ReadonlyMap<TunnelTarget, string>;
 
@@ -47,7 +47,7 @@ const LOCALITY_LABELS = [
 export function usesOf(
   name: string,
   object: DecodedObject,
-  { endpoints, ports }: Endpoints,
+  { endpoints, ports }: DeclaredEndpoints,
 ): Use[] {
   const namespace = namespaceOf(name);
   const isEntry = ports !== undefined;

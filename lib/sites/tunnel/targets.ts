@@ -18,7 +18,7 @@ export interface Unsupported {
   readonly unsupported: BlockCause;
 }
 
-export interface Endpoints {
+export interface DeclaredEndpoints {
   readonly endpoints: readonly WorkloadEntry[];
   /** Undefined for a WorkloadEntry, which has only the ports that it lists. */
   readonly ports: readonly ServiceEntryPort[] | undefined;
@@ -38,7 +38,7 @@ export function targetsOf(
 }
 
 /** Returns the endpoints that a tunnel would carry, including the implied one of a DNS entry. */
-export function endpointsOf(kind: string, resource: Resource): Endpoints | Unsupported {
+export function endpointsOf(kind: string, resource: Resource): DeclaredEndpoints | Unsupported {
   const found = kind === SERVICE_ENTRY ? ofEntry(decodeEntry(resource)) : ofWorkload(resource);
   if ("unsupported" in found) return found;
   if (found.endpoints.every(({ address }) => address && !address.startsWith("unix://"))) {
@@ -53,7 +53,7 @@ export function endpointsOf(kind: string, resource: Resource): Endpoints | Unsup
  */
 export function targetsByPort(
   { address, ports: own }: WorkloadEntry,
-  ports: Endpoints["ports"],
+  ports: DeclaredEndpoints["ports"],
 ): Map<string, TunnelTarget> {
   const listed = new Map(Object.entries(own));
   const numbers = ports?.map(({ name, targetPort, number }) =>
@@ -84,7 +84,7 @@ export function unsupported(subject: string, remedy: string): Unsupported {
   };
 }
 
-function ofEntry(decoded: DecodedEntry | undefined): Endpoints | Unsupported {
+function ofEntry(decoded: DecodedEntry | undefined): DeclaredEndpoints | Unsupported {
   if (decoded === undefined) return unsupported("an entry that cannot be decoded", "send it again");
   const { hosts, ports, resolution, endpoints, workloadSelector } = decoded.entry;
   const udp = ports.find(({ protocol }) => protocol.toUpperCase() === "UDP");
@@ -107,7 +107,7 @@ function ofEntry(decoded: DecodedEntry | undefined): Endpoints | Unsupported {
   return { endpoints: [{ ...defaults, address: hosts[0]! }], ports };
 }
 
-function ofWorkload(resource: Resource): Endpoints | Unsupported {
+function ofWorkload(resource: Resource): DeclaredEndpoints | Unsupported {
   const { spec, annotations } = decodeObject("WorkloadEntry", resource);
   const workload = spec as WorkloadEntry;
   // A withdrawn entry has lost its labels, and with them the ports of the services that selected it.

@@ -1,6 +1,6 @@
 /** Lists everything by which an object can affect traffic or controllers beyond its own. */
 import { compact } from "../../base/util/compact.ts";
-import { type Backend, backendsOf, targetPortOf } from "../../core/snapshot/backends.ts";
+import { type BackendAddress, backendsOf, targetPortOf } from "../../core/snapshot/backends.ts";
 import { parseRange, type Range } from "./ranges.ts";
 import type { StringMap } from "../../base/wire/messages/common.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
@@ -64,7 +64,7 @@ export interface Claims extends ObjectName {
   readonly hasTcpRoutes: boolean;
   readonly hasSelector: boolean;
   readonly endpoints: number;
-  readonly backends: readonly Backend[];
+  readonly backends: readonly BackendAddress[];
   /** The ports of an entry's endpoints that have none of their own. */
   readonly targetPorts: readonly number[];
   /** Absent if it has none. A function, because those of a live object are costly and rarely read. */

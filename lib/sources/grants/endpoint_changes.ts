@@ -3,7 +3,7 @@
  * refused one, and none at all while it serves a host whose grant was withdrawn.
  */
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
-import { type Backend, isAmong } from "../../core/snapshot/backends.ts";
+import { type BackendAddress, isAmong } from "../../core/snapshot/backends.ts";
 import type { Claims } from "./claims.ts";
 import type { EndpointRights } from "./endpoint_rights.ts";
 import type { Violation } from "./rights.ts";
@@ -16,7 +16,7 @@ export interface ClaimsChange {
   /** Set if `wanted` is another object than `served`, but has the same spec. */
   readonly hasSameSpec?: boolean;
   /** Set if other objects hold the endpoints of `served`. */
-  readonly servedBackends?: (() => readonly Backend[]) | undefined;
+  readonly servedBackends?: (() => readonly BackendAddress[]) | undefined;
 }
 
 export interface Candidate extends ClaimsChange {
@@ -77,6 +77,6 @@ export class EndpointChanges {
   }
 }
 
-function servedBackendsOf({ served, servedBackends }: ClaimsChange): readonly Backend[] {
+function servedBackendsOf({ served, servedBackends }: ClaimsChange): readonly BackendAddress[] {
   return servedBackends?.() ?? served?.backends ?? [];
 }

@@ -3,7 +3,7 @@ import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import { bareHost } from "../../base/model/full_host.ts";
 import { isTunnelStandIn } from "../../base/model/stand_in.ts";
-import type { Backend } from "../../core/snapshot/backends.ts";
+import type { BackendAddress } from "../../core/snapshot/backends.ts";
 import type { Claims } from "./claims.ts";
 import { SERVICE_DOMAIN } from "./hosts.ts";
 import { describeReservedName, type MeshNetwork, meshNetworkOf } from "./mesh_network.ts";
@@ -11,7 +11,7 @@ import { containsRange, parsePrefix, type Range } from "./ranges.ts";
 import type { ExistingHosts, SourceGrants, Violation } from "./rights.ts";
 
 export interface RefusedBackend {
-  readonly backend: Backend;
+  readonly backend: BackendAddress;
   readonly violation: Violation;
 }
 
@@ -21,7 +21,9 @@ const NONE: readonly RefusedBackend[] = [];
 const PLAIN_ADDRESS = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$|:/;
 
 /** The rules that a list of backends has passed. Each push judges all objects of its source again. */
-const passedIn = cachedByIdentity((_: MeshNetwork) => new WeakMap<readonly Backend[], string>());
+const passedIn = cachedByIdentity((_: MeshNetwork) =>
+  new WeakMap<readonly BackendAddress[], string>()
+);
 
 export class EndpointRights {
   readonly network: MeshNetwork;

@@ -7,7 +7,7 @@ import {
 } from "../../base/model/auto_address.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
-import type { Backend } from "../../core/snapshot/backends.ts";
+import type { BackendAddress } from "../../core/snapshot/backends.ts";
 import { parsePrefix, type Range } from "./ranges.ts";
 
 export interface ReservedRange extends Range {
@@ -24,7 +24,7 @@ export interface MeshNetwork {
   /** Stands in for the Service ranges while they are unknown. */
   readonly isClusterIp?: (address: Range) => boolean;
   /** Tells the backends that an earlier admission has judged, and that this one cannot. */
-  readonly isJudged?: (backend: Backend) => boolean;
+  readonly isJudged?: (backend: BackendAddress) => boolean;
 }
 
 const VIRTUAL = "in a range of virtual IPs";

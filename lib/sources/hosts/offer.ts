@@ -10,7 +10,7 @@ export type SiteName = string;
 export type Presence = "connected" | "disconnected" | "absent";
 
 /** `failing` endpoints all fail their health check. `unreachable` ones have lost their tunnel. */
-export type Endpoints = "healthy" | "failing" | "unreachable" | "none";
+export type EndpointCondition = "healthy" | "failing" | "unreachable" | "none";
 
 /** One ServiceEntry of one site. */
 export interface Offer {
@@ -37,7 +37,7 @@ export interface Offer {
   readonly isCopy?: boolean;
   /** Whether it wants `entry` for other hosts. Set by a back end that cannot tell it by `wanted`. */
   readonly needsNameElsewhere?: boolean;
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointCondition;
   readonly presence: Presence;
   /** Its size, for {@link HostPolicy.bounds}. */
   readonly bytes?: number;

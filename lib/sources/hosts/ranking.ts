@@ -5,7 +5,7 @@ import { findHeirs } from "./heirs.ts";
 import {
   accepts,
   compareSeniority,
-  type Endpoints,
+  type EndpointCondition,
   type HostPolicy,
   hostsOf,
   type HostState,
@@ -21,11 +21,11 @@ import {
  */
 const ROLES = ["local", "heir", "owner", "member", "partOwner", "newcomer"] as const;
 
-export type Role = typeof ROLES[number];
+export type SiteRole = typeof ROLES[number];
 
 /** Among members and newcomers, the owner is a site that can serve and keep its rules current. */
 const PRESENCES: readonly Presence[] = ["connected", "disconnected", "absent"];
-const HEALTH: readonly Endpoints[] = ["healthy", "failing", "unreachable", "none"];
+const HEALTH: readonly EndpointCondition[] = ["healthy", "failing", "unreachable", "none"];
 
 /** An offer as it competes. `offer` is the back end's own. */
 export interface Candidate<O extends Offer> extends Offer {
@@ -33,7 +33,7 @@ export interface Candidate<O extends Offer> extends Offer {
 }
 
 export interface Ranked<O extends Offer> extends Candidate<O> {
-  readonly role: Role;
+  readonly role: SiteRole;
   /** See {@link findOverreaching}. */
   readonly overreaches: boolean;
   /** Whether it is a member without endpoints, which ranks as the last of the newcomers. */
@@ -116,7 +116,7 @@ class Claims {
     }
   }
 
-  roleOf(offer: Offer, isHeir: boolean): Role {
+  roleOf(offer: Offer, isHeir: boolean): SiteRole {
     if (offer.isLocal) return "local";
     if (isHeir) return "heir";
     const { site } = offer;

@@ -1,6 +1,6 @@
 /** Removes sources from the table of sources, from what is served, and from the store. */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
-import type { Outcome } from "../../core/publish/types.ts";
+import type { ActionOutcome } from "../../core/publish/types.ts";
 import { countByKind } from "./limit_set.ts";
 import type { SourceStore } from "./received.ts";
 import type { Sites } from "./sites.ts";
@@ -40,7 +40,7 @@ export class SourceRemovals {
   }
 
   /** Removes a disconnected source, or a site with its members, for an operator. */
-  async request(name: string): Promise<Outcome> {
+  async request(name: string): Promise<ActionOutcome> {
     const source = this.#sources.get(name);
     if (source === undefined) {
       const { suggest = plainCommand } = this.#options;

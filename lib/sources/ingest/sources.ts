@@ -4,7 +4,7 @@
  * subject to the guard.
  */
 import type { Suggest } from "../../base/util/shell.ts";
-import type { Hold, Outcome } from "../../core/publish/types.ts";
+import type { ActionOutcome, Hold } from "../../core/publish/types.ts";
 import type { SourceStore, StoredSource } from "./received.ts";
 import { servedBySource } from "../merge/origins.ts";
 import type { ManagedConnection, PullConnector, SourceStreamInfo } from "./source_connection.ts";
@@ -336,7 +336,7 @@ export class Sources implements PullConnector, AsyncDisposable {
   }
 
   /** Removes a disconnected source, or a site with its members, bypassing the guard. */
-  forget(name: string): Promise<Outcome> {
+  forget(name: string): Promise<ActionOutcome> {
     return this.#removals.request(name);
   }
 

@@ -39,10 +39,10 @@ export interface PendingEntries {
 }
 
 /** Gives the resource to serve under a name. A merged one is built when it is first read. */
-export type Served = Pick<MergeClaim, "resource">;
+export type ClaimedResource = Pick<MergeClaim, "resource">;
 
 /** The names whose owner or content may have changed. Undefined stands for a removal. */
-export type ServedChanges = ReadonlyMap<string, Served | undefined>;
+export type ServedChanges = ReadonlyMap<string, ClaimedResource | undefined>;
 
 /** Settles the claims of several sources to the resources of one kind. */
 export interface ClaimTable {

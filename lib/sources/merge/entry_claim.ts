@@ -1,7 +1,7 @@
 /** Reads the offer that a source makes with a ServiceEntry. */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { define, type Definition, isSameDefinition } from "../hosts/definition.ts";
-import type { Endpoints, HostState, Offer, Presence } from "../hosts/offer.ts";
+import type { EndpointCondition, HostState, Offer, Presence } from "../hosts/offer.ts";
 import { keysOf } from "../hosts/ranking.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
@@ -22,7 +22,7 @@ export interface ClaimOffer extends Offer {
 
 interface Summary {
   readonly wanted: readonly Definition[];
-  readonly endpoints: Endpoints;
+  readonly endpoints: EndpointCondition;
 }
 
 const UNDECODABLE: Definition = {
@@ -100,7 +100,7 @@ export function stateOf({ source, resource }: MergeClaim): HostState {
   return { owner: source.name, entry: resource.name, definition, members: new Set() };
 }
 
-function healthOf(endpoints: readonly WorkloadEntry[]): Endpoints {
+function healthOf(endpoints: readonly WorkloadEntry[]): EndpointCondition {
   if (endpoints.length === 0) return "none";
   return endpoints.every(({ labels }) => UNHEALTHY_LABEL in labels) ? "failing" : "healthy";
 }

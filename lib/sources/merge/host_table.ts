@@ -17,13 +17,13 @@ import {
 import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import {
+  type ClaimedResource,
   type ClaimTable,
   isCopy,
   type LostClaim,
   type MergeClaim,
   type MergeSource,
   type PendingEntries,
-  type Served,
   type ServedChanges,
 } from "./claim.ts";
 import { ClaimIndex } from "./claim_index.ts";
@@ -382,7 +382,7 @@ class Changes {
   readonly keys = new Set<string>();
   /** The entries of those claims. Their sites own the hosts until the next decision. */
   readonly left: HostState[] = [];
-  readonly served = new Map<string, Served | undefined>();
+  readonly served = new Map<string, ClaimedResource | undefined>();
 }
 
 function lostClaimOf(

@@ -3,13 +3,13 @@ import type { Minority } from "../hosts/verdict.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import {
+  type ClaimedResource,
   type ClaimTable,
   isCopy,
   type LostClaim,
   type MergeClaim,
   type MergeSource,
   type PendingEntries,
-  type Served,
 } from "./claim.ts";
 import type { LostClaims } from "./lost_claims.ts";
 
@@ -25,7 +25,7 @@ export class KindUnion {
   #isIndexed = false;
   #collection = EMPTY;
   /** Changes to `#collection`. Applying them together rebuilds each of its leaves only once. */
-  readonly #edits = new Map<string, Served | undefined>();
+  readonly #edits = new Map<string, ClaimedResource | undefined>();
   #reassigned = new Set<string>();
 
   /** `table` must record its losers in `lost`. */

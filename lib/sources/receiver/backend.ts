@@ -18,7 +18,7 @@ import type { RefusedDial } from "../../sites/fleet/refusals.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 /** A source that has opened a stream. */
-export interface Claimant {
+export interface ArrivingSource {
   readonly name: string;
   readonly namedBy: string;
   /** This and `label` are set if the source is a Pinnace. */
@@ -89,15 +89,15 @@ export interface Admission {
    * resources must be requested afterwards: only then are they newer than any earlier replica's.
    * Absent if the newest stream always has that right, and a push is delivered once it is saved.
    */
-  claim?(claimant: Claimant, signal: AbortSignal): Promise<Delivery | StreamRefusal>;
+  claim?(claimant: ArrivingSource, signal: AbortSignal): Promise<Delivery | StreamRefusal>;
   /**
    * Returns the status that a claim would get for a reason other than another stream of the source.
    * Changes nothing, and never rejects.
    */
-  refusal?(claimant: Claimant, signal: AbortSignal): Promise<EndStatus | undefined>;
+  refusal?(claimant: ArrivingSource, signal: AbortSignal): Promise<EndStatus | undefined>;
 }
 
-export interface Backend extends Admission {
+export interface ReceiverBackend extends Admission {
   /** For the status and the metrics. */
   readonly name: "single" | "replica";
   /** False if a source that has left this process may be connected to another. */

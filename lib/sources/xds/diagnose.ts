@@ -3,12 +3,12 @@ import type { XdsSourceSettings } from "../../base/model/settings.ts";
 import { INSTANCE_HEADER } from "../../base/model/stream_headers.ts";
 import { DIAL_DEADLINE } from "../../core/net/dial/dial_timeout.ts";
 import { connectionSteps, diagnoseDial } from "../../core/plugin/diagnosis/dial_steps.ts";
-import type { Endpoint } from "../../core/plugin/diagnosis/endpoint.ts";
+import type { CheckedAddress } from "../../core/plugin/diagnosis/endpoint.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   ok,
-  type Step,
   untilFailure,
 } from "../../core/plugin/diagnosis/step.ts";
 import { ADS_PATHS } from "../../core/server/services/method_paths.ts";
@@ -17,7 +17,7 @@ import { ADS_PATHS } from "../../core/server/services/method_paths.ts";
 export function diagnose(
   config: XdsSourceSettings,
   context: DiagnosisContext,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   return diagnoseDial(config, context, {
     headers: (headers) => ({ [INSTANCE_HEADER]: context.settings.instance, ...headers }),
     deadline: DIAL_DEADLINE,
@@ -32,7 +32,7 @@ const NO_ADS = failed(
   "dial an xDS port: of a Pinnace, a `listen` address instead of `receive`",
 );
 
-async function testAddress(endpoint: Endpoint): Promise<readonly Step[]> {
+async function testAddress(endpoint: CheckedAddress): Promise<readonly CheckStep[]> {
   const lacksMethod = (failure = "") => /^UNIMPLEMENTED(?!.*HTTP status code)/.test(failure);
   let outcome = await endpoint.call(ADS_PATHS.delta);
   if (lacksMethod(outcome.failure)) outcome = await endpoint.call(ADS_PATHS.sotw);

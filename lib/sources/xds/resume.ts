@@ -3,7 +3,11 @@
  * it learns only from the response headers whether the server accepts a digest.
  */
 import type { SourceConnection } from "../ingest/source_connection.ts";
-import { digestOf, listDifferences, type Versions } from "../../core/protocol/resume/digest.ts";
+import {
+  digestOf,
+  listDifferences,
+  type ResourceVersions,
+} from "../../core/protocol/resume/digest.ts";
 import { VERSION_LENGTH } from "../../base/wire/hash.ts";
 
 const PINNACE_VERSION = new RegExp(`^[0-9a-f]{${VERSION_LENGTH}}$`);
@@ -15,7 +19,7 @@ export class PullResume {
   /** The types whose digest the server has not answered yet. */
   readonly #digested = new Set<string>();
   /** The answers to the server's buckets that are not written yet, by type. */
-  readonly #answers = new Map<string, Versions>();
+  readonly #answers = new Map<string, ResourceVersions>();
 
   constructor(source: Pick<SourceConnection, "initialVersions">) {
     this.#source = source;
@@ -31,7 +35,7 @@ export class PullResume {
   }
 
   /** Returns the versions for the request that is being written. */
-  versions(typeUrl: string): Versions {
+  versions(typeUrl: string): ResourceVersions {
     const answer = this.#answers.get(typeUrl);
     if (this.#answers.delete(typeUrl)) return answer!;
     const held = this.#source.initialVersions(typeUrl);

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Meters, type Reading } from "../../../lib/app/admin/meters.ts";
+import { Meters, type MetricReading } from "../../../lib/app/admin/meters.ts";
 
 async function samples(meters: Meters): Promise<string[]> {
   return (await meters.render()).split("\n").filter((line) => line.startsWith("level"));
@@ -21,7 +21,7 @@ Deno.test("meters: a gauge keeps updating after the clock is set back", async ()
 
 Deno.test("meters: a gauge drops series that are no longer reported", async () => {
   await using meters = new Meters();
-  let reading: Reading = { value: 1, labels: { of: "old" } };
+  let reading: MetricReading = { value: 1, labels: { of: "old" } };
   meters.gauge("level", "A level.", () => [reading]);
   await meters.render();
   reading = { value: 2, labels: { of: "new" } };

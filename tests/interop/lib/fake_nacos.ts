@@ -7,7 +7,7 @@
 import { MCP_RESOURCE_TYPE_URL } from "../../../lib/base/model/kind.ts";
 import { rawMethod } from "../../../lib/core/net/grpc/grpc_bytes.ts";
 import { STATUS_CODES } from "../../../lib/core/net/grpc/push_stream.ts";
-import type { Call } from "../../../lib/core/net/grpc/server_wire.ts";
+import type { RawCall } from "../../../lib/core/net/grpc/server_wire.ts";
 import { PushServer } from "../../../lib/core/net/grpc/server.ts";
 import { listen } from "../../../lib/core/net/listen/listener.ts";
 import { ADS_PATHS } from "../../../lib/core/server/services/method_paths.ts";
@@ -36,9 +36,9 @@ export async function fakeNacos(
   const now = () => performance.now();
   const server = new PushServer({ now });
   // Plain grpc-js calls, because a stream of Pinnace's would list its features.
-  const serve = (path: string, onRequest: (call: Call, bytes: Uint8Array) => void) =>
+  const serve = (path: string, onRequest: (call: RawCall, bytes: Uint8Array) => void) =>
     server.addService({ [path]: rawMethod(path, true) }, {
-      [path]: (call: Call) => call.on("data", (bytes) => onRequest(call, bytes)),
+      [path]: (call: RawCall) => call.on("data", (bytes) => onRequest(call, bytes)),
     });
   serve(ADS_PATHS.sotw, (call, bytes) => {
     const { typeUrl, responseNonce } = discoveryRequestCodec.decode(bytes);

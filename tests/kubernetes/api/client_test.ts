@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/base/util/clock.ts";
 import { whenAborted } from "../../../lib/base/util/until_aborted.ts";
 import { ApiClient } from "../../../lib/kubernetes/api/client.ts";
 import { ApiError, OutageError } from "../../../lib/kubernetes/api/errors.ts";
-import { Resources } from "../../../lib/kubernetes/api/resources.ts";
+import { ApiResources } from "../../../lib/kubernetes/api/resources.ts";
 import { FakeClock } from "../../base/util/fake_clock.ts";
 import { warningLog } from "../../../lib/kubernetes/api/warnings.ts";
 import { until } from "../../core/net/sockets.ts";
@@ -56,7 +56,7 @@ function scripted(
   );
   const abort = new AbortController();
   const { signal } = abort;
-  const resources = new Resources(client);
+  const resources = new ApiResources(client);
   return {
     requests,
     tokens,

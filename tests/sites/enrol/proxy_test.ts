@@ -3,11 +3,11 @@ import { assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/a
 import { once } from "node:events";
 import net from "node:net";
 import { withUnusedProxy } from "../../../lib/app/cli/sites/unused_proxy.ts";
-import { fetchCa, type Route } from "../../../lib/sites/enrol/client.ts";
+import { type EnrolmentRoute, fetchCa } from "../../../lib/sites/enrol/client.ts";
 import { TransientError } from "../../../lib/sites/enrol/error.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 
-const RECEIVER: Route = { host: "receiver.example.org", port: 9901 };
+const RECEIVER: EnrolmentRoute = { host: "receiver.example.org", port: 9901 };
 const PROXY_URL = "http://user:hunter2@proxy.example.org:3128";
 
 async function hintThrough(proxyPort: number, port: number): Promise<string> {

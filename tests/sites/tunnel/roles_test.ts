@@ -3,7 +3,7 @@ import { runToCompletion } from "../../../lib/base/util/run_to_completion.ts";
 import type { Resource } from "../../../lib/base/model/resource.ts";
 import { decodeObject } from "../../../lib/core/snapshot/decode_object.ts";
 import { rolesOf, usesOf } from "../../../lib/sites/tunnel/roles.ts";
-import { type Endpoints, endpointsOf } from "../../../lib/sites/tunnel/targets.ts";
+import { type DeclaredEndpoints, endpointsOf } from "../../../lib/sites/tunnel/targets.ts";
 import { entry, workload } from "./objects.ts";
 
 const SELECTED = {
@@ -15,7 +15,7 @@ const SELECTED = {
 function countRoles(kind: string, sets: readonly (Resource | Resource[])[]): number {
   const roles = sets.flatMap((set) => {
     const objects = [set].flat().map((one) => ({
-      uses: usesOf(one.name, decodeObject(kind, one), endpointsOf(kind, one) as Endpoints),
+      uses: usesOf(one.name, decodeObject(kind, one), endpointsOf(kind, one) as DeclaredEndpoints),
     }));
     return [...runToCompletion(rolesOf(objects, SELECTED)).values()];
   });

@@ -1,6 +1,6 @@
 /** The table of blocked objects, for the overview and the page of a service. */
 import { PAGE_SIZE, type PageInput } from "./page.ts";
-import { age, type Content, note, prose, section, table } from "./markup.ts";
+import { age, type MarkupContent, note, prose, section, table } from "./markup.ts";
 import { listBlocked, placeOfBlock } from "../blocked.ts";
 import type { BlockedList } from "../blocked_schema.ts";
 import { Mentions } from "../mentions.ts";
@@ -26,7 +26,7 @@ export function pageProblems(
 export function blockedSection(
   { blocked: { count, objects }, mentions }: PageProblems,
   now: number,
-): Content {
+): MarkupContent {
   const details = mentions.blockDetails("the alert of the hold on the overview");
   const rows = objects.map((one, at) => [
     keyOf(one),

@@ -10,7 +10,18 @@ import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Json, JsonObject } from "../../../base/wire/proto_json.ts";
 import type { ChangeEvent } from "../events.ts";
 import { changedNames, responses } from "./history.ts";
-import { action, age, code, type Content, count, facts, html, link, note, utc } from "./markup.ts";
+import {
+  action,
+  age,
+  code,
+  count,
+  facts,
+  html,
+  link,
+  type MarkupContent,
+  note,
+  utc,
+} from "./markup.ts";
 import { adminCommand, type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
 
 /** Limits for one resource. The command on the page prints the complete diff. */
@@ -40,7 +51,7 @@ export async function changePage(input: PageInput): Promise<Page> {
       Responses: responses(event.answers),
     }),
   ];
-  const page = (...content: Content[]): Page => (
+  const page = (...content: MarkupContent[]): Page => (
     { title: "Change", fixed: true, content: [heading, content] }
   );
   const before = from && await sources.rollout.find(from);
@@ -99,14 +110,14 @@ function changesBetween(from: Snapshot, to: Snapshot): Changed[] {
 }
 
 /** Names only the sections, because a setting such as a webhook URL can hold a secret. */
-function changedSettings({ settings: a }: Snapshot, { settings: b }: Snapshot): Content {
+function changedSettings({ settings: a }: Snapshot, { settings: b }: Snapshot): MarkupContent {
   const keys = Object.keys({ ...a, ...b }) as (keyof typeof a)[];
   const changed = keys.filter((key) => canonicalJson([a[key]]) !== canonicalJson([b[key]]));
   return changed.length > 0 && note(`Changed settings: ${changed.join(", ")}.`);
 }
 
-function* diffs(changes: readonly Changed[]): Generator<void, Content> {
-  const all: Content[] = [];
+function* diffs(changes: readonly Changed[]): Generator<void, MarkupContent> {
+  const all: MarkupContent[] = [];
   for (const change of changes) {
     const { kind, name, before, after } = change;
     const verb = before === undefined ? "added" : after === undefined ? "removed" : "changed";
@@ -117,7 +128,7 @@ function* diffs(changes: readonly Changed[]): Generator<void, Content> {
   return all;
 }
 
-function fieldLines({ before, after }: Changed): Content {
+function fieldLines({ before, after }: Changed): MarkupContent {
   let fields: FieldChange[];
   try {
     fields = fieldChanges(comparable(before), comparable(after));

@@ -4,7 +4,7 @@
  */
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { Collection } from "../../../core/snapshot/collection.ts";
-import { type Labels, readWorkloadLabels } from "../../../base/wire/entry_head.ts";
+import { type LabelMap, readWorkloadLabels } from "../../../base/wire/entry_head.ts";
 import { type ServiceSpec, specOf } from "../service_spec.ts";
 
 export interface Service {
@@ -13,12 +13,12 @@ export interface Service {
 }
 
 /** Returns the resources of a kind in one state, or undefined for none. */
-export type Resources = (kind: string) => Collection | undefined;
+export type CollectionOfKind = (kind: string) => Collection | undefined;
 
 /** The old and new hosts of changed rules, and the labels of changed workloads by namespace. */
 interface Touched {
   readonly hosts: Set<string>;
-  readonly workloads: Map<string, Labels[]>;
+  readonly workloads: Map<string, LabelMap[]>;
 }
 
 const RELATED_KINDS = ["WorkloadEntry", "VirtualService", "DestinationRule"];
@@ -30,8 +30,8 @@ const known = new WeakMap<object, Touched>();
 
 /** Returns a predicate for the services that differ between two states. */
 export function* changedServices(
-  before: Resources,
-  after: Resources,
+  before: CollectionOfKind,
+  after: CollectionOfKind,
 ): Generator<void, (service: Service) => boolean> {
   const all: Touched[] = [];
   for (const kind of RELATED_KINDS) {
@@ -48,7 +48,7 @@ export function* changedServices(
 }
 
 /** Whether the service's selector matches a workload in its namespace. An empty one matches none. */
-export function selects({ workloadSelector }: ServiceSpec, labels: Labels): boolean {
+export function selects({ workloadSelector }: ServiceSpec, labels: LabelMap): boolean {
   const selector = Object.entries(workloadSelector?.labels ?? {});
   return selector.length > 0 && selector.every(([key, value]) => labels.get(key) === value);
 }

@@ -5,13 +5,13 @@ import {
   badge,
   byUrgency,
   code,
-  type Content,
   count,
   detail,
   href,
   html,
   link,
   type Markup,
+  type MarkupContent,
   type State,
 } from "./markup.ts";
 import type { PageInput } from "./page.ts";
@@ -23,7 +23,7 @@ const MAX_NODES = 7;
 interface Node extends State {
   readonly name: string;
   readonly url: string;
-  readonly text: Content;
+  readonly text: MarkupContent;
 }
 
 const CLIENT_NAMES = {

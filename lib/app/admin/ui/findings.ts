@@ -8,11 +8,11 @@ import {
   action,
   badge,
   code,
-  type Content,
   count,
   detail,
   html,
   type Markup,
+  type MarkupContent,
   note,
   prose,
   table,
@@ -33,7 +33,7 @@ export function findingsPage({ status, query }: PageInput): Page {
   const totals = `${count(error.length, "error")}, ${count(warning.length, "warning")}`;
   const form = searchForm("findings", "File, rule, service or text", query);
   const [first] = items;
-  const list: Content = first === undefined
+  const list: MarkupContent = first === undefined
     ? note(query["q"] ? "No finding matches." : "There are no errors or warnings.")
     : [
       findingTable(items, status),
@@ -53,7 +53,7 @@ export function findingTable(
   status: Status,
   mentions = new Mentions(status, [], ""),
 ): Markup {
-  const problemOf = ({ message, hint, subject }: Finding): Content => {
+  const problemOf = ({ message, hint, subject }: Finding): MarkupContent => {
     const text = mentions.once(message, "Findings", subject ?? "the row above");
     return [prose(text), text === message && detail(prose(hint))];
   };

@@ -16,13 +16,13 @@ import {
 import {
   badge,
   code,
-  type Content,
   count,
   detail,
   href,
   html,
   link,
   type Markup,
+  type MarkupContent,
   note,
   prose,
   section,
@@ -92,7 +92,7 @@ export async function fleetPage(input: PageInput): Promise<Page> {
   };
 }
 
-export function fleetOverview({ fleet }: PageInput): Content {
+export function fleetOverview({ fleet }: PageInput): MarkupContent {
   return fleet !== undefined && fleet.sites.length > 0 &&
     section("Fleet", stateCounts(fleet, {}), note(link("fleet", "All sites")));
 }
@@ -124,7 +124,7 @@ function filterLink(
   selection: Selection,
   key: keyof Selection,
   value: string,
-  content: Content,
+  content: MarkupContent,
 ): Markup {
   const isSet = selection[key] === value;
   const url = href("fleet", { ...selection, [key]: isSet ? undefined : value });
@@ -167,7 +167,7 @@ function versionCounts({ sites }: Fleet, selection: Selection): Markup {
   return html`<div class="versions" role="group" aria-label="Sites by version">${content}</div>`;
 }
 
-function rowOf(site: FleetSite, now: number): Content[] {
+function rowOf(site: FleetSite, now: number): MarkupContent[] {
   return [
     [siteLink(site), detail(site.memberOf && `member of ${site.memberOf}`)],
     [badge(SITE_BADGES[site.state]), tunnelDetail(site)],
@@ -177,7 +177,7 @@ function rowOf(site: FleetSite, now: number): Content[] {
   ];
 }
 
-function problemCell({ problems: [first, ...others], report }: FleetSite): Content {
+function problemCell({ problems: [first, ...others], report }: FleetSite): MarkupContent {
   if (first === undefined) return false;
   const more = others.length + (report?.omitted ?? 0);
   return [

@@ -2,7 +2,7 @@
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { describeHealth } from "../checks.ts";
 import type { EndpointHealth } from "../checks_schema.ts";
-import { age, badge, type Content, count, detail, note, section, table } from "./markup.ts";
+import { age, badge, count, detail, type MarkupContent, note, section, table } from "./markup.ts";
 import { paged, type PageInput } from "./page.ts";
 import { serviceLink } from "./service_summary.ts";
 
@@ -11,7 +11,7 @@ const MAX_LISTED = 10;
 
 const COLUMNS = ["Endpoint", "Check", "State", "For", "Last error"];
 
-export function healthOverview({ status: { health }, now }: PageInput): Content {
+export function healthOverview({ status: { health }, now }: PageInput): MarkupContent {
   if (health === undefined) return false;
   const { healthy, unhealthy, unknown, withdrawn, endpoints } = health;
   const rows = endpoints.slice(0, MAX_LISTED)
@@ -28,7 +28,10 @@ export function healthOverview({ status: { health }, now }: PageInput): Content 
 }
 
 /** Lists the checked endpoints of one service, the unhealthy ones first. */
-export function healthSection(all: readonly EndpointHealth[], { query, now }: PageInput): Content {
+export function healthSection(
+  all: readonly EndpointHealth[],
+  { query, now }: PageInput,
+): MarkupContent {
   if (all.length === 0) return false;
   const rank = ({ state }: EndpointHealth) => Number(state !== "unhealthy");
   const sorted = all.toSorted((a, b) => rank(a) - rank(b));
@@ -37,7 +40,7 @@ export function healthSection(all: readonly EndpointHealth[], { query, now }: Pa
   return section("Health checks", table("Health checks", COLUMNS, rows), pager);
 }
 
-function cellsOf(one: EndpointHealth, now: number): Content[] {
+function cellsOf(one: EndpointHealth, now: number): MarkupContent[] {
   const { address, port, check, state, since, failures, blocked, lastError, lastErrorAt } = one;
   const isShaky = failures > 0 || blocked !== undefined;
   const tone = state === "unhealthy"

@@ -9,12 +9,12 @@ import {
   badge,
   code,
   commas,
-  type Content,
   count,
   detail,
   href,
   html,
   link,
+  type MarkupContent,
   note,
   section,
   table,
@@ -34,7 +34,7 @@ export async function historyPage(input: PageInput): Promise<Page> {
   };
 }
 
-export function changeTable(events: readonly ChangeEvent[], { now }: PageInput): Content {
+export function changeTable(events: readonly ChangeEvent[], { now }: PageInput): MarkupContent {
   if (events.length === 0) return note("Nothing has been published yet.");
   const rows = events.map((event) => [
     [age(event.at, now), " ago"],
@@ -47,7 +47,7 @@ export function changeTable(events: readonly ChangeEvent[], { now }: PageInput):
 }
 
 /** Lists the first few changed resources by verb. */
-export function changedNames({ seq, resources }: ChangeEvent, limit = 3): Content {
+export function changedNames({ seq, resources }: ChangeEvent, limit = 3): MarkupContent {
   // The first event is relative to nothing, although peers may have had all of it before a restart.
   if (seq === 1) return `started with ${count(resources.added.count, "resource")}`;
   const parts = changedGroups(resources).map((group) => [
@@ -59,7 +59,7 @@ export function changedNames({ seq, resources }: ChangeEvent, limit = 3): Conten
   return parts.length === 0 ? "no resources" : parts.map((part, at) => [at > 0 && "; ", part]);
 }
 
-export function responses(answers: ChangeEvent["answers"]): Content {
+export function responses(answers: ChangeEvent["answers"]): MarkupContent {
   const { acks, nacks, lost, pending, slowestMs } = answers;
   return [
     nacks > 0 && [badge({ tone: "bad", label: count(nacks, "NACK") }), " "],
@@ -71,7 +71,10 @@ export function responses(answers: ChangeEvent["answers"]): Content {
   ];
 }
 
-function snapshotTable(stored: readonly ListedSnapshot[], { status, now }: PageInput): Content {
+function snapshotTable(
+  stored: readonly ListedSnapshot[],
+  { status, now }: PageInput,
+): MarkupContent {
   const rows = stored.slice(0, PAGE_SIZE).map(({ id, savedAt, resources, published }, at) => {
     const from = stored[at + 1]?.id;
     return [

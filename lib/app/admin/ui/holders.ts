@@ -3,7 +3,7 @@ import type { Collection } from "../../../core/snapshot/collection.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import { BLOCKED_TITLE } from "./blocked.ts";
-import { changedServices, type Resources, type Service } from "./changed_services.ts";
+import { changedServices, type CollectionOfKind, type Service } from "./changed_services.ts";
 import type { State } from "./markup.ts";
 import type { PageInput } from "./page.ts";
 import { Blocks, keyOf } from "../../../base/model/blocks.ts";
@@ -93,12 +93,12 @@ export function* holdingOf(
   };
 }
 
-function resourcesOf(snapshot: Snapshot | undefined): Resources {
+function resourcesOf(snapshot: Snapshot | undefined): CollectionOfKind {
   return (kind) => snapshot?.collections.get(kind);
 }
 
 /** A direct client's xDS resources do not map to Istio's, so only a complete state counts for it. */
-function acceptedBy(consumer: Consumer): Resources {
+function acceptedBy(consumer: Consumer): CollectionOfKind {
   const complete = resourcesOf(consumer.acknowledged?.view);
   return consumer.kind === "istio"
     ? (kind) => consumer.accepted?.(kind) ?? complete(kind)

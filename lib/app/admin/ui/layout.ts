@@ -1,5 +1,5 @@
 /** The frame around every page: the head, the navigation and the footer. */
-import { age, badge, type Content, count, html, type Markup, utc } from "./markup.ts";
+import { age, badge, count, html, type Markup, type MarkupContent, utc } from "./markup.ts";
 import type { Page, PageInput } from "./page.ts";
 import { problemsOf } from "./problems.ts";
 
@@ -50,7 +50,7 @@ export function layout(name: string, page: Page, input: PageInput): Markup {
   `;
 }
 
-function navigation(name: string, { status, fleet }: PageInput): Content {
+function navigation(name: string, { status, fleet }: PageInput): MarkupContent {
   const findings = status.findings.length;
   return NAVIGATION.map(([label, ...pages]) => {
     if (pages[0] === "fleet" && fleet === undefined) return false;

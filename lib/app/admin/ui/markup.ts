@@ -7,14 +7,14 @@ import { hasCommand, truncate } from "../../../base/util/text.ts";
 export type Markup = HtmlEscapedString;
 
 /** A value in a template. `false` and `undefined` render as nothing. */
-export type Content = Markup | string | number | false | undefined | readonly Content[];
+export type MarkupContent = Markup | string | number | false | undefined | readonly MarkupContent[];
 
 /** Builds markup. Control and bidirectional characters in strings are made visible. */
-export function html(strings: TemplateStringsArray, ...values: readonly Content[]): Markup {
+export function html(strings: TemplateStringsArray, ...values: readonly MarkupContent[]): Markup {
   return escapingHtml(strings, ...values.map(visible)) as Markup;
 }
 
-function visible(value: Content): unknown {
+function visible(value: MarkupContent): unknown {
   if (Array.isArray(value)) return value.map(visible);
   return typeof value === "string" ? escapeControls(value) : value;
 }
@@ -51,16 +51,16 @@ export function href(
   return pairs.length === 0 ? page : `${page}?${new URLSearchParams(pairs)}`;
 }
 
-export function link(url: string, content: Content): Markup {
+export function link(url: string, content: MarkupContent): Markup {
   return html`<a href="${url}">${content}</a>`;
 }
 
-export function code(text: Content): Markup {
+export function code(text: MarkupContent): Markup {
   return html`<code>${text}</code>`;
 }
 
 /** Secondary text on a line of its own. */
-export function detail(text: Content): Content {
+export function detail(text: MarkupContent): MarkupContent {
   return text !== undefined && text !== false && text !== "" && html`<small>${text}</small>`;
 }
 
@@ -78,7 +78,7 @@ export function brief(message = ""): string {
 const TIMESTAMP = /\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g;
 
 /** Formats a message that was written for a terminal: its backticks and its timestamps. */
-export function prose(message = ""): Content {
+export function prose(message = ""): MarkupContent {
   if (message === "") return "";
   const readable = (time: string): string => Date.parse(time) >= 0 ? utc(Date.parse(time)) : time;
   return message.split(/`([^`]+)(?:`|(?<=…)$)/)
@@ -92,14 +92,14 @@ function quoted(text: string): Markup {
 }
 
 /** Browsers break a line after any hyphen, as in `--config`, unless the word is a box of its own. */
-function words(command: string): Content {
+function words(command: string): MarkupContent {
   return command.split(" ").map((word, at) => [
     at > 0 && " ",
     word.includes("-") ? html`<kbd>${word}</kbd>` : word,
   ]);
 }
 
-export function note(text: Content): Markup {
+export function note(text: MarkupContent): Markup {
   return html`<p class="note">${text}</p>`;
 }
 
@@ -119,7 +119,11 @@ export function count(number: number, noun: string): string {
 }
 
 /** Joins the first `limit` of `total` items with commas, and counts the rest. */
-export function commas(items: readonly Content[], limit: number, total = items.length): Content {
+export function commas(
+  items: readonly MarkupContent[],
+  limit: number,
+  total = items.length,
+): MarkupContent {
   const shown = items.slice(0, limit);
   const more = total > shown.length &&
     ` and ${(total - shown.length).toLocaleString("en-US")} more`;
@@ -137,7 +141,7 @@ export function action({ purpose, command }: Action): Markup {
   return html`<div class="action"><span>${purpose}</span>${code(words(command))}${copy}</div>`;
 }
 
-export function section(title: string, ...content: readonly Content[]): Markup {
+export function section(title: string, ...content: readonly MarkupContent[]): Markup {
   return html`<section><h2>${title}</h2>${content}</section>`;
 }
 
@@ -145,10 +149,11 @@ export function section(title: string, ...content: readonly Content[]): Markup {
 export function table(
   label: string,
   columns: readonly string[],
-  rows: readonly (readonly Content[])[],
+  rows: readonly (readonly MarkupContent[])[],
 ): Markup {
   const head = columns.map((title) => html`<th scope="col">${title}</th>`);
-  const cellOf = (cell: Content, at: number) => html`<td data-label="${columns[at]}">${cell}</td>`;
+  const cellOf = (cell: MarkupContent, at: number) =>
+    html`<td data-label="${columns[at]}">${cell}</td>`;
   const body = rows.map((row) => html`<tr>${row.map(cellOf)}</tr>`);
   const content = html`
     <table>
@@ -162,7 +167,7 @@ export function table(
 }
 
 /** A list of labelled values. Entries without a value are omitted. */
-export function facts(entries: Readonly<Record<string, Content>>): Markup {
+export function facts(entries: Readonly<Record<string, MarkupContent>>): Markup {
   const rows = Object.entries(entries)
     .filter(([, value]) => value !== undefined && value !== false && value !== "")
     .map(([name, value]) =>

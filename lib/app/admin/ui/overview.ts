@@ -16,13 +16,13 @@ import {
   brief,
   code,
   commas,
-  type Content,
   count,
   facts,
   href,
   html,
   link,
   type Markup,
+  type MarkupContent,
   note,
   prose,
   section,
@@ -30,7 +30,7 @@ import {
   type Tone,
 } from "./markup.ts";
 import { type Page, type PageInput, replicaNote } from "./page.ts";
-import { type Problem, problemsOf } from "./problems.ts";
+import { type PageProblem, problemsOf } from "./problems.ts";
 import { ailingServices, servicesOverview } from "./service_health.ts";
 import { serviceLink } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";
@@ -81,7 +81,7 @@ export async function overviewPage(input: PageInput): Promise<Page> {
   };
 }
 
-function alertCard(problem: Problem, mentions: Mentions, input: PageInput): Markup {
+function alertCard(problem: PageProblem, mentions: Mentions, input: PageInput): Markup {
   const { kind = "", tone, title, reason, since, consumers, removes, sites, more } = problem;
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
   const details = facts({
@@ -101,7 +101,7 @@ function alertCard(problem: Problem, mentions: Mentions, input: PageInput): Mark
   `;
 }
 
-function lacking(consumers: readonly Consumer[]): Content {
+function lacking(consumers: readonly Consumer[]): MarkupContent {
   const names = consumers.map(lackingServices).find((one) => one.length > 0);
   return names && commas(names.slice(0, 5).map(serviceLink), 5, names.length);
 }
@@ -111,7 +111,7 @@ function relatedChange(
   consumers: readonly Consumer[],
   since: string | undefined,
   { status, sources, now }: PageInput,
-): Record<string, Content> {
+): Record<string, MarkupContent> {
   const events = sources.events({});
   const had = consumers.map(({ acknowledged }) =>
     events.findIndex(({ id }) => id === acknowledged?.id)
@@ -142,7 +142,7 @@ const PHASE_TONES: Readonly<Record<string, Tone>> = {
   manual: "warn",
 };
 
-function rolloutSection({ waves }: Status["rollout"]): Content {
+function rolloutSection({ waves }: Status["rollout"]): MarkupContent {
   if (waves.length < 2) return false;
   const rows = waves.map(({ wave, phase, snapshot, streams, waitingFor, holdLeftMs, parked }) => [
     wave,

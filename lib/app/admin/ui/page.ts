@@ -4,7 +4,7 @@ import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { AdminSources } from "../sources.ts";
 import type { Status } from "../status.ts";
-import { code, type Content, href, html, link, type Markup, note } from "./markup.ts";
+import { code, href, html, link, type Markup, type MarkupContent, note } from "./markup.ts";
 import type { Fleet } from "../../../base/model/fleet.ts";
 
 export interface PageInput {
@@ -29,7 +29,7 @@ export interface PageInput {
 
 export interface Page {
   readonly title: string;
-  readonly content: Content;
+  readonly content: MarkupContent;
   /** Default: 200. */
   readonly status?: 404;
   /** Set if the content never changes, so that the browser need not poll. */
@@ -80,7 +80,7 @@ export function searchForm(
 }
 
 /** Explains, during a pin, that a page does not show the published snapshot. */
-export function pinNote({ rollout: { pin } }: Status): Content {
+export function pinNote({ rollout: { pin } }: Status): MarkupContent {
   return pin &&
     note([
       "This is the pinned snapshot ",
@@ -90,7 +90,7 @@ export function pinNote({ rollout: { pin } }: Status): Content {
 }
 
 /** Explains, on a replica, that the cluster has more than a page shows. */
-export function replicaNote({ replica }: Status): Content {
+export function replicaNote({ replica }: Status): MarkupContent {
   return replica && note([
     "This replica lists only what its own sources sent. The cluster also has the services of ",
     link("fleet", "sites"),
@@ -101,7 +101,7 @@ export function replicaNote({ replica }: Status): Content {
 export interface PagedList<Item> {
   readonly items: readonly Item[];
   /** Links to the other pages. Empty if there is only one. */
-  readonly pager: Content;
+  readonly pager: MarkupContent;
 }
 
 /** Selects the page that the query parameter `key` names. A number out of range is clamped. */

@@ -10,10 +10,10 @@ import {
   byUrgency,
   code,
   commas,
-  type Content,
   count,
   detail,
   html,
+  type MarkupContent,
   note,
   prose,
   section,
@@ -51,7 +51,7 @@ interface List<Item> {
   /** The fields that a search looks at, besides the state. */
   readonly wordsOf: (item: Item) => readonly (string | undefined)[];
   readonly columns: readonly string[];
-  readonly rowOf: (item: Item, state: Condition) => Content[];
+  readonly rowOf: (item: Item, state: Condition) => MarkupContent[];
 }
 
 export async function peersPage(input: PageInput): Promise<Page> {
@@ -110,7 +110,7 @@ export async function peersPage(input: PageInput): Promise<Page> {
   };
 }
 
-function* listSection<Item>(list: List<Item>, input: PageInput): Generator<void, Content> {
+function* listSection<Item>(list: List<Item>, input: PageInput): Generator<void, MarkupContent> {
   const matches = searchFor(input.query);
   const found: (Condition & { readonly item: Item })[] = [];
   for (const item of list.items) {
@@ -130,7 +130,11 @@ function* listSection<Item>(list: List<Item>, input: PageInput): Generator<void,
   return rows.length > 0 && section(list.title, table(list.title, list.columns, rows), pager);
 }
 
-function sinkRow({ name, address, links }: Sink, state: Condition, { now }: PageInput): Content[] {
+function sinkRow(
+  { name, address, links }: Sink,
+  state: Condition,
+  { now }: PageInput,
+): MarkupContent[] {
   const connections = links.map((link) => {
     const retry = link.retryAt && `retry in ${duration(Date.parse(link.retryAt) - now)}`;
     const failures = link.attempts > 0 && `, ${count(link.attempts, "failure")}`;
@@ -152,7 +156,7 @@ function sourceRow(
   inFleet: FleetSite | undefined,
   state: Condition,
   { status, now }: PageInput,
-): Content[] {
+): MarkupContent[] {
   const { name, site, activeMember, address, lastPushAt, resources } = source;
   const kinds = Object.entries(resources).filter(([, number]) => number > 0);
   const forget = !status.replica && canForget(source) && action({
@@ -172,7 +176,12 @@ function sourceRow(
   ];
 }
 
-function peerRow(peer: Peer, state: Condition, mentions: Mentions, { now }: PageInput): Content[] {
+function peerRow(
+  peer: Peer,
+  state: Condition,
+  mentions: Mentions,
+  { now }: PageInput,
+): MarkupContent[] {
   const { address, identity, kind, protocol, wave, openedAt, oldestUnackedMs } = peer;
   const nacks = peer.subscriptions
     .filter(({ lastNack, nackResolved }) => lastNack !== undefined && !nackResolved).slice(0, 2);
@@ -196,7 +205,7 @@ function peerRow(peer: Peer, state: Condition, mentions: Mentions, { now }: Page
 }
 
 /** Shows the versions of subscriptions that are out of step, and only the names of the others. */
-function subscriptionsCell({ subscriptions }: Peer): Content {
+function subscriptionsCell({ subscriptions }: Peer): MarkupContent {
   const { late = [], level = [] } = Object.groupBy(
     subscriptions,
     ({ sentVersion, ackedVersion }) => sentVersion === ackedVersion ? "level" : "late",

@@ -18,7 +18,7 @@ import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
 import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
 
-export interface Problem {
+export interface PageProblem {
   /** Set if the problem is a firing alert. */
   readonly kind?: string;
   readonly tone: "bad" | "warn";
@@ -39,16 +39,16 @@ export interface Problem {
   readonly more?: string;
 }
 
-const known = new WeakMap<PageInput, readonly Problem[]>();
+const known = new WeakMap<PageInput, readonly PageProblem[]>();
 
 /** Returns the problems, worst first. */
-export function problemsOf(input: PageInput): readonly Problem[] {
+export function problemsOf(input: PageInput): readonly PageProblem[] {
   const problems = known.get(input) ?? [...collect(input)].sort(byUrgency);
   known.set(input, problems);
   return problems;
 }
 
-function* collect(input: PageInput): Iterable<Problem> {
+function* collect(input: PageInput): Iterable<PageProblem> {
   const { status } = input;
   const states = new States(input);
   // Alerts about the instance come first, because they may be the cause of the others.
@@ -91,7 +91,7 @@ function verbOf(label: string): string {
   return VERBS[label] ?? `is ${label.toLowerCase()}`;
 }
 
-function* sinkProblems(status: Status, states: States): Iterable<Problem> {
+function* sinkProblems(status: Status, states: States): Iterable<PageProblem> {
   for (const sink of status.sinks) {
     const { tone, label, reason = "", since } = states.ofSink(sink);
     if (tone !== "bad" && tone !== "warn") continue;
@@ -114,7 +114,7 @@ function* sinkProblems(status: Status, states: States): Iterable<Problem> {
 }
 
 /** Reports one problem per state, because many clients tend to fail in the same way. */
-function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
+function* peerProblems({ peers }: Status, states: States): Iterable<PageProblem> {
   const inbound = peers.filter(({ sink }) => sink === undefined)
     .map((peer) => ({ name: peerName(peer), key: peer.key, ...states.ofPeer(peer) }));
   for (const [label, [first, ...others]] of Map.groupBy(inbound, ({ label }) => label)) {
@@ -136,7 +136,7 @@ function* peerProblems({ peers }: Status, states: States): Iterable<Problem> {
 }
 
 /** Reports one problem per state, because a network outage disconnects many sites at once. */
-function* siteProblems({ fleet, status }: PageInput): Iterable<Problem> {
+function* siteProblems({ fleet, status }: PageInput): Iterable<PageProblem> {
   if (fleet === undefined) return;
   if (fleet.incomplete !== undefined) {
     yield { tone: "warn", title: INCOMPLETE, reason: fleet.incomplete, more: "fleet" };
@@ -163,7 +163,7 @@ function aboutSites(
   sites: readonly FleetSite[],
   singular: string,
   plural: string,
-): Pick<Problem, "title" | "sites" | "more"> {
+): Pick<PageProblem, "title" | "sites" | "more"> {
   const first = sites[0]!;
   if (sites.length === 1) {
     return { title: `Site ${siteName(first)} ${singular}`, more: siteUrl(first) };
@@ -172,7 +172,10 @@ function aboutSites(
   return { title: `${count(sites.length, "site")} ${plural}`, sites, more };
 }
 
-function* sourceProblems({ sources, alerts, replica }: Status, states: States): Iterable<Problem> {
+function* sourceProblems(
+  { sources, alerts, replica }: Status,
+  states: States,
+): Iterable<PageProblem> {
   const alerted = new Set(alerts.map(({ subject }) => subject));
   for (const source of sources) {
     const { tone, label, reason = "", since } = sourceState(source);
@@ -193,7 +196,7 @@ function hasRefusedObjects(site: FleetSite | undefined): boolean {
   return site?.state === "error" && site.problems[0]?.kind === "blocked";
 }
 
-function* findingProblems(status: Status): Iterable<Problem> {
+function* findingProblems(status: Status): Iterable<PageProblem> {
   const errors = status.findings.filter(({ severity }) => severity === "error");
   const describe = (one: Status["findings"][number] | undefined) =>
     [one && locationOf(one, status), one?.subject, one?.message].filter(Boolean).join(": ");
@@ -216,7 +219,7 @@ function* findingProblems(status: Status): Iterable<Problem> {
   yield { tone: "bad", title, reason: describe(others[0]), more: "findings" };
 }
 
-function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
+function* certificateProblems({ status, now }: PageInput): Iterable<PageProblem> {
   for (const { use, subject = "", notAfter, warnAt, unsaved, problem } of status.certificates) {
     const left = notAfter === undefined ? Infinity : Date.parse(notAfter) - now;
     const name = `The certificate for ${use}`;
@@ -236,7 +239,7 @@ function* certificateProblems({ status, now }: PageInput): Iterable<Problem> {
   }
 }
 
-function alertProblem(alert: Status["alerts"][number], status: Status): Problem {
+function alertProblem(alert: Status["alerts"][number], status: Status): PageProblem {
   const { severity, title } = ALERTS[alert.kind as AlertKind];
   const tone = severity === "critical" ? "bad" : "warn";
   const action = actionFor(alert, status);

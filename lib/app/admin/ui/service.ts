@@ -15,12 +15,12 @@ import {
   badge,
   byUrgency,
   commas,
-  type Content,
   detail,
   facts,
   href,
   html,
   link,
+  type MarkupContent,
   note,
   prose,
   section,
@@ -88,7 +88,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
   };
 }
 
-function definition(spec: ServiceSpec, origin: string, health: Content): Content {
+function definition(spec: ServiceSpec, origin: string, health: MarkupContent): MarkupContent {
   return facts({
     Health: health,
     Hosts: commas(spec.hosts ?? [], PAGE_SIZE),
@@ -102,14 +102,14 @@ function definition(spec: ServiceSpec, origin: string, health: Content): Content
   });
 }
 
-function pairs(map: Readonly<Record<string, string | number>> | undefined): Content {
+function pairs(map: Readonly<Record<string, string | number>> | undefined): MarkupContent {
   return map && commas(Object.entries(map).map(([key, value]) => `${key}=${value}`), 20);
 }
 
 function* holders(
   service: Service,
   input: PageInput,
-): Generator<void, Content> {
+): Generator<void, MarkupContent> {
   const all: (Holding & { readonly name: string; readonly kind: string })[] = [];
   for (const holder of holdersOf(input)) {
     const { name, consumer } = holder;
@@ -158,7 +158,7 @@ function* endpointsOf(
   return all;
 }
 
-function endpointList(entry: Resource, all: readonly Endpoint[], input: PageInput): Content {
+function endpointList(entry: Resource, all: readonly Endpoint[], input: PageInput): MarkupContent {
   if (all.length === 0) return note("The service has no endpoints here.");
   const { items, pager } = paged(all, "service", input.query);
   const rows = items.map((one) => [
@@ -173,7 +173,7 @@ function endpointList(entry: Resource, all: readonly Endpoint[], input: PageInpu
   return [table("Endpoints", columns, rows), pager];
 }
 
-function addressCell(entry: Resource, endpoint: EndpointSpec, input: PageInput): Content {
+function addressCell(entry: Resource, endpoint: EndpointSpec, input: PageInput): MarkupContent {
   const backend = tunnelledBackend(entry, endpoint, input);
   if (backend === undefined) return endpoint.address;
   const entrance = input.status.replica ? "" : ` at ${endpoint.address}`;
@@ -181,7 +181,7 @@ function addressCell(entry: Resource, endpoint: EndpointSpec, input: PageInput):
 }
 
 /** Lists the latest changes to resources of any kind with one of these names. */
-function changesOf(names: readonly string[], input: PageInput): Content {
+function changesOf(names: readonly string[], input: PageInput): MarkupContent {
   const wanted = new Set(names);
   const isWanted = (resource: string) => wanted.has(resource.slice(resource.indexOf("/") + 1));
   const events = input.sources.events({}).filter(({ resources }) =>

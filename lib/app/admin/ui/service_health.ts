@@ -8,11 +8,11 @@ import { entriesOf } from "../../../core/rollout/overlay.ts";
 import { HealthSurvey, type NamedHealth } from "../health_survey.ts";
 import {
   badge,
-  type Content,
   count,
   detail,
   html,
   link,
+  type MarkupContent,
   note,
   section,
   table,
@@ -32,13 +32,13 @@ const TONES: Readonly<Record<HealthState, Tone>> = {
   healthy: "good",
 };
 
-export function healthCell({ state, reason }: ServiceHealth): Content {
+export function healthCell({ state, reason }: ServiceHealth): MarkupContent {
   const label = healthLabel(state).replace(/^./, (first) => first.toUpperCase());
   return [badge({ tone: TONES[state], label }), detail(reason)];
 }
 
 /** Returns a badge for each state that some of the services have. */
-export function healthCounts(ailing: readonly ServiceHealth[]): Content {
+export function healthCounts(ailing: readonly ServiceHealth[]): MarkupContent {
   return Array.from(Map.groupBy(ailing, ({ state }) => state), ([state, { length }]) => {
     const label = `${length.toLocaleString("en-US")} ${healthLabel(state)}`;
     return [" ", badge({ tone: TONES[state], label })];
@@ -50,7 +50,10 @@ export async function ailingServices(input: PageInput): Promise<NamedHealth[]> {
   return snapshot === undefined ? [] : await sliced(new HealthSurvey(snapshot, input).ailing());
 }
 
-export function servicesOverview(ailing: readonly NamedHealth[], { snapshot }: PageInput): Content {
+export function servicesOverview(
+  ailing: readonly NamedHealth[],
+  { snapshot }: PageInput,
+): MarkupContent {
   if (snapshot === undefined || entriesOf(snapshot).size === 0) return false;
   const total = count(entriesOf(snapshot).size, "service");
   if (ailing.length === 0) return section("Services", note(`No failure is known among ${total}.`));

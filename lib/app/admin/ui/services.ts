@@ -10,10 +10,10 @@ import {
   badge,
   byUrgency,
   commas,
-  type Content,
   count,
   detail,
   html,
+  type MarkupContent,
   note,
   type State,
   table,
@@ -97,7 +97,7 @@ function* rowsOf(
   entries: readonly Resource[],
   snapshot: Snapshot,
   input: PageInput,
-): Generator<void, Content[][]> {
+): Generator<void, MarkupContent[][]> {
   const rows: Row[] = [];
   for (const entry of entries) {
     rows.push({ entry, spec: specOf(entry), having: 0, lacking: [] });
@@ -126,7 +126,7 @@ function* rowsOf(
   });
 }
 
-function endpointsCell({ entry, spec }: Service, input: PageInput): Content {
+function endpointsCell({ entry, spec }: Service, input: PageInput): MarkupContent {
   if (spec === undefined) return "cannot be decoded";
   const { endpoints = [], workloadSelector, resolution } = spec;
   const shown = endpoints.slice(0, 2).map((one) =>
@@ -137,7 +137,7 @@ function endpointsCell({ entry, spec }: Service, input: PageInput): Content {
   return resolution === "STATIC" ? "none" : `none (resolution ${resolution})`;
 }
 
-function holdersCell({ having, lacking }: Row): Content {
+function holdersCell({ having, lacking }: Row): MarkupContent {
   const total = having + lacking.length;
   if (total === 0) return badge({ tone: "idle", label: "Nobody" });
   const isRefused = lacking.some(({ tone }) => tone === "bad");

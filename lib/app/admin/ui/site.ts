@@ -20,7 +20,6 @@ import {
   badge,
   brief,
   code,
-  type Content,
   count,
   detail,
   facts,
@@ -28,6 +27,7 @@ import {
   html,
   link,
   type Markup,
+  type MarkupContent,
   note,
   prose,
   section,
@@ -48,7 +48,7 @@ const PROBLEM_TITLES: Readonly<Record<SiteProblem["kind"], string>> = {
   alert: "Alert",
 };
 
-const EXPLANATIONS: Readonly<Partial<Record<SiteState, Content>>> = {
+const EXPLANATIONS: Readonly<Partial<Record<SiteState, MarkupContent>>> = {
   disconnected: [
     "The site is not connected. On its machine, ",
     code("pinnace check"),
@@ -96,7 +96,7 @@ export function sitePage(input: PageInput): Page | Promise<Page> {
   };
 }
 
-function problemSection({ problems, report }: FleetSite): Content {
+function problemSection({ problems, report }: FleetSite): MarkupContent {
   const omitted = report?.omitted ?? 0;
   return problems.length + omitted > 0 && section(
     "Problems",
@@ -121,7 +121,7 @@ function problemCard(problem: SiteProblem): Markup {
   `;
 }
 
-function sharedHostSection({ sharedHosts }: FleetSite): Content {
+function sharedHostSection({ sharedHosts }: FleetSite): MarkupContent {
   if (sharedHosts === undefined) return undefined;
   const rows = sharedHosts.entries.map((part) => [
     part.entry,
@@ -159,9 +159,9 @@ function connectionSection(site: FleetSite, { status, now }: PageInput): Markup 
   );
 }
 
-function accessSection({ grants, invitation }: FleetSite, now: number): Content {
+function accessSection({ grants, invitation }: FleetSite, now: number): MarkupContent {
   if (grants === undefined && invitation === undefined) return undefined;
-  const list = (granted: FleetSite["grants"]): Content =>
+  const list = (granted: FleetSite["grants"]): MarkupContent =>
     granted && grantLines(granted).map((line) => html`<div>${line}</div>`);
   return section(
     "Access",
@@ -173,7 +173,7 @@ function accessSection({ grants, invitation }: FleetSite, now: number): Content 
   );
 }
 
-function describeExpiry(expires: number, now: number): Content {
+function describeExpiry(expires: number, now: number): MarkupContent {
   const relative = expires > now
     ? `expires in ${duration(expires - now)}`
     : `expired ${duration(now - expires)} ago`;

@@ -1,7 +1,16 @@
 /** The parts of a site's description that several pages show. */
 import type { FleetSite, SiteState } from "../../../base/model/fleet.ts";
 import { truncate } from "../../../base/util/text.ts";
-import { age, type Content, href, html, link, type Markup, prose, type State } from "./markup.ts";
+import {
+  age,
+  href,
+  html,
+  link,
+  type Markup,
+  type MarkupContent,
+  prose,
+  type State,
+} from "./markup.ts";
 import type { PageInput } from "./page.ts";
 
 export const SITE_BADGES: Readonly<Record<SiteState, State>> = {
@@ -33,7 +42,7 @@ export function siteLink(site: FleetSite): Markup {
 export function lastContactOf(
   { state, isConnected, lastContact }: FleetSite,
   now: number,
-): Content {
+): MarkupContent {
   if (isConnected) return "now";
   if (lastContact !== undefined) return [age(lastContact, now), " ago"];
   return state === "invited" ? "never" : "unknown";
@@ -41,7 +50,7 @@ export function lastContactOf(
 
 export const INCOMPLETE = "The list of sites is incomplete";
 
-export function incompleteNotice({ fleet }: PageInput): Content {
+export function incompleteNotice({ fleet }: PageInput): MarkupContent {
   return fleet?.incomplete !== undefined &&
     html`<p class="alert warn"><b>${INCOMPLETE}:</b> ${prose(fleet.incomplete)}</p>`;
 }

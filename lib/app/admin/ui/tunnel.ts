@@ -13,10 +13,10 @@ import {
   age,
   badge,
   brief,
-  type Content,
   detail,
   facts,
   html,
+  type MarkupContent,
   prose,
   section,
   type State,
@@ -29,7 +29,7 @@ export const TUNNEL_BADGES: Readonly<Record<TunnelStatus["state"], State>> = {
 
 export const TUNNEL_COLUMNS = ["Tunnel", "State", "Connections", "Traffic", "Last error"];
 
-export function tunnelRow(tunnel: ListedTunnel, mentions: Mentions, now: number): Content[] {
+export function tunnelRow(tunnel: ListedTunnel, mentions: Mentions, now: number): MarkupContent[] {
   const error = mentions.once(tunnel.lastError?.message ?? "", "Tunnels", tunnel.name);
   return [
     [html`<b>${tunnel.name}</b>`, detail(tunnel.address)],
@@ -41,12 +41,12 @@ export function tunnelRow(tunnel: ListedTunnel, mentions: Mentions, now: number)
 }
 
 /** Returns the line below a site's state in the list of sites. */
-export function tunnelDetail(site: FleetSite): Content {
+export function tunnelDetail(site: FleetSite): MarkupContent {
   if (site.tunnel?.state === "up") return detail(`tunnel up, ${site.tunnel.connections} open`);
   return detail(tunnelStateOf(site) && "tunnel down");
 }
 
-export function tunnelSection(site: FleetSite, now: number): Content {
+export function tunnelSection(site: FleetSite, now: number): MarkupContent {
   const { tunnel } = site;
   return tunnelStateOf(site) && section(
     "Tunnel",
@@ -59,7 +59,7 @@ export function tunnelSection(site: FleetSite, now: number): Content {
   );
 }
 
-function stateOf({ state, since }: TunnelStatus, now: number): Content {
+function stateOf({ state, since }: TunnelStatus, now: number): MarkupContent {
   return [badge(TUNNEL_BADGES[state]), detail(["for ", age(since, now)])];
 }
 
@@ -67,6 +67,6 @@ function lastErrorOf(
   { lastError }: TunnelStatus,
   message: string | undefined,
   now: number,
-): Content {
+): MarkupContent {
   return lastError && [prose(brief(message)), detail([age(lastError.at, now), " ago"])];
 }

@@ -10,10 +10,10 @@ import { DAY } from "./defaults.ts";
 import { tlsFolderAt } from "./locate.ts";
 import { readCertificates, readKey } from "./pem_files.ts";
 import { linesToText, reportErrors, SetupError } from "./setup_error.ts";
-import { summarize, type Summary } from "./summary.ts";
+import { type CertificateSummary, summarize } from "./summary.ts";
 import { exists } from "./write_files.ts";
 
-interface Entry extends Summary {
+interface Entry extends CertificateSummary {
   readonly file: string;
   /** The reasons why the certificate cannot be used. */
   readonly problems: readonly string[];
@@ -56,7 +56,7 @@ function filesAt(path: string): { readonly file: string; readonly key?: string }
   throw new SetupError(`${folder} contains neither tls.crt nor ca.crt`, PATH_HINT);
 }
 
-function dateProblems({ notBefore, notAfter }: Summary, now: number): string[] {
+function dateProblems({ notBefore, notAfter }: CertificateSummary, now: number): string[] {
   if (Date.parse(notAfter) < now) return ["it has expired"];
   return Date.parse(notBefore) > now ? ["it is not yet valid; check the clock"] : [];
 }

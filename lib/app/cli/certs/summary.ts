@@ -7,7 +7,7 @@ import { allowsRole, displayName } from "../../../core/net/tls/x509/certificate.
 import { fieldsOf } from "./pem_files.ts";
 
 /** These fields are also the JSON output of `certs show`. */
-export interface Summary {
+export interface CertificateSummary {
   readonly subject: string;
   /** The URIs, DNS names and IP addresses that peers match. */
   readonly names: readonly string[];
@@ -20,7 +20,7 @@ export interface Summary {
   readonly sha256: string;
 }
 
-export function summarize(certificate: X509Certificate): Summary {
+export function summarize(certificate: X509Certificate): CertificateSummary {
   const parsed = fieldsOf(certificate);
   const { subject, issuer, validity } = parsed.fields;
   const { uris, dnsNames, addresses } = certificateNames(certificate.raw);

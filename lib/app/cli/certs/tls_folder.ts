@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatCertDate } from "../../../core/net/tls/format_date.ts";
-import { allowsRole, type Role } from "../../../core/net/tls/x509/certificate.ts";
+import { allowsRole, type TlsRole } from "../../../core/net/tls/x509/certificate.ts";
 import { signatureFault } from "../../../core/net/tls/x509/signature.ts";
 import { verifyChain } from "../../../core/net/tls/x509/verify_chain.ts";
 import { type Authority, expiryOf, intermediatesOf, validityFor } from "./authority.ts";
@@ -17,7 +17,7 @@ import { exists, isInside, type NewFile } from "./write_files.ts";
 export interface IssueRequest {
   readonly folder: string;
   readonly names: readonly AltName[];
-  readonly roles: readonly Role[];
+  readonly roles: readonly TlsRole[];
   readonly days: number;
   /** Whether existing files may be replaced. */
   readonly replace: boolean;

@@ -10,9 +10,9 @@ import type { Settings, SinkSettings, SourceSettings } from "../../../base/model
 import { resolveHost } from "../../../core/net/dial/dial_target.ts";
 import { SERVING } from "../../../core/plugin/diagnosis/dry_run_steps.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
-  type Step,
   unverified,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { type Plugin, pluginOf } from "../../../core/plugin/plugin.ts";
@@ -42,13 +42,16 @@ export interface CheckOptions {
 }
 
 /** An entry of `sinks` or `include`. */
-export interface Entry extends Pick<EntryReport, "role" | "name" | "kind"> {
+export interface CheckedEntry extends Pick<EntryReport, "role" | "name" | "kind"> {
   readonly config: SinkSettings | SourceSettings;
   readonly plugin: Pick<Plugin<object, unknown, never>, "diagnose">;
 }
 
 /** Returns the steps of a sink with those that need no answer from it. */
-type CompleteSteps = (sink: SinkSettings, steps: readonly Step[]) => Promise<readonly Step[]>;
+type CompleteSteps = (
+  sink: SinkSettings,
+  steps: readonly CheckStep[],
+) => Promise<readonly CheckStep[]>;
 
 /** The entries that are checked at once. */
 const MAX_PARALLEL = 16;
@@ -92,12 +95,12 @@ export async function check(options: CheckOptions, { out, err }: Screens): Promi
 
 /** Runs the check of an entry's kind. */
 export async function checkEntry(
-  { role, name, kind, config, plugin }: Entry,
+  { role, name, kind, config, plugin }: CheckedEntry,
   context: Omit<DiagnosisContext, "hide">,
   complete?: CompleteSteps,
 ): Promise<EntryReport> {
   const secrets = new Set<string>();
-  let steps: readonly Step[];
+  let steps: readonly CheckStep[];
   try {
     steps = await plugin.diagnose?.(config, { ...context, hide: (one) => void secrets.add(one) }) ??
       [unverified("protocol", `the kind ${kind} has no check`)];
@@ -127,7 +130,7 @@ function localKnowledge(
   const misdirected = new MisdirectedSteps(snapshot);
   return async (sink, steps) => {
     const heldBack = await edge.heldBackSteps(sink, snapshot.settings);
-    const isContradicted = ({ step, status }: Step) =>
+    const isContradicted = ({ step, status }: CheckStep) =>
       heldBack.length > 0 && step === SERVING && status === "ok";
     return [
       ...steps.filter((one) => !isContradicted(one)),
@@ -138,9 +141,17 @@ function localKnowledge(
   };
 }
 
-function entriesOf({ sinks, pull }: Settings): Entry[] {
-  const entry = (role: Entry["role"], name: string, kind: string, config: Entry["config"]) => {
-    const plugin = pluginOf<Entry["plugin"]>(role === "sink" ? sinkKinds : sourceKinds, kind);
+function entriesOf({ sinks, pull }: Settings): CheckedEntry[] {
+  const entry = (
+    role: CheckedEntry["role"],
+    name: string,
+    kind: string,
+    config: CheckedEntry["config"],
+  ) => {
+    const plugin = pluginOf<CheckedEntry["plugin"]>(
+      role === "sink" ? sinkKinds : sourceKinds,
+      kind,
+    );
     return { role, name, kind, config, plugin };
   };
   return [
@@ -150,7 +161,10 @@ function entriesOf({ sinks, pull }: Settings): Entry[] {
 }
 
 /** Returns the entries that the flags name, or the error for an unknown name. */
-function select(entries: readonly Entry[], { sinks, sources }: CheckOptions): Entry[] | string {
+function select(
+  entries: readonly CheckedEntry[],
+  { sinks, sources }: CheckOptions,
+): CheckedEntry[] | string {
   const wanted = { sink: sinks, source: sources };
   for (const role of ["sink", "source"] as const) {
     const names = entries.filter((entry) => entry.role === role).map(({ name }) => name);

@@ -4,7 +4,7 @@ import { MisdirectedTraffic, type ObjectFinding } from "../../daemon/misdirected
 import { LOOPBACK_REMEDIES, LOOPBACK_RULE } from "../../../base/model/loopback_endpoint.ts";
 import type { SinkSettings } from "../../../base/model/settings.ts";
 import { loopbackStep } from "../../../core/plugin/diagnosis/dry_run_steps.ts";
-import { type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 
 /** The findings that get a step. The rest are counted. */
@@ -22,12 +22,12 @@ export class MisdirectedSteps {
   }
 
   /** `view` is the sink's part of the files, and `earlier` are its other steps. */
-  of(sink: SinkSettings, view: Snapshot, earlier: readonly Step[]): Step[] {
+  of(sink: SinkSettings, view: Snapshot, earlier: readonly CheckStep[]): CheckStep[] {
     return [...this.#loopbackSteps(sink, earlier), ...this.#portSteps(sink, view)];
   }
 
   /** The receiver may have said the same. */
-  #loopbackSteps({ name }: SinkSettings, earlier: readonly Step[]): Step[] {
+  #loopbackSteps({ name }: SinkSettings, earlier: readonly CheckStep[]): CheckStep[] {
     const remedies = Object.values(LOOPBACK_REMEDIES);
     if (earlier.some(({ remedy = "" }) => remedies.includes(remedy))) return [];
     const objects = this.#leaving.filter(({ sinks }) => sinks.includes(name));
@@ -35,7 +35,7 @@ export class MisdirectedSteps {
     return Array.from(byRemedy, ([remedy, some]) => loopbackStep(some, remedy));
   }
 
-  #portSteps(sink: SinkSettings, view: Snapshot): Step[] {
+  #portSteps(sink: SinkSettings, view: Snapshot): CheckStep[] {
     const sent = this.#ofPorts
       .filter((one) => isOffered(one, sink))
       .filter(({ kind, finding }) => view.collections.get(kind)!.get(finding.subject!));

@@ -1,6 +1,6 @@
 /** The result of checking one sink or source, as `pinnace check -o json` prints it. */
 import { truncate } from "../../../base/util/text.ts";
-import { hasFailure, type Step } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, hasFailure } from "../../../core/plugin/diagnosis/step.ts";
 
 export interface EntryReport {
   readonly role: "sink" | "source";
@@ -9,9 +9,9 @@ export interface EntryReport {
   readonly address?: string;
   /** `unchecked` means that nothing failed, but that the server's protocol is not confirmed. */
   readonly result: "passed" | "failed" | "unchecked";
-  readonly steps: readonly Step[];
-  /** See {@link Step.isAdvice}. Absent if there is none. */
-  readonly advice?: readonly Step[];
+  readonly steps: readonly CheckStep[];
+  /** See {@link CheckStep.isAdvice}. Absent if there is none. */
+  readonly advice?: readonly CheckStep[];
 }
 
 /** In UTF-16 code units. A step must have room for a refusal with its remedy. */
@@ -23,13 +23,13 @@ const MIN_SECRET = 4;
 /** Returns the report for these steps, with their texts bounded and free of the secrets. */
 export function entryReport(
   entry: Omit<EntryReport, "result" | "steps">,
-  found: readonly Step[],
+  found: readonly CheckStep[],
   secrets: Iterable<string>,
 ): EntryReport {
   const hidden = [...secrets].filter(({ length }) => length >= MIN_SECRET)
     .sort((a, b) => b.length - a.length);
   const clean = (text: string) => truncate(hidden.reduce(withoutSecret, text), MAX_TEXT);
-  const printable = ({ isAdvice: _, ...step }: Step): Step => ({
+  const printable = ({ isAdvice: _, ...step }: CheckStep): CheckStep => ({
     ...step,
     detail: clean(step.detail),
     ...(step.remedy !== undefined && { remedy: truncate(step.remedy, MAX_TEXT) }),

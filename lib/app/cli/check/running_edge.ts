@@ -1,13 +1,13 @@
 /** Asks the instance that runs with the checked files what it knows about its sinks. */
 import type * as z from "zod";
 import { statusSchema } from "../../admin/status_schema.ts";
-import { type Obstacle, type Sync, syncSchema } from "../../admin/sync_schema.ts";
+import { type Sync, type SyncObstacle, syncSchema } from "../../admin/sync_schema.ts";
 import { listFirst, withoutPrefix } from "../../../base/util/text.ts";
 import { MAX_LISTED } from "../../daemon/sync_report.ts";
 import { ruleFor, sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { Settings, SinkSettings } from "../../../base/model/settings.ts";
 import { SERVING } from "../../../core/plugin/diagnosis/dry_run_steps.ts";
-import { type SinkAnswer, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, type SinkAnswer, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { AdminError, requestAdmin } from "../admin/client.ts";
 import { describeMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
@@ -51,7 +51,7 @@ export class RunningEdge {
   }
 
   /** Warns of each cause for which the instance keeps the files from a sink. */
-  async heldBackSteps(sink: SinkSettings, { peers }: Settings): Promise<Step[]> {
+  async heldBackSteps(sink: SinkSettings, { peers }: Settings): Promise<CheckStep[]> {
     const { sync } = await this.#find() ?? {};
     const wave = ruleFor(peers, sinkFacts(sink.name))?.wave ?? sink.wave;
     const causes = sync?.waitingFor.filter((one) => holdsBack(one, wave)) ?? [];
@@ -61,7 +61,7 @@ export class RunningEdge {
   }
 
   /** Warns of the backends whose ports the sink's tunnels have closed. */
-  async deadBackendSteps({ name, tunnel }: SinkSettings): Promise<Step[]> {
+  async deadBackendSteps({ name, tunnel }: SinkSettings): Promise<CheckStep[]> {
     const found = tunnel && await this.#find();
     if (found === undefined) return [];
     this.#sinks ??= unlessUnreachable(async () =>
@@ -92,7 +92,7 @@ export class RunningEdge {
 }
 
 /** An obstacle names only the first wave that lacks the files. The later ones lack them too. */
-function holdsBack({ kind, subject = "" }: Obstacle, wave: number): boolean {
+function holdsBack({ kind, subject = "" }: SyncObstacle, wave: number): boolean {
   if (kind !== "wave") return HOLDING_BACK.includes(kind);
   return wave >= Number(subject.replace("wave ", ""));
 }

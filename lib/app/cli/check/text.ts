@@ -1,19 +1,19 @@
 /** The text output of `pinnace check`. */
 import { plural } from "../../../base/util/text.ts";
-import type { Step } from "../../../core/plugin/diagnosis/step.ts";
+import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 import { createStyler, type Style } from "../output/terminal.ts";
 import { type EntryReport, passes } from "./report.ts";
 
 type Label = readonly [text: string, style: Style];
 
-const STATUSES: Readonly<Record<Step["status"], Label>> = {
+const STATUSES: Readonly<Record<CheckStep["status"], Label>> = {
   ok: ["ok", "good"],
   failed: ["FAILED", "bad"],
   warning: ["warning", "warn"],
   unverified: ["unverified", "warn"],
 };
 
-const REMEDY_LABELS: Readonly<Partial<Record<Step["status"], string>>> = {
+const REMEDY_LABELS: Readonly<Partial<Record<CheckStep["status"], string>>> = {
   ok: "Hint",
   unverified: "To verify",
 };
@@ -90,7 +90,7 @@ export function describeTotals(
     const { length } = reports.filter((report) => verdictOf(report, strict) === result);
     return length === 0 ? [] : [`${length} ${label}`];
   });
-  const count = (status: Step["status"]) =>
+  const count = (status: CheckStep["status"]) =>
     reports.flatMap(({ steps }) => steps).filter((step) => step.status === status).length;
   const doubts = [
     ...(count("warning") > 0 ? [plural(count("warning"), "warning")] : []),
@@ -100,6 +100,6 @@ export function describeTotals(
   return `${[results.join(", "), ...note, ...broken].join("; ")}\n`;
 }
 
-function nameOf({ step }: Step): string {
+function nameOf({ step }: CheckStep): string {
   return ACRONYMS.get(step) ?? step;
 }

@@ -3,7 +3,7 @@ import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
-import { type Problem, RULES } from "../../../kubernetes/sink/findings.ts";
+import { RULES, type SinkProblem } from "../../../kubernetes/sink/findings.ts";
 import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
 import {
   FIELD_MANAGER,
@@ -52,7 +52,7 @@ export interface ChangesInput {
   readonly isRelayed: boolean;
 }
 
-export type Changes = Omit<DiffReport, "old" | "new"> & {
+export type ClusterDiff = Omit<DiffReport, "old" | "new"> & {
   /** Shared hosts, and objects that the sink leaves alone. */
   readonly warnings: readonly string[];
 };
@@ -72,7 +72,7 @@ const SINK_KEYS: readonly string[] = [
   ...Object.keys(MANAGED_BY),
 ];
 
-export function changesOf(input: ChangesInput): Changes {
+export function changesOf(input: ChangesInput): ClusterDiff {
   const { owner, contentOf, isRemote } = input;
   const objects = new ObjectIndex();
   for (const live of input.live) objects.observe(live);
@@ -93,7 +93,7 @@ export function changesOf(input: ChangesInput): Changes {
   ));
   const { writes, orphans, problems, refused } = plan({ ...planInput, desired });
   // An object that should be gone and is not is a difference.
-  const isLeftOver = ({ rule, kind, subject = "" }: Problem) =>
+  const isLeftOver = ({ rule, kind, subject = "" }: SinkProblem) =>
     rule === RULES.terminating.id && desired.get(kind)?.get(subject) === undefined;
   const { error = [], warning = [] } = Object.groupBy(
     problems,

@@ -15,7 +15,7 @@ import {
   readAccess,
   readKubeconfig,
 } from "../../../kubernetes/api/kubeconfig.ts";
-import { Resources } from "../../../kubernetes/api/resources.ts";
+import { ApiResources } from "../../../kubernetes/api/resources.ts";
 import { EXIT } from "../exit.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { errorText, type Screens, standardScreens } from "../output/terminal.ts";
@@ -35,7 +35,7 @@ export class ClusterError extends Error {
 export class NoClusterError extends ClusterError {}
 
 /** A sink's settings as the flags override them. */
-export interface Target extends KubernetesSettings {
+export interface TargetCluster extends KubernetesSettings {
   /** The base of a relative `kubeconfig`. */
   readonly folder: string;
   /** Set if the user chose `kubeconfig`, and not a configuration. Only then may it run a plugin. */
@@ -45,8 +45,8 @@ export interface Target extends KubernetesSettings {
 }
 
 export interface Connection {
-  readonly target: Target;
-  readonly resources: Resources;
+  readonly target: TargetCluster;
+  readonly resources: ApiResources;
   /** Aborted when the command ends. */
   readonly signal: AbortSignal;
 }
@@ -70,7 +70,7 @@ export function targetOf(
   { sink, kubeconfig, context, namespace }: ClusterFlags,
   config?: { readonly folder: string; readonly settings: Settings },
   { isDestructive = false, prefersPod = sink !== undefined }: Defaults = {},
-): Target {
+): TargetCluster {
   const own = sink === undefined ? {} : sinkSettings(sink, config!.settings);
   const flagged = {
     ...(namespace && { namespaces: [...new Set(namespace)] }),
@@ -107,7 +107,7 @@ export function targetOf(
   throw new NoClusterError(`${escapeControls(describeNoKubeconfig())}; pass --kubeconfig FILE`);
 }
 
-async function accessOf(target: Target, signal: AbortSignal): Promise<ClusterAccess> {
+async function accessOf(target: TargetCluster, signal: AbortSignal): Promise<ClusterAccess> {
   const { chosenBy, kubeconfig, folder } = target;
   if (chosenBy === undefined) return await readAccess(target, folder);
   const paths = chosenBy === "flag" ? expandKubeconfig(kubeconfig!) : kubeconfig!;
@@ -129,13 +129,13 @@ async function accessOf(target: Target, signal: AbortSignal): Promise<ClusterAcc
 
 /** Connects and calls `use`. Converts the errors of the credentials and the API to ClusterError. */
 export async function withCluster<T>(
-  target: Target,
+  target: TargetCluster,
   use: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const abort = new AbortController();
   try {
     using client = new ApiClient(await accessOf(target, abort.signal));
-    return await use({ target, resources: new Resources(client), signal: abort.signal });
+    return await use({ target, resources: new ApiResources(client), signal: abort.signal });
   } catch (error) {
     const types = [KubeconfigError, TokenFileError, OutageError, ApiError];
     if (!types.some((type) => error instanceof type)) throw error;

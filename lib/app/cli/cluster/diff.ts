@@ -18,7 +18,14 @@ import { inputName } from "../input/paths.ts";
 import type { Screens } from "../output/terminal.ts";
 import { describeOffline, describeRemoteSources } from "../read_config.ts";
 import { changesOf } from "./changes.ts";
-import { ClusterError, MAX_NAMES, type Target, targetOf, warn, withCluster } from "./connection.ts";
+import {
+  ClusterError,
+  MAX_NAMES,
+  type TargetCluster,
+  targetOf,
+  warn,
+  withCluster,
+} from "./connection.ts";
 import type { ClusterFlags } from "./flags.ts";
 import { describeGaps, missingNamespaces, requireListed, type Search, search } from "./search.ts";
 import { readSinkState, type SinkState } from "./sink_state.ts";
@@ -120,7 +127,12 @@ function desiredOf(snapshot: Snapshot, sink: string | undefined): Collections {
   }));
 }
 
-function readCluster(target: Target, owner: string, needed: ReadonlySet<string>, state: SinkState) {
+function readCluster(
+  target: TargetCluster,
+  owner: string,
+  needed: ReadonlySet<string>,
+  state: SinkState,
+) {
   return withCluster(target, async (connection) => {
     const label = ownerLabel(owner);
     const contents = new Map<string, ApiObject>();
@@ -141,7 +153,11 @@ function describeMissing(namespaces: readonly string[]): string[] {
   ];
 }
 
-function refuseExcluded(scopes: readonly Scope[], target: Target, flags: ClusterFlags): void {
+function refuseExcluded(
+  scopes: readonly Scope[],
+  target: TargetCluster,
+  flags: ClusterFlags,
+): void {
   const excluded = [...new Set(scopes.map(({ namespace }) => namespace))]
     .filter((namespace) => target.namespaces?.includes(namespace) === false);
   if (excluded.length === 0) return;

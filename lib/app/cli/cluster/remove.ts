@@ -21,7 +21,7 @@ import { writtenFor } from "./search.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { findSuccessors } from "./successors.ts";
 import { positionOf } from "../../../kubernetes/sink/order/phases.ts";
-import { deleteStep, type Step } from "../../../kubernetes/sink/plan/step.ts";
+import { deleteStep, type WriteStep } from "../../../kubernetes/sink/plan/step.ts";
 import { MERGE_PATCH } from "../../../kubernetes/sink/write/writer.ts";
 import {
   type Departure,
@@ -220,7 +220,7 @@ function batchesOf(
   departures: Iterable<Departure>,
   connection: Connection,
 ): Deletion[][] {
-  const steps: Step[] = [
+  const steps: WriteStep[] = [
     ...Array.from(
       departures,
       (departure) => ({ ...deleteStep(departure.handedOver[0]!), departure }),

@@ -11,7 +11,7 @@ import { namespaceOf } from "../../../base/model/resource.ts";
 import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import {
-  type Backend,
+  type HealthEndpoint,
   healthLabel,
   type HealthState,
   type JudgedEntry,
@@ -47,7 +47,7 @@ type Fault = "tunnelDown" | "unreachable" | "degraded" | "suspect" | "loopback";
 
 export type ServedEntry = ServiceSpec & Pick<JudgedEntry, "annotations">;
 
-export type NamedWorkload = Backend & { readonly name: string };
+export type NamedWorkload = HealthEndpoint & { readonly name: string };
 
 /** The ServiceEntries that a receiver serves for a site, by `namespace/name`. */
 export type ServedEntries = ReadonlyMap<string, ServedEntry>;
@@ -114,7 +114,7 @@ export async function fetchEntries(options: Located, site: FleetSite): Promise<S
   return await withWorkloads(entries, async () => {
     const { objects: workloads } = await runningSide(options, undefined, WORKLOAD_ENTRY);
     return workloads.map(({ resource }) => ({
-      ...specOf<Backend>(resource),
+      ...specOf<HealthEndpoint>(resource),
       labels: Object.fromEntries(readWorkloadLabels(resource.bytes)),
       name: resource.name,
     }));

@@ -22,7 +22,7 @@ import {
   type Cell,
   cell,
   type Column,
-  type Layout,
+  type TableLayout,
   tableLines,
   textLine,
 } from "../output/text_table.ts";
@@ -30,7 +30,7 @@ import { describeConnections, describeTraffic } from "../../admin/tunnel_text.ts
 import { SERVICE_COLUMNS, serviceRows, type SiteService } from "./services.ts";
 import { PART_COLUMNS, partRows, SUMMARY_COLUMNS, summaryRows } from "./shared_hosts.ts";
 
-export interface FleetLayout extends Layout {
+export interface FleetLayout extends TableLayout {
   /** In milliseconds since the epoch. */
   readonly now: number;
 }
@@ -132,7 +132,7 @@ function sectionLines(
   title: string,
   columns: readonly Column[],
   rows: Cell[][],
-  layout: Layout,
+  layout: TableLayout,
 ): string[] {
   if (rows.length === 0) return [];
   return [

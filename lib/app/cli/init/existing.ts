@@ -9,10 +9,14 @@ import { summarize } from "../certs/summary.ts";
 import { leafIn, tlsFilesIn } from "../certs/tls_folder.ts";
 import { cannotWrite, exists, type NewFile } from "../certs/write_files.ts";
 import { TLS_FOLDER } from "./defaults.ts";
-import type { Plan, SiteFlags } from "./plan.ts";
+import type { InitPlan, SiteFlags } from "./plan.ts";
 
 /** Throws if the configuration at `path` or the plan's TLS files exist, and lists the choices. */
-export async function refuseToReplace(path: string, plan: Plan, flags: SiteFlags): Promise<void> {
+export async function refuseToReplace(
+  path: string,
+  plan: InitPlan,
+  flags: SiteFlags,
+): Promise<void> {
   const tls = join(plan.folder, TLS_FOLDER);
   const taken = [path, ...plan.certificate ? tlsFilesIn(tls) : []].find(exists);
   if (taken === undefined) return;
@@ -50,7 +54,7 @@ export async function backupOf(path: string, text: string): Promise<NewFile | un
 /** The suggested command keeps the names of the present certificate, and adds a server's new ones. */
 async function reissueHints(
   tls: string,
-  { certificate }: Plan,
+  { certificate }: InitPlan,
   flags: SiteFlags,
 ): Promise<string[]> {
   if (certificate === undefined) return [];

@@ -21,7 +21,7 @@ import { prepareIssue, refuseCaKeyIn } from "../certs/tls_folder.ts";
 import { exists, type NewFile, writeFiles } from "../certs/write_files.ts";
 import { CONFIG_FILE, TLS_FOLDER } from "./defaults.ts";
 import { backupOf, refuseToReplace } from "./existing.ts";
-import type { Plan, SiteFlags } from "./plan.ts";
+import type { InitPlan, SiteFlags } from "./plan.ts";
 import { meshConfig } from "./templates.ts";
 
 export { planEdge, planReceiver, planStandalone } from "./plan.ts";
@@ -34,7 +34,7 @@ export interface Prepared {
 
 /** Writes the files of a plan, all or none, and prints the next steps. */
 export function init(
-  makePlan: () => Plan | Promise<Plan>,
+  makePlan: () => InitPlan | Promise<InitPlan>,
   flags: SiteFlags,
   now = Date.now(),
 ): Promise<number> {
@@ -71,7 +71,7 @@ export function init(
 }
 
 /** Loads the configuration as `pinnace run` would. Returns its warnings, and throws its error. */
-export function checkConfig({ config }: Pick<Plan, "config">): string[] {
+export function checkConfig({ config }: Pick<InitPlan, "config">): string[] {
   registerKinds();
   const path = resolve("<init>");
   const piped = new Map([[path, { bytes: new TextEncoder().encode(config) }]]);
@@ -85,7 +85,7 @@ export function checkConfig({ config }: Pick<Plan, "config">): string[] {
 }
 
 async function prepareTls(
-  { folder, certificate, addReceiver }: Plan,
+  { folder, certificate, addReceiver }: InitPlan,
   flags: SiteFlags,
   now: number,
 ): Promise<
@@ -158,7 +158,7 @@ export async function prepareCa(
   return { ca, files, report: [`Created a CA. Keep ${paths.key} private, and off the edges.`] };
 }
 
-function issueNote({ certificate }: Plan): string[] {
+function issueNote({ certificate }: InitPlan): string[] {
   if (certificate === undefined) return [];
   const names = certificate.names.map(({ value }) => value);
   return [

@@ -7,7 +7,7 @@ import { isLoopback } from "../../../base/util/loopback.ts";
 import { plainCommand } from "../../../base/util/shell.ts";
 import { parseHostPort } from "../../../core/config/settings/address.ts";
 import { PLAIN_NAME } from "../../../core/config/settings/fields.ts";
-import type { Role } from "../../../core/net/tls/x509/certificate.ts";
+import type { TlsRole } from "../../../core/net/tls/x509/certificate.ts";
 import { caArguments, type CaFlags } from "../certs/authority.ts";
 import { parseName, parseNames } from "../certs/names.ts";
 import { ArgumentError } from "../certs/setup_error.ts";
@@ -39,13 +39,13 @@ export interface ReceiverFlags extends SiteFlags {
   readonly xdsHost?: string;
 }
 
-export interface Plan {
+export interface InitPlan {
   readonly folder: string;
   readonly config: string;
   /** Completes "Wrote FILE: ". */
   readonly description: string;
   /** The certificate to issue into the TLS folder, if any. */
-  readonly certificate?: { readonly names: readonly AltName[]; readonly role: Role };
+  readonly certificate?: { readonly names: readonly AltName[]; readonly role: TlsRole };
   /** The address that istiod dials, if the receiver is reachable for it. */
   readonly xds?: string;
   /** The command that writes the receiver of an edge. */
@@ -62,7 +62,7 @@ export interface Plan {
 /** As for a DNS label. The name is also a folder and a part of a SPIFFE ID. */
 const MAX_NAME = 63;
 
-export function planStandalone({ dir: folder = "." }: OutputFlags): Plan {
+export function planStandalone({ dir: folder = "." }: OutputFlags): InitPlan {
   return {
     folder,
     config: STANDALONE,
@@ -74,7 +74,7 @@ export function planStandalone({ dir: folder = "." }: OutputFlags): Plan {
   };
 }
 
-export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
+export async function planEdge(name: string, flags: EdgeFlags): Promise<InitPlan> {
   const folder = folderOf(name, flags);
   const { host, port } = parseReceiver(flags.receiver ?? "127.0.0.1");
   const address = formatHostPort(host, port);
@@ -102,7 +102,7 @@ export async function planEdge(name: string, flags: EdgeFlags): Promise<Plan> {
   return { ...plan, certificate: { names: [id], role: "client" }, addReceiver, warning };
 }
 
-export function planReceiver(name: string, flags: ReceiverFlags): Plan {
+export function planReceiver(name: string, flags: ReceiverFlags): InitPlan {
   const folder = folderOf(name, flags);
   const hosts = (flags.host ?? ["127.0.0.1", "localhost"]).map((one) => parseHost(one, "--host"));
   const xdsHost = flags.xdsHost === undefined ? undefined : dialled(flags.xdsHost, "--xds-host");

@@ -6,7 +6,7 @@ import type { Screen } from "./terminal.ts";
 const CLEAR_LINE = "\r\x1b[K";
 
 /** A status line that is overwritten in place. */
-export class Progress {
+export class ProgressLine {
   readonly #screen: Screen;
   #shown = false;
   #last: Promise<void> = Promise.resolve();

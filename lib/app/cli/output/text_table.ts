@@ -13,7 +13,7 @@ export interface Column {
 /** A table cell: plain or styled text, not yet escaped. */
 export type Cell = string | StyledText;
 
-export interface Layout {
+export interface TableLayout {
   /** Maximum line width. Unlimited if absent. */
   readonly width?: number;
   readonly colours: boolean;
@@ -50,7 +50,7 @@ export function minTableWidth(
 export function tableLines(
   columns: readonly Column[],
   rows: readonly (readonly Cell[])[],
-  layout: Layout,
+  layout: TableLayout,
 ): string[] {
   const all = rows.map((row) => row.map(escapeCell));
   const { shown, natural } = measureColumns(columns, all);
@@ -61,7 +61,7 @@ export function tableLines(
 }
 
 /** Joins cells into one line and truncates it to the layout's width. */
-export function textLine(pieces: readonly Cell[], { width, colours }: Layout): string {
+export function textLine(pieces: readonly Cell[], { width, colours }: TableLayout): string {
   let left = width ?? Infinity;
   const out: string[] = [];
   for (const piece of pieces.map(escapeCell)) {
@@ -77,7 +77,11 @@ export function textLine(pieces: readonly Cell[], { width, colours }: Layout): s
  * Like {@link textLine}, but `isWhole` continues a long message on further lines. One with a command
  * stays on one line, which the terminal wraps, so that it can be pasted.
  */
-export function messageLines(pieces: readonly Cell[], layout: Layout, isWhole = false): string[] {
+export function messageLines(
+  pieces: readonly Cell[],
+  layout: TableLayout,
+  isWhole = false,
+): string[] {
   const { colours, width } = layout;
   if (hasCommand(pieces.map(textOf).join(""))) return [textLine(pieces, { colours })];
   if (!isWhole || width === undefined) return [textLine(pieces, layout)];
@@ -121,7 +125,11 @@ function escapeCell(one: Cell): StyledText {
     : { text: escapeControls(one.text), style: one.style };
 }
 
-function lineOf(row: readonly StyledText[], widths: readonly number[], layout: Layout): string {
+function lineOf(
+  row: readonly StyledText[],
+  widths: readonly number[],
+  layout: TableLayout,
+): string {
   const pieces: StyledText[] = [];
   let space = 0; // Padding is deferred so that lines have no trailing spaces.
   row.forEach(({ text, style }, at) => {

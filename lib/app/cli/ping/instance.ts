@@ -4,7 +4,7 @@ import type { Status } from "../../admin/status_schema.ts";
 import { shellWord, shellWords } from "../../../base/util/shell.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
 import { type PingReport, pingReport, pingSchema } from "../../daemon/ping/report.ts";
-import { failed, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, failed, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { findMismatch } from "../admin/identity.ts";
 import { locate } from "../admin/locate.ts";
@@ -35,7 +35,7 @@ function roleOf({ admin, config }: AdminOptions): string {
   return settings.receive === undefined ? "site" : "receiver";
 }
 
-async function ask(request: PingRequest, flags: AdminOptions): Promise<PingReport | Step> {
+async function ask(request: PingRequest, flags: AdminOptions): Promise<PingReport | CheckStep> {
   const { service, port, path } = request;
   const endsAt = performance.now() + request.timeout;
   const left = (): number => Math.max(1, Math.floor(endsAt - performance.now()));
@@ -64,7 +64,7 @@ async function ask(request: PingRequest, flags: AdminOptions): Promise<PingRepor
     );
 }
 
-async function explain({ status, message }: AdminError, flags: AdminOptions): Promise<Step> {
+async function explain({ status, message }: AdminError, flags: AdminOptions): Promise<CheckStep> {
   if (status === 404) {
     return unverified(INSTANCE, "nothing was tested: it runs a release without ping", UPGRADE);
   }

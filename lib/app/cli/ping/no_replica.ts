@@ -1,7 +1,7 @@
 /** Decides which end to blame for a disconnected site, if no Lease shows that a replica runs. */
 import * as z from "zod";
 import type { PingReport } from "../../daemon/ping/report.ts";
-import { failed, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, failed, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { type Connection, kubectlCommand } from "../cluster/connection.ts";
 
 /** A label of the chart's Deployment. */
@@ -29,7 +29,7 @@ export async function withoutReplica(
     const cause = warning("receiver", `a possible cause: ${detail}`, remedy);
     return { ...report, steps: [...report.steps, cause] };
   }
-  const sites = report.steps.map((step): Step => ({ ...step, status: "warning" }));
+  const sites = report.steps.map((step): CheckStep => ({ ...step, status: "warning" }));
   const first = failed(isDown ? "receiver" : "connection", detail, remedy);
   return { ...report, steps: [first, ...sites] };
 }

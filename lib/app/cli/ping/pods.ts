@@ -6,7 +6,7 @@ import { truncate } from "../../../base/util/text.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { hostIn } from "../../daemon/ping/call.ts";
 import type { Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
-import { type PingReport, pingSchema, type Verdict } from "../../daemon/ping/report.ts";
+import { type EndpointResult, type PingReport, pingSchema } from "../../daemon/ping/report.ts";
 import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
 import { parseJson } from "../../../sites/enrol/record.ts";
 import type { Service } from "../../../base/model/service.ts";
@@ -50,14 +50,14 @@ export class Pods {
     service: Service,
     endpoints: readonly ServedEndpoint[],
     namespace: string,
-  ): Promise<Verdict[]> {
+  ): Promise<EndpointResult[]> {
     // Each host has its own name to verify.
     const key = hostIn(this.#request.service, service) ?? `${service.namespace}/${service.name}`;
     const name = endpoints.values().flatMap(({ origin }) => origin.members)
       .find(({ replica }) => replica !== undefined)?.replica;
     const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel?.replica ??
       (name === undefined ? undefined : { name, namespace });
-    const asked = new Map<string, Promise<(endpoint: ServedEndpoint) => Verdict>>();
+    const asked = new Map<string, Promise<(endpoint: ServedEndpoint) => EndpointResult>>();
     return await Promise.all(endpoints.map(async (endpoint) => {
       const replica = endpoint.tunnel?.replica ?? any;
       if (replica === undefined) return NO_REPLICA;
@@ -73,7 +73,10 @@ export class Pods {
       .find(({ steps }) => steps.some(({ step }) => step === "delivery"));
   }
 
-  async #verdictsOf(replica: Replica, key: string): Promise<(endpoint: ServedEndpoint) => Verdict> {
+  async #verdictsOf(
+    replica: Replica,
+    key: string,
+  ): Promise<(endpoint: ServedEndpoint) => EndpointResult> {
     const answer = await this.#run(replica, key);
     const found = typeof answer === "string" ? [] : answer.endpoints;
     const verdicts = new Map(found.map((one) => {

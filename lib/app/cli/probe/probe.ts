@@ -10,7 +10,7 @@ import { mcpClient } from "./mcp.ts";
 import type { ProbeOptions } from "./options.ts";
 import { formatPush } from "./print.ts";
 import { type ProbeEnd, type ProbeEvent, ProbeSession } from "./session.ts";
-import { Progress } from "../output/progress.ts";
+import { ProgressLine } from "../output/progress.ts";
 import { duration, escapeControls } from "../../../base/util/display.ts";
 import { type Screens, standardScreens } from "../output/terminal.ts";
 import { interruptSignal } from "../interrupt.ts";
@@ -37,7 +37,7 @@ export async function probeUntil(
 ): Promise<number> {
   const startedAt = performance.now();
   const after = () => performance.now() - startedAt;
-  const progress = new Progress(err);
+  const progress = new ProgressLine(err);
   const writer = new Writer();
   const onEvent = (event: ProbeEvent) => {
     if (event.kind === "progress") {

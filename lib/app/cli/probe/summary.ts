@@ -33,7 +33,7 @@ const MAX_LISTED = 3;
 const MAX_LINES = 20;
 
 /** A short description of a resource. The strings are server-supplied and not escaped. */
-export interface Summary {
+export interface ResourceSummary {
   /** Shown next to the resource name. */
   readonly text: string;
   /** Shown below the resource name. */
@@ -41,7 +41,7 @@ export interface Summary {
 }
 
 /** Summarises a resource. An unknown type is reduced to its type URL and size. */
-export function summarise(any: Any): Summary {
+export function summarise(any: Any): ResourceSummary {
   const summariser = SUMMARISERS.get(any.typeUrl);
   if (summariser === undefined) return oneLine(unknown(any));
   try {
@@ -52,7 +52,7 @@ export function summarise(any: Any): Summary {
   }
 }
 
-const SUMMARISERS: ReadonlyMap<string, (bytes: Uint8Array) => Summary> = new Map([
+const SUMMARISERS: ReadonlyMap<string, (bytes: Uint8Array) => ResourceSummary> = new Map([
   [clusterCodec.typeUrl, (bytes: Uint8Array) => oneLine(clusterText(clusterCodec.decode(bytes)))],
   [
     clusterLoadAssignmentCodec.typeUrl,
@@ -65,7 +65,7 @@ const SUMMARISERS: ReadonlyMap<string, (bytes: Uint8Array) => Summary> = new Map
   ],
 ]);
 
-function oneLine(text: string): Summary {
+function oneLine(text: string): ResourceSummary {
   return { text, lines: [] };
 }
 
@@ -125,7 +125,7 @@ function addressText(address: Address | undefined): string {
   return "no address";
 }
 
-function routesSummary({ virtualHosts }: RouteConfiguration): Summary {
+function routesSummary({ virtualHosts }: RouteConfiguration): ResourceSummary {
   const lines = virtualHosts.flatMap(linesOf);
   return { text: plural(virtualHosts.length, "virtual host"), lines: limitLines(lines) };
 }
@@ -165,7 +165,7 @@ function weighted(clusters: readonly (readonly [name: string, weight: number])[]
   return formatList(clusters.map(([name, weight]) => `${name} (${weight})`));
 }
 
-function listenerSummary(listener: Listener): Summary {
+function listenerSummary(listener: Listener): ResourceSummary {
   const { address, apiListener, filterChains, defaultFilterChain } = listener;
   if (apiListener !== undefined) {
     return oneLine(`API listener, ${filterText(apiListener.apiListener)}`);

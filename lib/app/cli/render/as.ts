@@ -18,7 +18,7 @@ import { resolveNames } from "../resolve_names.ts";
 import type { ProbeFormat } from "../probe/flags.ts";
 import type { ProbedResource } from "../probe/push.ts";
 import { resourceLabel, resourceObject, resourceText, resourceYaml } from "../probe/resource.ts";
-import { Progress } from "../output/progress.ts";
+import { ProgressLine } from "../output/progress.ts";
 import { type ConfigPaths, describeFindings, describeOffline, readConfig } from "../read_config.ts";
 import { RegistryStandIns } from "../validate/registry_stand_ins.ts";
 import { escapeControls } from "../../../base/util/display.ts";
@@ -143,7 +143,7 @@ async function viewOf(
       notes: [`Pinnace resolves ${names} at run time; use --resolve to resolve ${them} now`],
     };
   }
-  const progress = new Progress(err);
+  const progress = new ProgressLine(err);
   const onNext = (done: number, all: number) =>
     progress.show(`resolving DNS names: ${done} of ${all}`);
   try {

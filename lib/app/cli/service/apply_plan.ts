@@ -23,7 +23,7 @@ import {
   writeHistory,
 } from "./files.ts";
 import { listenersOf, PROXY_VARIABLES, referencesOf, renewedFiles, variablesOf } from "./needs.ts";
-import { type Plan, readValidConfig } from "./plan.ts";
+import { type InstallPlan, readValidConfig } from "./plan.ts";
 import { requireFreePorts } from "./ports.ts";
 import { activateProgram, UNIT_PROGRAM } from "./program.ts";
 import { startService } from "./start.ts";
@@ -35,20 +35,20 @@ import { DROP_IN, UNIT, UNIT_FILE, UNIT_HASH, writeUnit } from "./unit.ts";
 export type Output = Readonly<Record<"out" | "err", string[]>>;
 
 /** The program must be staged. Throws if the service does not start. */
-export async function applyPlan(plan: Plan, output: Output): Promise<void> {
+export async function applyPlan(plan: InstallPlan, output: Output): Promise<void> {
   output.out.push(linesToText(await copyStore(plan.store)));
   output.out.push(linesToText(installFiles(plan)));
   output.out.push(linesToText(installVariables(plan)));
   await installUnit(plan, output);
 }
 
-export function filesChangedBy({ changes: { write, remove } }: Plan): string[] {
+export function filesChangedBy({ changes: { write, remove } }: InstallPlan): string[] {
   const own = [HISTORY, SERVICE_ENVIRONMENT, SERVICE_RECORD, UNIT_FILE, DROP_IN];
   return [...write.map(({ to }) => to), ...remove, ...own];
 }
 
 /** Returns the lines to print. */
-function installFiles({ source, layout, changes, account, history }: Plan): string[] {
+function installFiles({ source, layout, changes, account, history }: InstallPlan): string[] {
   const { write, keep, remove, originals } = changes;
   const lines = backUp([...write.map(({ to }) => to), ...remove]);
   applyChanges(layout, changes, account);
@@ -60,7 +60,7 @@ function installFiles({ source, layout, changes, account, history }: Plan): stri
 }
 
 /** Returns the lines to print. */
-function installVariables({ layout, caVariables }: Plan): string[] {
+function installVariables({ layout, caVariables }: InstallPlan): string[] {
   const needed = [...variablesOf(layout.config), ...PROXY_VARIABLES];
   const values = Object.entries(Deno.env.toObject()).filter(([name]) => needed.includes(name));
   const variables = new Map([...values, ...caVariables]);
@@ -70,7 +70,7 @@ function installVariables({ layout, caVariables }: Plan): string[] {
 }
 
 /** Works from the installed configuration, which may have edits that the original lacks. */
-async function installUnit(plan: Plan, output: Output): Promise<void> {
+async function installUnit(plan: InstallPlan, output: Output): Promise<void> {
   const { source, history, changes: { originals }, layout: { config } } = plan;
   const read = readValidConfig(config);
   output.err.push(describeFindings(await fileFindings(read.written, read.folder)));
@@ -93,7 +93,7 @@ async function installUnit(plan: Plan, output: Output): Promise<void> {
 }
 
 /** Returns the folders that the service writes to. */
-async function grantAccess({ account, layout }: Plan, read: ReadConfig): Promise<string[]> {
+async function grantAccess({ account, layout }: InstallPlan, read: ReadConfig): Promise<string[]> {
   const main = findRoot(layout.config).files.map(({ path }) => path);
   const named = referencesOf(layout.config, read).flatMap(({ paths }) => paths);
   grantReading([...main, ...named], account);

@@ -4,14 +4,14 @@ import { dirname } from "node:path";
 import { plainCommand } from "../../../base/util/shell.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { exists } from "../certs/write_files.ts";
-import type { Copy, Layout } from "./layout.ts";
+import type { Copy, InstallLayout } from "./layout.ts";
 
 /** The files that the last installation read, by installed path. */
 export type Originals = Readonly<
   Record<string, { readonly kind: Copy["kind"]; readonly hash: string }>
 >;
 
-export interface Changes {
+export interface InstallChanges {
   readonly write: readonly Copy[];
   /** The copies that are not made, because the installed file is newer. */
   readonly keep: readonly Copy[];
@@ -27,7 +27,7 @@ export function hashOf(content: string | Uint8Array): string {
 }
 
 /** Throws a {@link SetupError} if a file was edited in both places. */
-export function planChanges({ copies, config }: Layout, before: Originals): Changes {
+export function planChanges({ copies, config }: InstallLayout, before: Originals): InstallChanges {
   const hasMain = copies.some(({ kind, to }) => kind === "main" && exists(to));
   const verdicts = new Map(
     copies.map((copy) => [copy, compare(copy, before[copy.to]?.hash, hasMain)]),

@@ -6,8 +6,8 @@ import { SERVICE_FOLDER } from "../../daemon/config/installed_service.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { exists, realPath } from "../certs/write_files.ts";
 import type { Account } from "./account.ts";
-import type { Changes, Originals } from "./changes.ts";
-import type { Layout } from "./layout.ts";
+import type { InstallChanges, Originals } from "./changes.ts";
+import type { InstallLayout } from "./layout.ts";
 import { RETRY_HINT } from "./system.ts";
 
 /** Names with a leading dot are not read as configuration. */
@@ -86,7 +86,7 @@ export function backUp(paths: readonly string[]): string[] {
 }
 
 /** Throws if the new files, their backups and the records would not fit. */
-export function requireSpace({ write }: Changes): void {
+export function requireSpace({ write }: InstallChanges): void {
   if (!exists(SERVICE_FOLDER)) return;
   const size = write.reduce((sum, { content }) => sum + 2 * (content.length + BLOCK), 8 * BLOCK);
   const probe = `${SERVICE_FOLDER}/.space`;
@@ -94,7 +94,11 @@ export function requireSpace({ write }: Changes): void {
   Deno.removeSync(probe);
 }
 
-export function applyChanges(layout: Layout, changes: Changes, account: Account): void {
+export function applyChanges(
+  layout: InstallLayout,
+  changes: InstallChanges,
+  account: Account,
+): void {
   Deno.mkdirSync(SERVICE_FOLDER, { recursive: true, mode: 0o750 });
   for (const folder of [...layout.folders, ...changes.remove.map(dirname)]) refuseUsersLink(folder);
   for (const folder of layout.folders) Deno.mkdirSync(folder, { recursive: true });

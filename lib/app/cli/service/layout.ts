@@ -19,7 +19,7 @@ export interface Copy {
   readonly content: Buffer;
 }
 
-export interface Layout {
+export interface InstallLayout {
   /** The service's `--config`. */
   readonly config: string;
   readonly folders: readonly string[];
@@ -40,7 +40,7 @@ export function planLayout(
   config: string,
   references: readonly Reference[],
   { target, canStay }: LayoutOptions,
-): Layout {
+): InstallLayout {
   const { folder, files } = findRoot(config);
   const isOwn = (path: string): boolean => isWithin(folder, path) || isWithin(target, path);
   const placeOf = (path: string): string => {

@@ -15,23 +15,23 @@ import { describeFindings, type ReadConfig, readConfig } from "../read_config.ts
 import { chooseStore, newestSnapshot, type StoreFlags } from "../run/store_choice.ts";
 import { dialledBy } from "../sites/dialled.ts";
 import { type Account, canRead, createAccount } from "./account.ts";
-import { type Changes, planChanges } from "./changes.ts";
+import { type InstallChanges, planChanges } from "./changes.ts";
 import { loadServiceEnvironment, type Variables } from "./environment.ts";
 import { type History, readHistory } from "./files.ts";
 import { refuseOtherContext } from "./kubeconfig_parts.ts";
-import { type Copy, type Layout, planLayout } from "./layout.ts";
+import { type Copy, type InstallLayout, planLayout } from "./layout.ts";
 import * as needs from "./needs.ts";
 import { type Dialling, refuseDroppingReceiver, withKeysOfAddresses } from "./receivers.ts";
 import { runTool } from "./system.ts";
 import { unitFlag } from "./unit.ts";
 
-export interface Plan {
+export interface InstallPlan {
   /** The configuration that the installed one was copied from, now or earlier. */
   readonly source: string;
   readonly history: History | undefined;
   readonly account: Account;
-  readonly layout: Layout;
-  readonly changes: Changes;
+  readonly layout: InstallLayout;
+  readonly changes: InstallChanges;
   /** The variables that name CA files, with the paths that the service needs. */
   readonly caVariables: Variables;
   /** The store that the configuration has used so far. It need not exist. */
@@ -42,7 +42,7 @@ export interface Plan {
 }
 
 /** `config` is absolute. Creates only the service's user, on whose rights the plan depends. */
-export async function planInstallation(flags: StoreFlags): Promise<Plan> {
+export async function planInstallation(flags: StoreFlags): Promise<InstallPlan> {
   const { config } = flags;
   await restoreHome();
   const warnings = loadServiceEnvironment()
@@ -91,7 +91,11 @@ export async function planInstallation(flags: StoreFlags): Promise<Plan> {
 }
 
 /** Throws if the installed configuration stays as it is, and is invalid. */
-function expectedListeners(read: ReadConfig, { config }: Layout, changes: Changes): HostPort[] {
+function expectedListeners(
+  read: ReadConfig,
+  { config }: InstallLayout,
+  changes: InstallChanges,
+): HostPort[] {
   const isConfig = ({ kind }: Copy): boolean => kind !== "credential";
   if (!changes.keep.some(isConfig)) return needs.listenersOf(read.result.settings!);
   const isMixed = changes.write.some(isConfig) || changes.remove.length > 0;
@@ -157,7 +161,10 @@ export function refuseLosingServices(config: string, installed: string): void {
 }
 
 /** A copy under another name would silently take the place of an edited configuration. */
-async function refuseOtherName({ config, copies }: Layout, { remove }: Changes): Promise<void> {
+async function refuseOtherName(
+  { config, copies }: InstallLayout,
+  { remove }: InstallChanges,
+): Promise<void> {
   const current = await unitFlag("--config");
   if (current === undefined || !isInside(current, SERVICE_FOLDER) || !exists(current)) return;
   if ([config, ...remove, ...copies.map(({ to }) => to)].includes(resolve(current))) return;

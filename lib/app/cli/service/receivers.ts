@@ -2,8 +2,8 @@
 import { plainCommand } from "../../../base/util/shell.ts";
 import { SetupError } from "../certs/setup_error.ts";
 import { addressesUsing, type Dialled } from "../sites/dialled.ts";
-import { type Changes, hashOf, type Originals } from "./changes.ts";
-import type { Copy, Layout } from "./layout.ts";
+import { hashOf, type InstallChanges, type Originals } from "./changes.ts";
+import type { Copy, InstallLayout } from "./layout.ts";
 
 /** A configuration with its sinks. */
 export interface Dialling {
@@ -31,11 +31,11 @@ export function refuseDroppingReceiver(offered: Dialling, installed: Dialling): 
  * files of a sink then go with its address: all are replaced, or the installation is refused.
  */
 export function withKeysOfAddresses(
-  changes: Changes,
-  { copies }: Layout,
+  changes: InstallChanges,
+  { copies }: InstallLayout,
   before: Originals,
   { offered, installed }: Readonly<Record<"offered" | "installed", Dialling>>,
-): Changes {
+): InstallChanges {
   const replaced = new Set<Copy>();
   for (const { tls } of offered.sinks) {
     const key = copies.find(({ from }) => from === tls.key);

@@ -4,7 +4,7 @@ import { VERSION } from "../../../base/util/version.ts";
 import { linesToText } from "../certs/setup_error.ts";
 import { applyPlan, filesChangedBy, type Output } from "./apply_plan.ts";
 import { checkpoint, type Restore } from "./checkpoint.ts";
-import type { Plan } from "./plan.ts";
+import type { InstallPlan } from "./plan.ts";
 import {
   dropSpareCopies,
   isReplaced,
@@ -31,7 +31,7 @@ interface Before {
 }
 
 /** The program must be staged. Throws the cause if the new version does not run. */
-export async function swap(plan: Plan, program: Program, output: Output): Promise<void> {
+export async function swap(plan: InstallPlan, program: Program, output: Output): Promise<void> {
   const before: Before = {
     wasInstalled: await unitProperty("LoadState") === "loaded",
     wasRunning: !["inactive", "failed"].includes(await unitProperty("ActiveState")),
@@ -82,7 +82,7 @@ async function describeSuccess(program: Program): Promise<string> {
  * Returns a sentence that says what runs now. A service that ran is started again even if the files
  * cannot be put back.
  */
-async function rollBack({ history }: Plan, before: Before): Promise<string> {
+async function rollBack({ history }: InstallPlan, before: Before): Promise<string> {
   const { wasRunning, wasOverwritten, lackedStore, restoreFiles } = before;
   let obstacle: string | undefined;
   try {

@@ -10,14 +10,14 @@ import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";
 import { print } from "../output/terminal.ts";
 import type { Output } from "./apply_plan.ts";
-import type { Plan } from "./plan.ts";
+import type { InstallPlan } from "./plan.ts";
 import { BUNDLE_VARIABLES, commandOf, type Program } from "./program.ts";
 import { swap, SWAP_NAME } from "./swap.ts";
 import { changeSystem, runTool, SYSTEM_PATH } from "./system.ts";
 
 /** The order for a swap, which the command writes to the standard input of its process. */
 interface Order {
-  readonly plan: Plan;
+  readonly plan: InstallPlan;
   readonly program: Program;
   /** The configuration's variables. The runtime must not start with them: `HOME` is a user's. */
   readonly environment: Readonly<Record<string, string>>;
@@ -38,7 +38,7 @@ export async function lockInstallation(): Promise<Disposable> {
 }
 
 /** The program must be staged. Returns the exit code of the process, which prints the result. */
-export async function swapInOwnProcess(plan: Plan, program: Program): Promise<number> {
+export async function swapInOwnProcess(plan: InstallPlan, program: Program): Promise<number> {
   using _stop = onStop(() => {
     void print(
       "The installation is not interrupted, so that the service runs again.\n",

@@ -8,7 +8,7 @@ import { processEnvironment } from "../../../core/config/settings/expand.ts";
 import { expandProxy } from "../../../core/config/settings/proxy.ts";
 import { toUtf8 } from "../../../core/config/yaml/encoding.ts";
 import { readServiceRecord } from "../../daemon/config/installed_service.ts";
-import { fetchCa, requestCertificate, type Route } from "../../../sites/enrol/client.ts";
+import { type EnrolmentRoute, fetchCa, requestCertificate } from "../../../sites/enrol/client.ts";
 import { RefusalError } from "../../../sites/enrol/error.ts";
 import type { CertificateRequest, Issued } from "../../../sites/enrol/messages.ts";
 import { sha256 } from "../../../sites/enrol/record.ts";
@@ -204,7 +204,7 @@ async function tokenText(argument: string | undefined, { tokenFile }: JoinFlags)
   throw new SetupError(`the file of --token-file ${read.reason}`, hint);
 }
 
-function routeOf({ address }: Token, { proxy }: JoinFlags): Route {
+function routeOf({ address }: Token, { proxy }: JoinFlags): EnrolmentRoute {
   const target = parseHostPort(address)!;
   if (proxy === undefined) return target;
   const selected = expandProxy(proxy, target, processEnvironment);

@@ -4,7 +4,7 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { truncate } from "../../../base/util/text.ts";
 import type { SiteGrants } from "../../../sites/enrol/record.ts";
 import { expectedHosts, meshAdvice } from "../../../kubernetes/sink/mesh/advice.ts";
-import { type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { type Connection, withCluster } from "../cluster/connection.ts";
 import type { Receiver } from "./receiver.ts";
 
@@ -19,20 +19,21 @@ export async function adviseOnMeshes(
   { cluster, sinks = [] }: Receiver,
   { namespaces, hosts }: SiteGrants,
   hasTunnels: boolean,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const use = { hosts: expectedHosts(namespaces, DEFAULT_DOMAIN, hosts), hasTunnels };
-  const advise = ({ resources }: Connection): Promise<Step[]> => meshAdvice(resources.client, use);
+  const advise = ({ resources }: Connection): Promise<CheckStep[]> =>
+    meshAdvice(resources.client, use);
   if (cluster !== undefined) return await advise(cluster);
   const steps = await Promise.all(sinks.map((sink) => withCluster(sink, advise).catch(unchecked)));
   return steps.flat();
 }
 
 /** Returns a line for standard error. */
-export function describeAdvice({ status, detail, remedy }: Step): string {
+export function describeAdvice({ status, detail, remedy }: CheckStep): string {
   const text = truncate(remedy === undefined ? detail : `${detail}; ${remedy}`, MAX_LINE);
   return `${status === "warning" ? "warning" : "note"}: ${escapeControls(text)}\n`;
 }
 
-function unchecked(error: unknown): Step {
+function unchecked(error: unknown): CheckStep {
   return unverified("mesh", `the mesh settings were not checked: ${errorMessage(error)}`);
 }

@@ -16,7 +16,7 @@ import {
   type Connection,
   type Defaults,
   NoClusterError,
-  type Target,
+  type TargetCluster,
   targetOf,
   withCluster,
 } from "../cluster/connection.ts";
@@ -43,7 +43,7 @@ export interface Receiver {
   /** The `instance` of a single receiver. */
   readonly instance?: string;
   /** The clusters to which a single receiver writes. */
-  readonly sinks?: readonly Target[];
+  readonly sinks?: readonly TargetCluster[];
   /** Set for replicas. */
   readonly cluster?: Connection;
 }

@@ -13,9 +13,9 @@ import {
   type Cell,
   cell,
   type Column,
-  type Layout,
   messageLines,
   minTableWidth,
+  type TableLayout,
   tableLines,
   textOf,
 } from "../output/text_table.ts";
@@ -57,7 +57,7 @@ const [IDENTITY, UNACKED, NACK] = [2, 8, 9];
 export function peerLines(
   peers: readonly Peer[],
   mentions: Mentions,
-  { verbose, now, ...layout }: Layout & { readonly verbose: boolean; readonly now: number },
+  { verbose, now, ...layout }: TableLayout & { readonly verbose: boolean; readonly now: number },
 ): { readonly columns: string; readonly groups: readonly (readonly string[])[] } {
   const groups = peers.toSorted((a, b) => urgency(b) - urgency(a)).map((peer) => {
     const row = [...nameCells(peer), ...subscriptionCells(peer, now)];

@@ -20,9 +20,9 @@ import {
   type Cell,
   cell,
   type Column,
-  type Layout,
   messageLines,
   minTableWidth,
+  type TableLayout,
   tableLines,
   textLine,
   textOf,
@@ -34,7 +34,7 @@ import { siteLines } from "./sites.ts";
 import { describeDeadBackends, listTunnels } from "../../admin/tunnel_text.ts";
 import { formatSize } from "../../../core/config/settings/units.ts";
 
-export interface StatusLayout extends Layout {
+export interface StatusLayout extends TableLayout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
   readonly now: number;
   /** Whether to show one row per subscription, and every run-time finding. */

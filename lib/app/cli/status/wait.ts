@@ -1,5 +1,5 @@
 /** `pinnace status --wait`: waits until the files on disk have reached every sink and peer. */
-import { type Obstacle, type Sync, syncSchema } from "../../admin/sync_schema.ts";
+import { type Sync, type SyncObstacle, syncSchema } from "../../admin/sync_schema.ts";
 import { type Clock, monotonicClock } from "../../../base/util/clock.ts";
 import { plural } from "../../../base/util/text.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
@@ -128,7 +128,7 @@ function withoutAnswer(message: string): Sync {
 
 /** Refers to the long messages that the last report has `printed`, and gives each block a line. */
 function linesOf({ waitingFor }: Sync, lead: string, printed?: ReadonlySet<string>): string {
-  const textOf = ({ kind, subject, message }: Obstacle): string =>
+  const textOf = ({ kind, subject, message }: SyncObstacle): string =>
     message.length > MAX_REPEATED && printed?.has(message)
       ? `${subject === undefined ? kind : `${kind} ${subject}`}: see above`
       : message;

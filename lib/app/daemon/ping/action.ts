@@ -4,10 +4,10 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { shellWords } from "../../../base/util/shell.ts";
 import { kubernetesSinks, replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import type { KubernetesSinkSettings, Settings } from "../../../base/model/settings.ts";
-import { failed, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, failed, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { ApiClient } from "../../../kubernetes/api/client.ts";
 import { readAccess } from "../../../kubernetes/api/kubeconfig.ts";
-import { Resources } from "../../../kubernetes/api/resources.ts";
+import { ApiResources } from "../../../kubernetes/api/resources.ts";
 import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { ClusterDestination } from "./cluster.ts";
@@ -62,7 +62,7 @@ export async function ping(
     using client = await connect(sink, folder);
     const { leaseNamespace: namespace = client.access.namespace, namespaces = [] } =
       sink.kubernetes;
-    const query = { resources: new Resources(client), namespace, fallback: namespaces, signal };
+    const query = { resources: new ApiResources(client), namespace, fallback: namespaces, signal };
     const cluster = await ClusterDestination.read(query);
     cluster.problems = withOwnProblems(settings.instance, cluster.sites, sources);
     return await followRequest(request, cluster, tester);
@@ -89,7 +89,7 @@ async function readMeshes(
   folder: string,
   delivered: Delivered,
   timeout: number,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const sinks = all.filter(({ name }) => delivered.readers?.sinks.includes(name) ?? true);
   if (sinks.length === 0) return unreadMesh(delivered);
   const steps = await Promise.all(sinks.map(async (sink) => {

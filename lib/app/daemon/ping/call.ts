@@ -10,10 +10,10 @@ import type { CheckTarget } from "../../health/target.ts";
 import type { Delivered, ServedEndpoint } from "./destination.ts";
 
 export interface CalledEndpoint extends ServedEndpoint {
-  readonly call: Call;
+  readonly call: PingCall;
 }
 
-export interface Call {
+export interface PingCall {
   readonly host: string;
   readonly tls?: Handshake | undefined;
 }
@@ -38,7 +38,7 @@ export function hostIn(query: string, { hosts }: Service): string | undefined {
   return isOwn && !host.startsWith("*") ? host : undefined;
 }
 
-export function callOf(endpoint: ServedEndpoint, delivered: Delivered, query: string): Call {
+export function callOf(endpoint: ServedEndpoint, delivered: Delivered, query: string): PingCall {
   const { address, servicePort } = endpoint;
   const { service, declared } = delivered;
   const named = hostIn(query, service) ?? service.hosts.find((one) => !one.startsWith("*"));

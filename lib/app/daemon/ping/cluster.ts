@@ -19,7 +19,7 @@ import { holderOf, instanceOf } from "../../../kubernetes/replica/lease_rules.ts
 import { ClusterSiteStore } from "../../../kubernetes/replica/site_store.ts";
 import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
-import type { ApiObject, Resources } from "../../../kubernetes/api/resources.ts";
+import type { ApiObject, ApiResources } from "../../../kubernetes/api/resources.ts";
 import { encodeLive, resourceOfLive } from "../../../kubernetes/sink/live/live_resources.ts";
 import {
   type LiveObject,
@@ -36,18 +36,18 @@ import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import type { NamedService } from "../find_service.ts";
 import {
   type Delivered,
-  type Destination,
   listedEndpoints,
   onEachPort,
   type Origin,
-  type Problem,
+  type PingDestination,
+  type PingProblem,
   type ServedEndpoint,
 } from "./destination.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
 import { routeSteps } from "./routes.ts";
 
 export interface ClusterQuery {
-  readonly resources: Resources;
+  readonly resources: ApiResources;
   /** That of the receiver's Leases. */
   readonly namespace: string;
   /** The namespaces to search if not all may be listed, besides those that sites have written to. */
@@ -60,11 +60,11 @@ type Listed = readonly [endpoint: Endpoint, live: LiveObject];
 
 const UNKNOWN = "an unknown backend";
 
-export class ClusterDestination implements Destination {
+export class ClusterDestination implements PingDestination {
   readonly name = "the cluster";
   readonly services: readonly NamedService[];
   readonly sites: readonly FleetSite[];
-  problems: readonly Problem[];
+  problems: readonly PingProblem[];
   readonly #query: ClusterQuery;
   readonly #leases: LeaseRecords;
   readonly #now: number;

@@ -3,7 +3,7 @@ import type { Consumer } from "../../../core/plugin/consumer.ts";
 import { listFirst, truncate } from "../../../base/util/text.ts";
 import { awaitsIstiod, BLOCK_CODES, keyOf } from "../../../base/model/blocks.ts";
 import type { Service } from "../../../base/model/service.ts";
-import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, failed, ok, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { SinkStatus } from "../../../core/plugin/sink.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
@@ -21,7 +21,7 @@ export function deliverySteps(
   { hosts }: Pick<Service, "hosts">,
   sources: AdminServiceSources,
   commands: Commands,
-): Step[] {
+): CheckStep[] {
   const status = `see ${commands.admin("status")}`;
   const withheld = sources.withheld()
     .map(({ message }) => failed("delivery", `nothing is served: ${message}`, status));
@@ -47,7 +47,7 @@ export function deliverySteps(
 }
 
 /** Only an instance that stands alone, and has no client yet, may still be waiting for its first. */
-function withoutTaker(sources: AdminServiceSources): Step {
+function withoutTaker(sources: AdminServiceSources): CheckStep {
   const others = new Set(sources.consumers().filter(({ desired }) => desired).map(nameOf));
   if (others.size > 0) {
     const detail = `rules keep it from every sink and client: ${listFirst([...others], 5)}`;
@@ -67,7 +67,7 @@ function withoutTaker(sources: AdminServiceSources): Step {
 }
 
 /** A wave without the service fails, and one with an older version gives a warning. */
-function waveSteps(key: string, sources: AdminServiceSources, { admin }: Commands): Step[] {
+function waveSteps(key: string, sources: AdminServiceSources, { admin }: Commands): CheckStep[] {
   const rollout = sources.rollout();
   const newest = sources.cache.current!.snapshot;
   const versionIn = (snapshot: Snapshot | undefined): string | undefined =>
@@ -86,7 +86,7 @@ function sinkFailure(
   sink: SinkStatus,
   consumers: readonly Consumer[],
   { offline }: Commands,
-): Step | undefined {
+): CheckStep | undefined {
   const { name, links, behind, unresolved } = sink;
   const check = `run ${offline("check", "--sink", name)}`;
   const own = consumers.filter((one) => one.sink === name);
@@ -119,7 +119,7 @@ function rejectionSteps(
   hosts: readonly string[],
   consumers: readonly Consumer[],
   remedy: string,
-): Step[] {
+): CheckStep[] {
   const rejections = consumers.filter((one) => one.sink === undefined && isGiven(one, key))
     .flatMap((one) => {
       const message = one.member?.()?.refusal?.message;
@@ -143,7 +143,7 @@ function rejectionSteps(
     : [failed("delivery", `${shown.client} has rejected it: ${reason}`, remedy)];
 }
 
-function tlsFailure(key: string, consumer: Consumer): Step | undefined {
+function tlsFailure(key: string, consumer: Consumer): CheckStep | undefined {
   const lost = unencryptedAt(consumer).find(({ service }) => service === key);
   if (lost === undefined) return undefined;
   const { reason, remedy } = lost.block;

@@ -2,23 +2,23 @@
 import type { FleetSite, SiteProblem } from "../../../base/model/fleet.ts";
 import type { Endpoint, Service, ServicePort } from "../../../base/model/service.ts";
 import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
-import type { Step } from "../../../core/plugin/diagnosis/step.ts";
+import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { NamedService } from "../find_service.ts";
 
-export interface Destination {
+export interface PingDestination {
   /** For messages, such as "the cluster". */
   readonly name: string;
   readonly services: readonly NamedService[];
   readonly sites: readonly FleetSite[];
   /** The problems that may keep a service from it. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly PingProblem[];
   /** Takes the key of one of `services`. */
   portsOf(key: string): readonly ServicePort[];
   follow(key: string): Promise<Delivered>;
 }
 
-export interface Problem extends SiteProblem {
+export interface PingProblem extends SiteProblem {
   /** The name of the site, source or instance that has it. */
   readonly site: string;
 }
@@ -27,10 +27,10 @@ export interface Problem extends SiteProblem {
 export interface Delivered {
   readonly service: Service;
   readonly origins: readonly Origin[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly CheckStep[];
   readonly endpoints: readonly ServedEndpoint[];
   /** Has a step for each of its routes that may lead to no endpoint. */
-  readonly routeSteps: readonly Step[];
+  readonly routeSteps: readonly CheckStep[];
   /** Whether a DestinationRule outside the cluster's API may decide on its TLS. */
   readonly hasRule?: boolean;
   /** The served VirtualServices and DestinationRules. Some may be for other hosts. */
@@ -56,7 +56,7 @@ export interface Readers {
 export interface Origin {
   readonly name: string;
   /** Says whether it is connected. */
-  readonly step: Step;
+  readonly step: CheckStep;
   /** The fleet's sites behind it. An HA site has several. */
   readonly members: readonly FleetSite[];
 }

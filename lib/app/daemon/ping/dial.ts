@@ -16,7 +16,7 @@ import { probeBackend } from "../../../sites/tunnel/transport/backend_probe.ts";
 import type { ReceiverTunnels } from "../receiver_tunnels.ts";
 import { type CalledEndpoint, type Handshake, SYSTEM_TRUST } from "./call.ts";
 import type { TunnelUse } from "./destination.ts";
-import type { Verdict } from "./report.ts";
+import type { EndpointResult } from "./report.ts";
 import { deadBackend, failure, notTested, speaksHttp, tunnelDown } from "./verdicts.ts";
 
 export interface DialOptions {
@@ -54,7 +54,7 @@ export async function dialEndpoints(
   service: Service,
   endpoints: readonly CalledEndpoint[],
   options: DialOptions,
-): Promise<Verdict[]> {
+): Promise<EndpointResult[]> {
   const probe = networkProbe(options.folder);
   const verdicts = endpoints.map(() => OUT_OF_TIME);
   await forEachConcurrently(endpoints.entries(), MAX_PARALLEL, async ([at, endpoint]) => {
@@ -72,7 +72,7 @@ export async function dialEndpoints(
   return verdicts;
 }
 
-async function dialDirectly(endpoint: CalledEndpoint, attempt: Attempt): Promise<Verdict> {
+async function dialDirectly(endpoint: CalledEndpoint, attempt: Attempt): Promise<EndpointResult> {
   const verdict = await dial(endpoint, attempt);
   const isIntercepted = attempt.entrance?.settings.mesh !== undefined;
   const needsProof = isIntercepted && verdict.status === "ok" && verdict.httpStatus === undefined;
@@ -84,7 +84,7 @@ async function dialThroughTunnel(
   endpoint: CalledEndpoint,
   tunnel: TunnelUse,
   attempt: Attempt,
-): Promise<Verdict> {
+): Promise<EndpointResult> {
   const { entrance, signal, timeout } = attempt;
   if (entrance?.settings.address !== endpoint.address) {
     const holder = tunnel.replica?.name ?? endpoint.address;
@@ -113,7 +113,7 @@ async function dialThroughTunnel(
   return failure("tunnelPort", `${detail}: ${byPort.detail}`);
 }
 
-async function dial(endpoint: CalledEndpoint, attempt: Attempt): Promise<Verdict> {
+async function dial(endpoint: CalledEndpoint, attempt: Attempt): Promise<EndpointResult> {
   const { tls } = endpoint.call;
   if (tls === undefined || attempt.path === undefined) return await probeOnce(endpoint, attempt);
   for (const settings of tls.choices) {
@@ -131,11 +131,11 @@ async function dial(endpoint: CalledEndpoint, attempt: Attempt): Promise<Verdict
 
 /** A backend that responds once its certificate is not verified has failed because of that. */
 async function explainSilence(
-  silent: Verdict,
+  silent: EndpointResult,
   endpoint: CalledEndpoint,
   attempt: Attempt,
   settings: ClientTlsSettings,
-): Promise<Verdict> {
+): Promise<EndpointResult> {
   const tls = endpoint.call.tls!;
   const second = await probeUnverified(endpoint, attempt, settings);
   if (second.roundTripMs === undefined) {
@@ -147,7 +147,10 @@ async function explainSilence(
   return { ...second, status: "warning", detail, remedy: AT_THE_SITE };
 }
 
-function withoutClientCertificate(verdict: Verdict, { isMutual }: Handshake): Verdict {
+function withoutClientCertificate(
+  verdict: EndpointResult,
+  { isMutual }: Handshake,
+): EndpointResult {
   if (!isMutual || verdict.cause !== "request") return verdict;
   return notTested(`the proxy's client certificate is not here: ${verdict.detail}`, AT_THE_SITE);
 }
@@ -156,7 +159,7 @@ function probeUnverified(
   endpoint: CalledEndpoint,
   attempt: Attempt,
   settings: ClientTlsSettings,
-): Promise<Verdict> {
+): Promise<EndpointResult> {
   const names = { subjectAltNames: [], ...endpoint.call.tls?.proxyNames, isVerified: false };
   return probeOnce(endpoint, attempt, settings, names);
 }
@@ -166,7 +169,7 @@ async function probeOnce(
   attempt: Attempt,
   tls?: ClientTlsSettings,
   proxyNames?: CheckTarget["proxyNames"],
-): Promise<Verdict> {
+): Promise<EndpointResult> {
   const { service: { subjectAltNames }, probe, signal } = attempt;
   const check = { ...checkOf(servicePort, attempt), ...(tls && { tls }) };
   const names = { host, subjectAltNames, ...(proxyNames && { proxyNames }) };
@@ -210,7 +213,7 @@ function checkOf(port: ServicePort, { path, timeout }: Attempt): HealthCheck {
 async function awaitBackend(
   { address: host, port }: CalledEndpoint,
   signal: AbortSignal,
-): Promise<Verdict> {
+): Promise<EndpointResult> {
   const start = performance.now();
   const socket = await connectTcp({ host, port }, signal).catch(() => undefined);
   const event = socket === undefined ? "close" : await firstEvent(socket, signal);
@@ -230,20 +233,22 @@ function firstEvent(socket: Socket, signal: AbortSignal): Promise<"data" | "clos
   });
 }
 
-function accepted(start: number): Verdict {
+function accepted(start: number): EndpointResult {
   const roundTripMs = elapsedSince(start);
   return { status: "ok", detail: `accepted the connection in ${roundTripMs} ms`, roundTripMs };
 }
 
 /** Like a kubelet's probe, it counts a redirect as a success. */
-function responded(httpStatus: number, { protocol }: ServicePort, start: number): Verdict {
+function responded(httpStatus: number, { protocol }: ServicePort, start: number): EndpointResult {
   const roundTripMs = elapsedSince(start);
   const detail = `responded with HTTP ${httpStatus} in ${roundTripMs} ms`;
   if (protocol === "GRPC" && NOT_A_CALL.includes(httpStatus)) {
     const refusal = `${detail}, as a gRPC server does to any GET; no method was called`;
     return { status: "warning", detail: refusal, roundTripMs, httpStatus };
   }
-  const verdict: Verdict = httpStatus < 400 ? { status: "ok", detail } : failure("request", detail);
+  const verdict: EndpointResult = httpStatus < 400
+    ? { status: "ok", detail }
+    : failure("request", detail);
   return { ...verdict, roundTripMs, httpStatus };
 }
 

@@ -2,19 +2,24 @@
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
-import { failed, hasFailure, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  hasFailure,
+  unverified,
+} from "../../../core/plugin/diagnosis/step.ts";
 import { matchingServices } from "../find_service.ts";
 import { type CalledEndpoint, callOf } from "./call.ts";
-import type { Delivered, Destination } from "./destination.ts";
+import type { Delivered, PingDestination } from "./destination.ts";
 import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
-import { type EndpointReport, type PingReport, pingReport, type Verdict } from "./report.ts";
+import { type EndpointReport, type EndpointResult, type PingReport, pingReport } from "./report.ts";
 import { speaksHttp, verdictWithoutDial, withLoopbackWarning } from "./verdicts.ts";
 
 /** The steps that depend on where `ping` runs. Neither may reject. */
 export interface Tester {
-  mesh(delivered: Delivered): Promise<readonly Step[]>;
+  mesh(delivered: Delivered): Promise<readonly CheckStep[]>;
   /** Returns a verdict for each endpoint, in their order. */
-  dial(service: Service, endpoints: readonly CalledEndpoint[]): Promise<readonly Verdict[]>;
+  dial(service: Service, endpoints: readonly CalledEndpoint[]): Promise<readonly EndpointResult[]>;
   untested?(delivered: Delivered): readonly string[];
 }
 
@@ -27,14 +32,14 @@ const CALLERS = "whether the mesh admits the caller to the tunnel: it admits the
 
 export async function followRequest(
   request: PingRequest,
-  destination: Destination,
+  destination: PingDestination,
   tester: Tester,
 ): Promise<PingReport> {
   const key = chooseService(request, destination);
   if (typeof key !== "string") return pingReport({ service: request.service, steps: key });
   const delivered = await destination.follow(key);
   const { service, origins } = delivered;
-  const stop = (steps: readonly Step[]): PingReport =>
+  const stop = (steps: readonly CheckStep[]): PingReport =>
     pingReport({ service: key, hosts: service.hosts, steps });
 
   const declared = originSteps(origins);
@@ -69,7 +74,7 @@ export async function followRequest(
 }
 
 /** Returns the key of the service, or the steps that explain why there is not exactly one. */
-function chooseService(request: PingRequest, destination: Destination): string | Step[] {
+function chooseService(request: PingRequest, destination: PingDestination): string | CheckStep[] {
   const all = matchingServices(request.service, destination.services).map(({ key }) => key);
   if (all.length === 0) return explainAbsence(request.service, destination);
   const withPort = all.filter((key) => destination.portsOf(key).some((p) => isWanted(p, request)));
@@ -87,7 +92,7 @@ function portFailure(
   { port, path }: PingRequest,
   service: Service,
   wanted: readonly ServicePort[],
-): Step | undefined {
+): CheckStep | undefined {
   const listed = service.ports.map(({ number, protocol }) => `${number}/${protocol}`);
   const known = `its ports are ${listFirst(listed, MAX_LISTED) || "none"}`;
   if (port !== undefined && wanted.length === 0) {
@@ -98,7 +103,7 @@ function portFailure(
   return failed("endpoint", `a path needs an HTTP port; ${known}`, "omit --path");
 }
 
-function withoutEndpoints({ resolution, workloadSelector }: Service): Step {
+function withoutEndpoints({ resolution, workloadSelector }: Service): CheckStep {
   if (resolution === "NONE") {
     return unverified("endpoint", "with resolution NONE, each caller chooses the address");
   }

@@ -13,7 +13,7 @@ import type { Endpoint, Service } from "../../../base/model/service.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
-import { failed, ok, type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, failed, ok, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { trafficObjectOf } from "../../../core/safety/resolve/host_changes.ts";
@@ -30,11 +30,11 @@ import { type KnownService, knownService } from "../find_service.ts";
 import { deliverySteps, isGiven } from "./delivery.ts";
 import {
   type Delivered,
-  type Destination,
   listedEndpoints,
   onEachPort,
   type Origin,
-  type Problem,
+  type PingDestination,
+  type PingProblem,
   type ServedEndpoint,
 } from "./destination.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
@@ -45,11 +45,11 @@ type Listed = readonly [endpoint: Endpoint, source: string | undefined];
 
 const MAX_UNHEALTHY = 5;
 
-export class InstanceDestination implements Destination {
+export class InstanceDestination implements PingDestination {
   readonly name: string;
   readonly services: readonly KnownService[];
   readonly sites: readonly FleetSite[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly PingProblem[];
   readonly #sources: AdminServiceSources;
   readonly #commands: Commands;
   readonly #newest: Snapshot;
@@ -101,7 +101,7 @@ export class InstanceDestination implements Destination {
     const hasRemoteClients = this.#hasRemoteClients(key, service);
     const endpoints = new Map<string, ServedEndpoint>();
     const rules = rulesIn(first, service);
-    const routes: Step[] = [];
+    const routes: CheckStep[] = [];
     for (const snapshot of snapshots) {
       const listed = await systemSlices().finish(this.#listed(snapshot, key));
       const own = listed.map(([endpoint]) => endpoint);
@@ -204,7 +204,7 @@ export class InstanceDestination implements Destination {
     return Boolean(config?.tunnel) && annotations[TUNNEL_ANNOTATION] !== "false";
   }
 
-  #healthSteps(key: string): Step[] {
+  #healthSteps(key: string): CheckStep[] {
     const checked = this.#sources.checks()?.endpoints(key) ?? [];
     const ailing = checked.filter(({ state, waiting }) => state === "unhealthy" || waiting);
     return ailing.slice(0, MAX_UNHEALTHY).map((one) => {
@@ -215,7 +215,7 @@ export class InstanceDestination implements Destination {
   }
 }
 
-function pendingEdit(instance: string, { admin }: Commands): Problem {
+function pendingEdit(instance: string, { admin }: Commands): PingProblem {
   return {
     kind: "config",
     severity: "error",
@@ -230,13 +230,13 @@ export function withOwnProblems(
   instance: string,
   sites: readonly FleetSite[],
   { blocked, holds, reload }: AdminServiceSources,
-): Problem[] {
+): PingProblem[] {
   const names = new Map(sites.map(({ source, name }) => [source, name]));
   const nameOf = (source = instance): string => names.get(source) ?? source;
   const blocks = blocked().flatMap(({ source, blocks }) =>
-    blocks.listed.map((block): Problem => ({ ...blockProblem(block), site: nameOf(source) }))
+    blocks.listed.map((block): PingProblem => ({ ...blockProblem(block), site: nameOf(source) }))
   );
-  const held = holds().list().map(({ part, message }): Problem => ({
+  const held = holds().list().map(({ part, message }): PingProblem => ({
     kind: "alert",
     severity: "error",
     site: nameOf(part),
@@ -245,7 +245,7 @@ export function withOwnProblems(
     remedy: message,
   }));
   const errors = (reload()?.findings ?? []).filter(({ severity }) => severity === "error")
-    .map(({ message, subject, position, hint }): Problem => ({
+    .map(({ message, subject, position, hint }): PingProblem => ({
       kind: "config",
       severity: "error",
       site: instance,

@@ -1,10 +1,16 @@
 /** The third step of `ping`: the advice on the mesh's settings, for one service. */
 import { listFirst } from "../../../base/util/text.ts";
-import { failed, ok, type Step, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  ok,
+  unverified,
+  warning,
+} from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ApiClient } from "../../../kubernetes/api/client.ts";
 import { meshAdvice } from "../../../kubernetes/sink/mesh/advice.ts";
-import type { Obstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
+import type { MeshObstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
 import type { Delivered } from "./destination.ts";
 
 /** `timeout` is in milliseconds. */
@@ -12,7 +18,7 @@ export async function meshSteps(
   client: Pick<ApiClient, "call">,
   delivered: Delivered,
   timeout: number,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { service, endpoints, hasRule = false, readers } = delivered;
   const { namespace, addresses, exportTo } = service;
   const hosts = service.hosts.map((host) => ({
@@ -37,7 +43,7 @@ export async function meshSteps(
 }
 
 /** The steps of an instance that writes the service to no cluster. */
-export function unreadMesh({ service, readers }: Delivered): Step[] {
+export function unreadMesh({ service, readers }: Delivered): CheckStep[] {
   const { addresses, exportTo, namespace } = service;
   const detail = "this instance has no credentials for a cluster, so it cannot read the settings";
   const remedy = "for a host that DNS lacks, sidecars need ISTIO_META_DNS_CAPTURE" +
@@ -46,7 +52,7 @@ export function unreadMesh({ service, readers }: Delivered): Step[] {
   return [...unread, ...audienceSteps(exportTo, namespace)];
 }
 
-function stepOf({ stopsAll, detail, remedy }: Obstacle): Step {
+function stepOf({ stopsAll, detail, remedy }: MeshObstacle): CheckStep {
   return (stopsAll ? failed : warning)("mesh", detail, remedy);
 }
 
@@ -58,7 +64,7 @@ function kindsWithoutExport(host: string, { service, rules }: Delivered): string
   return service.exportTo.length === 0 ? [SERVICE_ENTRY, ...kinds] : kinds;
 }
 
-function audienceSteps(exportTo: readonly string[], namespace: string): Step[] {
+function audienceSteps(exportTo: readonly string[], namespace: string): CheckStep[] {
   if (exportTo.length === 0 || exportTo.includes("*")) return [];
   const remedy = "add the caller's namespace to `exportTo`";
   if (exportTo.includes("~")) return [failed("mesh", "it is exported to no namespace", remedy)];

@@ -3,10 +3,16 @@ import { listFirst, plural } from "../../../base/util/text.ts";
 import { problemText } from "../../../sites/fleet/query.ts";
 import type { AlertKind } from "../../../base/model/alerts.ts";
 import { type FleetSite, SITE_SCHEME, unencryptedSubject } from "../../../base/model/fleet.ts";
-import { failed, ok, type Step, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  ok,
+  unverified,
+  warning,
+} from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
-import type { Destination, Origin, Problem } from "./destination.ts";
+import type { Origin, PingDestination, PingProblem } from "./destination.ts";
 
 /** The most sites or problems that get a step of their own. */
 const MAX_LISTED = 5;
@@ -25,7 +31,7 @@ export function siteOrigin(source: string, sites: readonly FleetSite[]): Origin 
   return { name, members, step: connectionStep(name, members) };
 }
 
-function connectionStep(name: string, members: readonly FleetSite[]): Step {
+function connectionStep(name: string, members: readonly FleetSite[]): CheckStep {
   if (members.length === 0) {
     const detail =
       `${name} declares it, but is no site of a receiver here, so its state is unknown`;
@@ -44,14 +50,14 @@ function connectionStep(name: string, members: readonly FleetSite[]): Step {
 }
 
 /** A shared host works while any of its sites does, so the others give only warnings. */
-export function originSteps(origins: readonly Origin[]): Step[] {
+export function originSteps(origins: readonly Origin[]): CheckStep[] {
   const { lost = [], others = [] } = Object.groupBy(
     origins,
     ({ step }) => step.status === "failed" ? "lost" : "others",
   );
   const status = others.length === 0 ? "failed" : "warning";
   const steps = [
-    ...lost.map(({ step }): Step => ({ ...step, status })),
+    ...lost.map(({ step }): CheckStep => ({ ...step, status })),
     ...others.map(({ step }) => step),
   ];
   if (steps.length <= MAX_LISTED) return steps;
@@ -59,7 +65,7 @@ export function originSteps(origins: readonly Origin[]): Step[] {
   return [...steps.slice(0, MAX_LISTED), ok("site", total)];
 }
 
-export function problemsOf(sites: readonly FleetSite[]): Problem[] {
+export function problemsOf(sites: readonly FleetSite[]): PingProblem[] {
   return sites.flatMap(({ name, problems }) => problems.map((one) => ({ ...one, site: name })));
 }
 
@@ -67,10 +73,10 @@ export function problemsOf(sites: readonly FleetSite[]): Problem[] {
 export function relatedProblems(
   key: string,
   origins: readonly Origin[],
-  { problems }: Destination,
-): Step[] {
+  { problems }: PingDestination,
+): CheckStep[] {
   const names = siteNames(origins);
-  const isSiteWide = ({ kind, subject, site }: Problem): boolean =>
+  const isSiteWide = ({ kind, subject, site }: PingProblem): boolean =>
     names.has(site) &&
     (kind === "config" || (kind === "tunnel" && !subject) || DELAYS.includes(subject ?? ""));
   return problems.filter((one) => nameIn(one) === key || isSiteWide(one))
@@ -82,8 +88,8 @@ export function relatedProblems(
 export function unencryptedSteps(
   key: string,
   origins: readonly Origin[],
-  { problems }: Destination,
-): Step[] {
+  { problems }: PingDestination,
+): CheckStep[] {
   const names = siteNames(origins);
   const reported = problems
     .find(({ site, subject }) => names.has(site) && subject === unencryptedSubject(key));
@@ -102,7 +108,7 @@ function siteNames(origins: readonly Origin[]): ReadonlySet<string> {
 }
 
 /** Returns the steps for a query that matches no served service. One of them has failed. */
-export function explainAbsence(query: string, destination: Destination): Step[] {
+export function explainAbsence(query: string, destination: PingDestination): CheckStep[] {
   const { name, problems, services } = destination;
   const own = problems.filter((one) => concerns(one, query));
   const block = own.find(({ subject }) => subject?.startsWith(`${SERVICE_ENTRY} `));
@@ -126,7 +132,7 @@ export function explainAbsence(query: string, destination: Destination): Step[] 
 }
 
 /** A receiver cannot see the services that a site has not sent, so any of these may hide one. */
-function possibleCauses(query: string, { sites, problems }: Destination): Step[] {
+function possibleCauses(query: string, { sites, problems }: PingDestination): CheckStep[] {
   const named = (state: FleetSite["state"]): string =>
     listFirst(sites.filter((site) => site.state === state).map(({ name }) => name), MAX_LISTED);
   const away = named("disconnected");
@@ -142,7 +148,7 @@ function possibleCauses(query: string, { sites, problems }: Destination): Step[]
 }
 
 /** An error in one service stops its whole file, and a blocked entry may have any host. */
-function mayHide(problem: Problem, query: string): boolean {
+function mayHide(problem: PingProblem, query: string): boolean {
   const { kind, severity, subject } = problem;
   if (nameIn(problem) === undefined) return kind === "alert" || severity === "error";
   const isEntry = kind === "blocked" && subject!.startsWith(`${SERVICE_ENTRY} `);
@@ -150,7 +156,7 @@ function mayHide(problem: Problem, query: string): boolean {
 }
 
 /** A problem has the name of its object but not the hosts, unless its message quotes one. */
-function concerns(problem: Problem, query: string): boolean {
+function concerns(problem: PingProblem, query: string): boolean {
   const key = nameIn(problem);
   if (key === undefined) return false;
   const [namespace, name] = key.split("/");
@@ -160,14 +166,14 @@ function concerns(problem: Problem, query: string): boolean {
 }
 
 /** Returns the `namespace/name` in a subject, which may start with a kind. */
-function nameIn({ subject }: Problem): string | undefined {
+function nameIn({ subject }: PingProblem): string | undefined {
   return /^(?:\w+ )?([^\s/]+\/[^\s/]+)$/.exec(subject ?? "")?.[1];
 }
 
-function problemStep(step: string, problem: Problem): Step {
+function problemStep(step: string, problem: PingProblem): CheckStep {
   return warning(step, `${problem.site}: ${problemText(problem)}`, remedyOf(problem));
 }
 
-function remedyOf({ remedy, site }: Problem): string {
+function remedyOf({ remedy, site }: PingProblem): string {
   return remedy ?? `run \`pinnace status\` on ${site}`;
 }

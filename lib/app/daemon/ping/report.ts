@@ -3,7 +3,7 @@ import * as z from "zod";
 import { completeRemedy } from "../../admin/receiver_commands.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural, truncate } from "../../../base/util/text.ts";
-import { hasFailure, type Step } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, hasFailure } from "../../../core/plugin/diagnosis/step.ts";
 
 const outcome = {
   status: z.enum(["ok", "failed", "warning", "unverified"]),
@@ -55,7 +55,10 @@ export type PingReport = z.infer<typeof pingSchema>;
 export type EndpointReport = z.infer<typeof endpointSchema>;
 
 /** The result of testing one endpoint. */
-export type Verdict = Omit<EndpointReport, "site" | "servicePort" | "address" | "port" | "backend">;
+export type EndpointResult = Omit<
+  EndpointReport,
+  "site" | "servicePort" | "address" | "port" | "backend"
+>;
 
 /** The endpoints that get a step of their own. */
 const MAX_STEPS = 20;
@@ -63,7 +66,7 @@ const MAX_STEPS = 20;
 /** In UTF-16 code units. A text may quote a site or a cluster. */
 const MAX_TEXT = 1500;
 
-const WORST_FIRST: readonly Step["status"][] = ["failed", "unverified", "warning", "ok"];
+const WORST_FIRST: readonly CheckStep["status"][] = ["failed", "unverified", "warning", "ok"];
 
 /** Adds the flags that find the receiver to the commands in a report's remedies. */
 export function withCompleteRemedies(report: PingReport, flags: string): PingReport {
@@ -78,7 +81,7 @@ export function pingReport(
 ): PingReport {
   const { service, hosts = [], endpoints = [], untested = [] } = found;
   const steps = [...found.steps, ...endpointSteps(endpoints)].map(bounded);
-  const isOpen = ({ step, status }: Step): boolean =>
+  const isOpen = ({ step, status }: CheckStep): boolean =>
     step === "endpoint" && status === "unverified";
   const isTested = endpoints.length > 0 && !steps.some(isOpen);
   const result = hasFailure(steps) ? "failed" : isTested ? "passed" : "unchecked";
@@ -86,9 +89,9 @@ export function pingReport(
   return { ok, result, service, hosts, steps, endpoints, untested };
 }
 
-function endpointSteps(endpoints: readonly EndpointReport[]): Step[] {
+function endpointSteps(endpoints: readonly EndpointReport[]): CheckStep[] {
   const sorted = WORST_FIRST.flatMap((worst) => endpoints.filter(({ status }) => status === worst));
-  const steps = sorted.slice(0, MAX_STEPS).map((one, at): Step => {
+  const steps = sorted.slice(0, MAX_STEPS).map((one, at): CheckStep => {
     const { site, servicePort, address, port, backend, status, detail, remedy } = one;
     const place = backend === undefined ? formatHostPort(address, port) : `${backend} by tunnel`;
     const isRepeated = sorted.slice(0, at).some((earlier) => earlier.remedy === remedy);
@@ -105,7 +108,7 @@ function endpointSteps(endpoints: readonly EndpointReport[]): Step[] {
   return steps;
 }
 
-function bounded(step: Step): Step {
+function bounded(step: CheckStep): CheckStep {
   const remedy = step.remedy && truncate(step.remedy, MAX_TEXT);
   return { ...step, detail: truncate(step.detail, MAX_TEXT), ...(remedy && { remedy }) };
 }

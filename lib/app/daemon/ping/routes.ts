@@ -1,6 +1,11 @@
 /** Finds for `ping` the routes of a service that lead to no endpoint. */
 import type { Service } from "../../../base/model/service.ts";
-import { failed, type Step, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  unverified,
+  warning,
+} from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import {
   type Labelled,
@@ -16,7 +21,7 @@ export function routeSteps(
   service: Service,
   endpoints: readonly Labelled[],
   rules: readonly TrafficObject[],
-): Step[] {
+): CheckStep[] {
   const { namespace, name, hosts } = service;
   const entry = { kind: SERVICE_ENTRY, name: `${namespace}/${name}`, spec: { hosts, endpoints } };
   const steps = unmetNeeds([entry, ...rules]).map((need) => stepFor(need, service));
@@ -24,7 +29,7 @@ export function routeSteps(
   return [...distinct.values()].slice(0, MAX_STEPS);
 }
 
-function stepFor({ route, subset, lacks, labels }: Need, { workloadSelector }: Service): Step {
+function stepFor({ route, subset, lacks, labels }: Need, { workloadSelector }: Service): CheckStep {
   const routed = `the VirtualService ${route.name} sends traffic to the subset ${subset}`;
   if (lacks === "definition") {
     // A rule with a wildcard, or from another source of the mesh, may define it.

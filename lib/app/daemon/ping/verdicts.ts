@@ -5,9 +5,9 @@ import { leadsToCaller, LOOPBACK_REMEDY } from "../../../base/model/loopback_end
 import type { ServicePort } from "../../../base/model/service.ts";
 import { whyDown } from "../../../base/model/tunnel.ts";
 import type { ServedEndpoint, TunnelUse } from "./destination.ts";
-import type { Verdict } from "./report.ts";
+import type { EndpointResult } from "./report.ts";
 
-type Cause = NonNullable<Verdict["cause"]>;
+type Cause = NonNullable<EndpointResult["cause"]>;
 
 const USE_TUNNEL = "turn on the tunnel: set `tunnel: true` on the site's sink, and " +
   "`tunnel.enabled` in the receiver's chart or `receive.tunnel` in its file";
@@ -30,16 +30,16 @@ export function speaksHttp({ protocol }: ServicePort): boolean {
   return HTTP_PROTOCOLS.includes(protocol);
 }
 
-export function failure(cause: Cause, detail: string): Verdict {
+export function failure(cause: Cause, detail: string): EndpointResult {
   return { status: "failed", cause, detail, remedy: REMEDIES[cause] };
 }
 
-export function notTested(reason: string, remedy?: string): Verdict {
+export function notTested(reason: string, remedy?: string): EndpointResult {
   return { status: "unverified", detail: `not tested: ${reason}`, ...(remedy && { remedy }) };
 }
 
 /** Returns undefined for an endpoint that has to be dialled. */
-export function verdictWithoutDial(endpoint: ServedEndpoint): Verdict | undefined {
+export function verdictWithoutDial(endpoint: ServedEndpoint): EndpointResult | undefined {
   const { address, servicePort, tunnel, leavesMachine } = endpoint;
   if (tunnel?.otherReceiver !== undefined) {
     const reason = `its tunnel leads to the replicas in the namespace ${tunnel.otherReceiver}`;
@@ -56,21 +56,24 @@ export function verdictWithoutDial(endpoint: ServedEndpoint): Verdict | undefine
 }
 
 /** Returns the failure of a backend that the receiver has found dead by itself. */
-export function recordedDeath({ target, status }: TunnelUse): Verdict | undefined {
+export function recordedDeath({ target, status }: TunnelUse): EndpointResult | undefined {
   const dead = status?.deadBackends?.find((one) => one.target === target);
   return dead && status?.state === "up" ? deadBackend(dead.reason) : undefined;
 }
 
-export function deadBackend(reason: string): Verdict {
+export function deadBackend(reason: string): EndpointResult {
   return failure("deadBackend", `the tunnel is up, but the backend is dead: ${reason}`);
 }
 
-export function tunnelDown({ status }: TunnelUse): Verdict {
+export function tunnelDown({ status }: TunnelUse): EndpointResult {
   if (status?.state === "up") return failure("tunnelDown", "its tunnel is not in service yet");
   return failure("tunnelDown", `the tunnel is down: ${status ? whyDown(status) : "never opened"}`);
 }
 
-export function withLoopbackWarning({ address, tunnel }: ServedEndpoint, found: Verdict): Verdict {
+export function withLoopbackWarning(
+  { address, tunnel }: ServedEndpoint,
+  found: EndpointResult,
+): EndpointResult {
   if (found.status !== "ok" || tunnel !== undefined || !leadsToCaller(address)) return found;
   const detail = `${found.detail}, but only this machine reaches a loopback address`;
   const remedy = `for other clients without a tunnel, ${REMEDIES.loopback}`;

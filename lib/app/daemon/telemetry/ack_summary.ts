@@ -7,7 +7,7 @@ import { type Clock, monotonicClock } from "../../../base/util/clock.ts";
 import type { SessionObserver } from "../../../core/server/session/session.ts";
 
 /** The responses of the connected peers to a change. */
-export interface Summary {
+export interface AckCounts {
   readonly acks: number;
   readonly nacks: number;
   /** Pushes whose stream ended before a response arrived. */
@@ -67,7 +67,7 @@ class Batch {
   }
 
   /** Returns the outcomes so far, and starts counting again. */
-  takeSummary(): Summary {
+  takeSummary(): AckCounts {
     const { acks, nacks, lost, slowest } = this.#counts;
     this.#counts = { acks: 0, nacks: 0, lost: 0, slowest: 0 };
     return { acks, nacks, lost, waiting: 0, late: false, slowest };
@@ -79,14 +79,14 @@ class Batch {
  * also earlier if one times out. Disposing the observer cancels its timers.
  */
 export function summariseAcks(
-  report: (summary: Summary) => void,
+  report: (summary: AckCounts) => void,
   options: SummaryOptions = {},
 ): AckObserver & Disposable {
   return new AckSummary(report, options);
 }
 
 class AckSummary implements AckObserver, Disposable {
-  readonly #report: (summary: Summary) => void;
+  readonly #report: (summary: AckCounts) => void;
   readonly #clock: Clock;
   readonly #timeout: number;
   readonly #settle: number;
@@ -99,7 +99,7 @@ class AckSummary implements AckObserver, Disposable {
   #watching = false;
   #settling = false;
 
-  constructor(report: (summary: Summary) => void, options: SummaryOptions) {
+  constructor(report: (summary: AckCounts) => void, options: SummaryOptions) {
     this.#report = report;
     this.#clock = options.clock ?? monotonicClock;
     this.#timeout = options.timeout ?? 10_000;

@@ -9,7 +9,7 @@ import {
   suppressedField,
   Throttle,
 } from "../../../base/log/log.ts";
-import type { Summary } from "./ack_summary.ts";
+import type { AckCounts } from "./ack_summary.ts";
 import { DownTargets } from "../../../base/log/down_targets.ts";
 import { LineBudget } from "./listener_log.ts";
 import { logRouteLimits } from "./route_log.ts";
@@ -149,7 +149,7 @@ function pushFields(session: SessionInfo, push: Push): Fields {
 }
 
 /** Returns a function that logs when all peers have answered a change, or some have timed out. */
-export function logSummaries(log: Log): (summary: Summary) => void {
+export function logSummaries(log: Log): (summary: AckCounts) => void {
   const logger = log.logger("peer");
   // Instance changes can come many times a second.
   const routine = new Throttle({ period: THROTTLE_PERIOD, burst: 20 });

@@ -6,11 +6,11 @@ import { ADMISSION_PATH } from "../../../core/server/services/admission.ts";
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import { DIAL_DEADLINE } from "../../../core/net/dial/dial_timeout.ts";
 import { connectionSteps, diagnoseDial } from "../../../core/plugin/diagnosis/dial_steps.ts";
-import type { Endpoint } from "../../../core/plugin/diagnosis/endpoint.ts";
+import type { CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   hasFailure,
-  type Step,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { admissionSteps, parseAdmission } from "./diagnose_admission.ts";
 import { otherServerSteps } from "./diagnose_server.ts";
@@ -23,7 +23,7 @@ import { tunnelSteps } from "./diagnose_tunnel.ts";
 export function diagnose(
   config: McpSinkSettings,
   context: DiagnosisContext,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   return diagnoseDial(config, context, {
     headers: (headers) => sinkHeaders({ ...config, headers }, context.settings.instance),
     deadline: DIAL_DEADLINE,
@@ -32,7 +32,10 @@ export function diagnose(
   });
 }
 
-async function testAddress(config: McpSinkSettings, endpoint: Endpoint): Promise<readonly Step[]> {
+async function testAddress(
+  config: McpSinkSettings,
+  endpoint: CheckedAddress,
+): Promise<readonly CheckStep[]> {
   const outcome = await endpoint.call(ADMISSION_PATH, new Uint8Array());
   const { response, failure = "" } = outcome;
   const lacksMethod = failure.startsWith("UNIMPLEMENTED") && !failure.includes("HTTP status code");

@@ -7,10 +7,10 @@ import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   ok,
-  type Step,
   unverified,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
@@ -49,7 +49,7 @@ export function admissionSteps(
   report: AdmissionReport,
   config: McpSinkSettings,
   context: DiagnosisContext,
-): readonly Step[] {
+): readonly CheckStep[] {
   const { receiver, source, namedBy, usedBy } = report;
   const accepted = `accepted as ${source}, ${NAMED_BY.get(namedBy) ?? `by ${namedBy}`}`;
   return [
@@ -77,7 +77,7 @@ function permissionsStep(
   report: AdmissionReport,
   config: McpSinkSettings,
   context: DiagnosisContext,
-): Step {
+): CheckStep {
   const { receiver, source, namespaces, collections, maxMessage = Infinity } = report;
   const view = context.view({ ...sinkFacts(config.name), id: receiver }).collections;
   const pushed = KINDS.flatMap(({ kind, collection }) => {

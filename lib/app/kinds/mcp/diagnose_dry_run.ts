@@ -8,7 +8,7 @@ import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import type { Endpoint } from "../../../core/plugin/diagnosis/endpoint.ts";
+import type { CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
 import type { DiagnosisContext } from "../../../core/plugin/diagnosis/step.ts";
 import { type AdmissionReport, DRY_RUN_PATH } from "../../../core/server/services/admission.ts";
 import { claimsOfResource } from "../../../sources/grants/claims.ts";
@@ -42,7 +42,7 @@ export function mayWrite({ namespaces }: AdmissionReport, namespace: string): bo
 export async function requestDryRun(
   report: AdmissionReport,
   config: McpSinkSettings,
-  endpoint: Endpoint,
+  endpoint: CheckedAddress,
 ): Promise<DryRun | string> {
   if (!report.hasDryRun) return "the receiver's release has no dry run";
   const pushes = await pushesFor(report, config, endpoint.context);

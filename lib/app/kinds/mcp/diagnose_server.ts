@@ -1,8 +1,8 @@
 /** Identifies a gRPC server that lacks the receiver's check method, with calls that only read. */
 import { listFirst } from "../../../base/util/text.ts";
 import { explainFailure } from "../../../core/plugin/diagnosis/causes.ts";
-import type { Endpoint, Outcome } from "../../../core/plugin/diagnosis/endpoint.ts";
-import { failed, ok, type Step, unverified } from "../../../core/plugin/diagnosis/step.ts";
+import type { CallOutcome, CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
+import { type CheckStep, failed, ok, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { RESOURCE_SINK_PATH } from "../../../core/server/services/method_paths.ts";
 import {
   healthListResponseCodec,
@@ -19,13 +19,16 @@ const WOULD_DISTURB = "a stream could disturb the running edge, so none was open
 
 const SEE_STATUS = "start the edge and look at its status";
 
-const THIRD_PARTY: readonly Step[] = [
+const THIRD_PARTY: readonly CheckStep[] = [
   unverified("authorization", `the sink decides when a stream opens; ${WOULD_DISTURB}`, SEE_STATUS),
   ok("protocol", "the server has the MCP ResourceSink service"),
 ];
 
 /** Returns the last steps for a server that answered the check method with `failure`. */
-export async function otherServerSteps(endpoint: Endpoint, failure: string): Promise<Step[]> {
+export async function otherServerSteps(
+  endpoint: CheckedAddress,
+  failure: string,
+): Promise<CheckStep[]> {
   // grpc-go distinguishes an unknown method from an unknown service.
   if (/: unknown method /.test(failure)) return [...THIRD_PARTY];
   // A Pinnace uses grpc-js, and lists its services in the health service, which needs no token.
@@ -65,7 +68,7 @@ export async function otherServerSteps(endpoint: Endpoint, failure: string): Pro
 }
 
 /** A receiver authorizes reflection as it does a stream, but registers no source for it. */
-async function earlierReceiverSteps(endpoint: Endpoint): Promise<Step[]> {
+async function earlierReceiverSteps(endpoint: CheckedAddress): Promise<CheckStep[]> {
   const outcome = await reflect(endpoint, "v1");
   if (outcome.failure !== undefined) return [await explainFailure(endpoint, outcome)];
   return [
@@ -80,7 +83,7 @@ async function earlierReceiverSteps(endpoint: Endpoint): Promise<Step[]> {
   ];
 }
 
-async function listByHealth(endpoint: Endpoint): Promise<string[] | undefined> {
+async function listByHealth(endpoint: CheckedAddress): Promise<string[] | undefined> {
   const { response } = await endpoint.call("/grpc.health.v1.Health/List", new Uint8Array());
   const statuses = response && decoded(() => healthListResponseCodec.decode(response))?.statuses;
   const names = Object.keys(statuses ?? {}).filter(Boolean);
@@ -88,7 +91,7 @@ async function listByHealth(endpoint: Endpoint): Promise<string[] | undefined> {
   return names.includes("grpc.reflection.v1.ServerReflection") ? names : undefined;
 }
 
-async function listByReflection(endpoint: Endpoint): Promise<string[] | undefined> {
+async function listByReflection(endpoint: CheckedAddress): Promise<string[] | undefined> {
   for (const version of REFLECTION_VERSIONS) {
     const { response } = await reflect(endpoint, version);
     const list = response &&
@@ -98,7 +101,7 @@ async function listByReflection(endpoint: Endpoint): Promise<string[] | undefine
   return undefined;
 }
 
-function reflect(endpoint: Endpoint, version: ReflectionVersion): Promise<Outcome> {
+function reflect(endpoint: CheckedAddress, version: ReflectionVersion): Promise<CallOutcome> {
   const request = reflectionRequestCodec(version).encode({ host: "", listServices: "*" });
   const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
   return endpoint.call(path, request);

@@ -16,12 +16,12 @@ import {
   START_AND_WAIT,
   withPassedDryRun,
 } from "../../../core/plugin/diagnosis/dry_run_steps.ts";
-import type { Endpoint } from "../../../core/plugin/diagnosis/endpoint.ts";
+import type { CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   hasFailure,
   ok,
-  type Step,
   unverified,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
@@ -49,11 +49,11 @@ export const servingSchema: z.ZodType<ServingReport> = z.object({
 
 /** Returns the `earlier` steps with the result. */
 export async function withServingSteps(
-  earlier: readonly Step[],
+  earlier: readonly CheckStep[],
   report: AdmissionReport,
   config: McpSinkSettings,
-  endpoint: Endpoint,
-): Promise<Step[]> {
+  endpoint: CheckedAddress,
+): Promise<CheckStep[]> {
   const dryRun = await requestDryRun(report, config, endpoint);
   const steps = await withVerdicts(earlier, dryRun, report, config, endpoint.context);
   const loopback = typeof dryRun === "string" ? undefined : dryRun.loopback;
@@ -64,12 +64,12 @@ export async function withServingSteps(
 }
 
 async function withVerdicts(
-  earlier: readonly Step[],
+  earlier: readonly CheckStep[],
   dryRun: DryRun | string,
   { serving }: AdmissionReport,
   config: McpSinkSettings,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   // The dry run then lacks what is not permitted, so only its refusals mean something.
   if (hasFailure(earlier)) {
     return [...earlier, ...typeof dryRun === "string" ? [] : dryRunSteps(dryRun, "the receiver")];
@@ -88,7 +88,7 @@ async function withVerdicts(
 }
 
 /** Names each problem once, although the last push and the dry run may both have it. */
-function allProblems(dryRun: DryRun, serving: ServingReport | undefined): Step[] {
+function allProblems(dryRun: DryRun, serving: ServingReport | undefined): CheckStep[] {
   if (serving === undefined) return dryRunSteps(dryRun, "the receiver");
   const hasConflicts = serving.conflicts.length > 0;
   const refused = dryRun.refused.filter(({ code }) => code !== "conflict" || !hasConflicts);
@@ -103,7 +103,7 @@ function allProblems(dryRun: DryRun, serving: ServingReport | undefined): Step[]
   ];
 }
 
-function acceptedStep({ pending }: DryRun, { standby }: ServingReport): Step {
+function acceptedStep({ pending }: DryRun, { standby }: ServingReport): CheckStep {
   const role = standby === undefined ? "" : `this source is a standby of site ${standby.site}; `;
   const state = pending === 0
     ? "has every resource of the files, and blocks none"
@@ -116,7 +116,7 @@ async function runningSteps(
   gap: string,
   { name }: McpSinkSettings,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const answer = await context.askRunning?.(name);
   if (answer === undefined) {
     const detail = `${gap}, and no edge that runs with these files has confirmed a push`;
@@ -132,7 +132,9 @@ async function runningSteps(
 }
 
 /** Returns a warning for each reason that pushed resources are not served. */
-function presentProblems({ refused, blocked, held, standby, conflicts }: ServingReport): Step[] {
+function presentProblems(
+  { refused, blocked, held, standby, conflicts }: ServingReport,
+): CheckStep[] {
   const steps = conflicts.map(conflictStep);
   if (refused !== undefined) {
     const remedy = "correct that, and let the running edge push again";
@@ -163,13 +165,13 @@ function presentProblems({ refused, blocked, held, standby, conflicts }: Serving
 }
 
 /** Splits the description of blocked objects, and leaves out a last cause that was cut off. */
-export function stepPerCause(lead: string, description: string, remedy: string): Step[] {
+export function stepPerCause(lead: string, description: string, remedy: string): CheckStep[] {
   const causes = description.split(" | ");
   if (causes.length > 1 && description.endsWith("…")) causes.pop();
   return causes.slice(0, MAX_CAUSES).map((cause) => warning(SERVING, lead + cause, remedy));
 }
 
-function conflictStep({ over, toLocal, count, examples }: LostConflicts): Step {
+function conflictStep({ over, toLocal, count, examples }: LostConflicts): CheckStep {
   const owner = toLocal ? "the receiver's own configuration" : "another source";
   const more = count > examples.length ? ` and ${count - examples.length} more` : "";
   const change = over === "name" ? "use another name or namespace" : "use another host";

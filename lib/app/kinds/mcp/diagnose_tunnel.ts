@@ -1,6 +1,6 @@
 /** Tests the tunnel of a sink, or points out that the sink may need one. */
-import type { Endpoint } from "../../../core/plugin/diagnosis/endpoint.ts";
-import { failed, ok, type Step } from "../../../core/plugin/diagnosis/step.ts";
+import type { CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
+import { type CheckStep, failed, ok } from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
@@ -23,9 +23,9 @@ const MAX_LISTED = 3;
 /** `receiver` is the `instance` of a Pinnace that has reported it. */
 export async function tunnelSteps(
   config: McpSinkSettings,
-  endpoint: Endpoint,
+  endpoint: CheckedAddress,
   receiver: string | undefined,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { name, tunnel, collections } = config;
   const view = (): Snapshot => endpoint.context.view({ ...sinkFacts(name), id: receiver ?? "" });
   if (tunnel === undefined) {
@@ -48,7 +48,7 @@ export async function tunnelSteps(
 }
 
 /** The step passes, also with `--strict`, because the cluster may well have a route to the site. */
-export function privateAddressSteps({ collections }: Snapshot): Step[] {
+export function privateAddressSteps({ collections }: Snapshot): CheckStep[] {
   const addresses = [
     ...[...collections.get(SERVICE_ENTRY)!].flatMap(({ bytes }) =>
       readEndpointAddresses(bytes) ?? []
@@ -66,7 +66,7 @@ export function privateAddressSteps({ collections }: Snapshot): Step[] {
   }];
 }
 
-async function probe({ target, host, timeout }: Endpoint): Promise<Step | undefined> {
+async function probe({ target, host, timeout }: CheckedAddress): Promise<CheckStep | undefined> {
   const { probeTunnel } = await import("../../../sites/tunnel/transport/dial.ts");
   const signal = AbortSignal.timeout(timeout);
   try {

@@ -1,11 +1,11 @@
 /** Copies a configuration's files into memory, so that they can be loaded later as they were. */
 import { digestOf, readDigest, UNPARSED_LIMITS } from "./digest.ts";
 import { findRoot, RootError } from "./files.ts";
-import { Layout } from "./layout.ts";
+import { FileLayout } from "./layout.ts";
 import { type FileBytes, readBounded } from "./read_file.ts";
 
 export interface Capture {
-  readonly layout: Layout;
+  readonly layout: FileLayout;
   /** By absolute path. */
   readonly contents: ReadonlyMap<string, FileBytes>;
   /** Reads all files again. */
@@ -22,7 +22,7 @@ export interface KnownFiles {
 /** Returns undefined unless the files are the known ones. */
 export function captureFiles(config: string, { include, hash }: KnownFiles): Capture | undefined {
   try {
-    const layout = new Layout(findRoot(config));
+    const layout = new FileLayout(findRoot(config));
     const files = [...layout.root.files, ...layout.select(include).files];
     const contents = new Map(files.map(({ path }) => [path, readBounded(path, UNPARSED_LIMITS)]));
     const digest = digestOf(files.map(({ name, path }, index) => ({

@@ -5,7 +5,7 @@ import { areUnchanged, type Checksums } from "./folder_entries.ts";
 import { unreadSubfolders } from "./subfolders.ts";
 
 /** Lists folders on first use. A load that knows that no folder has changed reuses its layout. */
-export class Layout {
+export class FileLayout {
   readonly root: Root;
   #include: readonly string[] = [];
   #included: Included | undefined;
@@ -46,8 +46,8 @@ export class Layout {
   }
 
   /** Returns a layout of the same `include` for another root, with its folders listed again. */
-  relisted(root: Root): Layout {
-    const layout = new Layout(root);
+  relisted(root: Root): FileLayout {
+    const layout = new FileLayout(root);
     layout.select(this.#include);
     return layout;
   }
@@ -67,14 +67,14 @@ export class Layout {
   }
 
   /** Returns whether both have the same files and the same problems of `include`. */
-  equals({ root, included }: Layout): boolean {
+  equals({ root, included }: FileLayout): boolean {
     return haveSamePaths(root.files, this.root.files) &&
       haveSamePaths(included.files, this.included.files) &&
       JSON.stringify(included.problems) === JSON.stringify(this.included.problems);
   }
 }
 
-function checksumsOf({ root, included }: Layout): Checksums[] {
+function checksumsOf({ root, included }: FileLayout): Checksums[] {
   return [root.checksums ?? new Map(), included.checksums];
 }
 

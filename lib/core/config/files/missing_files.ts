@@ -4,7 +4,7 @@ import type { Settings } from "../../../base/model/settings.ts";
 import type { Included } from "./files.ts";
 import { itemsOf, keyOf } from "../items.ts";
 import { type Problem, problem } from "../problem.ts";
-import { type Content, isError, type SourceFile } from "../source_file.ts";
+import { type FileContent, isError, type SourceFile } from "../source_file.ts";
 
 /** Files that keep their last good content, and the problems of `include`. */
 export interface UnreachableFiles {
@@ -49,7 +49,7 @@ export function findUnreachable(
 export function includeSupplied(
   previous: Settings,
   others: readonly SourceFile[],
-  main: () => readonly (Content | undefined)[],
+  main: () => readonly (FileContent | undefined)[],
 ): boolean {
   if (previous.pull.length > 0) return true;
   if (previous.include.length === 0) return false;

@@ -2,7 +2,7 @@
 import type { Resource } from "../../../base/model/resource.ts";
 import { differingItems, type Item, keyOf } from "../items.ts";
 import { equal, isPrefix, lostFinalNewline } from "../files/read_file.ts";
-import type { Content } from "../source_file.ts";
+import type { FileContent } from "../source_file.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -31,7 +31,7 @@ const FINAL_BYTES = [..."\n}]"].map((char) => char.charCodeAt(0));
  * Returns where in the file something was removed. Settings can appear anywhere, so they count as
  * the end. A lost final newline counts as the middle, because the last value may be incomplete.
  */
-export function lossBetween(before: Content, after: Content): "none" | "middle" | "end" {
+export function lossBetween(before: FileContent, after: FileContent): "none" | "middle" | "end" {
   if (before.bytes !== undefined && after.bytes !== undefined) {
     // The same bytes produce different items if `defaults` changed.
     if (equal(before.bytes, after.bytes)) return "none";
@@ -44,7 +44,7 @@ export function lossBetween(before: Content, after: Content): "none" | "middle" 
   return edits.some(isLoss) || endsMidLine(before, after) ? "middle" : "none";
 }
 
-function endsMidLine(before: Content, after: Content): boolean {
+function endsMidLine(before: FileContent, after: FileContent): boolean {
   if (before.bytes === undefined || after.bytes === undefined) return false;
   return lostFinalNewline(after.bytes, before.bytes);
 }
@@ -54,7 +54,7 @@ function endsMidLine(before: Content, after: Content): boolean {
  * many endpoints, and the same traffic rules. A rule may need a destination from another file, and no
  * finding shows that if the destination could also be in the cluster.
  */
-export function standsAlone(before: Content | undefined, after: Content): boolean {
+export function standsAlone(before: FileContent | undefined, after: FileContent): boolean {
   const [removed, added] = differingItems(before, after);
   if (rulesOf(removed) !== rulesOf(added)) return false;
   return before === undefined || lossBetween(before, after) === "none" &&
@@ -65,7 +65,7 @@ export function standsAlone(before: Content | undefined, after: Content): boolea
  * Returns whether `after` ends with an item of `before` that has gained no field or list entry. A
  * file that grows at its end may be the first part of a longer one.
  */
-export function endsAsBefore(before: Content, after: Content): boolean {
+export function endsAsBefore(before: FileContent, after: FileContent): boolean {
   if (!FINAL_BYTES.includes(after.bytes!.at(-1)!)) return false;
   const [removed, added] = differingItems(before, after);
   return lastItemsOf(after).filter((item) => added.includes(item)).every((item) => {
@@ -74,11 +74,11 @@ export function endsAsBefore(before: Content, after: Content): boolean {
   });
 }
 
-function lastItemsOf({ services, manifests }: Content): Item[] {
+function lastItemsOf({ services, manifests }: FileContent): Item[] {
   return [services.at(-1), manifests.at(-1)?.value].filter((item) => item !== undefined);
 }
 
-function editsBetween(before: Content, after: Content): Edit[] {
+function editsBetween(before: FileContent, after: FileContent): Edit[] {
   const [removed, added] = differingItems(before, after);
   const edited = new Map(added.map((item) => [keyOf(item), item]));
   return removed.map((item): Edit => [item, edited.get(keyOf(item))])

@@ -3,7 +3,7 @@
  * an in-place write that removes anything is not used until the writer has finished. A file that
  * is renamed into place before it is closed counts as written in place.
  */
-import type { Content, SourceFile } from "../source_file.ts";
+import type { FileContent, SourceFile } from "../source_file.ts";
 import { lossBetween } from "./content_loss.ts";
 import { isOpen, type Writes } from "./watch_messages.ts";
 
@@ -61,7 +61,7 @@ export class WriteTracker {
    * file has errors. `isBlind` is true if the content will be pushed to sinks and there is nothing
    * to compare it with.
    */
-  remaining(file: SourceFile, content: Content | undefined, isBlind = false): number {
+  remaining(file: SourceFile, content: FileContent | undefined, isBlind = false): number {
     const now = this.#now();
     const change = this.#observe(file, now);
     const left = change.at + SETTLE_TIME - now;

@@ -4,7 +4,7 @@ import { KINDS } from "../../../base/model/kind.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { differing } from "../by_identity.ts";
 import { type Item, itemsOf } from "../items.ts";
-import type { Content } from "../source_file.ts";
+import type { FileContent } from "../source_file.ts";
 
 const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
 
@@ -13,7 +13,7 @@ const ORDER = [...KINDS.map(({ kind }) => kind), "Service", "Manifest"];
  * object identity between loads.
  */
 export class SentState {
-  #sent: readonly Content[] = [];
+  #sent: readonly FileContent[] = [];
 
   /** Resets the state, so that the next changes include everything. */
   clear(): void {
@@ -21,7 +21,7 @@ export class SentState {
   }
 
   /** Returns the changes from the sent state to `contents`, by kind, and records them as sent. */
-  changes(contents: readonly Content[]): CollectionChange[] {
+  changes(contents: readonly FileContent[]): CollectionChange[] {
     const [oldContents, newContents] = differing(this.#sent, contents);
     this.#sent = contents;
     const [oldItems, newItems] = differing(itemsIn(oldContents), itemsIn(newContents));
@@ -37,7 +37,7 @@ export class SentState {
   }
 }
 
-function itemsIn(contents: readonly Content[]): Item[] {
+function itemsIn(contents: readonly FileContent[]): Item[] {
   return ([] as Item[]).concat(...contents.map(itemsOf));
 }
 

@@ -5,7 +5,7 @@ import { LabelIndex } from "./label_index.ts";
 import { PolicyIndex } from "./policy_index.ts";
 import { RouteIndex } from "./route_index.ts";
 import type { UnmatchedSelectors } from "./unmatched_selectors.ts";
-import { type Group, VisibilityIndex } from "./visibility_index.ts";
+import { type VisibilityGroup, VisibilityIndex } from "./visibility_index.ts";
 
 export interface AnalysisContext extends FactContext {
   /** The hosts that may appear at run time. Default: none. */
@@ -73,7 +73,7 @@ export class AnalysisIndex implements AnalysisContext {
     );
   }
 
-  #byHost<G extends Group<Facts>>(
+  #byHost<G extends VisibilityGroup<Facts>>(
     createGroup: () => G,
     hostsOf: (facts: Facts) => readonly string[] | undefined,
   ): VisibilityIndex<Facts, G> {
@@ -84,7 +84,7 @@ export class AnalysisIndex implements AnalysisContext {
 }
 
 /** Aggregates the ServiceEntries that have the same host and visibility. */
-export class EntryGroup implements Group<Facts> {
+export class EntryGroup implements VisibilityGroup<Facts> {
   readonly ports = new Set<number>();
   /** Labels of the listed endpoints. */
   readonly endpoints = new LabelIndex();
@@ -104,7 +104,7 @@ export class EntryGroup implements Group<Facts> {
 }
 
 /** Aggregates the DestinationRules that have the same host and visibility. */
-export class PolicyGroup implements Group<Facts> {
+export class PolicyGroup implements VisibilityGroup<Facts> {
   readonly subsets = new Set<string>();
 
   add({ policy }: Facts): void {

@@ -1,5 +1,5 @@
 /** Defines analysis rules, which check all objects together. */
-import type { Problem, RuleInfo } from "../rules/rule.ts";
+import type { RuleInfo, RuleViolation } from "../rules/rule.ts";
 import type { AnalysedObject, FactContext, Facts } from "./facts.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 
@@ -7,7 +7,7 @@ import type { AnalysisIndex } from "./analysis_index.ts";
  * Reports a problem with an object; the path is relative to the spec. `problem` is not called once
  * the finding limit is reached.
  */
-export type ReportProblem = (member: AnalysedObject, problem: () => Problem) => void;
+export type ReportProblem = (member: AnalysedObject, problem: () => RuleViolation) => void;
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {

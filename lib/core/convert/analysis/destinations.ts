@@ -4,7 +4,7 @@ import { type SuppliedHosts, supplierOf } from "../../../base/model/supplied_hos
 import { formatNames, quote } from "../rules/names.ts";
 import { type AnalysisRule, isClusterHost, type ReportProblem } from "./analysis_rule.ts";
 import { isVisibleTo } from "../../../base/model/audience.ts";
-import { type AnalysedObject, type Facts, fullName, type Target } from "./facts.ts";
+import { type AnalysedObject, type DestinationFact, type Facts, fullName } from "./facts.ts";
 import { formatLabels } from "./label_index.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 
@@ -29,7 +29,7 @@ const unknownHost: AnalysisRule = {
 function checkHost(
   host: string,
   written: string,
-  path: Target["path"],
+  path: DestinationFact["path"],
   member: AnalysedObject,
   objects: AnalysisIndex,
   report: ReportProblem,
@@ -122,7 +122,9 @@ const unknownSubset: AnalysisRule = {
   },
 };
 
-function* targetsOf({ members }: AnalysisIndex): Iterable<readonly [AnalysedObject, Target]> {
+function* targetsOf(
+  { members }: AnalysisIndex,
+): Iterable<readonly [AnalysedObject, DestinationFact]> {
   for (const member of members) {
     for (const target of member.facts.route?.targets ?? []) yield [member, target];
   }

@@ -17,7 +17,7 @@ export interface SpecString {
 }
 
 /** A route destination. */
-export interface Target {
+export interface DestinationFact {
   /** Relative to the spec. */
   readonly path: Path;
   /** The host in the spec, which keeps its letter case. */
@@ -53,7 +53,7 @@ export interface RouteFacts {
   readonly hosts: readonly SpecString[];
   /** Each is `namespace/name` or `mesh`. */
   readonly gateways: readonly SpecString[];
-  readonly targets: readonly Target[];
+  readonly targets: readonly DestinationFact[];
   /** Whether it has neither TCP nor TLS routes. */
   readonly isHttpOnly: boolean;
   /** Each is `namespace/name`. */

@@ -1,7 +1,7 @@
 /** The rule for routes of a gateway that cannot reach their service. */
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
 import { formatNames, quote } from "../rules/names.ts";
-import type { Problem } from "../rules/rule.ts";
+import type { RuleViolation } from "../rules/rule.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { type Facts, fullName } from "./facts.ts";
@@ -44,7 +44,7 @@ function describeHidden(object: Facts, gateway: string, namespaces: readonly str
   };
 }
 
-function hiddenRoutes({ byName }: AnalysisIndex, facts: Facts): Problem | undefined {
+function hiddenRoutes({ byName }: AnalysisIndex, facts: Facts): RuleViolation | undefined {
   for (const { text } of facts.route?.gateways ?? []) {
     if (text === MESH) continue;
     const namespaces = namespacesOfGateway(text, byName);
@@ -62,7 +62,7 @@ function hiddenRoutes({ byName }: AnalysisIndex, facts: Facts): Problem | undefi
 function hiddenService(
   { entries, byName }: AnalysisIndex,
   { member, target, gateway }: Flow,
-): Problem | undefined {
+): RuleViolation | undefined {
   // `pinnace/unknown-host` reports a service that the VirtualService itself does not see.
   const service = entries.visibleFrom(target.host, member.facts.namespace)[0]?.first;
   const namespaces = namespacesOfGateway(gateway, byName);
@@ -81,7 +81,7 @@ function missingPort(
   { entries, byName }: AnalysisIndex,
   { member, target, gateway }: Flow,
   listeners: Map<Facts, ReadonlySet<number>>,
-): Problem | undefined {
+): RuleViolation | undefined {
   const facts = byName.get(`Gateway ${gateway}`);
   if (target.port !== undefined || facts === undefined) return undefined;
   const ports = entries.visibleFrom(target.host, member.facts.namespace)[0]?.ports;

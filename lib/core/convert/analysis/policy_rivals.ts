@@ -1,6 +1,6 @@
 /** The rule for DestinationRules that take the place of the one generated from a service. */
 import { formatNames, quote } from "../rules/names.ts";
-import type { Problem } from "../rules/rule.ts";
+import type { RuleViolation } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { type AnalysedObject, type Facts, fullName } from "./facts.ts";
 import { encryptionAt, originatedPorts, type PolicyIndex } from "./policy_index.ts";
@@ -38,7 +38,7 @@ function plaintextPorts(generated: Facts, rival: Facts): string | undefined {
 }
 
 /** A client may well mean to replace a service's rule, so only the loss of TLS counts. */
-function checkClientRule(generated: Facts, rival: Facts): Problem | undefined {
+function checkClientRule(generated: Facts, rival: Facts): RuleViolation | undefined {
   const host = generated.policy!.host.text;
   const wildcard = rival.policy!.host.text;
   const ports = plaintextPorts(generated, rival);
@@ -54,7 +54,7 @@ function checkClientRule(generated: Facts, rival: Facts): Problem | undefined {
 }
 
 /** Checks a rule for the same host in the service's own namespace. */
-function checkNeighbour(generated: Facts, rival: Facts): Problem | undefined {
+function checkNeighbour(generated: Facts, rival: Facts): RuleViolation | undefined {
   if (!rival.isManifest || rival.policy!.isSelective) return undefined;
   const host = quote(generated.policy!.host.text);
   // With `tls`, a second policy is an error, so this one is from `failover`.

@@ -14,6 +14,7 @@ import {
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../rules/rule.ts";
 import type {
+  DestinationFact,
   Encryption,
   FactContext,
   Facts,
@@ -21,7 +22,6 @@ import type {
   ServerFacts,
   ServerHost,
   SpecString,
-  Target,
   TrafficFacts,
 } from "./facts.ts";
 
@@ -191,9 +191,9 @@ function qualifyGateway(gateway: string, { namespace }: ReadContext): string {
 /** Adds the gateways of a route's matches to its targets, if every match names some. */
 function limitedBy(
   matches: readonly { readonly gateways: readonly string[] }[],
-  targets: Target[],
+  targets: DestinationFact[],
   context: ReadContext,
-): Target[] {
+): DestinationFact[] {
   if (matches.length === 0 || matches.some(({ gateways }) => gateways.length === 0)) return targets;
   const named = new Set(matches.flatMap(({ gateways }) => gateways));
   const gateways = Array.from(named, (gateway) => qualifyGateway(gateway, context));
@@ -204,7 +204,7 @@ function httpTargets(
   { route, mirror, mirrors }: istio.HTTPRoute,
   path: Path,
   context: ReadContext,
-): Target[] {
+): DestinationFact[] {
   return [
     ...routeTargets(route, path, context),
     ...targetOf(mirror, [...path, "mirror"], context),
@@ -218,7 +218,7 @@ function routeTargets(
   route: readonly { readonly destination?: istio.Destination }[],
   path: Path,
   context: ReadContext,
-): Target[] {
+): DestinationFact[] {
   return route.flatMap(({ destination }, index) =>
     targetOf(destination, [...path, "route", index, "destination"], context)
   );
@@ -228,7 +228,7 @@ function targetOf(
   destination: istio.Destination | undefined,
   path: Path,
   { qualifyHost }: ReadContext,
-): Target[] {
+): DestinationFact[] {
   if (destination === undefined) return [];
   const { host, subset, port } = destination;
   const number = port === undefined ? {} : { port: port.number };

@@ -1,6 +1,6 @@
 /** Indexes where VirtualServices send traffic, and for which callers. */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { type AnalysedObject, type Facts, fullName, type Target } from "./facts.ts";
+import { type AnalysedObject, type DestinationFact, type Facts, fullName } from "./facts.ts";
 import { ROOT_NAMESPACE } from "./policy_index.ts";
 
 export const MESH = "mesh";
@@ -12,7 +12,7 @@ const MAX_CONSIDERED = 16;
 export interface Flow {
   /** The VirtualService that has the route. */
   readonly member: AnalysedObject;
-  readonly target: Target;
+  readonly target: DestinationFact;
   /** `namespace/name`, or {@link MESH} for sidecars. */
   readonly gateway: string;
   /** Whether the callers stay on the host and port that they asked for. */

@@ -6,7 +6,7 @@
 import { audienceOf, type Exported } from "../../../base/model/audience.ts";
 
 /** Aggregates the objects that have the same host and visibility. */
-export interface Group<T> {
+export interface VisibilityGroup<T> {
   add(object: T): void;
 }
 
@@ -20,7 +20,7 @@ interface HostEntry<T, G> {
 }
 
 /** Groups objects by host. Hosts may be wildcards such as `*.example.com`. */
-export class VisibilityIndex<T extends Exported, G extends Group<T>> {
+export class VisibilityIndex<T extends Exported, G extends VisibilityGroup<T>> {
   readonly #byHost = new Map<string, HostEntry<T, G>>();
   readonly #createGroup: () => G;
 

@@ -5,7 +5,7 @@ import type { Resource } from "../../../base/model/resource.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { renderResource } from "../render.ts";
-import type { Path, Problem, RuleInfo } from "../rules/rule.ts";
+import type { Path, RuleInfo, RuleViolation } from "../rules/rule.ts";
 import { type Limits, SPEC_LIMITS } from "./field_limits.ts";
 
 /** The loader turns it into an error if a Kubernetes sink would write the object. */
@@ -21,8 +21,8 @@ export const MAX_OBJECT_BYTES = 1_400_000;
 const MAX_JSON_GROWTH = 32;
 
 /** Checks the fields of a spec, which may be sparse. Paths are relative to the spec. */
-export function checkSpecLimits(kind: KindName, spec: object): Problem[] {
-  const problems: Problem[] = [];
+export function checkSpecLimits(kind: KindName, spec: object): RuleViolation[] {
+  const problems: RuleViolation[] = [];
   const limits = SPEC_LIMITS[kind];
   if (limits !== undefined) checkValue(spec, limits, [], problems);
   return problems;
@@ -33,7 +33,7 @@ function checkValue(
   value: unknown,
   { max = Infinity, hint, maxKey = Infinity, each, fields }: Limits,
   path: Path[number][],
-  problems: Problem[],
+  problems: RuleViolation[],
 ): void {
   if (typeof value === "string") {
     // Kubernetes counts code points, which are never more than the UTF-16 units.
@@ -66,7 +66,7 @@ function checkValue(
   problems.push({ path: [...path], message, hint: hint ?? `remove at least ${count - max}` });
 }
 
-function tooLong(path: Path, what: string, length: number, max: number): Problem {
+function tooLong(path: Path, what: string, length: number, max: number): RuleViolation {
   return { path, message: exceeds(`${what} has ${length} characters`, max), hint: "shorten it" };
 }
 
@@ -75,7 +75,7 @@ function exceeds(fact: string, max: number): string {
 }
 
 /** Checks the total size of the annotations. The path is relative to the metadata. */
-export function checkAnnotationSize(annotations: StringMap): Problem[] {
+export function checkAnnotationSize(annotations: StringMap): RuleViolation[] {
   let bytes = 0;
   for (const key in annotations) bytes += key.length + Buffer.byteLength(annotations[key]!);
   if (bytes <= MAX_ANNOTATION_BYTES) return [];
@@ -88,7 +88,7 @@ export function checkAnnotationSize(annotations: StringMap): Problem[] {
 }
 
 /** Checks the size of an object as the API server stores it. The path is that of the object. */
-export function checkObjectSize(kind: KindName, resource: Resource): Problem[] {
+export function checkObjectSize(kind: KindName, resource: Resource): RuleViolation[] {
   if (resource.bytes.length * MAX_JSON_GROWTH <= MAX_OBJECT_BYTES) return [];
   // Go writes each of these characters as a six-byte escape.
   const json = JSON.stringify(renderResource(resource)).replace(/[<>&\u2028\u2029]/g, "\\u0000");

@@ -1,7 +1,7 @@
 /** Checks the objects generated from a service against the CRD limits. */
 import type { GeneratedResource } from "../../../base/model/conversion.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
-import type { Problem } from "../rules/rule.ts";
+import type { RuleViolation } from "../rules/rule.ts";
 import { checkAnnotationSize, checkObjectSize, checkSpecLimits } from "./limits.ts";
 
 /** The objects generated from a service. */
@@ -17,7 +17,7 @@ export interface Generated {
 export function checkServiceLimits(
   service: Service,
   { entry, endpoints, resources }: Generated,
-): Problem[] {
+): RuleViolation[] {
   const problems = [
     ...checkSpecLimits("ServiceEntry", entry).map((one) => traceBack(one, service, endpoints)),
     ...checkAnnotationSize(service.annotations),
@@ -28,7 +28,11 @@ export function checkServiceLimits(
 }
 
 /** Moves a problem with a generated endpoint to the setting that causes it. */
-function traceBack(problem: Problem, service: Service, served: readonly Endpoint[]): Problem {
+function traceBack(
+  problem: RuleViolation,
+  service: Service,
+  served: readonly Endpoint[],
+): RuleViolation {
   const [list, index, field, key] = problem.path;
   if (list !== "endpoints" || typeof index !== "number") return problem;
   const endpoint = served[index]!;

@@ -2,12 +2,12 @@
 import { describe, didYouMean } from "../../../base/model/describe.ts";
 import { type Kind, kindByName, KINDS } from "../../../base/model/kind.ts";
 import { quote } from "../rules/names.ts";
-import type { Problem } from "../rules/rule.ts";
+import type { RuleViolation } from "../rules/rule.ts";
 
 /** A supported kind, or the reason why the manifest is not supported. */
 export type KindResult =
   | { readonly kind: Kind }
-  | { readonly problem: Problem };
+  | { readonly problem: RuleViolation };
 
 /** Resolves a manifest's `apiVersion` and `kind` to a supported kind. */
 export function identifyKind(apiVersion: unknown, kind: unknown): KindResult {

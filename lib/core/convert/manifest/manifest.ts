@@ -42,9 +42,9 @@ import { rulesOf } from "../rules/kind_rules.ts";
 import { quote } from "../rules/names.ts";
 import {
   type Path,
-  type Problem,
   type Roots,
   type RuleInfo,
+  type RuleViolation,
   runRules,
   toFinding,
   toFindings,
@@ -250,8 +250,8 @@ function jsonFinding(problem: JsonProblem, spec: unknown, name: string): Finding
   return toFinding(rule[problem.kind], name, [], { ...problem, path });
 }
 
-function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
-  return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): Problem => {
+function unknownKeys(manifest: Readonly<Record<string, unknown>>): RuleViolation[] {
+  return Object.keys(manifest).filter((key) => !KEYS.includes(key)).map((key): RuleViolation => {
     const hint = key.startsWith("\u{feff}")
       ? "remove the byte order mark before the key"
       : didYouMean(key, KEYS) ?? "it may belong under `spec`";
@@ -260,7 +260,7 @@ function unknownKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
 }
 
 /** Returns problems for keys that look like a misspelling of a missing `apiVersion` or `kind`. */
-function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
+function misspeltKeys(manifest: Readonly<Record<string, unknown>>): RuleViolation[] {
   return unknownKeys(manifest).filter(({ path: [key] }) => {
     const suggestion = nearest(String(key), KEYS);
     return (suggestion === "apiVersion" || suggestion === "kind") &&
@@ -272,7 +272,7 @@ function misspeltKeys(manifest: Readonly<Record<string, unknown>>): Problem[] {
  * Returns a problem for each weight of 0. Paths are relative to the spec. It inspects the raw spec,
  * because the protobuf message cannot distinguish 0 from unset.
  */
-function zeroWeights(kind: KindName, spec: unknown): Problem[] {
+function zeroWeights(kind: KindName, spec: unknown): RuleViolation[] {
   if (!isMapping(spec)) return [];
   if (kind === "WorkloadEntry") {
     return hasZeroWeight(spec) ? [zeroWeightAt(["weight"], "remove the entry")] : [];
@@ -289,7 +289,7 @@ function zeroWeights(kind: KindName, spec: unknown): Problem[] {
   return [...problems, { path: ["endpoints"], message: none }];
 }
 
-function zeroWeightAt(path: Path, hint: string): Problem {
+function zeroWeightAt(path: Path, hint: string): RuleViolation {
   const message = "Istio treats weight 0 as unset and sends a full share of traffic; Pinnace's " +
     "Envoy, gRPC and Dubbo clients do not get this endpoint";
   return { path, message, hint };

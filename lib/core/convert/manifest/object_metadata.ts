@@ -4,7 +4,7 @@ import { isMapping } from "../../../base/util/is_mapping.ts";
 import { parseGoTime } from "../../../base/wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../../base/wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";
-import type { Path, Problem } from "../rules/rule.ts";
+import type { Path, RuleViolation } from "../rules/rule.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
 
 /** The parsed metadata, with the creation time if the manifest specifies one. */
@@ -12,7 +12,7 @@ export interface ParsedMetadata {
   readonly metadata: Metadata;
   readonly createTime?: Timestamp;
   /** Paths are relative to the metadata. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly RuleViolation[];
 }
 
 /** Keys that are passed on to sinks. */
@@ -62,7 +62,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Parses metadata fields and collects their problems. */
 class MetadataReader {
-  readonly problems: Problem[] = [];
+  readonly problems: RuleViolation[] = [];
 
   report(path: Path, message: string, hint?: string): void {
     this.problems.push({ path, message, ...(hint === undefined ? {} : { hint }) });

@@ -7,11 +7,13 @@ import { toClientTls, toRouteLimits } from "../calls.ts";
 import { CLIENT_TLS_RULES, CONFIG_MAP } from "./destination_rule/client_tls_rules.ts";
 import { quote } from "./names.ts";
 import { isHttp } from "./protocols.ts";
-import type { Problem, RuleInfo } from "./rule.ts";
+import type { RuleInfo, RuleViolation } from "./rule.ts";
 import { HTTP_RETRIES_RULE } from "./virtual_service/http_fault_rules.ts";
 
 /** A check of a service's traffic settings. Paths are relative to the service. */
-export type TrafficRule = RuleInfo & { readonly check: (service: Service) => readonly Problem[] };
+export type TrafficRule = RuleInfo & {
+  readonly check: (service: Service) => readonly RuleViolation[];
+};
 
 const httpPort: TrafficRule = {
   id: "pinnace/no-http-port",
@@ -38,7 +40,7 @@ const retries: TrafficRule = {
   ...HTTP_RETRIES_RULE,
   check: (service) => {
     if (service.retries === undefined) return [];
-    const problems: Problem[] = [];
+    const problems: RuleViolation[] = [];
     const route = complete<HTTPRoute>("HTTPRoute", toRouteLimits(service));
     HTTP_RETRIES_RULE.check(route, (problem) => problems.push(problem), service);
     return problems;
@@ -93,7 +95,7 @@ const clientTls = CLIENT_TLS_RULES.map((rule): TrafficRule => ({
   check: (service) => {
     // The short form, `true`, has only a mode and names, which are valid.
     if (service.tls === undefined || Object.keys(service.tls).length === 1) return [];
-    const problems: Problem[] = [];
+    const problems: RuleViolation[] = [];
     const written = toClientTls(service, service.tls, service.hosts[0]!);
     const tls = complete<ClientTLSSettings>("ClientTLSSettings", written);
     rule.check(

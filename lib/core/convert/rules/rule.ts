@@ -6,7 +6,7 @@ import type { Metadata } from "../../../base/wire/encode_resource.ts";
 export type Path = readonly (string | number)[];
 
 /** A rule violation: its location, a description and an optional remedy. */
-export interface Problem {
+export interface RuleViolation {
   /** Relative to the spec, or to the metadata for a metadata rule. */
   readonly path: Path;
   readonly message: string;
@@ -14,7 +14,7 @@ export interface Problem {
 }
 
 /** Callback through which a rule reports a problem. */
-export type Report = (problem: Problem) => void;
+export type Report = (problem: RuleViolation) => void;
 
 /** The object being validated. */
 export interface Subject<Spec> {
@@ -92,7 +92,12 @@ export function withoutReplaced<Spec>(
 }
 
 /** Converts a problem to a finding, prefixing its path with `root`. */
-export function toFinding(rule: RuleInfo, subject: string, root: Path, problem: Problem): Finding {
+export function toFinding(
+  rule: RuleInfo,
+  subject: string,
+  root: Path,
+  problem: RuleViolation,
+): Finding {
   const { path, message, hint } = problem;
   const at = root.length === 0 ? path : [...root, ...path];
   const finding = { severity: rule.severity, rule: rule.id, message, subject, path: at };
@@ -104,7 +109,7 @@ export function toFindings(
   rule: RuleInfo,
   subject: string,
   root: Path,
-  problems: readonly Problem[],
+  problems: readonly RuleViolation[],
 ): Finding[] {
   const found = problems.slice(0, MAX_FINDINGS_PER_RULE);
   const findings = found.map((problem) => toFinding(rule, subject, root, problem));

@@ -6,7 +6,7 @@ import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.t
 import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";
-import { MAX_FINDINGS_PER_RULE, overflowFinding, type Problem, toFinding } from "./rule.ts";
+import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleViolation, toFinding } from "./rule.ts";
 import { ENVOY_RULE } from "./envoy_rule.ts";
 import { MAX_HOST_AND_SUBSET, rejectLongHost } from "../envoy_limits/values.ts";
 
@@ -34,7 +34,7 @@ const subsetLabel: TrafficRule = {
   severity: "error",
   check: ({ subsets = {} }) =>
     Object.entries(subsets).flatMap(([name, labels]) =>
-      Object.entries(labels).flatMap(([key, value]): Problem[] => {
+      Object.entries(labels).flatMap(([key, value]): RuleViolation[] => {
         const path = ["subsets", name, key];
         if (!isIstioTagKey(key)) {
           return [{ path, message: `invalid label key ${quote(key)}`, hint: LABEL_KEY_HINT }];
@@ -87,7 +87,7 @@ const splitPort: TrafficRule = {
 const subsetLength: TrafficRule = {
   ...ENVOY_RULE,
   check: ({ hosts, subsets = {} }) => {
-    const problems: Problem[] = [];
+    const problems: RuleViolation[] = [];
     for (const name of Object.keys(subsets)) {
       if (hosts.every((host) => host.length + name.length <= MAX_HOST_AND_SUBSET)) continue;
       rejectLongHost(["subsets", name], (path, what, hint) => {

@@ -4,7 +4,7 @@ import type { InboundData } from "../http2/inbound_data.ts";
 import type { CallLimits } from "./call_limits.ts";
 import type { CallTransport } from "./hooked_server.ts";
 import { MessageReader } from "./message_reader.ts";
-import { type Call, ServerWire } from "./server_wire.ts";
+import { type RawCall, ServerWire } from "./server_wire.ts";
 
 /**
  * Whether a call's requests can be read directly. Only grpc-js decompresses, and the runtime must
@@ -22,7 +22,7 @@ export class DirectReadWire extends ServerWire {
   readonly #maxReceive: number;
 
   constructor(
-    call: Call,
+    call: RawCall,
     { stream, filter }: CallTransport,
     limits: CallLimits,
     maxReceive: number,

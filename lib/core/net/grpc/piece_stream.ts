@@ -8,9 +8,9 @@ import { GRPC_PREFIX_LENGTH } from "./pieces.ts";
 import {
   type EndStatus,
   type Peer,
-  type Progress,
   type PushStream,
   StreamOverError,
+  type WriteProgress,
 } from "./push_stream.ts";
 import type { StreamTraffic } from "../http2/traffic.ts";
 
@@ -99,7 +99,7 @@ export class PieceStream implements PushStream {
     return this.#failure;
   }
 
-  get progress(): Progress {
+  get progress(): WriteProgress {
     const { sendIdle, receiveIdle } = this.traffic;
     const idle = this.#peerReports ? Math.min(sendIdle, receiveIdle) : sendIdle;
     return { taken: this.#taken, at: Math.max(this.#progressedAt, this.#now() - idle) };

@@ -54,7 +54,7 @@ export interface Peer {
 }
 
 /** The write progress of a stream. */
-export interface Progress {
+export interface WriteProgress {
   /** Total message bytes that the transport has accepted on this stream. */
   readonly taken: number;
   /** When a write last started or made progress, in milliseconds on the transport's clock. */
@@ -74,7 +74,7 @@ export interface PushStream {
   readonly signal: AbortSignal;
   /** Why the stream ended. Undefined while it is open, or if the peer simply disconnected. */
   readonly failure: string | undefined;
-  readonly progress: Progress;
+  readonly progress: WriteProgress;
   /** Bytes that have moved on the network, for liveness timers. */
   readonly traffic: Traffic;
   /** Sets the handler for the peer's messages, which are buffered until then. Call it only once. */

@@ -24,7 +24,7 @@ import {
   STATUS_CODES,
   type StatusName,
 } from "./push_stream.ts";
-import { type Call, ServerWire } from "./server_wire.ts";
+import { type RawCall, ServerWire } from "./server_wire.ts";
 
 /** Times are in milliseconds. */
 export interface PushServerOptions {
@@ -124,7 +124,7 @@ export class PushServer implements AsyncDisposable {
   /** Serves a method, creating a handler for each stream. */
   addHandler(path: string, handler: () => StreamHandler): void {
     this.#paths.add(path);
-    const opened = (call: Call) => this.#open(path, call, handler());
+    const opened = (call: RawCall) => this.#open(path, call, handler());
     this.#hooked.server.addService({ [path]: rawMethod(path, true) }, { [path]: opened });
   }
 
@@ -218,7 +218,7 @@ export class PushServer implements AsyncDisposable {
 
   #open(
     path: string,
-    call: Call,
+    call: RawCall,
     { opened, halfClosed, whileDraining = false, outbound = false }: StreamHandler,
   ): void {
     const transport = this.#hooked.transport();

@@ -13,7 +13,7 @@ import { GRPC_PREFIX_LENGTH, grpcPrefix, type WireMessage } from "./pieces.ts";
 import { type EndStatus, STATUS_CODES } from "./push_stream.ts";
 
 /** A grpc-js call with raw messages. */
-export type Call = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
+export type RawCall = grpc.ServerDuplexStream<Uint8Array, Uint8Array>;
 
 /** The first byte of the gRPC prefix of an uncompressed message. */
 const UNCOMPRESSED_FLAG = Uint8Array.of(0);
@@ -23,7 +23,7 @@ const UNCOMPRESSED_FLAG = Uint8Array.of(0);
  * headers, trailers and the requests that `DirectReadWire` does not read.
  */
 export class ServerWire implements Wire {
-  readonly #call: Call;
+  readonly #call: RawCall;
   readonly #http2: ServerHttp2Stream;
   readonly #filter: Http2Filter;
   readonly #limits: CallLimits;
@@ -32,7 +32,7 @@ export class ServerWire implements Wire {
   /** Set from {@link beginMessage} until the next write. Resolves when the byte has left the queue. */
   #begun: Promise<unknown> | undefined;
 
-  constructor(call: Call, http2: ServerHttp2Stream, filter: Http2Filter, limits: CallLimits) {
+  constructor(call: RawCall, http2: ServerHttp2Stream, filter: Http2Filter, limits: CallLimits) {
     this.#call = call;
     this.#http2 = http2;
     this.#filter = filter;
@@ -158,7 +158,7 @@ interface CallInternals {
 }
 
 /** Makes a call that may receive compressed messages use `inflate.ts`. */
-function replaceInflate(call: Call): void {
+function replaceInflate(call: RawCall): void {
   const { call: internals } = call as unknown as { readonly call: CallInternals };
   if (internals.incomingEncoding !== "gzip" && internals.incomingEncoding !== "deflate") return;
   internals.decompressMessage = (framed, encoding) => {

@@ -7,7 +7,7 @@
  */
 import { isIP } from "node:net";
 import ipaddr from "ipaddr.js";
-import { allowsRole, displayName, parseCertificate, type Role } from "./x509/certificate.ts";
+import { allowsRole, displayName, parseCertificate, type TlsRole } from "./x509/certificate.ts";
 
 /** The subject alternative names of a certificate, by type. */
 export interface CertificateNames {
@@ -53,7 +53,7 @@ export function certificateExpiry(certificate: Uint8Array): string | undefined {
 }
 
 /** Returns false only if a DER certificate has a readable extended key usage without the role. */
-export function isValidForRole(certificate: Uint8Array, role: Role): boolean {
+export function isValidForRole(certificate: Uint8Array, role: TlsRole): boolean {
   const parsed = parseCertificate(certificate);
   if (typeof parsed === "string") return true;
   return allowsRole(parsed, role) || parsed.extendedKeyUsage!.includes(ANY_PURPOSE);

@@ -3,7 +3,7 @@ import "reflect-metadata"; // The library needs this polyfill to be loaded first
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import type { Role } from "./x509/certificate.ts";
+import type { TlsRole } from "./x509/certificate.ts";
 
 /** A subject alternative name. */
 export interface AltName {
@@ -32,7 +32,7 @@ const EC_ALGORITHMS: Readonly<Record<string, EcKeyImportParams & { hash: string 
   secp521r1: { name: "ECDSA", namedCurve: "P-521", hash: "SHA-512" },
 };
 
-const PURPOSES: Readonly<Record<Role, string>> = {
+const PURPOSES: Readonly<Record<TlsRole, string>> = {
   server: x509.ExtendedKeyUsage.serverAuth,
   client: x509.ExtendedKeyUsage.clientAuth,
 };
@@ -70,7 +70,7 @@ export async function createRoot(commonName: string, validity: Validity): Promis
 export async function createLeaf(
   ca: KeyPair,
   names: readonly AltName[],
-  roles: readonly Role[],
+  roles: readonly TlsRole[],
   validity: Validity,
 ): Promise<KeyPair> {
   const { keys, key } = await generateKey();
@@ -82,7 +82,7 @@ export async function signLeaf(
   ca: KeyPair,
   publicKey: CryptoKey | Uint8Array<ArrayBuffer>,
   names: readonly AltName[],
-  roles: readonly Role[],
+  roles: readonly TlsRole[],
   validity: Validity,
 ): Promise<X509Certificate> {
   return await signWith(ca, validity, {

@@ -1,9 +1,9 @@
 /** Attributes the failure of a gRPC call to a step, and finds its remedy. */
 import { formatHostPort } from "../../../base/util/host_port.ts";
-import type { Endpoint, Outcome } from "./endpoint.ts";
+import type { CallOutcome, CheckedAddress } from "./endpoint.ts";
 import { connectFailure } from "./network.ts";
 import { explainOtherProtocol } from "./other_protocol.ts";
-import { failed, type Step } from "./step.ts";
+import { type CheckStep, failed } from "./step.ts";
 import { ADD_CLIENT, REISSUE_CLIENT } from "../../net/tls/tls_errors.ts";
 import { connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
 
@@ -109,7 +109,10 @@ const STATUS_CAUSES: readonly Cause[] = [
 ];
 
 /** Returns the failed step of a call that has a `failure`. */
-export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Promise<Step> {
+export async function explainFailure(
+  endpoint: CheckedAddress,
+  outcome: CallOutcome,
+): Promise<CheckStep> {
   const { stages, failure = "", error } = outcome;
   const { proxy, tls } = endpoint.target;
   if (!stages.has("files")) return failed("files", failure, "check that the files can be read");
@@ -137,13 +140,13 @@ export async function explainFailure(endpoint: Endpoint, outcome: Outcome): Prom
 }
 
 /** Returns the failed step if the error, or its cause, knows its remedy. */
-export function explainConnectError(error: unknown): Step | undefined {
+export function explainConnectError(error: unknown): CheckStep | undefined {
   const { code, detail, remedy } = connectErrorOf(error) ?? {};
   const step = code === "proxy" ? "proxy" : code === "proxyUpstream" ? "tcp" : "tls";
   return remedy === undefined ? undefined : failed(step, detail!, remedy);
 }
 
-function unauthenticated({ target }: Endpoint, failure: string): Step | undefined {
+function unauthenticated({ target }: CheckedAddress, failure: string): CheckStep | undefined {
   if (!failure.startsWith("UNAUTHENTICATED")) return undefined;
   const hasToken = target.tokenFile !== undefined || "authorization" in target.headers;
   const remedy = hasToken
@@ -154,7 +157,7 @@ function unauthenticated({ target }: Endpoint, failure: string): Step | undefine
   return failed("authorization", failure, remedy);
 }
 
-function find(causes: readonly Cause[], failure: string): Step | undefined {
+function find(causes: readonly Cause[], failure: string): CheckStep | undefined {
   for (const [pattern, step, remedy] of causes) {
     const match = pattern.exec(failure);
     if (match === null) continue;

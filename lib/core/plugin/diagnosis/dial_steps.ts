@@ -12,9 +12,9 @@ import { targetOf } from "../../net/dial/targets.ts";
 import { readClientTls } from "../../net/tls/client_tls.ts";
 import { TlsFilesError } from "../../net/tls/tls_files.ts";
 import { explainFailure } from "./causes.ts";
-import { Endpoint, type Outcome } from "./endpoint.ts";
+import { type CallOutcome, CheckedAddress } from "./endpoint.ts";
 import { lookUp } from "./network.ts";
-import { type DiagnosisContext, failed, hasFailure, ok, type Step } from "./step.ts";
+import { type CheckStep, type DiagnosisContext, failed, hasFailure, ok } from "./step.ts";
 
 /** The parts of a check that depend on the protocol. */
 export interface GrpcCheck {
@@ -23,7 +23,7 @@ export interface GrpcCheck {
   /** The time that `run` allows for a connection, in milliseconds. */
   readonly deadline: number;
   /** Returns the steps of one address, from {@link connectionSteps} on. */
-  readonly test: (endpoint: Endpoint) => Promise<readonly Step[]>;
+  readonly test: (endpoint: CheckedAddress) => Promise<readonly CheckStep[]>;
   /** Whether `run` copes with this address being unreachable, given those that work. */
   readonly isDispensable: (host: string, working: readonly string[]) => boolean;
 }
@@ -36,7 +36,7 @@ export async function diagnoseDial(
   settings: DialSettings,
   context: DiagnosisContext,
   { headers, deadline, test, isDispensable }: GrpcCheck,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const configured = targetOf(settings, context.folder);
   const target = { ...configured, headers: headers(configured.headers) };
   hideSecrets(settings, target, context);
@@ -47,13 +47,13 @@ export async function diagnoseDial(
     : await lookUp(target.proxy.host, "the proxy URL", context);
   if (dns.step.status === "failed") return withProxyHint([...files, dns.step], settings, target);
   const hosts = target.proxy === undefined ? dns.addresses : [target.host];
-  const results = new Map<string, readonly Step[]>();
+  const results = new Map<string, readonly CheckStep[]>();
   await forEachConcurrently(hosts, MAX_PARALLEL, async (host) => {
-    results.set(host, await test(new Endpoint(target, host, deadline, context)));
+    results.set(host, await test(new CheckedAddress(target, host, deadline, context)));
   });
   const working = hosts.filter((host) => !hasFailure(results.get(host)!));
   const steps = hosts.flatMap((host) =>
-    results.get(host)!.map((step): Step => ({
+    results.get(host)!.map((step): CheckStep => ({
       ...step,
       ...(step.status === "failed" && isDispensable(host, working) && {
         status: "warning",
@@ -70,10 +70,10 @@ export async function diagnoseDial(
  * `failure` that the caller did not expect, the last step explains it.
  */
 export async function connectionSteps(
-  endpoint: Endpoint,
-  outcome: Outcome,
+  endpoint: CheckedAddress,
+  outcome: CallOutcome,
   isExpected: boolean,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const { target: { proxy, tls, host }, address, deadline } = endpoint;
   const via = proxy && formatHostPort(proxy.host, proxy.port);
   const path = [
@@ -90,7 +90,7 @@ export async function connectionSteps(
   return [...path.slice(0, failure.step === "files" ? 0 : at < 0 ? undefined : at), failure];
 }
 
-function slowConnection(time: number, deadline: number): Step {
+function slowConnection(time: number, deadline: number): CheckStep {
   return failed(
     "protocol",
     `connecting took ${(time / 1000).toFixed(1)} s, and Pinnace allows ${deadline / 1000} s`,
@@ -102,7 +102,7 @@ function slowConnection(time: number, deadline: number): Step {
 export async function readFiles(
   { tls, tokenFile, host }: Pick<DialTarget, "tls" | "tokenFile" | "host">,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   try {
     const material = tls && await readClientTls(tls, host, new AbortController().signal);
     if (tokenFile !== undefined) context.hide(await readToken(tokenFile));
@@ -136,10 +136,10 @@ function hideSecrets(settings: DialSettings, target: DialTarget, context: Diagno
 
 /** Points out a proxy variable that other programs would obey, but that this entry does not. */
 function withProxyHint(
-  steps: readonly Step[],
+  steps: readonly CheckStep[],
   { proxy }: DialSettings,
   target: DialTarget,
-): readonly Step[] {
+): readonly CheckStep[] {
   const offered = selectProxy("env", target, processEnvironment);
   if (proxy !== undefined || !offered.ok || offered.proxy === undefined) return steps;
   const hint = "HTTPS_PROXY is set, but it is used only with `proxy: env`";

@@ -3,7 +3,7 @@ import { listFirst, plural } from "../../../base/util/text.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import type { DryRun, LoopbackEndpoint } from "../../../base/model/dry_run.ts";
 import { LOOPBACK_EFFECT } from "../../../base/model/loopback_endpoint.ts";
-import { type Step, unverified, warning } from "./step.ts";
+import { type CheckStep, unverified, warning } from "./step.ts";
 
 export const SERVING = "serving";
 
@@ -17,7 +17,7 @@ const MAX_STEPS = 5;
 export function dryRunSteps(
   { refused, refusedCount, held, untested }: DryRun,
   destination: string,
-): Step[] {
+): CheckStep[] {
   const listed = refused.slice(0, MAX_STEPS);
   const rest = refusedCount - listed.length;
   const steps = listed.map((one, index) => {
@@ -40,13 +40,13 @@ export function dryRunSteps(
 }
 
 /** Warns of the loopback endpoints that reach other machines without a tunnel. */
-export function loopbackStep(objects: readonly LoopbackEndpoint[], remedy: string): Step {
+export function loopbackStep(objects: readonly LoopbackEndpoint[], remedy: string): CheckStep {
   const listed = listFirst(objects.map(({ name, address }) => `${name} (${address})`), MAX_STEPS);
   return warning("endpoints", `a loopback endpoint ${LOOPBACK_EFFECT}: ${listed}`, remedy);
 }
 
 /** Records in the step `permissions` that the dry run has passed. */
-export function withPassedDryRun(steps: readonly Step[]): Step[] {
+export function withPassedDryRun(steps: readonly CheckStep[]): CheckStep[] {
   return steps.map((one) =>
     one.step === "permissions" ? { ...one, detail: `${one.detail}; a dry run refuses none` } : one
   );

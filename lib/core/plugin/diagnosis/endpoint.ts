@@ -9,7 +9,7 @@ import { within } from "./network.ts";
 import type { DiagnosisContext } from "./step.ts";
 
 /** The result of a call. With neither `response` nor `failure`, it ended with the status OK. */
-export interface Outcome {
+export interface CallOutcome {
   /** The stages that were completed. */
   readonly stages: ReadonlySet<DialStage | "http2">;
   /** The time until HTTP/2 was established, in milliseconds. */
@@ -26,7 +26,7 @@ export interface Outcome {
 const MAX_RESPONSE = 1024 * 1024;
 
 /** One address of a sink or source. Each call uses a new connection. */
-export class Endpoint {
+export class CheckedAddress {
   constructor(
     readonly target: DialTarget,
     /** One of the target's resolved addresses, or its name if a proxy resolves it. */
@@ -46,15 +46,15 @@ export class Endpoint {
   }
 
   /** Returns the same address with or without TLS, and without any credentials for the server. */
-  anonymous(secure: boolean): Endpoint {
+  anonymous(secure: boolean): CheckedAddress {
     const { host, port, proxy } = this.target;
     const tls = secure && { tls: { files: { kind: "files" } } as const };
     const target = { host, port, headers: {}, ...(proxy && { proxy }), ...tls };
-    return new Endpoint(target, this.host, this.deadline, this.context);
+    return new CheckedAddress(target, this.host, this.deadline, this.context);
   }
 
   /** Sends the request, if any, half-closes the call and waits for its first message or its end. */
-  async call(path: string, request?: Uint8Array): Promise<Outcome> {
+  async call(path: string, request?: Uint8Array): Promise<CallOutcome> {
     const { target, host, timeout, context: { clock } } = this;
     const stages = new Set<DialStage | "http2">();
     const options = {
@@ -84,7 +84,7 @@ export class Endpoint {
 function exchange(
   stream: PushStream,
   request: Uint8Array | undefined,
-): Promise<Pick<Outcome, "response" | "failure">> {
+): Promise<Pick<CallOutcome, "response" | "failure">> {
   return new Promise((resolve) => {
     const ended = () => resolve(stream.failure === undefined ? {} : { failure: stream.failure });
     if (stream.signal.aborted) return ended();

@@ -5,7 +5,7 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
 import { NameLookup } from "../../net/dns/lookup.ts";
-import { type DiagnosisContext, failed, ok, type Step } from "./step.ts";
+import { type CheckStep, type DiagnosisContext, failed, ok } from "./step.ts";
 import { TimeoutError } from "../../net/connect_error.ts";
 
 /** Runs `task` for at most `ms` milliseconds, and aborts its signal when it ends either way. */
@@ -29,7 +29,7 @@ export async function lookUp(
   host: string,
   setting: string,
   { resolve, clock, timeout }: DiagnosisContext,
-): Promise<{ readonly step: Step; readonly addresses: readonly string[] }> {
+): Promise<{ readonly step: CheckStep; readonly addresses: readonly string[] }> {
   if (isIP(host) !== 0) return { step: ok("dns", `${host} needs no lookup`), addresses: [host] };
   const find = (signal: AbortSignal) => new NameLookup(() => resolve(host), clock).find(signal);
   try {
@@ -47,7 +47,7 @@ export async function lookUp(
 }
 
 /** Explains a failed TCP connection to `address`, which is a proxy's if `step` is `proxy`. */
-export function connectFailure(step: "tcp" | "proxy", address: string, reason: string): Step {
+export function connectFailure(step: "tcp" | "proxy", address: string, reason: string): CheckStep {
   const what = step === "proxy" ? `the proxy ${address}` : address;
   if (reason.includes("ECONNREFUSED")) {
     const remedy = step === "proxy"

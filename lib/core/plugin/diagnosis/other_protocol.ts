@@ -1,9 +1,9 @@
 /** Finds out what a port speaks after HTTP/2 has failed. These attempts send no token or header. */
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { sendRequest } from "../../net/http/client.ts";
-import type { Endpoint, Outcome } from "./endpoint.ts";
+import type { CallOutcome, CheckedAddress } from "./endpoint.ts";
 import { within } from "./network.ts";
-import { failed, type Step } from "./step.ts";
+import { type CheckStep, failed } from "./step.ts";
 import { type ConnectCode, connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
 
 /** A method that changes nothing. Only the connection before it matters. */
@@ -23,9 +23,9 @@ const NO_TLS = failed(
 
 /** Returns the failed step if the port needs TLS, has no TLS, or speaks only HTTP/1. */
 export async function explainOtherProtocol(
-  endpoint: Endpoint,
-  { stages, error }: Outcome,
-): Promise<Step | undefined> {
+  endpoint: CheckedAddress,
+  { stages, error }: CallOutcome,
+): Promise<CheckStep | undefined> {
   const code = connectErrorOf(error)?.code;
   if (endpoint.target.tls === undefined) {
     if (code === "needsTls" || await speaksTls(endpoint)) return NEEDS_TLS;
@@ -56,13 +56,13 @@ const TLS_ANSWERS: readonly (ConnectCode | undefined)[] = [
   "notHttp2",
 ];
 
-async function speaksTls(endpoint: Endpoint): Promise<boolean> {
+async function speaksTls(endpoint: CheckedAddress): Promise<boolean> {
   const { stages, error } = await endpoint.anonymous(true).call(HARMLESS_PATH);
   return stages.has("tls") ||
     TLS_ANSWERS.includes(connectErrorOf(error)?.code);
 }
 
-async function explainHttp1(endpoint: Endpoint): Promise<Step> {
+async function explainHttp1(endpoint: CheckedAddress): Promise<CheckStep> {
   const page = await frontPage(endpoint).catch(() => undefined);
   if (page?.includes("/api/v1/status") && page.includes("/readyz")) {
     return failed(
@@ -85,7 +85,7 @@ async function explainHttp1(endpoint: Endpoint): Promise<Step> {
 }
 
 /** Returns the beginning of the response to `GET /`. */
-function frontPage({ target, timeout, context }: Endpoint): Promise<string> {
+function frontPage({ target, timeout, context }: CheckedAddress): Promise<string> {
   const { host, port, tls, proxy } = target;
   const url = new URL(`${tls ? "https" : "http"}://${formatHostPort(host, port)}/`);
   // The page only refines the message, and must not be fetched past the configured proxy.

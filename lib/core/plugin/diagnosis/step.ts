@@ -6,7 +6,7 @@ import type { Resolve } from "../../net/dial/dial_target.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 
 /** One stage of a connection, and its result. */
-export interface Step {
+export interface CheckStep {
   /** For example `dns`, `proxy`, `tcp`, `tls`, `authorization` or `protocol`. */
   readonly step: string;
   /**
@@ -45,28 +45,28 @@ export interface DiagnosisContext {
   hide(secret: string): void;
 }
 
-export function ok(step: string, detail: string): Step {
+export function ok(step: string, detail: string): CheckStep {
   return { step, status: "ok", detail };
 }
 
-export function failed(step: string, detail: string, remedy: string): Step {
+export function failed(step: string, detail: string, remedy: string): CheckStep {
   return { step, status: "failed", detail, remedy };
 }
 
-export function warning(step: string, detail: string, remedy: string): Step {
+export function warning(step: string, detail: string, remedy: string): CheckStep {
   return { step, status: "warning", detail, remedy };
 }
 
-export function unverified(step: string, detail: string, remedy?: string): Step {
+export function unverified(step: string, detail: string, remedy?: string): CheckStep {
   return { step, status: "unverified", detail, ...(remedy !== undefined && { remedy }) };
 }
 
-export function hasFailure(steps: readonly Step[]): boolean {
+export function hasFailure(steps: readonly CheckStep[]): boolean {
   return steps.some(({ status }) => status === "failed");
 }
 
 /** Returns the steps up to and including the first that failed. */
-export function untilFailure(steps: readonly Step[]): readonly Step[] {
+export function untilFailure(steps: readonly CheckStep[]): readonly CheckStep[] {
   const at = steps.findIndex(({ status }) => status === "failed");
   return at < 0 ? steps : steps.slice(0, at + 1);
 }

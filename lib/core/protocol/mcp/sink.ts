@@ -10,7 +10,7 @@ import { isTrigger } from "../../../base/model/kind.ts";
 import type { RequestResources, Status } from "../../../base/wire/messages.ts";
 import { STREAM_LIMITS } from "../limits.ts";
 import { quote } from "../quote.ts";
-import { digestOf, listDifferences, type Versions } from "../resume/digest.ts";
+import { digestOf, listDifferences, type ResourceVersions } from "../resume/digest.ts";
 import { type SinkPush, type SinkWatchStatus, Watch } from "./sink_watch.ts";
 import type { StreamErrorCode } from "../stream.ts";
 import { isRetained } from "../verdicts.ts";
@@ -236,7 +236,7 @@ export class McpSinkMachine {
     return versions !== undefined;
   }
 
-  #resume(watch: Watch, initialResourceVersions: Versions): RequestResources {
+  #resume(watch: Watch, initialResourceVersions: ResourceVersions): RequestResources {
     if (encodedSize(initialResourceVersions) > MAX_INITIAL_BYTES) return this.#subscribeFull(watch);
     return this.#request(watch.collection, { incremental: true, initialResourceVersions });
   }

@@ -8,7 +8,7 @@ import { Collection } from "../../snapshot/collection.ts";
 import { placeholderResource } from "../initial_versions.ts";
 
 /** Resource versions by name. */
-export type Versions = Readonly<Record<string, string>>;
+export type ResourceVersions = Readonly<Record<string, string>>;
 
 /** Keys of the short forms. They are not resource names, which contain a slash. */
 export const DIGEST_KEY = "$digest";
@@ -25,7 +25,7 @@ const VERSION_LENGTH = 16;
 const bucketsOfCollection = new WeakMap<Collection, string>();
 
 /** Returns the first short form: the version of a collection with these names and versions. */
-export function digestOf(held: Versions): Versions {
+export function digestOf(held: ResourceVersions): ResourceVersions {
   return { [DIGEST_KEY]: Collection.of("", sorted(held)).version };
 }
 
@@ -43,7 +43,10 @@ export function describeBuckets(collection: Collection): string {
  * Returns the second short form: the held versions in the buckets that differ from the source's.
  * Returns undefined if `version`, that of a response, is not from {@link describeBuckets}.
  */
-export function listDifferences(held: () => Versions, version: string): Versions | undefined {
+export function listDifferences(
+  held: () => ResourceVersions,
+  version: string,
+): ResourceVersions | undefined {
   const count = (version.length - BUCKETS_PREFIX.length) / VERSION_LENGTH;
   const isValid = Number.isInteger(count) && count >= 1 && count <= MAX_BUCKETS;
   if (!isValid || !version.startsWith(BUCKETS_PREFIX)) return undefined;
@@ -59,7 +62,10 @@ export function listDifferences(held: () => Versions, version: string): Versions
  * Returns all versions of the holder, from its second short form and the collection that was
  * described to it. Returns undefined if the form does not fit that description.
  */
-export function expandDifferences(form: Versions, described: Collection): Versions | undefined {
+export function expandDifferences(
+  form: ResourceVersions,
+  described: Collection,
+): ResourceVersions | undefined {
   const { [BUCKETS_KEY]: flags = "", ...listed } = form;
   const count = bucketCount(described);
   if (flags.length !== count || !/^[01]+$/.test(flags)) return undefined;
@@ -91,6 +97,6 @@ function bucketOf(name: string, count: number): number {
   return (hash >>> 8) % count;
 }
 
-function sorted(held: Versions): Resource[] {
+function sorted(held: ResourceVersions): Resource[] {
   return Object.keys(held).sort().map((name) => placeholderResource(name, held[name]!));
 }

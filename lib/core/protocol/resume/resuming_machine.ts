@@ -21,14 +21,14 @@ import {
   describeBuckets,
   DIGEST_KEY,
   expandDifferences,
-  type Versions,
+  type ResourceVersions,
   versionsOf,
 } from "./digest.ts";
 import { Blocks } from "../../../base/model/blocks.ts";
 
 /** A request of MCP or of delta xDS. */
 type ResumeRequest =
-  & { readonly initialResourceVersions: Versions; readonly node?: unknown }
+  & { readonly initialResourceVersions: ResourceVersions; readonly node?: unknown }
   & ({ readonly collection: string } | { readonly typeUrl: string });
 
 /** A first request that the wrapped machine has not seen yet. */
@@ -148,7 +148,7 @@ export class ResumingMachine<Request extends ResumeRequest> implements StreamMac
       : undefined;
   }
 
-  #pass(request: Request, initialResourceVersions: Versions): void {
+  #pass(request: Request, initialResourceVersions: ResourceVersions): void {
     const received = this.#inner.receive({ ...request, node: this.#node, initialResourceVersions });
     if (received.ok) this.#events.push(...received.events);
     else this.#failure ??= received;

@@ -6,7 +6,7 @@ import type { TcpEntry } from "../../../base/wire/tcp_entry.ts";
 import type { TcpService } from "./tcp_changes.ts";
 
 /** A service as one kind of client ranks it. */
-export interface Claimant {
+export interface PortClaimant {
   /** `namespace/name`. */
   readonly name: string;
   /** The connections that it asks for: `PORT ADDRESS`, or `PORT` for those to any address. */
@@ -20,7 +20,7 @@ export interface Claimant {
 }
 
 /** `range` is the value of `defaults.addresses`. */
-type Describe = (service: TcpService, range: string | undefined) => Claimant;
+type Describe = (service: TcpService, range: string | undefined) => PortClaimant;
 
 export const CLAIMANT_OF: Readonly<Record<OrderedClient, Describe>> = {
   /** See `anyAddress` in `core/view/envoy/listener_part.ts`. */

@@ -7,18 +7,18 @@
  */
 import type { Collection } from "../../snapshot/collection.ts";
 import { DEFAULT_PLACE, placeOf, placeRecord } from "../../snapshot/port_order.ts";
-import type { Claimant } from "./claimants.ts";
+import type { PortClaimant } from "./claimants.ts";
 
 /** An added, edited, renamed or removed service. */
 export interface ClaimChange {
   /** Its name before the change. Undefined for a new service. */
   readonly from: string | undefined;
   /** Undefined if it no longer has a TCP port. */
-  readonly to: Claimant | undefined;
+  readonly to: PortClaimant | undefined;
 }
 
 interface Member {
-  readonly claimant: Claimant;
+  readonly claimant: PortClaimant;
   place: number;
 }
 
@@ -31,7 +31,7 @@ export class PortQueues {
   readonly #queues = new Map<string, Member[]>();
   #places: Collection;
 
-  constructor(claimants: Iterable<Claimant>, places: Collection) {
+  constructor(claimants: Iterable<PortClaimant>, places: Collection) {
     this.#places = places;
     for (const claimant of claimants) {
       const member = this.#memberOf(claimant, claimant.name);
@@ -72,7 +72,7 @@ export class PortQueues {
     return this.#record(leaving, entering);
   }
 
-  #memberOf(claimant: Claimant, formerName: string | undefined): Member {
+  #memberOf(claimant: PortClaimant, formerName: string | undefined): Member {
     const stored = formerName === undefined ? undefined : placeOf(this.#places, formerName);
     const { ownPlace = DEFAULT_PLACE, isFixed } = claimant;
     return { claimant, place: isFixed ? ownPlace : stored ?? ownPlace };

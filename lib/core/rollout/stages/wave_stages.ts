@@ -15,9 +15,9 @@ import { changesOf } from "../../snapshot/changes_of.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../snapshot/snapshot.ts";
 import {
-  type Group,
   groupsOf,
   hostsOf,
+  type RelatedObjects,
   STAGED_KINDS,
   type StagedObject,
 } from "../../safety/stages/objects.ts";
@@ -263,12 +263,13 @@ export class WaveStages {
   }
 
   #runOf(
-    whole: Group,
+    whole: RelatedObjects,
     previous: Timing | undefined,
     wanted: Snapshot,
     { now, pause, isWithdrawn }: StageInput,
   ): Run | undefined {
-    const hasWithdrawn = ({ served }: Group) => this.#hasWithdrawn(served.map(nameOf), isWithdrawn);
+    const hasWithdrawn = ({ served }: RelatedObjects) =>
+      this.#hasWithdrawn(served.map(nameOf), isWithdrawn);
     const group = hasWithdrawn(whole) ? withoutParts(whole, hasWithdrawn) : whole;
     if (group !== whole && group.served.length === 0) {
       this.#stager.forget(group.hosts);
@@ -298,7 +299,7 @@ export class WaveStages {
 
   #substitutesOf(
     { objects }: RunningStage,
-    group: Group,
+    group: RelatedObjects,
     wanted: Snapshot,
     isWithdrawn: StageInput["isWithdrawn"],
   ): Substitute[] {

@@ -11,17 +11,23 @@ import { onPorts } from "../../snapshot/endpoints.ts";
 import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { encode } from "./encode.ts";
 import { implicitRoutes } from "./implicit_routes.ts";
-import type { Decoded, DefinedSubset, Endpoint, Layout, Route } from "./layout.ts";
-import { type Group, ROUTE, RULE, type StagedObject, temporaryName } from "./objects.ts";
+import type {
+  Decoded,
+  DefinedSubset,
+  LayoutEndpoint,
+  LayoutRoute,
+  TrafficLayout,
+} from "./layout.ts";
+import { type RelatedObjects, ROUTE, RULE, type StagedObject, temporaryName } from "./objects.ts";
 import { distinctForms } from "./repeated_endpoints.ts";
 
-export type Entry = Decoded<SpecByKind["ServiceEntry"]>;
-export type Rule = Decoded<SpecByKind["DestinationRule"]>;
+export type EntrySpec = Decoded<SpecByKind["ServiceEntry"]>;
+export type RuleSpec = Decoded<SpecByKind["DestinationRule"]>;
 
 export interface Objects {
-  readonly entries: readonly Entry[];
+  readonly entries: readonly EntrySpec[];
   readonly workloads: readonly Decoded<WorkloadEntry>[];
-  readonly rules: readonly Rule[];
+  readonly rules: readonly RuleSpec[];
   readonly routes: readonly Decoded<SpecByKind["VirtualService"]>[];
 }
 
@@ -29,15 +35,15 @@ export interface Edit {
   readonly before: Objects;
   readonly after: Objects;
   /** Its endpoints and subsets are in the wanted successors of their objects. */
-  readonly served: Layout;
-  readonly wanted: Layout;
+  readonly served: TrafficLayout;
+  readonly wanted: TrafficLayout;
   /**
    * The wanted versions of each served entry that has one, also under other names. There are several
    * if the edit divides its hosts.
    */
-  readonly successors: ReadonlyMap<Entry, readonly Entry[]>;
+  readonly successors: ReadonlyMap<EntrySpec, readonly EntrySpec[]>;
   /** The wanted routes of new hosts, which replace no route and so do not wait. */
-  readonly newRoutes: readonly Route[];
+  readonly newRoutes: readonly LayoutRoute[];
 }
 
 export interface Surroundings {
@@ -46,11 +52,11 @@ export interface Surroundings {
   /** Returns the source label of a wanted entry's owner. Its endpoints lack it unless merged. */
   readonly ownerOf?: ((entry: string) => string) | undefined;
   /** Further endpoints of the hosts, which stages cannot change. */
-  readonly others?: readonly Pick<Endpoint, "hosts" | "labels">[] | undefined;
+  readonly others?: readonly Pick<LayoutEndpoint, "hosts" | "labels">[] | undefined;
 }
 
 /** Returns undefined if the served routes cannot be kept beside the wanted objects. */
-export function readEdit(group: Group, surroundings: Surroundings): Edit | undefined {
+export function readEdit(group: RelatedObjects, surroundings: Surroundings): Edit | undefined {
   const { mayRetain = () => true, ownerOf, others = [] } = surroundings;
   const isRule = ({ kind }: StagedObject) => kind === ROUTE || kind === RULE;
   if (group.served.some((one) => isRule(one) && !mayRetain(one))) return undefined;
@@ -71,17 +77,20 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
   }));
   const ruleSuccessors = pair(before.rules, after.rules, ruleHosts);
 
-  const fixed = others.map((one, at): [string, Endpoint] => [`${at}`, { ...one, isFixed: true }]);
+  const fixed = others.map((
+    one,
+    at,
+  ): [string, LayoutEndpoint] => [`${at}`, { ...one, isFixed: true }]);
   const otherHosts = others.flatMap(({ hosts }) => hosts);
   const hostsBefore = hostsIn(before, otherHosts);
   const hostsAfter = hostsIn(after, otherHosts);
-  const isKnownIn = ({ routes }: Objects, hosts: Layout["hosts"]) => {
+  const isKnownIn = ({ routes }: Objects, hosts: TrafficLayout["hosts"]) => {
     const routed = new Set(routes.flatMap(entryHosts));
     return (host: string) => hosts.has(host) || routed.has(host);
   };
   const wasKnown = isKnownIn(before, hostsBefore);
   const isKnown = isKnownIn(after, hostsAfter);
-  const continues = ({ origin }: Route) =>
+  const continues = ({ origin }: LayoutRoute) =>
     origin.spec.hosts.length === 0 ||
     entryHosts(origin).some((one) => wasKnown(one) && isKnown(one));
   const oldRoutes = before.routes.map(toRoute).filter(continues);
@@ -93,12 +102,12 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
     .map((hosts) => hosts.filter((host) => hostsBefore.has(host)));
 
   const wantedNames = new Set(after.entries.map(({ resource }) => resource.name));
-  const retainable = (entry: Entry): [string, Endpoint][] => {
+  const retainable = (entry: EntrySpec): [string, LayoutEndpoint][] => {
     // If its hosts end and its name passes to others, those must not get its endpoints.
     if (!successors.has(entry) && wantedNames.has(entry.resource.name)) return [];
     return (successors.get(entry) ?? [entry]).flatMap((holder) => retainableIn(holder, entry));
   };
-  const retainableIn = (holder: Entry, entry: Entry): [string, Endpoint][] => {
+  const retainableIn = (holder: EntrySpec, entry: EntrySpec): [string, LayoutEndpoint][] => {
     const siteOf = ({ labels }: WorkloadEntry) =>
       labels[SOURCE_LABEL] ?? ownerOf?.(holder.resource.name);
     // A site that has no endpoint left has lost its tunnel or its rights, or is withdrawn.
@@ -116,7 +125,7 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
   // the endpoints of one that had only a route.
   const isNew = (host: string) => hostsAfter.has(host) && !wasKnown(host);
   const subsets = after.rules.flatMap((rule) => subsetsOf(rule, rule));
-  const served: Layout = {
+  const served: TrafficLayout = {
     routes: [...oldRoutes, ...implicitRoutes(oldRoutes, routes, services)],
     subsets: distinct([
       ...before.rules.flatMap((rule) => subsetsOf(rule, ruleSuccessors.get(rule) ?? rule)),
@@ -130,7 +139,7 @@ export function readEdit(group: Group, surroundings: Surroundings): Edit | undef
     ]),
     hosts: hostsBefore,
   };
-  const wanted: Layout = {
+  const wanted: TrafficLayout = {
     routes: [...routes, ...implicitRoutes(routes, oldRoutes, services)],
     subsets,
     endpoints: new Map([
@@ -147,7 +156,7 @@ export function entryHosts({ spec }: Decoded<{ readonly hosts: readonly string[]
   return spec.hosts.map((host) => host.toLowerCase());
 }
 
-function ruleHosts({ spec }: Rule): string[] {
+function ruleHosts({ spec }: RuleSpec): string[] {
   return [spec.host.toLowerCase()];
 }
 
@@ -173,7 +182,7 @@ function movedAside<Kind extends typeof RULE | typeof ROUTE, One extends Decoded
 const decoded = cachedByIdentity((_: object): { value?: Decoded<object> } => ({}));
 
 /** Returns the ServiceEntries among `objects`, or none if one of them is malformed. */
-export function decodeEntries(objects: readonly StagedObject[]): readonly Entry[] {
+export function decodeEntries(objects: readonly StagedObject[]): readonly EntrySpec[] {
   return decodeAll(objects.filter(({ kind }) => kind === SERVICE_ENTRY))?.entries ?? [];
 }
 
@@ -218,11 +227,11 @@ function pair<One extends Decoded<object>>(
 
 /** Returns the entries that take over the hosts which only `old` has, and which `next` leaves. */
 function furtherSuccessors(
-  old: Entry,
-  next: Entry,
-  before: readonly Entry[],
-  after: readonly Entry[],
-): Entry[] {
+  old: EntrySpec,
+  next: EntrySpec,
+  before: readonly EntrySpec[],
+  after: readonly EntrySpec[],
+): EntrySpec[] {
   const left = entryHosts(old).filter((host) => !entryHosts(next).includes(host));
   if (left.length === 0) return [];
   const declared = new Set(before.filter((one) => one !== old).flatMap(entryHosts));
@@ -231,8 +240,8 @@ function furtherSuccessors(
 }
 
 /** Whether the old routes find their ports and workloads in the next version of an entry. */
-function keepsReach(old: Entry, next: Entry, named: ReadonlySet<number>): boolean {
-  const selectorOf = ({ spec: { workloadSelector }, resource }: Entry) =>
+function keepsReach(old: EntrySpec, next: EntrySpec, named: ReadonlySet<number>): boolean {
+  const selectorOf = ({ spec: { workloadSelector }, resource }: EntrySpec) =>
     workloadSelector && `${namespaceOf(resource.name)} ${canonicalJson(workloadSelector)}`;
   const numbers = new Set(next.spec.ports.map(({ number }) => number));
   return selectorOf(old) === selectorOf(next) &&
@@ -247,7 +256,7 @@ function portsNamedBy(routes: Objects["routes"]): Set<number> {
   ]));
 }
 
-function hostsIn({ entries }: Objects, others: readonly string[]): Layout["hosts"] {
+function hostsIn({ entries }: Objects, others: readonly string[]): TrafficLayout["hosts"] {
   const hosts = new Map<string, "inline" | "selector">(others.map((host) => [host, "inline"]));
   for (const entry of entries) {
     for (const host of entryHosts(entry)) {
@@ -258,7 +267,7 @@ function hostsIn({ entries }: Objects, others: readonly string[]): Layout["hosts
   return hosts;
 }
 
-function toRoute(origin: Route["origin"]): Route {
+function toRoute(origin: LayoutRoute["origin"]): LayoutRoute {
   return { name: origin.resource.name, spec: origin.spec, origin };
 }
 
@@ -267,16 +276,16 @@ function distinct(subsets: readonly DefinedSubset[]): DefinedSubset[] {
   return [...new Map(subsets.map((one) => [`${one.rule} ${one.spec.name}`, one])).values()];
 }
 
-function subsetsOf({ spec: { host, subsets } }: Rule, holder: Rule): DefinedSubset[] {
+function subsetsOf({ spec: { host, subsets } }: RuleSpec, holder: RuleSpec): DefinedSubset[] {
   return subsets.map((spec) => ({ rule: holder.resource.name, host: host.toLowerCase(), spec }));
 }
 
 /** Returns the endpoints of `entry` as `holder` would list them. Each keeps its target ports. */
 function inlineOf(
-  entry: Entry,
-  holder: Entry,
+  entry: EntrySpec,
+  holder: EntrySpec,
   isIncluded: (endpoint: WorkloadEntry) => boolean,
-): [string, Endpoint][] {
+): [string, LayoutEndpoint][] {
   const { resource: { name }, spec: { ports } } = holder;
   const hosts = entryHosts(holder);
   const isFixed = isOfRegistry(holder.resource);
@@ -293,7 +302,7 @@ function inlineOf(
   });
 }
 
-function workloadsOf({ entries, workloads }: Objects): [string, Endpoint][] {
+function workloadsOf({ entries, workloads }: Objects): [string, LayoutEndpoint][] {
   return workloads.map((workload) => {
     const { name } = workload.resource;
     const labels = { ...workload.spec.labels, ...workload.labels };

@@ -1,26 +1,26 @@
 /** Chooses whether a stage has an endpoint, and with which labels. */
 import { SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
 import {
-  type Endpoint,
-  type Endpoints,
   hasMember,
+  type LayoutEndpoint,
+  type LayoutEndpoints,
+  type LayoutTarget,
   membersOf,
   selects,
-  type Target,
 } from "./layout.ts";
 import { idOfForm } from "./repeated_endpoints.ts";
 
 export interface Demands {
   /** The targets that must have exactly their served endpoints. */
-  readonly unchanged: readonly Target[];
+  readonly unchanged: readonly LayoutTarget[];
   /** The targets that must have exactly their wanted endpoints. */
-  readonly changed: readonly Target[];
+  readonly changed: readonly LayoutTarget[];
   /** The targets that keep their served endpoints where the other demands allow it. */
-  readonly lingering: readonly Target[];
+  readonly lingering: readonly LayoutTarget[];
 }
 
 export interface Forms {
-  readonly endpoints: Map<string, Endpoint>;
+  readonly endpoints: Map<string, LayoutEndpoint>;
   /** The ids of the endpoints for which the demands contradict each other. */
   readonly conflicts: readonly string[];
 }
@@ -29,8 +29,12 @@ export interface Forms {
  * Returns the wanted endpoints, as far as the demands allow. A conflict never removes one, and an
  * inline endpoint then has both its forms.
  */
-export function chooseForms(served: Endpoints, wanted: Endpoints, demands: Demands): Forms {
-  const endpoints = new Map<string, Endpoint>();
+export function chooseForms(
+  served: LayoutEndpoints,
+  wanted: LayoutEndpoints,
+  demands: Demands,
+): Forms {
+  const endpoints = new Map<string, LayoutEndpoint>();
   const conflicts: string[] = [];
   for (const id of new Set([...wanted.keys(), ...served.keys()])) {
     const before = served.get(id);
@@ -49,10 +53,10 @@ export function chooseForms(served: Endpoints, wanted: Endpoints, demands: Deman
 
 /** Returns the forms that meet the demands, best first. Undefined stands for no endpoint. */
 function allowedForms(
-  before: Endpoint | undefined,
-  after: Endpoint | undefined,
+  before: LayoutEndpoint | undefined,
+  after: LayoutEndpoint | undefined,
   { unchanged, changed, lingering }: Demands,
-): (Endpoint | undefined)[] {
+): (LayoutEndpoint | undefined)[] {
   const held = unchanged.filter((target) => selects(target, before));
   const kept = lingering.filter((target) => selects(target, before));
   const candidates = after === undefined
@@ -69,19 +73,22 @@ function allowedForms(
   return keeping.length > 0 ? keeping : allowed;
 }
 
-function isOfOtherSite(before: Endpoint, after: Endpoint): boolean {
+function isOfOtherSite(before: LayoutEndpoint, after: LayoutEndpoint): boolean {
   const from = before.labels[SOURCE_LABEL];
   const to = after.labels[SOURCE_LABEL];
   return from !== undefined && to !== undefined && from !== to;
 }
 
-function withLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoint {
+function withLabelsOf(targets: readonly LayoutTarget[], endpoint: LayoutEndpoint): LayoutEndpoint {
   const labels = Object.assign({}, endpoint.labels, ...targets.map((target) => target.labels));
   return { ...endpoint, labels };
 }
 
 /** Policies may select a WorkloadEntry by its labels, so only an inline endpoint loses any. */
-function withoutLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoint {
+function withoutLabelsOf(
+  targets: readonly LayoutTarget[],
+  endpoint: LayoutEndpoint,
+): LayoutEndpoint {
   if (endpoint.inline === undefined) return endpoint;
   const selecting = targets.filter((target) => selects(target, endpoint));
   const labels = Object.entries(endpoint.labels)
@@ -94,11 +101,11 @@ function withoutLabelsOf(targets: readonly Target[], endpoint: Endpoint): Endpoi
  * lose its last endpoint to that gets its own members too, or else prevails.
  */
 export function refill(
-  endpoints: Endpoints,
-  source: Endpoints,
-  targets: readonly Target[],
-  routed: readonly Target[],
-): Endpoints {
+  endpoints: LayoutEndpoints,
+  source: LayoutEndpoints,
+  targets: readonly LayoutTarget[],
+  routed: readonly LayoutTarget[],
+): LayoutEndpoints {
   let result = endpoints;
   for (const target of targets) {
     if (hasMember(target, result)) continue;

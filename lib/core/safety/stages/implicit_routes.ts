@@ -1,6 +1,6 @@
 /** Describes what Istio does for a host without a VirtualService: every endpoint gets traffic. */
 import { specCodec, type VirtualService } from "../../../base/wire/istio.ts";
-import type { Route } from "./layout.ts";
+import type { LayoutRoute } from "./layout.ts";
 import { ROUTE, temporaryName } from "./objects.ts";
 
 /**
@@ -8,12 +8,12 @@ import { ROUTE, temporaryName } from "./objects.ts";
  * `services` lists hosts that have the same endpoints.
  */
 export function implicitRoutes(
-  own: readonly Route[],
-  others: readonly Route[],
+  own: readonly LayoutRoute[],
+  others: readonly LayoutRoute[],
   services: readonly (readonly string[])[],
-): Route[] {
+): LayoutRoute[] {
   const covered = new Set(own.flatMap(meshHostsOf));
-  const routes: Route[] = [];
+  const routes: LayoutRoute[] = [];
   for (const other of others) {
     const uncovered = meshHostsOf(other).filter((host) => !covered.has(host));
     const service = services.find((hosts) => hosts.some((host) => uncovered.includes(host)));
@@ -31,7 +31,7 @@ export function implicitRoutes(
   return routes;
 }
 
-function meshHostsOf({ spec: { hosts, gateways } }: Route): string[] {
+function meshHostsOf({ spec: { hosts, gateways } }: LayoutRoute): string[] {
   const isOfMesh = gateways.length === 0 || gateways.includes("mesh");
   return isOfMesh ? hosts.map((host) => host.toLowerCase()) : [];
 }

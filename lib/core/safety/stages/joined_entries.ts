@@ -5,20 +5,20 @@
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
-import { decodeEntries, type Entry, entryHosts } from "./edit.ts";
+import { decodeEntries, entryHosts, type EntrySpec } from "./edit.ts";
 import { encode } from "./encode.ts";
-import { type Group, type StagedObject, temporaryName } from "./objects.ts";
+import { type RelatedObjects, type StagedObject, temporaryName } from "./objects.ts";
 
 /** Returns the group with a wanted entry for each of the served ones that an entry joins. */
-export function withEntriesApart(group: Group): Group {
+export function withEntriesApart(group: RelatedObjects): RelatedObjects {
   const served = decodeEntries(group.served);
   if (served.length < 2) return group;
   const wanted = decodeEntries(group.wanted);
   const names = new Set(wanted.map(({ resource }) => resource.name));
   const positions = new Map(served.map((old, at) => [old, at]));
-  const byHost = new Multimap<Entry>();
+  const byHost = new Multimap<EntrySpec>();
   for (const old of served) for (const host of entryHosts(old)) byHost.add(host, old);
-  const joinedBy = (entry: Entry): Entry[] => {
+  const joinedBy = (entry: EntrySpec): EntrySpec[] => {
     const found = new Set(entryHosts(entry).flatMap((host) => [...byHost.get(host)]));
     return [...found].sort((a, b) => positions.get(a)! - positions.get(b)!);
   };
@@ -32,13 +32,14 @@ export function withEntriesApart(group: Group): Group {
  * hosts, and `taken` the names of the wanted entries.
  */
 function partsOf(
-  entry: Entry,
-  joined: readonly Entry[],
+  entry: EntrySpec,
+  joined: readonly EntrySpec[],
   taken: ReadonlySet<string>,
 ): StagedObject[] | undefined {
   const { name } = entry.resource;
   const hosts = entryHosts(entry);
-  const commonWith = (old: Entry): string[] => entryHosts(old).filter((one) => hosts.includes(one));
+  const commonWith = (old: EntrySpec): string[] =>
+    entryHosts(old).filter((one) => hosts.includes(one));
   const common = joined.flatMap(commonWith);
   // Entries with a host in common are the halves of a rename, or one service with several ports.
   const areApart = new Set(common).size === common.length;
@@ -46,13 +47,15 @@ function partsOf(
 
   const first = joined.find(({ resource }) => resource.name === name) ?? joined[0]!;
   const others = joined.filter((old) => old !== first);
-  const nameFor = (old: Entry): string => {
+  const nameFor = (old: EntrySpec): string => {
     const own = old.resource.name;
     const mayKeep = (own === name || !taken.has(own)) && namespaceOf(own) === namespaceOf(name);
     return mayKeep ? own : temporaryName(name, commonWith(old));
   };
-  const part = (name: string, fields: Pick<Entry["spec"], "hosts" | "addresses">): StagedObject =>
-    encode(SERVICE_ENTRY, entry, { ...entry.spec, ...fields }, { name });
+  const part = (
+    name: string,
+    fields: Pick<EntrySpec["spec"], "hosts" | "addresses">,
+  ): StagedObject => encode(SERVICE_ENTRY, entry, { ...entry.spec, ...fields }, { name });
   const elsewhere = new Set(others.flatMap((old) => [...commonWith(old), ...old.spec.addresses]));
   const isFree = (one: string): boolean => !elsewhere.has(one);
   return [

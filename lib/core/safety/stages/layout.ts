@@ -13,7 +13,7 @@ export interface Decoded<Spec> {
   readonly labels: StringMap;
 }
 
-export interface Route {
+export interface LayoutRoute {
   readonly name: string;
   readonly spec: VirtualService;
   /** The object that has its metadata. */
@@ -29,7 +29,7 @@ export interface DefinedSubset {
   readonly spec: Subset;
 }
 
-export interface Endpoint {
+export interface LayoutEndpoint {
   readonly hosts: readonly string[];
   readonly labels: StringMap;
   /** Set if stages can neither change nor delay it, such as an instance of a registry. */
@@ -47,18 +47,18 @@ export interface Endpoint {
 }
 
 /** By an id that an endpoint keeps when its labels change. */
-export type Endpoints = ReadonlyMap<string, Endpoint>;
+export type LayoutEndpoints = ReadonlyMap<string, LayoutEndpoint>;
 
-export interface Layout {
-  readonly routes: readonly Route[];
+export interface TrafficLayout {
+  readonly routes: readonly LayoutRoute[];
   readonly subsets: readonly DefinedSubset[];
-  readonly endpoints: Endpoints;
+  readonly endpoints: LayoutEndpoints;
   /** The hosts that have an entry. One with a selector may have pods besides `endpoints`. */
   readonly hosts: ReadonlyMap<string, "inline" | "selector">;
 }
 
 /** A set of endpoints to which routes send traffic. */
-export interface Target {
+export interface LayoutTarget {
   /** Equal for targets with the same host, subset name and labels. */
   readonly id: string;
   /** Equal for targets that select the same endpoints. */
@@ -73,14 +73,19 @@ export interface Target {
   readonly share: number;
 }
 
-export function targetOf(host: string, name: string, subset?: DefinedSubset, share = 0): Target {
+export function targetOf(
+  host: string,
+  name: string,
+  subset?: DefinedSubset,
+  share = 0,
+): LayoutTarget {
   const labels = subset?.spec.labels ?? {};
   const selection = `${host} ${subset || name === "" ? canonicalJson(labels) : name}`;
   return { id: `${name} ${selection}`, selection, host, name, labels, subset, share };
 }
 
 /** Returns a target for each destination that gets traffic. */
-export function targetsOf({ routes, subsets }: Layout): Target[] {
+export function targetsOf({ routes, subsets }: TrafficLayout): LayoutTarget[] {
   const definitions = Map.groupBy(subsets, ({ host, spec }) => `${host} ${spec.name}`);
   const splits = routes.flatMap(({ spec }) => [...spec.http, ...spec.tls, ...spec.tcp])
     .map(({ route }) => withTraffic(route))
@@ -98,24 +103,24 @@ export function targetsOf({ routes, subsets }: Layout): Target[] {
 }
 
 /** Whether a target has all endpoints of its host. */
-export function selectsAll(target: Target): boolean {
+export function selectsAll(target: LayoutTarget): boolean {
   return !isUndefined(target) && Object.keys(target.labels).length === 0;
 }
 
-export function isUndefined({ name, subset }: Target): boolean {
+export function isUndefined({ name, subset }: LayoutTarget): boolean {
   return name !== "" && subset === undefined;
 }
 
-export function selects(target: Target, endpoint: Endpoint | undefined): boolean {
+export function selects(target: LayoutTarget, endpoint: LayoutEndpoint | undefined): boolean {
   return endpoint !== undefined && !isUndefined(target) && endpoint.hosts.includes(target.host) &&
     hasLabels(endpoint, target.labels);
 }
 
-export function hasMember(target: Target, endpoints: Endpoints): boolean {
+export function hasMember(target: LayoutTarget, endpoints: LayoutEndpoints): boolean {
   return endpoints.values().some((endpoint) => selects(target, endpoint));
 }
 
 /** Returns the ids of the endpoints that a target selects. */
-export function membersOf(target: Target, endpoints: Endpoints): string[] {
+export function membersOf(target: LayoutTarget, endpoints: LayoutEndpoints): string[] {
   return endpoints.keys().filter((id) => selects(target, endpoints.get(id))).toArray();
 }

@@ -16,15 +16,15 @@ import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { chooseForms, type Demands, refill } from "./endpoint_forms.ts";
 import {
   type DefinedSubset,
-  type Endpoint,
   hasMember,
   isUndefined,
-  type Layout,
+  type LayoutEndpoint,
+  type LayoutTarget,
   membersOf,
   selects,
   selectsAll,
-  type Target,
   targetsOf,
+  type TrafficLayout,
 } from "./layout.ts";
 import { canImprove, hasPin, pin } from "./temporary_routes.ts";
 
@@ -33,7 +33,7 @@ export type StageName = "prepare" | "switch" | "drain";
 /** The state of the proxies, which may be older than the served layout. */
 export interface History {
   /** The targets of the routes that were replaced a moment ago. */
-  readonly lingering: readonly Target[];
+  readonly lingering: readonly LayoutTarget[];
   /** Whether a switch must still wait for them. After an outage, they linger for longer than that. */
   readonly isDraining: boolean;
   /** Whether proxies have had the time to get the served subsets and endpoints. */
@@ -46,9 +46,9 @@ export interface History {
 
 export interface Stage {
   readonly name: StageName;
-  readonly layout: Layout;
+  readonly layout: TrafficLayout;
   /** The targets whose hosts must keep an entry. */
-  readonly needed: readonly Target[];
+  readonly needed: readonly LayoutTarget[];
   /** Whether it has additions that proxies must get before the switch. */
   readonly needsPause: boolean;
   /** Whether it leads to or from a temporary route. */
@@ -64,11 +64,15 @@ const EPSILON = 1e-9;
  * Returns undefined if the edit repairs a broken route, which must not wait. So it does if a wanted
  * route leads to a host that loses its entry, which a stage would have to keep for ever.
  */
-export function nextStage(served: Layout, wanted: Layout, history: History): Stage | undefined {
+export function nextStage(
+  served: TrafficLayout,
+  wanted: TrafficLayout,
+  history: History,
+): Stage | undefined {
   const old = targetsOf(served);
   const planned = targetsOf(wanted);
   const replaced = without(old, planned);
-  const fails = (target: Target): boolean => isBroken(target, served, wanted);
+  const fails = (target: LayoutTarget): boolean => isBroken(target, served, wanted);
   // A route has no effect until its host gets an entry, so one that would then fail is replaced first.
   const atProxies = history.isSettled ? replaced : [...replaced, ...history.lingering];
   const dormant = atProxies.filter(({ host }) => isOfNewService(host, served, wanted));
@@ -84,7 +88,7 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
     };
   }
   if (replaced.some(fails)) return undefined;
-  const losesEntry = ({ host }: Target) => served.hosts.has(host) && !wanted.hosts.has(host);
+  const losesEntry = ({ host }: LayoutTarget) => served.hosts.has(host) && !wanted.hosts.has(host);
   if (planned.some(losesEntry)) return undefined;
 
   // 1. A pin separates the endpoints only once every proxy has it.
@@ -126,7 +130,7 @@ export function nextStage(served: Layout, wanted: Layout, history: History): Sta
 }
 
 /** Whether a host has no entry yet, and shares no endpoint with a host that has one. */
-function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
+function isOfNewService(host: string, served: TrafficLayout, wanted: TrafficLayout): boolean {
   if (served.hosts.has(host)) return false;
   const own = wanted.endpoints.values().filter(({ hosts }) => hosts.includes(host));
   return !own.flatMap(({ hosts }) => hosts).some((one) => served.hosts.has(one));
@@ -136,7 +140,7 @@ function isOfNewService(host: string, served: Layout, wanted: Layout): boolean {
  * Returns the served layout, with those changes that stages cannot delay. A host that gets its entry
  * needs the subsets and endpoints for the route that it has already.
  */
-function unchanged(served: Layout, wanted: Layout): Layout {
+function unchanged(served: TrafficLayout, wanted: TrafficLayout): TrafficLayout {
   const own = served.endpoints.entries().filter(([, { isFixed }]) => !isFixed);
   const fixed = wanted.endpoints.entries().filter(([, { isFixed }]) => isFixed);
   const starting = targetsOf(served).filter(({ host }) => !served.hosts.has(host));
@@ -153,7 +157,7 @@ interface Advance {
   readonly contestedHosts: ReadonlySet<string>;
 }
 
-function advance(served: Layout, goal: Layout, history: History): Advance {
+function advance(served: TrafficLayout, goal: TrafficLayout, history: History): Advance {
   const { lingering, isDraining, isSettled } = history;
   const old = targetsOf(served);
   const next = targetsOf(goal);
@@ -168,7 +172,7 @@ function advance(served: Layout, goal: Layout, history: History): Advance {
     const demands = { unchanged: [], changed: next, lingering };
     const forms = chooseForms(served.endpoints, goal.endpoints, demands);
     // A new endpoint without a share waits while an old route could still send it traffic.
-    const isEarly = (id: string, endpoint: Endpoint): boolean =>
+    const isEarly = (id: string, endpoint: LayoutEndpoint): boolean =>
       !served.endpoints.has(id) && !endpoint.isFixed &&
       !next.some((target) => selects(target, endpoint)) &&
       lingering.some((target) => selects(target, endpoint));
@@ -212,10 +216,10 @@ function advance(served: Layout, goal: Layout, history: History): Advance {
 
 /** Returns the hosts with an endpoint that could not linger in its old target and join its new one. */
 function hostsRelabelledLater(
-  old: readonly Target[],
-  next: readonly Target[],
-  served: Layout,
-  goal: Layout,
+  old: readonly LayoutTarget[],
+  next: readonly LayoutTarget[],
+  served: TrafficLayout,
+  goal: TrafficLayout,
 ): string[] {
   const ending = old.filter((one) => !next.some(({ selection }) => selection === one.selection));
   const demands = { unchanged: ending, changed: next, lingering: [] };
@@ -227,26 +231,33 @@ function hostsRelabelledLater(
 
 /** A destination without a subset whose share stays the same must take whatever the others need. */
 function demandsOf(
-  old: readonly Target[],
-  next: readonly Target[],
-  served: Layout,
+  old: readonly LayoutTarget[],
+  next: readonly LayoutTarget[],
+  served: TrafficLayout,
 ): Omit<Demands, "lingering"> {
   const falling = shrinking(old, next);
   const rising = new Set(shrinking(next, old));
-  const isFalling = ({ selection }: Target) => falling.some((one) => one.selection === selection);
+  const isFalling = ({ selection }: LayoutTarget) =>
+    falling.some((one) => one.selection === selection);
   return {
     unchanged: falling.filter((target) => hasMember(target, served.endpoints)),
     changed: next.filter((target) => selectsAll(target) ? rising.has(target) : !isFalling(target)),
   };
 }
 
-function without(targets: readonly Target[], others: readonly Target[]): Target[] {
+function without(
+  targets: readonly LayoutTarget[],
+  others: readonly LayoutTarget[],
+): LayoutTarget[] {
   const ids = new Set(others.map(({ id }) => id));
   return targets.filter(({ id }) => !ids.has(id));
 }
 
 /** Returns those of `before` whose endpoints together have a smaller share in `after`. */
-function shrinking(before: readonly Target[], after: readonly Target[]): Target[] {
+function shrinking(
+  before: readonly LayoutTarget[],
+  after: readonly LayoutTarget[],
+): LayoutTarget[] {
   const loss = new Map<string, number>();
   const add = (key: string, share: number) => loss.set(key, (loss.get(key) ?? 0) + share);
   for (const { selection, share } of before) add(selection, share);
@@ -255,7 +266,11 @@ function shrinking(before: readonly Target[], after: readonly Target[]): Target[
 }
 
 /** Returns the subsets of `goal`, and the served ones of `needed` whose names are free. */
-function subsetsFor(goal: Layout, served: Layout, needed: readonly Target[]): DefinedSubset[] {
+function subsetsFor(
+  goal: TrafficLayout,
+  served: TrafficLayout,
+  needed: readonly LayoutTarget[],
+): DefinedSubset[] {
   const nameOf = ({ host, spec }: DefinedSubset) => `${host} ${spec.name}`;
   const taken = new Set(goal.subsets.map(nameOf));
   const used = new Set(needed.map(({ host, name }) => `${host} ${name}`));
@@ -269,7 +284,7 @@ function subsetsFor(goal: Layout, served: Layout, needed: readonly Target[]): De
 /** New labels for a subset would move the traffic of `routed`, so it keeps the served ones. */
 function withServedLabels(
   subsets: readonly DefinedSubset[],
-  routed: readonly Target[],
+  routed: readonly LayoutTarget[],
 ): DefinedSubset[] {
   return subsets.map((one) => {
     const served = routed.filter(({ host, name }) => host === one.host && name === one.spec.name)
@@ -280,14 +295,14 @@ function withServedLabels(
 }
 
 /** Whether a target is known to fail its requests, now or once its host has the wanted entry. */
-function isBroken(target: Target, served: Layout, wanted: Layout): boolean {
+function isBroken(target: LayoutTarget, served: TrafficLayout, wanted: TrafficLayout): boolean {
   const { hosts, endpoints } = served.hosts.has(target.host) ? served : wanted;
   if (hosts.get(target.host) !== "inline" || selectsAll(target)) return false;
   return !hasMember(target, endpoints);
 }
 
 /** Whether a route to `target` could fail, or reach a wrong endpoint, at a proxy that has `served`. */
-function isMissing(target: Target, served: Layout, prepared: Layout): boolean {
+function isMissing(target: LayoutTarget, served: TrafficLayout, prepared: TrafficLayout): boolean {
   const { host, name, labels } = target;
   if (prepared.hosts.has(host) && !served.hosts.has(host)) return true;
   const before = definitionIn(served, host, name);
@@ -299,15 +314,19 @@ function isMissing(target: Target, served: Layout, prepared: Layout): boolean {
   return members.size > 0 && !present.some((id) => members.has(id));
 }
 
-function definitionIn({ subsets }: Layout, host: string, name: string): DefinedSubset | undefined {
+function definitionIn(
+  { subsets }: TrafficLayout,
+  host: string,
+  name: string,
+): DefinedSubset | undefined {
   return subsets.find((one) => one.host === host && one.spec.name === name);
 }
 
-function isRedefinedBy(old: Target, next: Target): boolean {
+function isRedefinedBy(old: LayoutTarget, next: LayoutTarget): boolean {
   return isSameName(old, next) && old.selection !== next.selection;
 }
 
-function isSameName(a: Target, b: Target): boolean {
+function isSameName(a: LayoutTarget, b: LayoutTarget): boolean {
   return a.host === b.host && a.name === b.name;
 }
 
@@ -316,12 +335,12 @@ function isSameSelection(a: DefinedSubset | undefined, b: DefinedSubset | undefi
 }
 
 /** The forms of one endpoint count as one, because a cluster does not keep their order. */
-function placesOf(target: Target, { endpoints }: Layout): Set<string> {
+function placesOf(target: LayoutTarget, { endpoints }: TrafficLayout): Set<string> {
   return new Set(
     membersOf(target, endpoints).map((id) => endpoints.get(id)!.inline?.firstId ?? id),
   );
 }
 
-function hasSameMembers(target: Target, a: Layout, b: Layout): boolean {
+function hasSameMembers(target: LayoutTarget, a: TrafficLayout, b: TrafficLayout): boolean {
   return placesOf(target, a).symmetricDifference(placesOf(target, b)).size === 0;
 }

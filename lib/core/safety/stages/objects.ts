@@ -17,7 +17,7 @@ export interface StagedObject {
   readonly resource: Resource;
 }
 
-export interface Group {
+export interface RelatedObjects {
   /** The results of {@link hostsOf} that lead to these objects. */
   readonly hosts: readonly string[];
   readonly served: readonly StagedObject[];
@@ -83,8 +83,8 @@ export function connectionsOf(
 /** Yields each group once. `objectsFor` returns the objects that have a host among their {@link hostsOf}. */
 export function* groupsOf(
   hosts: Iterable<string>,
-  objectsFor: (host: string) => Pick<Group, "served" | "wanted">,
-): Generator<Group, void> {
+  objectsFor: (host: string) => Pick<RelatedObjects, "served" | "wanted">,
+): Generator<RelatedObjects, void> {
   const visited = new Set<string>();
   for (const first of hosts) {
     if (visited.has(first)) continue;

@@ -1,18 +1,21 @@
 /** Separates the hosts of a group that only the names of their objects connect. */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
-import { type Group, hostsOf, keyOfObject, type StagedObject } from "./objects.ts";
+import { hostsOf, keyOfObject, type RelatedObjects, type StagedObject } from "./objects.ts";
 
 /**
  * Returns the group without the served objects of the parts that must change at once. Their wanted
  * objects then count as new, so every stage of the other parts has them.
  */
-export function withoutParts(group: Group, isImmediate: (part: Group) => boolean): Group {
+export function withoutParts(
+  group: RelatedObjects,
+  isImmediate: (part: RelatedObjects) => boolean,
+): RelatedObjects {
   const dropped = new Set(partsOf(group).filter(isImmediate).flatMap(({ served }) => served));
   if (dropped.size === 0) return group;
   return { ...group, served: group.served.filter((one) => !dropped.has(one)) };
 }
 
-function partsOf({ served, wanted }: Group): Group[] {
+function partsOf({ served, wanted }: RelatedObjects): RelatedObjects[] {
   const all = [...served, ...wanted];
   // A route refers to its delegate by name.
   const referred = new Set(
@@ -22,7 +25,7 @@ function partsOf({ served, wanted }: Group): Group[] {
   const byLink = new Multimap<StagedObject>();
   for (const object of all) for (const link of linksOf(object)) byLink.add(link, object);
   const unvisited = new Set(referred);
-  const parts: Group[] = [];
+  const parts: RelatedObjects[] = [];
   for (const first of unvisited) {
     const links = new Set([first]);
     const members = new Set<StagedObject>();

@@ -2,10 +2,10 @@
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
-import type { Endpoint, Endpoints } from "./layout.ts";
+import type { LayoutEndpoint, LayoutEndpoints } from "./layout.ts";
 
 /** Returns the id for a further form of the endpoint that has `id`. */
-export function idOfForm(id: string, { labels }: Endpoint): string {
+export function idOfForm(id: string, { labels }: LayoutEndpoint): string {
   return `${id} ${canonicalJson(labels)}`;
 }
 
@@ -13,9 +13,12 @@ export function idOfForm(id: string, { labels }: Endpoint): string {
  * Keeps each distinct form, because routes may need any. They come from a stage, or from both halves
  * of a rename, of which the new one must be first. A form that is as wanted gets the wanted id.
  */
-export function distinctForms(served: readonly [string, Endpoint][], wanted: Endpoints): Endpoints {
-  const forms = new Map<string, Endpoint>();
-  const byPlace = new Multimap<Endpoint>();
+export function distinctForms(
+  served: readonly [string, LayoutEndpoint][],
+  wanted: LayoutEndpoints,
+): LayoutEndpoints {
+  const forms = new Map<string, LayoutEndpoint>();
+  const byPlace = new Multimap<LayoutEndpoint>();
   for (const [id, endpoint] of served) {
     const { firstId } = endpoint.inline!;
     const isCovered = byPlace.get(firstId).values().some((one) => hasLabels(one, endpoint.labels));

@@ -1,7 +1,7 @@
 /** Lists the objects that a stage keeps from being as wanted. */
 import { type BlockedObject, stagedCause } from "../../../base/model/blocks.ts";
 import type { StageName } from "./next_stage.ts";
-import { type Group, keyOfObject } from "./objects.ts";
+import { keyOfObject, type RelatedObjects } from "./objects.ts";
 import type { RunningStage } from "./stager.ts";
 
 const DESCRIPTIONS: Readonly<Record<StageName, string>> = {
@@ -10,7 +10,10 @@ const DESCRIPTIONS: Readonly<Record<StageName, string>> = {
   drain: "the old subsets and endpoints stay until no proxy uses them",
 };
 
-export function stageBlocks({ name, objects }: RunningStage, { wanted }: Group): BlockedObject[] {
+export function stageBlocks(
+  { name, objects }: RunningStage,
+  { wanted }: RelatedObjects,
+): BlockedObject[] {
   const staged = new Map(objects.map((one) => [keyOfObject(one), one]));
   const final = new Map(wanted.map((one) => [keyOfObject(one), one]));
   const cause = stagedCause(DESCRIPTIONS[name]);

@@ -3,15 +3,15 @@ import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
 import { exceedsTotalWeight, MAX_TOTAL_WEIGHT, totalWeightOf } from "../../snapshot/endpoints.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import { type Edit, type Entry, entryHosts } from "./edit.ts";
+import { type Edit, entryHosts, type EntrySpec } from "./edit.ts";
 import { encode } from "./encode.ts";
 import {
-  type Endpoint,
   hasMember,
-  type Layout,
-  type Route,
+  type LayoutEndpoint,
+  type LayoutRoute,
   selectsAll,
   targetsOf,
+  type TrafficLayout,
 } from "./layout.ts";
 import type { Stage } from "./next_stage.ts";
 import { keyOfObject, ROUTE, RULE, type StagedObject } from "./objects.ts";
@@ -35,7 +35,7 @@ export function objectsOf(stage: Stage, edit: Edit): StagedObject[] | undefined 
 }
 
 /** A new host may share its endpoints with an old one, whose stages then delay them. */
-function worksIn(route: Route, layout: Layout): boolean {
+function worksIn(route: LayoutRoute, layout: TrafficLayout): boolean {
   return targetsOf({ ...layout, routes: [route] })
     .every((target) => selectsAll(target) || hasMember(target, layout.endpoints));
 }
@@ -76,10 +76,10 @@ function entriesOf(
 
 /** Returns undefined if Envoy, istiod or the API server might not accept the result. */
 function withEndpoints(
-  { spec }: Entry,
-  old: Entry,
+  { spec }: EntrySpec,
+  old: EntrySpec,
   listed: readonly WorkloadEntry[],
-): Entry["spec"] | undefined {
+): EntrySpec["spec"] | undefined {
   const wanted = new Set(spec.endpoints.map(placeOf));
   const isWanted = (one: WorkloadEntry): boolean => wanted.has(placeOf(one));
   if (listed.every(isWanted) && listed.length <= wanted.size) return { ...spec, endpoints: listed };
@@ -139,7 +139,7 @@ function rulesOf({ layout }: Stage, { before, after }: Edit): StagedObject[] | u
   });
 }
 
-function workloadOf({ workload, labels }: Endpoint): StagedObject[] {
+function workloadOf({ workload, labels }: LayoutEndpoint): StagedObject[] {
   if (workload === undefined) return [];
   const own = { ...workload.spec.labels, ...workload.labels };
   const changed = Object.fromEntries(Object.entries(labels).filter(([key, to]) => own[key] !== to));

@@ -4,9 +4,9 @@ import type { SubsetName } from "../resolve/needs.ts";
 import { inOneDnsGroup } from "./dns_priorities.ts";
 import { type Edit, readEdit, type Surroundings } from "./edit.ts";
 import { refill } from "./endpoint_forms.ts";
-import { type Layout, type Target, targetOf, targetsOf } from "./layout.ts";
+import { type LayoutTarget, targetOf, targetsOf, type TrafficLayout } from "./layout.ts";
 import { type History, nextStage, type Stage, type StageName } from "./next_stage.ts";
-import { type Group, keyOfObject, RULE, type StagedObject, versionOf } from "./objects.ts";
+import { keyOfObject, type RelatedObjects, RULE, type StagedObject, versionOf } from "./objects.ts";
 import { withoutParts } from "./parts.ts";
 import { objectsOf } from "./stage_objects.ts";
 import { withEntriesApart } from "./joined_entries.ts";
@@ -36,7 +36,7 @@ export interface RunningStage {
 }
 
 interface Lingering {
-  readonly target: Target;
+  readonly target: LayoutTarget;
   /** The end of its pause, for which a switch may have to wait. */
   readonly drainsAt: number;
   /** How long its subset and endpoints stay. */
@@ -45,7 +45,7 @@ interface Lingering {
 
 interface Memory {
   /** The targets of the served routes. */
-  readonly routed: readonly Target[];
+  readonly routed: readonly LayoutTarget[];
   readonly lingering: readonly Lingering[];
   /** The end of the pause before the switch, or Infinity until its additions are served. */
   readonly settlesAt: number;
@@ -70,7 +70,7 @@ export class Stager {
    * Returns undefined if the wanted objects can be served. Otherwise call it again when the served or
    * the wanted objects change, and at `due`. A pause starts with the call that finds a stage served.
    */
-  next(edited: Group, options: StageOptions): RunningStage | undefined {
+  next(edited: RelatedObjects, options: StageOptions): RunningStage | undefined {
     const group = withEntriesApart(edited);
     const known = [...new Set(group.hosts.flatMap((host) => this.#byHost.get(host) ?? []))];
     this.forget(group.hosts);
@@ -78,7 +78,7 @@ export class Stager {
     const whole = this.#decide(group, known, options);
     if (whole !== "impossible") return whole;
     // A host that can have no stages must not take those of another, which only gets its names.
-    const isImmediate = (part: Group): boolean =>
+    const isImmediate = (part: RelatedObjects): boolean =>
       part.served.length < group.served.length && !canStage(part, options);
     const rest = withoutParts(group, isImmediate);
     const partial = rest === group ? undefined : this.#decide(rest, known, options);
@@ -86,7 +86,7 @@ export class Stager {
   }
 
   #decide(
-    group: Group,
+    group: RelatedObjects,
     known: readonly Memory[],
     options: StageOptions,
   ): RunningStage | "impossible" | undefined {
@@ -151,7 +151,7 @@ export class Stager {
     for (const host of hosts) this.#byHost.delete(host);
   }
 
-  #endedFor({ hosts }: Group, now: number): Lingering[] {
+  #endedFor({ hosts }: RelatedObjects, now: number): Lingering[] {
     for (const [host, lingering] of this.#ended) {
       if (lingering.some(({ until }) => until > now)) break;
       this.#ended.delete(host);
@@ -170,7 +170,7 @@ function hasOldHalf(served: readonly StagedObject[], stage: readonly StagedObjec
     .some((one) => !keys.has(keyOfObject(one)));
 }
 
-function canStage(group: Group, options: StageOptions): boolean {
+function canStage(group: RelatedObjects, options: StageOptions): boolean {
   const edit = readEdit(group, options);
   const history = {
     lingering: [],
@@ -184,7 +184,11 @@ function canStage(group: Group, options: StageOptions): boolean {
 }
 
 /** The wanted objects themselves are not altered, or the last stage would never end. */
-function safeObjectsOf(stage: Stage, edit: Edit, { wanted }: Group): StagedObject[] | undefined {
+function safeObjectsOf(
+  stage: Stage,
+  edit: Edit,
+  { wanted }: RelatedObjects,
+): StagedObject[] | undefined {
   const objects = objectsOf(stage, edit);
   if (objects === undefined || isSame(objects, wanted)) return objects;
   const safe = inOneDnsGroup(stage, edit);
@@ -192,9 +196,9 @@ function safeObjectsOf(stage: Stage, edit: Edit, { wanted }: Group): StagedObjec
 }
 
 /** Returns the subsets that other routes may use. After a restart, that may be any. */
-function unknownTargetsOf({ subsets }: Layout, options: StageOptions): Target[] {
+function unknownTargetsOf({ subsets }: TrafficLayout, options: StageOptions): LayoutTarget[] {
   const { isResumed, routedByOthers = [] } = options;
-  const isUsed = ({ host, name }: Target): boolean =>
+  const isUsed = ({ host, name }: LayoutTarget): boolean =>
     routedByOthers.some((one) => one.host === host && one.subset === name);
   return subsets.map((one) => targetOf(one.host, one.spec.name, one))
     .filter((target) => isResumed || isUsed(target));
@@ -202,9 +206,9 @@ function unknownTargetsOf({ subsets }: Layout, options: StageOptions): Target[] 
 
 /** Returns what lingers once `routed` are served. The pause for `replaced` starts now. */
 function lingeringBeside(
-  routed: readonly Target[],
+  routed: readonly LayoutTarget[],
   earlier: readonly Lingering[],
-  replaced: readonly Target[],
+  replaced: readonly LayoutTarget[],
   { now, pause, recoversAt = now }: StageOptions,
 ): Lingering[] {
   const isPinned = hasPin(routed, "old");
@@ -224,9 +228,9 @@ function lingeringBeside(
 function withoutEndpoints(
   { served }: Edit,
   ids: readonly string[],
-  routed: readonly Target[],
-  lingering: readonly Target[],
-): Layout {
+  routed: readonly LayoutTarget[],
+  lingering: readonly LayoutTarget[],
+): TrafficLayout {
   const rest = new Map(served.endpoints);
   for (const id of ids) rest.delete(id);
   const retainable = new Map(rest.entries().filter(([, { isFixed }]) => !isFixed));

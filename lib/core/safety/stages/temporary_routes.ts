@@ -6,24 +6,30 @@ import { hasLabels } from "../../../base/model/in_service.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { Destination, VirtualService } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
-import { type DefinedSubset, type Layout, membersOf, type Route, type Target } from "./layout.ts";
+import {
+  type DefinedSubset,
+  type LayoutRoute,
+  type LayoutTarget,
+  membersOf,
+  type TrafficLayout,
+} from "./layout.ts";
 
 /** Whether a pin reproduces the traffic before the edit, or the traffic after it. */
 export type PinSide = "old" | "new";
 
 const prefixOf = (side: PinSide): string => `pinnace-${side}-`;
 
-export function hasPin(targets: readonly Target[], side: PinSide): boolean {
+export function hasPin(targets: readonly LayoutTarget[], side: PinSide): boolean {
   return targets.some(({ name }) => name.startsWith(prefixOf(side)));
 }
 
 /** Whether a pin has a subset's labels for the sake of other sites' endpoints, which have gone. */
-export function canImprove(target: Target, layout: Layout): boolean {
+export function canImprove(target: LayoutTarget, layout: TrafficLayout): boolean {
   return hasPin([target], "old") && !Object.hasOwn(target.labels, target.name) &&
     canMark(membersOf(target, layout.endpoints), layout);
 }
 
-function canMark(members: readonly string[], { endpoints }: Layout): boolean {
+function canMark(members: readonly string[], { endpoints }: TrafficLayout): boolean {
   return members.every((id) => !endpoints.get(id)!.isFixed);
 }
 
@@ -33,11 +39,11 @@ function canMark(members: readonly string[], { endpoints }: Layout): boolean {
  * undefined if that is impossible.
  */
 export function pin(
-  layout: Layout,
-  targets: readonly Target[],
+  layout: TrafficLayout,
+  targets: readonly LayoutTarget[],
   side: PinSide,
-  other: Layout,
-): Layout | undefined {
+  other: TrafficLayout,
+): TrafficLayout | undefined {
   let pinned = layout;
   const known = [...layout.subsets, ...other.subsets];
   for (const target of new Map(targets.map((one) => [one.id, one])).values()) {
@@ -66,8 +72,8 @@ export function pin(
 /** Returns the labels of a subset that selects these endpoints, and no other in either layout. */
 function labelsOfAll(
   members: readonly string[],
-  layout: Layout,
-  other: Layout,
+  layout: TrafficLayout,
+  other: TrafficLayout,
   subsets: readonly DefinedSubset[],
 ): StringMap | undefined {
   const ids = new Set(members);
@@ -78,7 +84,7 @@ function labelsOfAll(
   return subsets.find(isExact)?.spec.labels;
 }
 
-function redirect(route: Route, { host, name }: Target, subset: string): Route {
+function redirect(route: LayoutRoute, { host, name }: LayoutTarget, subset: string): LayoutRoute {
   let isChanged = false;
   const move = <One extends { readonly destination?: Destination }>(one: One): One => {
     const { destination } = one;

@@ -11,7 +11,7 @@ import {
 import type { ViewContext } from "../served_service.ts";
 import { clusterName } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
-import type { Destination, RoutedService } from "../shared/targets.ts";
+import type { DestinationHost, RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { assignmentOf, type ClusterIssue, type LoadAssignment } from "./endpoint.ts";
@@ -151,7 +151,7 @@ export function usesOriginalDst({ service, traffic, others }: RoutedService): bo
   );
 }
 
-function hasOriginalDstCluster({ services, subsets, policies }: Destination): boolean {
+function hasOriginalDstCluster({ services, subsets, policies }: DestinationHost): boolean {
   return services.some(({ resolution, hosts, ports }) => {
     if (resolution === "NONE") return true;
     const own = policies?.get(hosts[0]!);

@@ -14,7 +14,7 @@ import type {
 } from "../../../base/wire/messages.ts";
 
 /** A route destination. */
-export interface Target {
+export interface RouteTarget {
   /** May belong to another service. */
   readonly host: string;
   /** Absent means all endpoints. */
@@ -36,12 +36,12 @@ export interface RouteFeatures {
   readonly fault?: HTTPFaultInjection;
   readonly corsPolicy?: CorsPolicy;
   readonly headers?: Headers;
-  readonly mirrors?: readonly Mirror[];
+  readonly mirrors?: readonly MirrorTarget[];
 }
 
 /** A destination for mirrored requests. */
-export interface Mirror {
-  readonly to: Target;
+export interface MirrorTarget {
+  readonly to: RouteTarget;
   /** Percentage of requests to mirror. Greater than 0 and at most 100. */
   readonly percent: number;
 }
@@ -50,7 +50,7 @@ export interface Mirror {
 export function featuresOf(
   route: HTTPRoute,
   of: string,
-  targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => Target,
+  targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => RouteTarget,
 ): RouteFeatures | undefined {
   const { redirect, directResponse, rewrite, retries, fault, corsPolicy, headers } = route;
   const mirrors = mirrorsOf(route, targetOf);
@@ -86,8 +86,8 @@ function hasRewrite(rewrite: HTTPRewrite | undefined): boolean {
 /** The percentage for `mirror` is in `mirrorPercentage` or `mirrorPercent`. It defaults to 100. */
 function mirrorsOf(
   { mirror, mirrors, mirrorPercentage, mirrorPercent }: HTTPRoute,
-  targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => Target,
-): Mirror[] {
+  targetOf: (destination: NonNullable<HTTPRoute["mirror"]>) => RouteTarget,
+): MirrorTarget[] {
   const first = { destination: mirror, percentage: mirrorPercentage ?? mirrorPercent };
   return [first, ...mirrors].flatMap(({ destination, percentage }) => {
     const percent = Math.min(percentage?.value ?? 100, 100);

@@ -12,7 +12,7 @@ import type {
 import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
 import { expandDelegates, type ExpandedRoutes } from "./delegates.ts";
-import { featuresOf, type Target } from "./route_features.ts";
+import { featuresOf, type RouteTarget } from "./route_features.ts";
 import type {
   HttpMatch,
   HttpRoute,
@@ -178,7 +178,7 @@ class RouteReader {
     return targets.filter(({ weight }) => weight > 0);
   }
 
-  #target({ host, subset, port }: Destination): Target {
+  #target({ host, subset, port }: Destination): RouteTarget {
     return {
       host: this.#fullHost(host),
       ...(subset === "" ? {} : { subset }),

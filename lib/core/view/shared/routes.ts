@@ -7,7 +7,7 @@ import type {
   RouteMatch,
   StringMatcher,
 } from "../../../base/wire/messages.ts";
-import type { Mirror, RouteFeatures } from "../rules/route_features.ts";
+import type { MirrorTarget, RouteFeatures } from "../rules/route_features.ts";
 import type { HttpMatch, ValueMatch } from "../served_service.ts";
 import {
   clusterOf,
@@ -70,7 +70,7 @@ export function portRoutes(directed: RoutedService, port: ServicePort): PortRout
   return { routes: whole, missing, missingMirrors };
 }
 
-function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly Mirror[]) {
+function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly MirrorTarget[]) {
   const clusters: MirrorCluster[] = [];
   const missing: string[] = [];
   for (const { to, percent } of mirrors) {

@@ -2,7 +2,7 @@
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { ViewFinding } from "../translator.ts";
 import type { Headers } from "../../../base/wire/messages.ts";
-import type { Target } from "../rules/route_features.ts";
+import type { RouteTarget } from "../rules/route_features.ts";
 import type { Traffic, WeightedTarget } from "../served_service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { clusterName } from "./names.ts";
@@ -32,13 +32,13 @@ export interface RoutedService {
   readonly service: Service;
   readonly traffic: Traffic;
   /** Other services that routes may lead to, by host. */
-  readonly others?: ReadonlyMap<string, Destination>;
+  readonly others?: ReadonlyMap<string, DestinationHost>;
   /** Set if the service has no clusters of its own. */
   readonly routesOnly?: true;
 }
 
 /** A destination host, as it is served to one kind of client. */
-export interface Destination {
+export interface DestinationHost {
   /**
    * The services that have the host, each with different ports. Their clusters are named after
    * their first host, and `ports` lists only ports that have clusters.
@@ -58,8 +58,8 @@ export function destinationsByHost(
   traffic: Traffic,
   own: readonly Service[],
   served: (service: Service) => readonly Service[],
-): ReadonlyMap<string, Destination> {
-  const found = new Map<string, Destination>();
+): ReadonlyMap<string, DestinationHost> {
+  const found = new Map<string, DestinationHost>();
   for (const service of own) {
     for (const host of service.hosts) found.set(host, ownDestination(service, traffic));
   }
@@ -80,7 +80,7 @@ export function destinationsByHost(
   return found;
 }
 
-function ownDestination(service: Service, { subsets, policies }: Traffic): Destination {
+function ownDestination(service: Service, { subsets, policies }: Traffic): DestinationHost {
   return { services: [service], subsets, ...(policies === undefined ? {} : { policies }) };
 }
 
@@ -136,11 +136,11 @@ export type ClusterLookup =
 export function clusterOf(
   { service, traffic, others, routesOnly }: RoutedService,
   called: ServicePort,
-  { host, subset, port }: Target,
+  { host, subset, port }: RouteTarget,
 ): ClusterLookup {
   const own = routesOnly === undefined && service.hosts.includes(host);
   // A host that gets ports from other services too is both in the service and in `elsewhere`.
-  const destination: Destination | undefined = own && traffic.elsewhere?.has(host) !== true
+  const destination: DestinationHost | undefined = own && traffic.elsewhere?.has(host) !== true
     ? ownDestination(service, traffic)
     : others?.get(host);
   if (destination === undefined || destination.services.every(({ ports }) => ports.length === 0)) {

@@ -1,7 +1,7 @@
 /** Reads and writes the Kubernetes objects that hold the state of enrolment. */
 import { EnrolError } from "../../../sites/enrol/error.ts";
 import { hasStatus } from "../../api/errors.ts";
-import type { ApiObject, Resources, Scope } from "../../api/resources.ts";
+import type { ApiObject, ApiResources, Scope } from "../../api/resources.ts";
 
 export const LABEL = "pinnace/enrolment";
 export const ANNOTATION = "pinnace/record";
@@ -42,7 +42,11 @@ export function undefinedIfMissing(error: unknown): undefined {
 
 /** The objects of one kind in one namespace. */
 export class Objects {
-  constructor(readonly resources: Resources, readonly scope: Scope, readonly signal: AbortSignal) {}
+  constructor(
+    readonly resources: ApiResources,
+    readonly scope: Scope,
+    readonly signal: AbortSignal,
+  ) {}
 
   async list<T>(read: (object: StoredObject) => T): Promise<T[]> {
     return (await this.resources.list(this.scope, {}, read, this.signal)).objects;

@@ -7,7 +7,7 @@ import * as z from "zod";
 import { appliedSchema } from "../../../sites/enrol/applied.ts";
 import { parseJson, sha256 } from "../../../sites/enrol/record.ts";
 import type { ApiClient } from "../../api/client.ts";
-import { LEASE, Resources } from "../../api/resources.ts";
+import { ApiResources, LEASE } from "../../api/resources.ts";
 import { ANNOTATION, Objects, textOf } from "./objects.ts";
 
 const LABEL = "pinnace/revocations";
@@ -37,7 +37,7 @@ export class Receipts {
 
   constructor(client: ApiClient, namespace: string, signal: AbortSignal) {
     const scope = { kind: LEASE, namespace, labelSelector: LABEL };
-    this.#leases = new Objects(new Resources(client), scope, signal);
+    this.#leases = new Objects(new ApiResources(client), scope, signal);
   }
 
   /** A receipt is undefined if it is unreadable. */

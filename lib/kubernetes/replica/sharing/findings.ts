@@ -1,11 +1,11 @@
 /** The findings about hosts that several sites serve through replicas. */
-import { type Problem, problem, RULES } from "../../sink/findings.ts";
+import { problem, RULES, type SinkProblem } from "../../sink/findings.ts";
 import { type LiveObject, OWNER_KEY } from "../../sink/live/objects.ts";
 import type { RuleInfo } from "../../../core/convert/rules/rule.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
-import type { Obstacle } from "../../sink/workloads/changes.ts";
+import type { WorkloadObstacle } from "../../sink/workloads/changes.ts";
 import { describeMinority } from "../../../sources/hosts/findings.ts";
 import type { Minority } from "../../../sources/hosts/verdict.ts";
 import { liveDefinitionOf } from "./definition.ts";
@@ -14,7 +14,7 @@ import { liveDefinitionOf } from "./definition.ts";
 const OWNER_REMEDY = `the owner, which the entry's annotation ${OWNER_KEY} names; if that site ` +
   "is gone or revoked, `pinnace cluster remove` passes the entry on";
 
-export function differentDefinition(name: string, entry: LiveObject): Problem {
+export function differentDefinition(name: string, entry: LiveObject): SinkProblem {
   const { hosts, ports, resolution, location } = liveDefinitionOf(entry);
   return problem(
     RULES.sharedHost,
@@ -25,7 +25,7 @@ export function differentDefinition(name: string, entry: LiveObject): Problem {
   );
 }
 
-export function awaitsOtherSites(name: string, minority: Minority): Problem {
+export function awaitsOtherSites(name: string, minority: Minority): SinkProblem {
   const { reason, remedy } = describeMinority(
     minority,
     "`pinnace cluster remove NAME --context CONTEXT`; `pinnace cluster list` has the names",
@@ -33,7 +33,7 @@ export function awaitsOtherSites(name: string, minority: Minority): Problem {
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
 
-export function awaitsEarlierSite(name: string): Problem {
+export function awaitsEarlierSite(name: string): SinkProblem {
   return problem(
     RULES.nameConflict,
     { kind: SERVICE_ENTRY, name },
@@ -43,7 +43,7 @@ export function awaitsEarlierSite(name: string): Problem {
   );
 }
 
-export function awaitsHandover(name: string, entry: LiveObject): Problem {
+export function awaitsHandover(name: string, entry: LiveObject): SinkProblem {
   return problem(
     RULES.removalDeferred,
     { kind: SERVICE_ENTRY, name },
@@ -52,7 +52,7 @@ export function awaitsHandover(name: string, entry: LiveObject): Problem {
   );
 }
 
-export function staysInherited(name: string, { state, agreeing, sites }: Minority): Problem {
+export function staysInherited(name: string, { state, agreeing, sites }: Minority): SinkProblem {
   return problem(
     RULES.sharedHost,
     { kind: SERVICE_ENTRY, name },
@@ -63,7 +63,7 @@ export function staysInherited(name: string, { state, agreeing, sites }: Minorit
   );
 }
 
-export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
+export function differentRule(rule: ObjectName, entry: LiveObject): SinkProblem {
   return problem(
     RULES.sharedHost,
     rule,
@@ -73,18 +73,18 @@ export function differentRule(rule: ObjectName, entry: LiveObject): Problem {
 }
 
 /** Writes that are pending or retried are no conflict, which would end the stages of an edit. */
-function ruleFor(obstacle: Obstacle | undefined): RuleInfo {
+function ruleFor(obstacle: WorkloadObstacle | undefined): RuleInfo {
   if (obstacle === undefined) return RULES.removalDeferred;
   return obstacle.rule === RULES.blocked.id ? RULES.blocked : RULES.sharedHost;
 }
 
-export function notMerged(name: string, obstacle: Obstacle): Problem {
+export function notMerged(name: string, obstacle: WorkloadObstacle): SinkProblem {
   const { message, hint = "" } = obstacle;
   const text = `not all of its endpoints are merged with those of the other sites: ${message}`;
   return problem(ruleFor(obstacle), { kind: SERVICE_ENTRY, name }, text, hint);
 }
 
-export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): Problem {
+export function awaitsWorkloads(name: string, obstacle: WorkloadObstacle | undefined): SinkProblem {
   const {
     message = "they are not in the cluster yet",
     hint = "they are retried, unless the rename waits for another change",
@@ -93,7 +93,7 @@ export function awaitsWorkloads(name: string, obstacle: Obstacle | undefined): P
   return problem(ruleFor(obstacle), { kind: SERVICE_ENTRY, name }, text, hint);
 }
 
-export function notShareable(name: string, { message, hint = "" }: Obstacle): Problem {
+export function notShareable(name: string, { message, hint = "" }: WorkloadObstacle): SinkProblem {
   const text = `its endpoints stay inline, so no other site can serve its hosts: ${message}`;
   const found = problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, text, hint);
   return { ...found, severity: "warning" };

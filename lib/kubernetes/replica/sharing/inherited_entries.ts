@@ -17,7 +17,7 @@ import { isFailingSplit } from "./failing_split.ts";
 import { ownRulesFor } from "./handover.ts";
 import { entriesOf, workloadsOf } from "./members.ts";
 import type { DecidedEntry, SiteInput } from "./site_verdict.ts";
-import type { Served } from "./site_workloads.ts";
+import type { ServedEntryState } from "./site_workloads.ts";
 
 /** Returns the site's entry that selects these WorkloadEntries, if the site may still have it. */
 export function ownEntryOf(
@@ -30,7 +30,7 @@ export function ownEntryOf(
 }
 
 /** Returns the inherited entry if it is not in the namespace of the site's own. */
-export function foreignEntryOf({ name, inherited }: Served): LiveObject | undefined {
+export function foreignEntryOf({ name, inherited }: ServedEntryState): LiveObject | undefined {
   return inherited && namespaceOf(inherited.name) !== namespaceOf(name) ? inherited : undefined;
 }
 
@@ -80,7 +80,7 @@ export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[
  * Whether an inherited entry stands in for the heir's previous version, which had the name of its
  * present one. The heir has then renamed nothing, so the change counts as an edit of that entry.
  */
-export function standsIn(served: Served): boolean {
+export function standsIn(served: ServedEntryState): boolean {
   if (served.inherited === undefined || foreignEntryOf(served)) return false;
   return served.workloads.every((one) => parentOf(one) === served.name);
 }
@@ -90,7 +90,7 @@ export function standsIn(served: Served): boolean {
  * entry. They need not wait for that.
  */
 export function unwantedRules(
-  { own, inherited }: Served,
+  { own, inherited }: ServedEntryState,
   wanted: Resource,
   input: SiteInput,
 ): LiveObject[] {
@@ -121,7 +121,7 @@ export function unwantedRules(
  * Returns the marks of the inherited rules that have become the heir's own. An equal rule is not
  * written again, so the cluster does not show that.
  */
-export function adoptionMarks({ own, inherited }: Served, input: SiteInput): string[] {
+export function adoptionMarks({ own, inherited }: ServedEntryState, input: SiteInput): string[] {
   const entry = inherited ?? own;
   return (entry ? rulesInHandover(entry) : [])
     .filter(({ kind, name, uid }) => input.objects.get(kind, name)?.uid === uid)

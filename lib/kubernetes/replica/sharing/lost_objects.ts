@@ -3,7 +3,7 @@ import type { ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { ruleKey } from "../../sink/live/index_keys.ts";
 import { isGone, type LiveObject, ownerLabel } from "../../sink/live/objects.ts";
-import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
+import type { ClusterPlan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
 import {
@@ -33,7 +33,7 @@ export function isWrittenRule({ kind, isWritten, isTerminating }: LiveObject): b
  * rule defines. The winner may be for another host.
  */
 export function findBrokenRoutes(
-  { owned, refused }: Plan,
+  { owned, refused }: ClusterPlan,
   input: PlanInput,
 ): Map<LiveObject, LiveObject> {
   const { objects, desired } = input;

@@ -8,7 +8,7 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import { isGone, ownerLabel, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
 import { isLost } from "../../sink/judge/lost_hosts.ts";
-import type { Plan, PlanInput } from "../../sink/plan/plan.ts";
+import type { ClusterPlan, PlanInput } from "../../sink/plan/plan.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
@@ -22,7 +22,7 @@ import { offersNow, type OtherSites } from "./other_sites.ts";
 
 /** Leaves out the entries that must yield and their rules, so the next plan removes what is kept. */
 export function withoutYieldingEntries<Input extends PlanInput>(
-  { writes, refused, orphans }: Plan,
+  { writes, refused, orphans }: ClusterPlan,
   input: Input,
   sites: OtherSites,
   merges: boolean,
@@ -47,7 +47,7 @@ export function withoutYieldingEntries<Input extends PlanInput>(
 }
 
 /** Returns a mark for each name that an entry of the source waits for: its own, or a rule's. */
-export function joinOffersOf({ writes, refused }: Plan, { desired }: PlanInput): string[] {
+export function joinOffersOf({ writes, refused }: ClusterPlan, { desired }: PlanInput): string[] {
   const lost = refused.filter(isLost);
   if (lost.length === 0) return [];
   const sentOf = (name: string) => desired.get(SERVICE_ENTRY)!.get(name);

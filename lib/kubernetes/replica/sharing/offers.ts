@@ -2,7 +2,7 @@
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import type { Definition } from "../../../sources/hosts/definition.ts";
 import type {
-  Endpoints,
+  EndpointCondition,
   HostPolicy,
   HostState,
   Offer,
@@ -155,7 +155,7 @@ function describeSite(
   };
 }
 
-function healthOf(workloads: readonly LiveObject[]): Endpoints {
+function healthOf(workloads: readonly LiveObject[]): EndpointCondition {
   if (workloads.length === 0) return "none";
   const reachable = workloads.filter(isReachable);
   if (reachable.length === 0) return "unreachable";

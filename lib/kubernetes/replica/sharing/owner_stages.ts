@@ -7,8 +7,8 @@ import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
-import type { Plan, PlanInput, Write } from "../../sink/plan/plan.ts";
-import type { Outcome } from "../../sink/write/steps.ts";
+import type { ClusterPlan, PlanInput, Write } from "../../sink/plan/plan.ts";
+import type { ReconcileOutcome } from "../../sink/write/steps.ts";
 import { exportForms } from "../../../core/snapshot/default_export.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { stageMark } from "../lease_offers.ts";
@@ -18,7 +18,7 @@ import { offersNow, type OtherSites } from "./other_sites.ts";
 const OWNER_IN_STAGES = stagedCause("the owner of the host is making the same change");
 
 /** Returns the marks of the rules that an owner's stages have yet to write for hosts with members. */
-export function stageMarksOf({ writes }: Plan, input: PlanInput): string[] {
+export function stageMarksOf({ writes }: ClusterPlan, input: PlanInput): string[] {
   const { stagedGoals, objects } = input;
   if (!stagedGoals?.size) return [];
   return writes.filter((write) => RULE_KINDS.includes(write.kind) && stagedGoals.has(keyOf(write)))
@@ -28,7 +28,7 @@ export function stageMarksOf({ writes }: Plan, input: PlanInput): string[] {
 
 /** Returns the keys of a member's blocked rules that equal those which the owner's stages lead to. */
 export function findRulesInStages(
-  { refused }: Plan,
+  { refused }: ClusterPlan,
   input: PlanInput,
   sites: OtherSites,
 ): Set<string> {
@@ -42,7 +42,10 @@ export function findRulesInStages(
 }
 
 /** Reports those rules, and what waits for them, as staged. */
-export function withOwnerStages(outcome: Outcome, keys: ReadonlySet<string> | undefined): Outcome {
+export function withOwnerStages(
+  outcome: ReconcileOutcome,
+  keys: ReadonlySet<string> | undefined,
+): ReconcileOutcome {
   if (!keys?.size) return outcome;
   const asStaged = (block: BlockedObject): BlockedObject =>
     keys.has(block.waitsFor ?? keyOf(block))

@@ -13,7 +13,7 @@ import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { OwnerHistory } from "../../sink/judge/confinement.ts";
 import type { Departure } from "../../sink/plan/departure.ts";
-import { blockCauseOf, type Problem } from "../../sink/findings.ts";
+import { blockCauseOf, type SinkProblem } from "../../sink/findings.ts";
 import { claimedHostsOf, findLostHosts, isLost, isUnserved } from "../../sink/judge/lost_hosts.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import {
@@ -23,7 +23,7 @@ import {
   selectsGenerated,
   summarizeDesired,
 } from "../../sink/live/objects.ts";
-import type { Plan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
+import type { ClusterPlan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
 import type { Rivals, SitePlan } from "../../sink/plan/site_planner.ts";
 import { writeStep } from "../../sink/plan/step.ts";
 import type { ShapeInput } from "../../sink/workloads/changes.ts";
@@ -66,11 +66,19 @@ export class SourceRivals implements Rivals {
     return merges ? input : this.#withoutCopies(input);
   }
 
-  withoutYielding<Input extends PlanInput>(plan: Plan, input: Input, merges: boolean): Input {
+  withoutYielding<Input extends PlanInput>(
+    plan: ClusterPlan,
+    input: Input,
+    merges: boolean,
+  ): Input {
     return withoutYieldingEntries(plan, input, this.#options.followed, merges);
   }
 
-  settle(compared: Plan, input: ShapeInput, site: SitePlan["results"] | undefined): Plan {
+  settle(
+    compared: ClusterPlan,
+    input: ShapeInput,
+    site: SitePlan["results"] | undefined,
+  ): ClusterPlan {
     const { plan: planned, marks: waiting } = settleSuccession(compared, input, this.#options);
 
     // 1. The source's rules for the hosts that it has lost give way.
@@ -158,7 +166,11 @@ export class SourceRivals implements Rivals {
    * If a source edits its copy of a served rule, that rule is its kept version. For a host that the
    * source has lost, it is not, because it need not fit the source's entry.
    */
-  #withKeptCopies(plan: Plan, lostHosts: ReadonlyMap<string, LiveObject>, input: PlanInput): Plan {
+  #withKeptCopies(
+    plan: ClusterPlan,
+    lostHosts: ReadonlyMap<string, LiveObject>,
+    input: PlanInput,
+  ): ClusterPlan {
     let recorded: ReadonlySet<string> | undefined;
     const withCopy = (write: RefusedWrite): RefusedWrite => {
       if (write.kind === SERVICE_ENTRY) return write;
@@ -180,7 +192,7 @@ export class SourceRivals implements Rivals {
   #rulesOfAbsentLosers(
     staying: readonly LiveObject[],
     removed: ReadonlySet<LiveObject>,
-    { writes }: Plan,
+    { writes }: ClusterPlan,
     { objects, owner }: PlanInput,
   ): LiveObject[] {
     const { sites } = this.#options;
@@ -209,7 +221,7 @@ export class SourceRivals implements Rivals {
 
   #heirsOf(
     leaving: readonly LiveObject[],
-    { hosts: keptHosts, writes }: Plan,
+    { hosts: keptHosts, writes }: ClusterPlan,
     { objects, mayWrite, problemOf }: ShapeInput,
   ): Map<LiveObject, Departure> {
     const { sites } = this.#options;
@@ -230,7 +242,7 @@ function servesHost(host: string, { objects, owner }: PlanInput): boolean {
   return objects.find(host).values().some((entry) => entry.owner === ownerLabel(owner));
 }
 
-function updatesOf(writes: Plan["writes"]): NonNullable<Outlook["updates"]> {
+function updatesOf(writes: ClusterPlan["writes"]): NonNullable<Outlook["updates"]> {
   return new Map(writes.map(({ live, resource }) => [live, resource]));
 }
 
@@ -239,8 +251,13 @@ function hostsAddedBy({ live, resource }: RefusedWrite): string[] {
 }
 
 /** Returns the plan without the rules that give way. */
-function withRules(plan: Plan, rules: RulePlan, { desired, objects, owner }: PlanInput): Plan {
-  const keyOfProblem = ({ kind, subject = "" }: Problem): string => keyOf({ kind, name: subject });
+function withRules(
+  plan: ClusterPlan,
+  rules: RulePlan,
+  { desired, objects, owner }: PlanInput,
+): ClusterPlan {
+  const keyOfProblem = ({ kind, subject = "" }: SinkProblem): string =>
+    keyOf({ kind, name: subject });
   const judged = new Set([...rules.satisfied, ...rules.refusals.map(keyOfProblem)]);
   const isOther = (object: ObjectName): boolean => !judged.has(keyOf(object));
   const refused = rules.refusals.map((why): RefusedWrite => {
@@ -265,7 +282,7 @@ function withRules(plan: Plan, rules: RulePlan, { desired, objects, owner }: Pla
 }
 
 /** Yields the marks of the source's copies first, and then those of what it has lost. */
-function* offersOf(plan: Plan, input: PlanInput): Generator<string, void> {
+function* offersOf(plan: ClusterPlan, input: PlanInput): Generator<string, void> {
   const { copies, refused } = plan;
   const label = ownerLabel(input.owner);
   const keepsCopy = ({ live }: RefusedWrite): boolean => live !== undefined && live.owner !== label;

@@ -10,7 +10,7 @@ import { ruleOwnerOf } from "../../../sources/hosts/rules.ts";
 import { entryOf } from "../../../sources/hosts/verdict.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import type { Problem } from "../../sink/findings.ts";
+import type { SinkProblem } from "../../sink/findings.ts";
 import {
   isGone,
   type LiveObject,
@@ -19,8 +19,8 @@ import {
   summarizeDesired,
 } from "../../sink/live/objects.ts";
 import { HAS_SIBLING, staysInline } from "../../sink/plan/sibling_entries.ts";
-import type { Step } from "../../sink/plan/step.ts";
-import type { Obstacle } from "../../sink/workloads/changes.ts";
+import type { WriteStep } from "../../sink/plan/step.ts";
+import type { WorkloadObstacle } from "../../sink/workloads/changes.ts";
 import type { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { definitionMark, emptyMark, leaveMark, moveMark } from "../lease_offers.ts";
@@ -53,7 +53,7 @@ import {
 } from "./inherited_entries.ts";
 import { belongsTo, entriesWithHosts, hasMembers, workloadsOf } from "./members.ts";
 import { continues, type DecidedEntry, decideEntry, type SiteInput } from "./site_verdict.ts";
-import { type Served, SiteWorkloads } from "./site_workloads.ts";
+import { type ServedEntryState, SiteWorkloads } from "./site_workloads.ts";
 
 /** The action for the ServiceEntry that a site has sent. */
 export type EntryAction =
@@ -64,7 +64,7 @@ export type EntryAction =
   /** Another site's entry makes it unnecessary. */
   | { readonly is: "member" }
   /** The site keeps the definition that it has. */
-  | { readonly is: "blocked"; readonly refusal: Problem }
+  | { readonly is: "blocked"; readonly refusal: SinkProblem }
   /** It goes as if the site had removed it, which the guard reviews. */
   | { readonly is: "leaving" }
   /** The same, but only the endpoints go. The site stays the owner. */
@@ -73,9 +73,9 @@ export type EntryAction =
 export interface EntryPlan {
   readonly action: EntryAction;
   /** The changes of the site's WorkloadEntries. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   /** An error means that some of its endpoints are not served. */
-  readonly problem?: Problem | undefined;
+  readonly problem?: SinkProblem | undefined;
   /** The other site's entry whose owner decides the rules for its hosts. */
   readonly ruleOwner?: LiveObject | undefined;
   /** The entry from another namespace that has passed to the site, and serves in its place. */
@@ -139,14 +139,14 @@ export class SiteEntries {
   }
 
   /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */
-  #leavesInheritedHosts({ name, inherited }: Served): boolean {
+  #leavesInheritedHosts({ name, inherited }: ServedEntryState): boolean {
     const { desired, refused } = this.#input;
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
     const wanted = refusal?.resource ?? desired.get(SERVICE_ENTRY)!.get(name)!;
     return !summarizeDesired(wanted).hosts.some((host) => inherited!.hosts.includes(host));
   }
 
-  #plan(served: Served): EntryPlan {
+  #plan(served: ServedEntryState): EntryPlan {
     const { name, inherited } = served;
     const { desired, refused, isWatched, memberships } = this.#input;
     const joined = memberships?.get(name)?.entry;
@@ -202,7 +202,7 @@ export class SiteEntries {
     return isInPlace ? votes : [...votes, moveMark(name)];
   }
 
-  #served(name: string): Served {
+  #served(name: string): ServedEntryState {
     const { objects, memberships, desired, refused } = this.#input;
     const isWanted = desired.get(SERVICE_ENTRY)!.get(name) !== undefined ||
       refused?.has(keyOf({ kind: SERVICE_ENTRY, name }));
@@ -221,7 +221,11 @@ export class SiteEntries {
     return [sent, dnsForms?.get(sent.name) ?? withDnsResolution(sent)];
   }
 
-  #carryOut(served: Served, forms: readonly Resource[], { verdict }: DecidedEntry): EntryPlan {
+  #carryOut(
+    served: ServedEntryState,
+    forms: readonly Resource[],
+    { verdict }: DecidedEntry,
+  ): EntryPlan {
     const sent = forms[0]!;
     if (this.#passesOn(served, sent)) return { action: { is: "leaving" }, steps: [] };
     if (verdict.is === "blocked") {
@@ -252,11 +256,11 @@ export class SiteEntries {
   }
 
   /** Whether an heir has removed its endpoints before it could move the entry to its namespace. */
-  #passesOn(served: Served, sent: Resource): boolean {
+  #passesOn(served: ServedEntryState, sent: Resource): boolean {
     return this.#isShared(foreignEntryOf(served)) && isEmpty(sent);
   }
 
-  #isEmptied({ own, current, workloads }: Served, wanted: Resource): boolean {
+  #isEmptied({ own, current, workloads }: ServedEntryState, wanted: Resource): boolean {
     if (!own && current?.owner === this.#label) return false;
     // The guard reviews a move as a loss of hosts. If it has to wait, the last endpoints stay.
     const { hosts } = summarizeDesired(wanted);
@@ -267,13 +271,13 @@ export class SiteEntries {
     return isEmpty(wanted) && hasEndpoints;
   }
 
-  #empty({ own, current }: Served): EntryAction {
+  #empty({ own, current }: ServedEntryState): EntryAction {
     if (current === undefined || !isShareable(current)) return AS_SENT;
     return { is: current === own ? "emptied" : "leaving" };
   }
 
   /** An entry that only its owner serves is inline while its WorkloadEntries cannot be kept right. */
-  #own(served: Served, wanted: Resource): EntryPlan {
+  #own(served: ServedEntryState, wanted: Resource): EntryPlan {
     const { name, current, inherited } = served;
     // The inherited entry stays while it lists rules that have yet to pass, so the rename waits.
     if (inherited && rulesLeftBehind(inherited, this.#input).length > 0) {
@@ -316,7 +320,7 @@ export class SiteEntries {
   }
 
   #join(
-    served: Served,
+    served: ServedEntryState,
     forms: readonly Resource[],
     wanted: Resource,
     entry: LiveObject,
@@ -350,7 +354,7 @@ export class SiteEntries {
   }
 
   /** A site that differs still writes the WorkloadEntries that it wants, so that the owner can count it. */
-  #differ(served: Served, forms: readonly Resource[], rival: LiveObject): EntryPlan {
+  #differ(served: ServedEntryState, forms: readonly Resource[], rival: LiveObject): EntryPlan {
     const action = { is: "blocked", refusal: differentDefinition(served.name, rival) } as const;
     const { current } = served;
     const wanted = forms.find((one) => this.#hasResolutionOf(current, one)) ?? forms[0]!;
@@ -372,7 +376,7 @@ export class SiteEntries {
     return workloadsOf(this.#input.objects, rival).some(({ tunnel }) => tunnel !== undefined);
   }
 
-  #keep(served: Served, sent: Resource | undefined): Step[] {
+  #keep(served: ServedEntryState, sent: Resource | undefined): WriteStep[] {
     const formInForce = (entry: Resource): Resource =>
       this.#formsOf(entry).find((one) => this.#hasResolutionOf(served.current, one)) ?? entry;
     return this.#workloads.keep(served, sent, formInForce);
@@ -403,7 +407,7 @@ export class SiteEntries {
 }
 
 /** Whether all WorkloadEntries were written for an inherited entry in another namespace. */
-function isLeftElsewhere({ name, current, workloads }: Served): boolean {
+function isLeftElsewhere({ name, current, workloads }: ServedEntryState): boolean {
   return !current && workloads.every((one) => namespaceOf(one.name) !== namespaceOf(name));
 }
 
@@ -412,15 +416,18 @@ function isEmpty(entry: Resource): boolean {
     definitionOf(entry).unshareable === undefined;
 }
 
-function isIncomplete(steps: readonly Step[], obstacle: Obstacle | undefined): boolean {
+function isIncomplete(
+  steps: readonly WriteStep[],
+  obstacle: WorkloadObstacle | undefined,
+): boolean {
   return obstacle !== undefined || steps.some(({ verb }) => verb === "create");
 }
 
 /** The new half of a rename is blocked until it has its endpoints, so that the old half stays. */
 function awaitWorkloads(
   name: string,
-  steps: readonly Step[],
-  obstacle: Obstacle | undefined,
+  steps: readonly WriteStep[],
+  obstacle: WorkloadObstacle | undefined,
 ): EntryPlan {
   const refusal = awaitsWorkloads(name, obstacle);
   return {
@@ -430,6 +437,6 @@ function awaitWorkloads(
   };
 }
 
-function asOffers(steps: readonly Step[]): Step[] {
+function asOffers(steps: readonly WriteStep[]): WriteStep[] {
   return steps.map((step) => ({ ...step, isOffer: true }));
 }

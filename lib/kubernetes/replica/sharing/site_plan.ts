@@ -1,6 +1,6 @@
 /** Plans the objects of one site when replicas merge endpoints. Does no I/O. */
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
-import { type Membership, type Plan, plan, type PlanInput } from "../../sink/plan/plan.ts";
+import { type ClusterPlan, type Membership, plan, type PlanInput } from "../../sink/plan/plan.ts";
 import type { SharingInput, SitePlan, SitePlanner } from "../../sink/plan/site_planner.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { entriesOf, entriesWithHosts, workloadsOf } from "./members.ts";
@@ -20,7 +20,7 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.
 import { definitionOf, isShareable, sharedIdOf } from "./definition.ts";
 import { ObjectIndex } from "../../sink/live/object_index.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
-import { blockCauseOf, type Problem } from "../../sink/findings.ts";
+import { blockCauseOf, type SinkProblem } from "../../sink/findings.ts";
 import { hideSiblings } from "../../sink/plan/sibling_entries.ts";
 import type { Departure } from "../../sink/plan/departure.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
@@ -163,12 +163,12 @@ function* planSite(
   };
 }
 
-interface StandIns extends Pick<Plan, "refused"> {
+interface StandIns extends Pick<ClusterPlan, "refused"> {
   readonly standIns: readonly LiveObject[];
 }
 
 /** Makes inherited entries the kept versions of the heir's refused ones. */
-function withStandIns(planned: Plan, plans: readonly (EntryPlan & ObjectName)[]): StandIns {
+function withStandIns(planned: ClusterPlan, plans: readonly (EntryPlan & ObjectName)[]): StandIns {
   const byKey = new Map(plans.map((one) => [keyOf(one), one.standIn]));
   const standIns: LiveObject[] = [];
   const refused = planned.refused.map((write) => {
@@ -201,7 +201,7 @@ function ruleOwnersByHost(
 function withRefusals(
   input: PlanInput,
   desired: Collections,
-  refusals: readonly Problem[],
+  refusals: readonly SinkProblem[],
 ): PlanInput["refused"] {
   const refused = new Map(input.refused);
   for (const why of refusals) {
@@ -220,7 +220,7 @@ interface Departures {
 }
 
 function planDepartures(
-  { orphans, displaced }: Plan,
+  { orphans, displaced }: ClusterPlan,
   input: SiteInput,
   plans: readonly (EntryPlan & ObjectName)[],
 ): Departures {

@@ -4,7 +4,7 @@ import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { liveClaims } from "../../sink/judge/confinement.ts";
-import type { Problem } from "../../sink/findings.ts";
+import type { SinkProblem } from "../../sink/findings.ts";
 import { ruleContentKey } from "../../sink/live/index_keys.ts";
 import {
   type LiveObject,
@@ -29,7 +29,7 @@ export interface RulePlan {
   readonly equal: readonly Resource[];
   /** The site's earlier versions of the satisfied rules, which are for other hosts. */
   readonly outdated: readonly LiveObject[];
-  readonly refusals: readonly Problem[];
+  readonly refusals: readonly SinkProblem[];
   /** Maps each rule that the site wrote before it joined to the other owner's entry. */
   readonly evictedBy: ReadonlyMap<LiveObject, LiveObject>;
 }
@@ -52,7 +52,7 @@ export function planRules(
   };
   const satisfied = new Set<string>();
   const equal: Resource[] = [];
-  const refusals: Problem[] = [];
+  const refusals: SinkProblem[] = [];
   for (const kind of RULE_KINDS) {
     for (const resource of desired.get(kind) ?? []) {
       const rule = claimsOfResource(kind, resource, clusterDomain);

@@ -1,7 +1,7 @@
 /** Has one entry of a site decided, together with the shared entries that have its hosts. No I/O. */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { findHeirs } from "../../../sources/hosts/heirs.ts";
-import { accepts, type Endpoints, hostsOf } from "../../../sources/hosts/offer.ts";
+import { accepts, type EndpointCondition, hostsOf } from "../../../sources/hosts/offer.ts";
 import type { SiteVerdict } from "../../../sources/hosts/verdict.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
@@ -114,7 +114,7 @@ function hasHostOf(live: LiveObject, entry: Resource): boolean {
   return summarizeDesired(entry).hosts.some((host) => live.hosts.includes(host));
 }
 
-function endpointsOf(entry: Resource): Endpoints {
+function endpointsOf(entry: Resource): EndpointCondition {
   const { hasEndpoints, isUnhealthy } = summarizeDesired(entry);
   if (!hasEndpoints) return "none";
   return isUnhealthy ? "failing" : "healthy";

@@ -5,12 +5,12 @@ import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { terminating } from "../../sink/findings.ts";
 import { type LiveObject, summarizeDesired } from "../../sink/live/objects.ts";
 import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
-import type { Step } from "../../sink/plan/step.ts";
+import type { WriteStep } from "../../sink/plan/step.ts";
 import {
   deletesFor,
   findObstacle,
-  type Obstacle,
   type ShapeInput,
+  type WorkloadObstacle,
   writesFor,
 } from "../../sink/workloads/changes.ts";
 import { type Generated, type WorkloadGenerator } from "../../sink/workloads/generate.ts";
@@ -21,7 +21,7 @@ import { definitionOf, sharedIdOf } from "./definition.ts";
 import { belongsTo } from "./members.ts";
 
 /** The state of one of the site's entries in the cluster. */
-export interface Served {
+export interface ServedEntryState {
   readonly name: string;
   readonly workloads: readonly LiveObject[];
   /** The site's own entry of that name. */
@@ -34,8 +34,8 @@ export interface Served {
 
 export interface WorkloadChange {
   readonly generated: Generated;
-  readonly steps: readonly Step[];
-  readonly obstacle: Obstacle | undefined;
+  readonly steps: readonly WriteStep[];
+  readonly obstacle: WorkloadObstacle | undefined;
 }
 
 export class SiteWorkloads {
@@ -55,7 +55,12 @@ export class SiteWorkloads {
    * without a gap. `offered` is a further form of the entry whose WorkloadEntries are kept in the
    * same way.
    */
-  change(served: Served, wanted: Resource, namespace: string, offered?: Resource): WorkloadChange {
+  change(
+    served: ServedEntryState,
+    wanted: Resource,
+    namespace: string,
+    offered?: Resource,
+  ): WorkloadChange {
     const { current, workloads } = served;
     const { id } = definitionOf(wanted);
     const generated = this.#generate(served, wanted, id, namespace)!;
@@ -85,7 +90,11 @@ export class SiteWorkloads {
    * Generates the WorkloadEntries of the definition in force, and deletes all others. `sent` is the
    * site's entry of that name. `formOf` chooses among the forms of a tunnelled entry.
    */
-  keep(served: Served, sent: Resource | undefined, formOf = (entry: Resource) => entry): Step[] {
+  keep(
+    served: ServedEntryState,
+    sent: Resource | undefined,
+    formOf = (entry: Resource) => entry,
+  ): WriteStep[] {
     const { name, current, workloads } = served;
     const { selected = [], unused = [] } = Object.groupBy(
       workloads,
@@ -110,7 +119,7 @@ export class SiteWorkloads {
   }
 
   #generate(
-    served: Served,
+    served: ServedEntryState,
     inline: Resource,
     id: string,
     namespace: string,
@@ -140,9 +149,9 @@ function hasPassedMembership(sent: Resource, { memberships, desired }: ShapeInpu
 
 /** A site's last endpoints stay until a replacement exists, because its write may fail. */
 function deletesAfter(
-  writes: readonly Step[],
+  writes: readonly WriteStep[],
   stale: readonly LiveObject[],
   all: readonly LiveObject[],
-): Step[] {
+): WriteStep[] {
   return writes.length > 0 && stale.length === all.length ? [] : deletesFor(stale);
 }

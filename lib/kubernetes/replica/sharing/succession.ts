@@ -7,10 +7,10 @@
 import { nameKey } from "../../../sources/hosts/ranking.ts";
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
-import { blockCauseOf, type Problem, RULES } from "../../sink/findings.ts";
+import { blockCauseOf, RULES, type SinkProblem } from "../../sink/findings.ts";
 import { isLost } from "../../sink/judge/lost_hosts.ts";
 import { isGone, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
-import type { Plan, RefusedWrite, Write } from "../../sink/plan/plan.ts";
+import type { ClusterPlan, RefusedWrite, Write } from "../../sink/plan/plan.ts";
 import { writeStep } from "../../sink/plan/step.ts";
 import { existingWorkloads, type ShapeInput } from "../../sink/workloads/changes.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -21,7 +21,7 @@ import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
 
 export interface Succession {
   /** Without the writes that leave a name or host to another source. */
-  readonly plan: Plan;
+  readonly plan: ClusterPlan;
   /** The marks of what the source waits for. */
   readonly marks: readonly string[];
 }
@@ -35,7 +35,7 @@ export interface Contenders {
 }
 
 export function settleSuccession(
-  plan: Plan,
+  plan: ClusterPlan,
   input: ShapeInput,
   contenders: Contenders,
 ): Succession {
@@ -45,7 +45,7 @@ export function settleSuccession(
   if (!sites.hasOffers) return { plan, marks };
 
   const recorded = contenders.recorded();
-  const yielding = new Map<Write, Problem>();
+  const yielding = new Map<Write, SinkProblem>();
   let serving: ReadonlyMap<string, unknown> | undefined;
   for (const write of plan.writes.filter(({ kind }) => kind === SERVICE_ENTRY)) {
     const wanted = keysOf(write, input).free.map(waitMark);
@@ -86,8 +86,12 @@ function keysOf(
 }
 
 /** An entry that stays blocked must hold nothing. A rename also depends on the source's rules. */
-function mayPass(write: Write, { writes, refused, owned }: Plan, input: ShapeInput): boolean {
-  const problemOf = (one: Write): Problem | undefined => input.problemOf(writeStep(one, false));
+function mayPass(
+  write: Write,
+  { writes, refused, owned }: ClusterPlan,
+  input: ShapeInput,
+): boolean {
+  const problemOf = (one: Write): SinkProblem | undefined => input.problemOf(writeStep(one, false));
   const own = problemOf(write);
   const isOutage = own?.rule === RULES.blocked.id && own.namespace === undefined;
   if (own !== undefined && !isOutage) return false;
@@ -97,7 +101,7 @@ function mayPass(write: Write, { writes, refused, owned }: Plan, input: ShapeInp
 }
 
 /** The rules for the hosts that those entries would gain wait with them. */
-function without(yielding: ReadonlyMap<Write, Problem>, plan: Plan): Plan {
+function without(yielding: ReadonlyMap<Write, SinkProblem>, plan: ClusterPlan): ClusterPlan {
   const owned = new Set(plan.owned.flatMap(({ hosts }) => hosts));
   const causes = new Map<Write, BlockCause>();
   const rules = plan.writes.filter(({ kind }) => RULE_KINDS.includes(kind));

@@ -5,10 +5,10 @@ import { urlAddress } from "../../../base/util/url_address.ts";
 import { connectTcp } from "../../../core/net/dial/tcp.ts";
 import { connectFailure, lookUp, within } from "../../../core/plugin/diagnosis/network.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   ok,
-  type Step,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { type ApiRequest, TIMEOUT } from "../../api/client.ts";
 import { hasStatus, OutageError } from "../../api/errors.ts";
@@ -17,14 +17,14 @@ import type { ClusterAccess } from "../../api/kubeconfig.ts";
 import { TimeoutError } from "../../../core/net/connect_error.ts";
 
 /** Calls the API server within the check's time limit. */
-export type Call = <T>(request: ApiRequest) => Promise<T>;
+export type ApiCall = <T>(request: ApiRequest) => Promise<T>;
 
 /** Returns the steps up to the first failure. */
 export async function connectionSteps(
   access: ClusterAccess,
-  call: Call,
+  call: ApiCall,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const url = new URL(access.server);
   const server = urlAddress(url);
   const proxy = proxyOf(access);
@@ -65,7 +65,7 @@ export async function connectionSteps(
   }
 }
 
-async function identitySteps(call: Call): Promise<Step[]> {
+async function identitySteps(call: ApiCall): Promise<CheckStep[]> {
   const version = await call<{ gitVersion?: string } | null>({ path: "/version", failFast: true })
     .catch((error) => hasStatus(error, 403, 404) ? undefined : Promise.reject(error));
   // Reviews are answered without being stored. This one is missing before Kubernetes 1.28.
@@ -96,7 +96,7 @@ async function identitySteps(call: Call): Promise<Step[]> {
 }
 
 /** Returns the failed step for an error of the client, or undefined for a timeout. */
-function explain(error: unknown): Step | undefined {
+function explain(error: unknown): CheckStep | undefined {
   if (error instanceof TimeoutError) return undefined;
   if (error instanceof OutageError) {
     const { step, reason, remedy = CHECK_SERVER } = error.outage;

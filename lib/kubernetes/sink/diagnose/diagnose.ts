@@ -4,18 +4,18 @@ import { readToken } from "../../../base/util/token_file.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   hasFailure,
   ok,
-  type Step,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
 import { ApiClient, type ApiRequest, TIMEOUT } from "../../api/client.ts";
 import { proxyOf } from "../../api/route.ts";
 import { type ClusterAccess, readAccess } from "../../api/kubeconfig.ts";
 import { checkCertificates, requireUsablePair } from "../../api/certificates.ts";
-import { type Call, connectionSteps } from "./connection.ts";
+import { type ApiCall, connectionSteps } from "./connection.ts";
 import { meshAdvice } from "../mesh/advice.ts";
 import { meshUseOf } from "./mesh_use.ts";
 import { permissionSteps } from "./permissions.ts";
@@ -25,12 +25,12 @@ import { withServingSteps } from "./serving.ts";
 export async function diagnose(
   config: KubernetesSinkSettings,
   context: DiagnosisContext,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const opened = await open(config, context);
   if (!(opened instanceof ApiClient)) return [opened];
   using client = opened;
   const { timeout = TIMEOUT, clock } = context;
-  const call: Call = <T>(request: ApiRequest) =>
+  const call: ApiCall = <T>(request: ApiRequest) =>
     within(timeout, clock, (signal) => client.call<T>(request, signal));
   const source = config.kubernetes.kubeconfig === undefined ? "service account" : "kubeconfig";
   const steps = [
@@ -42,7 +42,7 @@ export async function diagnose(
     if (hasFailure(steps)) return steps;
     const advice = await meshAdvice(client, meshUseOf(config, context), context.timeout);
     const judged = await withServingSteps(steps, config, client, context);
-    return [...judged, ...advice.map((step): Step => ({ ...step, isAdvice: true }))];
+    return [...judged, ...advice.map((step): CheckStep => ({ ...step, isAdvice: true }))];
   }
   const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
   const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
@@ -50,7 +50,7 @@ export async function diagnose(
 }
 
 /** Finds a fault such as an expired client certificate, which the server reports only as a 401. */
-async function certificateFault(access: ClusterAccess): Promise<Step | undefined> {
+async function certificateFault(access: ClusterAccess): Promise<CheckStep | undefined> {
   try {
     await checkCertificates(access);
     return undefined;
@@ -63,7 +63,7 @@ async function certificateFault(access: ClusterAccess): Promise<Step | undefined
 async function open(
   { kubernetes }: KubernetesSinkSettings,
   context: DiagnosisContext,
-): Promise<ApiClient | Step> {
+): Promise<ApiClient | CheckStep> {
   try {
     const access = await readAccess(kubernetes, context.folder);
     const { token, tokenFile } = access;

@@ -7,11 +7,11 @@ import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   hasFailure,
   ok,
-  type Step,
   unverified,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
@@ -19,7 +19,7 @@ import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { hasStatus } from "../../api/errors.ts";
 import { pluralOf, resourceNameOf, type Scope } from "../../api/resources.ts";
 import { scopesOf } from "../live/scopes.ts";
-import type { Call } from "./connection.ts";
+import type { ApiCall } from "./connection.ts";
 import { DISCOVERY } from "../../api/reply_shapes.ts";
 
 const OBJECT_VERBS = ["list", "watch", "create", "patch", "delete"];
@@ -35,9 +35,9 @@ const MAX_LISTED = 10;
 export async function permissionSteps(
   { name, kubernetes }: KubernetesSinkSettings,
   ownNamespace: string,
-  call: Call,
+  call: ApiCall,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { receive, pull } = context.settings;
   const isReplica = replicaSink(context.settings)?.name === name;
   const hasTunnels = receive?.tunnel !== undefined;
@@ -71,7 +71,7 @@ export async function permissionSteps(
     ),
     () => objectStep(scopes, access),
   ];
-  const steps: Step[] = [];
+  const steps: CheckStep[] = [];
   const interrupted = (error: unknown) => [
     failed("permissions", errorMessage(error), "try again, and check the API server's health"),
   ];
@@ -79,7 +79,7 @@ export async function permissionSteps(
   return steps;
 }
 
-async function crdStep(scopes: readonly Scope[], call: Call): Promise<Step[]> {
+async function crdStep(scopes: readonly Scope[], call: ApiCall): Promise<CheckStep[]> {
   const kinds = [...new Set(scopes.map(({ kind }) => kind))];
   const isServed = async (kind: string) => {
     const { group, versions } = kindByName(kind)!;
@@ -106,8 +106,8 @@ async function crdStep(scopes: readonly Scope[], call: Call): Promise<Step[]> {
 
 async function namespaceStep(
   namespaces: readonly string[],
-  call: Call,
-): Promise<Step[]> {
+  call: ApiCall,
+): Promise<CheckStep[]> {
   if (namespaces.length === 0) return [];
   const states = new Map<string, string | undefined>();
   await forEachConcurrently(namespaces, MAX_IN_FLIGHT, async (name) => {
@@ -151,7 +151,7 @@ async function leaseStep(
   requiredVerbs: readonly string[],
   needsAll: boolean,
   access: AccessReviews,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const gapIn = async (verbs: readonly string[]) => {
     const lacking = await access.lacking(verbs, "coordination.k8s.io", "leases", namespace);
     if (lacking.length === 0) return undefined;
@@ -171,7 +171,7 @@ async function leaseStep(
   return [warning("leases", optional, remedy)];
 }
 
-async function objectStep(scopes: readonly Scope[], access: AccessReviews): Promise<Step[]> {
+async function objectStep(scopes: readonly Scope[], access: AccessReviews): Promise<CheckStep[]> {
   const lacking = new Map<Scope, string[]>();
   await forEachConcurrently(scopes, MAX_IN_FLIGHT / 4, async (scope) => {
     const { kind, namespace } = scope;
@@ -199,10 +199,10 @@ async function objectStep(scopes: readonly Scope[], access: AccessReviews): Prom
 
 /** Asks what the account may do. A permission in all namespaces is asked for only once. */
 class AccessReviews {
-  readonly #call: Call;
+  readonly #call: ApiCall;
   readonly #everywhere = new Map<string, Promise<boolean>>();
 
-  constructor(call: Call) {
+  constructor(call: ApiCall) {
     this.#call = call;
   }
 

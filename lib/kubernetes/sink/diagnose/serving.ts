@@ -10,8 +10,8 @@ import {
 } from "../../../core/plugin/diagnosis/dry_run_steps.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
-  type Step,
   unverified,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { type ApiClient, TIMEOUT } from "../../api/client.ts";
@@ -20,11 +20,11 @@ import { dryRunInCluster } from "../dry_run.ts";
 
 /** Returns the `earlier` steps with the result. */
 export async function withServingSteps(
-  earlier: readonly Step[],
+  earlier: readonly CheckStep[],
   { name, kubernetes }: KubernetesSinkSettings,
   client: ApiClient,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { settings, clock, timeout = TIMEOUT } = context;
   const all = context.view(sinkFacts(name)).collections;
   const collections = new Map(all.entries().filter(([, { size }]) => size > 0));

@@ -1,6 +1,11 @@
 /** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
-import { describeHold, Guard, STARTED_EMPTY, type Verdict } from "../../../core/safety/guard.ts";
+import {
+  describeHold,
+  Guard,
+  type GuardVerdict,
+  STARTED_EMPTY,
+} from "../../../core/safety/guard.ts";
 import { Collection, type Collections } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
@@ -17,7 +22,7 @@ import type { RecentLosses } from "./recent_losses.ts";
 export interface ClusterHold {
   /** The same for the same lost objects, in every process. */
   readonly id: string;
-  readonly verdict: Verdict;
+  readonly verdict: GuardVerdict;
   readonly since: number;
   /** Explains the hold of a loss below the limit. */
   readonly whyStrict: string;

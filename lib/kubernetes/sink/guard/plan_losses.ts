@@ -17,11 +17,11 @@ import {
   parentOf,
   summarizeDesired,
 } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 
 export interface LossInput {
-  readonly plan: Pick<Plan, "writes" | "refused" | "orphans">;
+  readonly plan: Pick<ClusterPlan, "writes" | "refused" | "orphans">;
   /** All live objects of the owner. */
   readonly owned: Iterable<LiveObject>;
   readonly sourceOf?: ((object: ObjectName) => string | undefined) | undefined;

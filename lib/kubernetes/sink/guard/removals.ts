@@ -1,7 +1,7 @@
 /** Decides which objects the sink of a single owner may delete. Does no I/O. */
 import { listFirst } from "../../../base/util/text.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
-import { type Problem, problem, removalDeferred, RULES } from "../findings.ts";
+import { problem, removalDeferred, RULES, type SinkProblem } from "../findings.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { Review } from "../order/steps_input.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
@@ -55,7 +55,7 @@ export class Removals {
 }
 
 /** Two processes with one owner name would otherwise keep deleting each other's objects. */
-function otherWriter(objects: readonly LiveObject[]): Problem[] {
+function otherWriter(objects: readonly LiveObject[]): SinkProblem[] {
   if (objects.length === 0) return [];
   const message = `another process has created ${listFirst(objects.map(keyOf), 3)} under this ` +
     "sink's owner name; the next start deletes such objects";

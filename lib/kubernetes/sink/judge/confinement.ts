@@ -5,13 +5,13 @@ import {
   type RestrictedValue,
   restrictedValuesOfJson,
 } from "../../../sources/grants/fields/restricted_values.ts";
-import { type Backend, backendsOf } from "../../../core/snapshot/backends.ts";
+import { type BackendAddress, backendsOf } from "../../../core/snapshot/backends.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { workloadsKey } from "../live/index_keys.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { withoutMarks } from "../live/live_resources.ts";
 import { SERVICE } from "../../api/resources.ts";
-import { type Problem, servicesUnread } from "../findings.ts";
+import { servicesUnread, type SinkProblem } from "../findings.ts";
 import {
   isGone,
   type LiveObject,
@@ -33,7 +33,7 @@ export interface Confinement extends Pick<Admission, "tolerated" | "limitsOf"> {
   /** Includes those of the input. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
   readonly evicted: readonly LiveObject[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly SinkProblem[];
 }
 
 /** An owner's failed writes, running stages and copies, which its objects in the cluster do not show. */
@@ -196,7 +196,7 @@ function inheritedWorkloads(entry: LiveObject, { objects }: PlanInput): LiveObje
 function generatedBackends(
   entry: LiveObject,
   workloads: readonly LiveObject[],
-): readonly Backend[] {
+): readonly BackendAddress[] {
   const endpoints = workloads.map(({ spec }) => JSON.parse(spec));
   return backendsOf(entry.kind, { ...JSON.parse(entry.spec), endpoints }, []);
 }

@@ -3,7 +3,7 @@ import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { define } from "../../../sources/hosts/definition.ts";
 import type { HostPolicy, HostState, Offer } from "../../../sources/hosts/offer.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { hostConflict, type Problem } from "../findings.ts";
+import { hostConflict, type SinkProblem } from "../findings.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { type LiveObject, ownerLabel, ownerNameOf, summarizeDesired } from "../live/objects.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
@@ -34,7 +34,7 @@ export interface ConflictInput {
 }
 
 export interface HostConflict {
-  readonly problem: Problem;
+  readonly problem: SinkProblem;
   /** Whether the owner's live object must go. */
   readonly displaces?: boolean;
 }

@@ -11,8 +11,8 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { withReferences } from "../live/blocked_objects.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
 import {
+  type ClusterPlan,
   hasSpecOf,
-  type Plan,
   type PlanInput,
   type RefusedWrite,
   type Write,
@@ -40,13 +40,13 @@ export function isUnserved({ live, cause = UNWATCHED }: RefusedWrite): boolean {
  * Returns the hosts of an unserved entry, and those that its rules would leave. These rules wait for
  * the entry, and must not act on another owner's service in the meantime.
  */
-export function claimedHostsOf({ resource }: Write, plan: Plan): readonly string[] {
+export function claimedHostsOf({ resource }: Write, plan: ClusterPlan): readonly string[] {
   const { hosts } = summarizeDesired(resource);
   return [...new Set([...hosts, ...hosts.flatMap((host) => [...leftHostsIn(plan).get(host)])])];
 }
 
 /** Maps each host that an edited rule has to those that it leaves. */
-const leftHostsIn = cachedByIdentity(({ writes, refused }: Plan): Multimap<string> => {
+const leftHostsIn = cachedByIdentity(({ writes, refused }: ClusterPlan): Multimap<string> => {
   const left = new Multimap<string>();
   const edits = [...writes, ...refused].filter(({ kind, live }) =>
     live && RULE_KINDS.includes(kind)
@@ -61,7 +61,7 @@ const leftHostsIn = cachedByIdentity(({ writes, refused }: Plan): Multimap<strin
 
 /** Returns the winning entry for each host that the owner has lost. An identical entry loses none. */
 export function findLostHosts(
-  plan: Plan,
+  plan: ClusterPlan,
   input: PlanInput,
   isIdentical: (sent: Resource, live: LiveObject) => boolean,
 ): Map<string, LiveObject> {
@@ -88,7 +88,7 @@ export function findLostHosts(
  * For an owner without a receiver. Its rules that are in the cluster already stay, because no Lease
  * tells whether the winner has them too, and relies on them.
  */
-export function withoutLosersRules(plan: Plan, input: PlanInput): Plan {
+export function withoutLosersRules(plan: ClusterPlan, input: PlanInput): ClusterPlan {
   const lost = findLostHosts(plan, input, hasSpecOf);
   if (lost.size === 0) return plan;
   const hostsOf = ({ kind, resource }: Write): readonly string[] =>

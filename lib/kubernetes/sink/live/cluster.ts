@@ -7,7 +7,7 @@ import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { type ApiClient, MAX_IN_FLIGHT } from "../../api/client.ts";
 import { ApiError, hasStatus } from "../../api/errors.ts";
-import { type ApiObject, Resources, type Scope, SERVICE } from "../../api/resources.ts";
+import { type ApiObject, ApiResources, type Scope, SERVICE } from "../../api/resources.ts";
 import { ObjectIndex } from "./object_index.ts";
 import { ClusterHolders } from "./cluster_holders.ts";
 import { lookupKeysOf } from "./index_keys.ts";
@@ -40,7 +40,7 @@ const RETRY_AFTER = { istio: 2000, service: 300_000 };
 const PROBE_INTERVAL = 10_000;
 
 export class Cluster implements Disposable {
-  readonly resources: Resources;
+  readonly resources: ApiResources;
   readonly objects: ObjectIndex = new ObjectIndex((object) => this.#notify(object));
   readonly holders: ClusterHolders = new ClusterHolders(this.objects);
   /** The listeners that hear only of the objects that their keys find. */
@@ -65,7 +65,7 @@ export class Cluster implements Disposable {
     clock: Clock,
     signal: AbortSignal,
   ) {
-    this.resources = new Resources(client);
+    this.resources = new ApiResources(client);
     this.namespaces = namespaces;
     this.clock = clock;
     this.signal = AbortSignal.any([signal, this.#abort.signal]);

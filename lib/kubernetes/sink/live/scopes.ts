@@ -7,7 +7,7 @@ import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { hasStatus } from "../../api/errors.ts";
 import { type Scope, SERVICE } from "../../api/resources.ts";
 import type { Cluster } from "./cluster.ts";
-import { CANNOT_SEARCH, type Problem, scopeProblem } from "../findings.ts";
+import { CANNOT_SEARCH, scopeProblem, type SinkProblem } from "../findings.ts";
 import { ownerLabel } from "./objects.ts";
 import { serviceOf } from "../plan/plan.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -49,12 +49,12 @@ export class OwnerScopes {
   }
 
   /** Resolves once the index is complete for `desired`, except for the problems returned. */
-  async watch(desired: Collections, signal: AbortSignal): Promise<Problem[]> {
+  async watch(desired: Collections, signal: AbortSignal): Promise<SinkProblem[]> {
     const wanted = scopesOf(desired);
     const namespaces = [...new Set(wanted.values().map(({ namespace }) => namespace))].sort();
     await this.#search(desired, namespaces, signal);
     this.#wanted = namespaces;
-    const problems = new Map<string, Problem>();
+    const problems = new Map<string, SinkProblem>();
     let isForbidden = false;
     await forEachConcurrently(
       new Map([...this.#used, ...wanted]),

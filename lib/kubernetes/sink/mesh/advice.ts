@@ -1,7 +1,7 @@
 /** The advice on a mesh's settings that `invite` and `check` print. */
-import { type Step, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { ApiClient } from "../../api/client.ts";
-import { findObstacles, type MeshUse, type Obstacle, type PlannedHost } from "./obstacles.ts";
+import { findObstacles, type MeshObstacle, type MeshUse, type PlannedHost } from "./obstacles.ts";
 import { MeshReader } from "./reader.ts";
 
 /** The time for all requests together, in milliseconds. */
@@ -12,8 +12,8 @@ export async function meshAdvice(
   client: Pick<ApiClient, "call">,
   use: MeshUse,
   timeout: number = TIMEOUT,
-  stepOf = ({ detail, remedy }: Obstacle): Step => warning("mesh", detail, remedy),
-): Promise<Step[]> {
+  stepOf = ({ detail, remedy }: MeshObstacle): CheckStep => warning("mesh", detail, remedy),
+): Promise<CheckStep[]> {
   const signal = AbortSignal.timeout(Math.ceil(timeout));
   const reader = new MeshReader((path) => client.call({ path, failFast: true }, signal));
   const mesh = await reader.read(use.hosts.flatMap(({ namespace }) => namespace || []));

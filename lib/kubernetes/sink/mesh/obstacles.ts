@@ -3,7 +3,7 @@ import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
 import type { StringMap } from "../../../base/wire/messages/common.ts";
-import { type Mesh, type Revision, type Rule, selects } from "./settings.ts";
+import { type Mesh, type MeshRule, type Revision, selects } from "./settings.ts";
 
 /** A host that Pinnace writes, or a pattern for those that a source may send. */
 export interface PlannedHost {
@@ -25,7 +25,7 @@ export interface MeshUse {
   readonly isAlsoServed?: boolean;
 }
 
-export interface Obstacle {
+export interface MeshObstacle {
   /** Set if every request is known to fail. Otherwise that depends on the caller. */
   readonly stopsAll?: boolean;
   readonly detail: string;
@@ -44,7 +44,7 @@ const DEFAULT_EXPORTS = [
   ["VirtualService", "defaultVirtualServiceExportTo"],
 ] as const;
 
-export function findObstacles(mesh: Mesh, use: MeshUse): Obstacle[] {
+export function findObstacles(mesh: Mesh, use: MeshUse): MeshObstacle[] {
   return [
     checkSources,
     checkDiscovery,
@@ -60,7 +60,7 @@ export function findObstacles(mesh: Mesh, use: MeshUse): Obstacle[] {
 }
 
 /** With any `configSources`, istiod reads the cluster's objects only if `k8s://` is among them. */
-function* checkSources({ revisions }: Mesh, { isAlsoServed }: MeshUse): Iterable<Obstacle> {
+function* checkSources({ revisions }: Mesh, { isAlsoServed }: MeshUse): Iterable<MeshObstacle> {
   const ignoring = revisions.filter(({ config: { configSources } }) =>
     configSources?.length && !configSources.some(({ address }) => /^k8s:/.test(address ?? ""))
   );
@@ -76,7 +76,7 @@ function* checkSources({ revisions }: Mesh, { isAlsoServed }: MeshUse): Iterable
 function* checkDiscovery(
   { revisions, namespaceLabels }: Mesh,
   { hosts }: MeshUse,
-): Iterable<Obstacle> {
+): Iterable<MeshObstacle> {
   const ignores = ({ config: { discoverySelectors } }: Revision, namespace: string): boolean => {
     const labels = namespaceLabels.get(namespace);
     if (labels === undefined || !discoverySelectors?.length) return false;
@@ -94,7 +94,7 @@ function* checkDiscovery(
   };
 }
 
-function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
+function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<MeshObstacle> {
   const plain = hosts.filter(({ decidesTls }) => !decidesTls);
   for (const [rule, matched] of Map.groupBy(plain, (one) => ruleFor(one, mesh))) {
     if (!rule?.host.startsWith("*")) continue;
@@ -117,7 +117,7 @@ function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
 function ruleFor(
   { host, namespace }: PlannedHost,
   { rules, rootNamespaces }: Mesh,
-): Rule | undefined {
+): MeshRule | undefined {
   const matching = rules
     .filter((one) => matchesPattern(one.host, host))
     .filter((one) => !one.workloadSelector && isVisibleTo(one, namespace))
@@ -130,7 +130,7 @@ function ruleFor(
 function* checkDnsCapture(
   { revisions }: Mesh,
   { hosts }: MeshUse,
-): Iterable<Obstacle> {
+): Iterable<MeshObstacle> {
   const lacking = revisions.filter((one) =>
     !TRUE.test(one.proxyMetadata.ISTIO_META_DNS_CAPTURE ?? "")
   );
@@ -146,7 +146,7 @@ function* checkDnsCapture(
 function* checkAllocation(
   { environments, revisions }: Mesh,
   { hosts }: MeshUse,
-): Iterable<Obstacle> {
+): Iterable<MeshObstacle> {
   const affected = hosts.filter(({ hasAddress }) => !hasAddress);
   const hasOlderMethod = revisions.some(({ proxyMetadata }) =>
     TRUE.test(proxyMetadata.ISTIO_META_DNS_AUTO_ALLOCATE ?? "")
@@ -162,7 +162,7 @@ function* checkAllocation(
   }
 }
 
-function* checkExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
+function* checkExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<MeshObstacle> {
   const exported = hosts.filter(({ isExportedToAll }) => isExportedToAll);
   for (const { name, config: { defaultServiceExportTo: audience } } of revisions) {
     if (exported.length === 0 || !audience?.length || audience.includes("*")) continue;
@@ -175,7 +175,7 @@ function* checkExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<Obstacl
 }
 
 /** Ambient mode ignores `exportTo`, so even `~` may spare the caller. */
-function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<Obstacle> {
+function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<MeshObstacle> {
   for (const [kind, key] of DEFAULT_EXPORTS) {
     const following = hosts.filter(({ kindsWithoutExport }) => kindsWithoutExport?.includes(kind));
     for (const { name, config: { [key]: written } } of revisions) {
@@ -196,7 +196,7 @@ function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<
 function* checkVisibility(
   { revisions, namespaceLabels }: Mesh,
   { hosts }: MeshUse,
-): Iterable<Obstacle> {
+): Iterable<MeshObstacle> {
   for (const [namespace, own] of Map.groupBy(hosts, ({ namespace }) => namespace)) {
     const labels = namespaceLabels.get(namespace);
     const stopsAll = revisions.every((one) =>
@@ -234,7 +234,7 @@ function visibilityIn(
 function* checkNetworks(
   { revisions, namespaceLabels }: Mesh,
   { hasTunnels }: MeshUse,
-): Iterable<Obstacle> {
+): Iterable<MeshObstacle> {
   const hasNetworks = revisions.some((one) => one.hasNetworks) ||
     namespaceLabels.values().some((labels) => labels["topology.istio.io/network"]);
   if (!hasTunnels || !hasNetworks) return;

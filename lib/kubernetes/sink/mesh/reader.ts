@@ -10,8 +10,8 @@ import { hasStatus } from "../../api/errors.ts";
 import {
   type Mesh,
   meshConfig,
+  type MeshRule,
   type Revision,
-  type Rule,
   ruleSpec,
   stringMap,
 } from "./settings.ts";
@@ -58,7 +58,7 @@ export class MeshReader {
     const roots = new Set(revisions.flatMap(({ config }) => config.rootNamespace || []));
     const rootNamespaces = [...roots.size > 0 ? roots : homes];
     const namespaceLabels = new Map<string, StringMap>();
-    const rules: Rule[] = [];
+    const rules: MeshRule[] = [];
     const all = new Set([...homes, ...rootNamespaces, ...namespaces]);
     await forEachConcurrently(all, MAX_IN_FLIGHT, async (name) => {
       const path = `namespaces/${encodeURIComponent(name)}`;

@@ -48,7 +48,7 @@ export const ruleSpec = z.object({
   trafficPolicy: policy.extend({ portLevelSettings: z.array(policy).optional() }).optional(),
 });
 
-export interface Rule extends z.output<typeof ruleSpec> {
+export interface MeshRule extends z.output<typeof ruleSpec> {
   readonly namespace: string;
   readonly name: string;
 }
@@ -69,7 +69,7 @@ export interface Mesh {
   /** The variables of each Deployment of istiod, by its `namespace/name`. */
   readonly environments: ReadonlyMap<string, StringMap>;
   readonly namespaceLabels: ReadonlyMap<string, StringMap>;
-  readonly rules: readonly Rule[];
+  readonly rules: readonly MeshRule[];
 }
 
 /** https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors */

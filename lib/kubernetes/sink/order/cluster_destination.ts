@@ -19,7 +19,7 @@ import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
-import type { Progress, Step } from "../plan/step.ts";
+import type { StepHistory, WriteStep } from "../plan/step.ts";
 import { entriesSelecting } from "../workloads/selection.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
@@ -39,23 +39,23 @@ export interface ClusterView {
 export interface PlannedChange extends Omit<Change, "resource">, ClusterChange {
   readonly hasRefusedEndpoints?: boolean;
   /** Absent if the change is refused, held or delayed. */
-  readonly step?: Step;
+  readonly step?: WriteStep;
 }
 
 export class ClusterDestination implements Destination<PlannedChange> {
   readonly writesSingly = true;
   readonly #view: ClusterView;
-  readonly #progress: Progress;
+  readonly #progress: StepHistory;
   /** For each entry, the lists of endpoints that the cluster has refused, the best first. */
-  readonly #refused = new Map<PlannedChange, readonly Step[]>();
+  readonly #refused = new Map<PlannedChange, readonly WriteStep[]>();
 
-  constructor(view: ClusterView, progress: Progress) {
+  constructor(view: ClusterView, progress: StepHistory) {
     this.#view = view;
     this.#progress = progress;
   }
 
   /** Returns the step of a generated WorkloadEntry as a change for the hosts of its entry. */
-  generated(step: Step, cause: BlockCause | undefined): PlannedChange {
+  generated(step: WriteStep, cause: BlockCause | undefined): PlannedChange {
     const { desired, objects } = this.#view;
     const parent = desired.get(SERVICE_ENTRY)?.get(step.parent!);
     const { selectedAs = "" } = step.live ?? summarizeDesired(step.resource!);
@@ -120,7 +120,7 @@ export class ClusterDestination implements Destination<PlannedChange> {
   }
 
   /** Returns the write of a kept entry's endpoints, and another attempt at a list that has failed. */
-  endpointSteps(change: PlannedChange, { entry, newest }: Kept): Step[] {
+  endpointSteps(change: PlannedChange, { entry, newest }: Kept): WriteStep[] {
     if (entry === undefined) return [];
     const isChanged = entry !== this.servedOf(change);
     const write = isChanged ? endpointsStep(change, newest!, entry) : [];
@@ -128,7 +128,7 @@ export class ClusterDestination implements Destination<PlannedChange> {
   }
 
   /** The best list is retried. If its failure changes, as after an outage, a part may pass. */
-  #retryOf(change: PlannedChange): Step | undefined {
+  #retryOf(change: PlannedChange): WriteStep | undefined {
     const [best, ...parts] = this.#refused.get(change) ?? [];
     return parts.find((part) => this.#progress.retries.predates(part, best!)) ?? best;
   }
@@ -162,7 +162,7 @@ function endpointsStep(
   { kind, name, live }: PlannedChange,
   newest: Resource,
   kept: Resource,
-): Step {
+): WriteStep {
   const { endpoints = [] }: { endpoints?: object[] } = renderResource(kept).spec;
   return { kind, name, verb: "update", live, resource: newest, endpoints, target: kept.version };
 }

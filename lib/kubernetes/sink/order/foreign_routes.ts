@@ -2,7 +2,7 @@
 import { fullHost } from "../../../base/model/full_host.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
-import { type Problem, undefinedSubset } from "../findings.ts";
+import { type SinkProblem, undefinedSubset } from "../findings.ts";
 import { ruleKey, splitKey } from "../live/index_keys.ts";
 import { isGone, type LiveObject } from "../live/objects.ts";
 import type { PlanInput } from "../plan/plan.ts";
@@ -12,8 +12,8 @@ type View = Pick<PlanInput, "objects" | "clusterDomain" | "isWatched">;
 const MAX_WARNINGS = 50;
 
 /** `owned` are the owner's objects. Only the routes to their hosts are read. */
-export function findBrokenForeignRoutes(owned: readonly LiveObject[], view: View): Problem[] {
-  const problems = new Map<string, Problem>();
+export function findBrokenForeignRoutes(owned: readonly LiveObject[], view: View): SinkProblem[] {
+  const problems = new Map<string, SinkProblem>();
   for (const entry of owned) {
     for (const host of entry.hosts) {
       for (const route of findFor(host, splitKey, view)) {

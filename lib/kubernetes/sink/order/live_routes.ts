@@ -15,7 +15,7 @@ import { ClusterDestination, type ClusterView } from "./cluster_destination.ts";
 import { splitKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { type LiveObject, summarizeDesired } from "../live/objects.ts";
-import { deleteStep, type Progress, type Step } from "../plan/step.ts";
+import { deleteStep, type StepHistory, type WriteStep } from "../plan/step.ts";
 import { entriesSelecting } from "../workloads/selection.ts";
 
 /** It caches what it reads, so it serves for one decision. */
@@ -25,14 +25,14 @@ export class LiveRoutes {
   readonly #reader: ClusterDestination;
   readonly #byHost = new Map<string, readonly TrafficObject[]>();
 
-  constructor(view: ClusterView, progress: Progress) {
+  constructor(view: ClusterView, progress: StepHistory) {
     this.#objects = view.objects;
     this.#owner = view.owner;
     this.#reader = new ClusterDestination(view, progress);
   }
 
   /** Returns the hosts whose subsets a step can change or start to use. */
-  hostsOf(step: Step): readonly string[] {
+  hostsOf(step: WriteStep): readonly string[] {
     if (step.isDryRun || step.departure || step.endpoints) return [];
     if (step.parent !== undefined) {
       const entries = step.verb === "update" ? entriesSelecting(step.live!, this.#objects) : [];
@@ -47,7 +47,7 @@ export class LiveRoutes {
   }
 
   /** Whether `steps` together give a route a lack that it does not have once `earlier` are made. */
-  breaks(steps: readonly Step[], earlier: readonly Step[] = []): boolean {
+  breaks(steps: readonly WriteStep[], earlier: readonly WriteStep[] = []): boolean {
     const hosts = new Set(steps.flatMap((step) => this.hostsOf(step)));
     const all = [...earlier, ...steps];
     const changesRoute = all.some(({ kind }) => kind === ROUTE);
@@ -56,8 +56,8 @@ export class LiveRoutes {
   }
 
   /** Returns the routes of other owners that a step breaks, once the entries that it replaces are gone. */
-  foreignRoutesBrokenBy(step: Step, orphans: readonly LiveObject[]): LiveObject[] {
-    const removalsFor = (host: string): Step[] =>
+  foreignRoutesBrokenBy(step: WriteStep, orphans: readonly LiveObject[]): LiveObject[] {
+    const removalsFor = (host: string): WriteStep[] =>
       step.kind === SERVICE_ENTRY
         ? orphans.filter(({ hosts }) => hosts.includes(host)).map((one) => deleteStep(one))
         : [];
@@ -72,7 +72,7 @@ export class LiveRoutes {
    * Whether a step ends the last definition of a subset to which another owner routes, unless that
    * fails already. A host without an entry counts too, because its next owner may be writing one.
    */
-  dropsForeignSubset(step: Step): boolean {
+  dropsForeignSubset(step: WriteStep): boolean {
     if (step.kind !== RULE || step.live === undefined) return false;
     return this.#hostsRoutedByOthers(step).some((host) => {
       const before = this.#read(host);
@@ -87,19 +87,19 @@ export class LiveRoutes {
     });
   }
 
-  #hostsRoutedByOthers(step: Step): string[] {
+  #hostsRoutedByOthers(step: WriteStep): string[] {
     return this.hostsOf(step).filter((host) =>
       this.#objects.find(splitKey(host)).values().some(({ owner }) => owner !== this.#owner)
     );
   }
 
-  #newNeeds(before: readonly Step[], after: readonly Step[], host: string): Need[] {
+  #newNeeds(before: readonly WriteStep[], after: readonly WriteStep[], host: string): Need[] {
     const needs = this.#needsAfter(after, host);
     const known = new Set(needs.length > 0 ? this.#needsAfter(before, host).map(idOf) : []);
     return needs.filter((need) => !known.has(idOf(need)));
   }
 
-  #needsAfter(steps: readonly Step[], host: string): Need[] {
+  #needsAfter(steps: readonly WriteStep[], host: string): Need[] {
     const routed = this.#read(host);
     const objects = withSteps(routed.length > 0 ? routed : this.#backendsOf(host), steps);
     const changed = new Set(steps.map(keyOf));
@@ -124,7 +124,10 @@ export class LiveRoutes {
   }
 }
 
-function withSteps(objects: readonly TrafficObject[], steps: readonly Step[]): TrafficObject[] {
+function withSteps(
+  objects: readonly TrafficObject[],
+  steps: readonly WriteStep[],
+): TrafficObject[] {
   const changed = new Set(steps.map(keyOf));
   return [
     ...objects.filter((one) => !changed.has(keyOf(one))),

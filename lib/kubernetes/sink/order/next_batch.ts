@@ -16,12 +16,12 @@ import { withReferences } from "../live/blocked_objects.ts";
 import { encodeLive } from "../live/live_resources.ts";
 import type { LiveRoutes } from "./live_routes.ts";
 import { firstPhase, followsRoutes, losesPlacement, ROUTE_KIND } from "./phases.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 
 export interface Batch {
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   /** The changes of rules that wait for another owner. Complete only without `steps`. */
-  readonly waiting: readonly Step[];
+  readonly waiting: readonly WriteStep[];
 }
 
 /**
@@ -30,31 +30,31 @@ export interface Batch {
  */
 export interface Patience {
   /** Whether a rule that drops a subset of such a route, or an evicted route, still has time. */
-  readonly mayWait: (step: Step) => boolean;
+  readonly mayWait: (step: WriteStep) => boolean;
   /** Whether an object must go at once, because its source may no longer have it. */
-  readonly isWithdrawn: (step: Step) => boolean;
+  readonly isWithdrawn: (step: WriteStep) => boolean;
 }
 
 export function nextBatch(
-  ready: readonly Step[],
+  ready: readonly WriteStep[],
   routes: LiveRoutes,
   { mayWait, isWithdrawn }: Patience,
 ): Batch {
   if (ready.every(({ isDryRun }) => isDryRun)) return { steps: ready, waiting: [] };
   if (!hasChoice(ready) && !ready.some(mayWait)) return { steps: firstPhase(ready), waiting: [] };
-  const postponed: Step[] = [];
-  const waiting: Step[] = [];
+  const postponed: WriteStep[] = [];
+  const waiting: WriteStep[] = [];
   for (let rest = ready; rest.length > 0;) {
     const phase = firstPhase(rest);
     if (postponed.length > 0 && followsRoutes(phase[0]!)) break;
     const isAwaiting = dependenceOn(waiting, rest);
     const isEarly = dependenceOn(postponed, rest);
     const harmful = findHarmful(phase, routes, postponed.length + waiting.length > 0);
-    const isDelayed = (step: Step): boolean =>
+    const isDelayed = (step: WriteStep): boolean =>
       mayWait(step) && (step.kind === RULE ? routes.dropsForeignSubset(step) : !step.isDryRun);
-    const waits = (step: Step): boolean =>
+    const waits = (step: WriteStep): boolean =>
       RULE_KINDS.includes(step.kind) && (isAwaiting(step) || isDelayed(step)) && !isWithdrawn(step);
-    const steps: Step[] = [];
+    const steps: WriteStep[] = [];
     for (const step of phase) {
       if (waits(step)) waiting.push(step);
       else if (harmful.has(step) || isEarly(step)) postponed.push(step);
@@ -73,7 +73,7 @@ export function nextBatch(
 }
 
 /** Changes of endpoints alone have no better order, and are too frequent to pay for the search. */
-function hasChoice(steps: readonly Step[]): boolean {
+function hasChoice(steps: readonly WriteStep[]): boolean {
   return steps.some(({ kind }) => kind === RULE || kind !== steps[0]!.kind);
 }
 
@@ -83,16 +83,16 @@ function hasChoice(steps: readonly Step[]): boolean {
  * `overtakes` another, as it would otherwise gain nothing by waiting.
  */
 function findHarmful(
-  phase: readonly Step[],
+  phase: readonly WriteStep[],
   routes: LiveRoutes,
   overtakes: boolean,
-): Set<Step> {
+): Set<WriteStep> {
   const judged = phase.filter((step) =>
     (overtakes || step.kind !== ROUTE_KIND) && routes.hostsOf(step).length > 0 &&
     !(step.parent && losesPlacement(step))
   );
-  const harmless = new Multimap<Step>();
-  const harmful = new Set<Step>();
+  const harmless = new Multimap<WriteStep>();
+  const harmful = new Set<WriteStep>();
   for (const unit of Map.groupBy(judged, (step) => step.parent ?? keyOf(step)).values()) {
     const hosts = new Set(unit.flatMap((step) => routes.hostsOf(step)));
     const earlier = new Set(hosts.values().flatMap((host) => harmless.get(host)));
@@ -106,8 +106,11 @@ function findHarmful(
 }
 
 /** Returns the test whether one of `later` must not be made before one of `steps`. */
-function dependenceOn(steps: readonly Step[], later: readonly Step[]): (step: Step) => boolean {
-  const changesOf = (all: readonly Step[]) =>
+function dependenceOn(
+  steps: readonly WriteStep[],
+  later: readonly WriteStep[],
+): (step: WriteStep) => boolean {
+  const changesOf = (all: readonly WriteStep[]) =>
     all.filter(({ parent, isDryRun }) => parent === undefined && !isDryRun).map(withReferences);
   if (steps.length === 0) return () => false;
   const dependences = new Dependences(changesOf(later));
@@ -117,7 +120,7 @@ function dependenceOn(steps: readonly Step[], later: readonly Step[]): (step: St
 }
 
 /** Returns the part of a rule's update that only adds subsets, if it has any. */
-function addingSubsets(step: Step): Step | undefined {
+function addingSubsets(step: WriteStep): WriteStep | undefined {
   if (step.kind !== RULE || step.verb !== "update") return undefined;
   const served: TrafficSpec = JSON.parse(step.live!.spec);
   const wanted: TrafficSpec = renderResource(step.resource!).spec;

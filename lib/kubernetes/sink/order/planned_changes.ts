@@ -3,12 +3,12 @@ import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
 import type { ClusterChange } from "../live/blocked_objects.ts";
-import { blockCauseOf, type Problem, RULES } from "../findings.ts";
+import { blockCauseOf, RULES, type SinkProblem } from "../findings.ts";
 import type { LiveObject } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
 import { findPreparations } from "../plan/rename_halves.ts";
 import { attemptKey } from "../write/retries.ts";
-import { deleteStep, type Progress, type Step, writeStep } from "../plan/step.ts";
+import { deleteStep, type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";
 import { type StepQueue, UNCONFIRMED } from "../write/step_queue.ts";
 import type { Review, StepsInput } from "./steps_input.ts";
 import { findSwaps } from "../plan/swapped_hosts.ts";
@@ -16,10 +16,10 @@ import { entryOf } from "../workloads/early_writes.ts";
 
 export interface Planned extends ClusterChange {
   /** Absent if the change is refused, held or delayed, or if it is not its turn. */
-  readonly step?: Step;
+  readonly step?: WriteStep;
   readonly cause: BlockCause | undefined;
   /** Set if the cause is a failure of its step. */
-  readonly problem?: Problem;
+  readonly problem?: SinkProblem;
 }
 
 export function listChanges(input: StepsInput, queue: StepQueue): Planned[] {
@@ -78,12 +78,15 @@ export function forcedRemovals({ plan, review }: StepsInput): Set<LiveObject> {
   return new Set([...plan.displaced, ...review.withdrawn ?? []]);
 }
 
-export function removalStep(live: LiveObject, { departures, evictedBy }: Plan): Step {
+export function removalStep(live: LiveObject, { departures, evictedBy }: ClusterPlan): WriteStep {
   return { ...deleteStep(live), departure: departures?.get(live), evictedBy: evictedBy?.get(live) };
 }
 
 /** Returns why the write of a generated WorkloadEntry has not succeeded, if it has been tried. */
-export function failureOf(step: Step, { retries, running }: Progress): BlockCause | undefined {
+export function failureOf(
+  step: WriteStep,
+  { retries, running }: StepHistory,
+): BlockCause | undefined {
   const hasBeenTried = retries.hasFailed(step) || running.has(attemptKey(step));
   if (step.resource === undefined || !hasBeenTried) return undefined;
   const problem = retries.problemOf(step);
@@ -92,10 +95,10 @@ export function failureOf(step: Step, { retries, running }: Progress): BlockCaus
 
 /** The writes of both halves are tested first, so that a rejected one changes nothing. */
 function prepare(
-  step: Step,
-  preparation: Step | undefined,
-  { tested, retries }: Progress,
-): Step | undefined {
+  step: WriteStep,
+  preparation: WriteStep | undefined,
+  { tested, retries }: StepHistory,
+): WriteStep | undefined {
   const { resource } = step;
   if (resource && (!tested.has(resource) || retries.hasFailed(step))) {
     return { ...step, isDryRun: true };

@@ -17,7 +17,7 @@ import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
 import { workloadsKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
 import { RECOVERY_TIME } from "../live/recovery.ts";
 import { mappings, SELECTOR_KEY } from "../live/spec_summary.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
@@ -47,7 +47,7 @@ export class RecoveryDelays {
   }
 
   /** Call it with each plan of the recovery. */
-  follow({ writes, owned }: Plan, desired: Collections): void {
+  follow({ writes, owned }: ClusterPlan, desired: Collections): void {
     for (const write of writes.filter(({ kind }) => RULE_KINDS.includes(kind))) {
       for (const one of subsetsAmong(added(withReferences(write), "roles"))) {
         this.#newSubsets.add(one);

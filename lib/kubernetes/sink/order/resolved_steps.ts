@@ -6,20 +6,20 @@ import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
 import { withReferences } from "../live/blocked_objects.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
-import { type Problem, removalDeferred } from "../findings.ts";
+import { removalDeferred, type SinkProblem } from "../findings.ts";
 import { positionOf } from "./phases.ts";
 import { deferredRemovals, failureOf, forcedRemovals, type Planned } from "./planned_changes.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 import type { StepsInput } from "./steps_input.ts";
 import { entryOf, withoutEarlyWrites } from "../workloads/early_writes.ts";
 
 export interface ResolvedSteps {
   /** The changes that pass, further attempts at blocked ones, and the endpoints of kept entries. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   /** The steps of generated WorkloadEntries that need not wait. */
-  readonly generated: readonly Step[];
+  readonly generated: readonly WriteStep[];
   readonly blocked: readonly BlockedObject[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly SinkProblem[];
 }
 
 interface Decision {
@@ -34,7 +34,7 @@ interface Decision {
 
 export function resolveSteps(
   planned: readonly Planned[],
-  generated: readonly Step[],
+  generated: readonly WriteStep[],
   input: StepsInput,
 ): ResolvedSteps {
   const { sourceOf, workloads, progress } = input;
@@ -92,7 +92,7 @@ function areIndependent(planned: readonly Planned[]): boolean {
  */
 function stalledRenames(
   changes: readonly PlannedChange[],
-  generated: readonly Step[],
+  generated: readonly WriteStep[],
   dependences: Dependences<PlannedChange>,
 ): Set<string> {
   const awaiting = new Set(generated.filter((step) => step.isAwaited).map(entryOf).map(keyOf));
@@ -103,13 +103,13 @@ function stalledRenames(
 }
 
 /** The endpoints of an entry that must go are not kept for a route. */
-function retainable(generated: readonly Step[], input: StepsInput): Step[] {
+function retainable(generated: readonly WriteStep[], input: StepsInput): WriteStep[] {
   const leaving = new Set(forcedRemovals(input).values().map(keyOf));
   return generated.filter((step) => !leaving.has(keyOf(entryOf(step))));
 }
 
 /** A write is tested first if its rejection would make an earlier or concurrent step wait. */
-function passingSteps({ input, changes, dependences, kept }: Decision): Step[] {
+function passingSteps({ input, changes, dependences, kept }: Decision): WriteStep[] {
   // A rename passes whole, so a service's new entry and rules are all tested before one is created.
   const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
@@ -125,7 +125,7 @@ function passingSteps({ input, changes, dependences, kept }: Decision): Step[] {
 }
 
 /** A failed step that also waits for another is only tested, to learn when its own cause ends. */
-function retriesOf({ waiting, dependences }: Decision): Step[] {
+function retriesOf({ waiting, dependences }: Decision): WriteStep[] {
   const visited = new Set<string>();
   const dependent = new Set(waiting.flatMap((one) => [...dependences.dependentsOf(one, visited)]));
   // The new half of a rename also waits while a blocked change of another kind keeps the old half.
@@ -178,11 +178,14 @@ function withRetainingEntries(
   return [...reported.values()];
 }
 
-function withoutRetained(generated: readonly Step[], { input, kept, waiting }: Decision): Step[] {
+function withoutRetained(
+  generated: readonly WriteStep[],
+  { input, kept, waiting }: Decision,
+): WriteStep[] {
   const retained = new Set(kept.keys().filter(isRetained).map(({ step }) => step));
   const awaited = new Set(waiting.map((change) => kept.get(change)!.cause.waitsFor));
   // The route that waits for a failed update may still need the old labels, so it is only tested.
-  const isTested = (step: Step): boolean =>
+  const isTested = (step: WriteStep): boolean =>
     step.verb === "update" && failureOf(step, input.progress) !== undefined &&
     awaited.has(keyOf(entryOf(step)));
   return generated.filter((step) => !retained.has(step))

@@ -16,11 +16,11 @@ import type { Write } from "../plan/plan.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
 import { RuleWaits } from "./rule_waits.ts";
 import type { Work } from "../stages/stalled_writes.ts";
-import type { Progress, Step } from "../plan/step.ts";
+import type { StepHistory, WriteStep } from "../plan/step.ts";
 
 export interface GuardedWork {
   /** The requests to send together. Empty if nothing can be done now. */
-  readonly batch: readonly Step[];
+  readonly batch: readonly WriteStep[];
   /** Whether `batch` has first attempts, rather than repeats. */
   readonly isFresh: boolean;
   /** The changes that wait for another owner. */
@@ -46,14 +46,14 @@ const AWAITS_OTHERS = stagedCause("another site's objects for the host may have 
 
 export class RouteGuard implements Disposable {
   readonly #cluster: Pick<Cluster, "clock" | "objects" | "readers">;
-  readonly #progress: Progress;
+  readonly #progress: StepHistory;
   readonly #onChange: () => void;
   readonly #waits = new RuleWaits();
 
   /** `onChange` is called when a change of the cluster may end a wait. */
   constructor(
     cluster: Pick<Cluster, "clock" | "objects" | "readers">,
-    progress: Progress,
+    progress: StepHistory,
     onChange: () => void,
   ) {
     this.#cluster = cluster;
@@ -93,7 +93,7 @@ export class RouteGuard implements Disposable {
   }
 
   /** The changes that belong with a failed write wait for it, so it is tested if it needs them. */
-  #retryOf(step: Step, routes: LiveRoutes): Step {
+  #retryOf(step: WriteStep, routes: LiveRoutes): WriteStep {
     const { retries, tested } = this.#progress;
     const isUntested = step.resource && !tested.has(step.resource) && retries.hasFailed(step);
     return isUntested && routes.breaks([step]) ? { ...step, isDryRun: true } : step;
@@ -101,11 +101,11 @@ export class RouteGuard implements Disposable {
 
   /** A write removes the forfeited routes that it would break. It is tested first, as it may fail. */
   #evicting(
-    step: Step,
+    step: WriteStep,
     orphans: readonly LiveObject[],
     routes: LiveRoutes,
     forfeits: NonNullable<GuardInput["forfeits"]>,
-  ): Step {
+  ): WriteStep {
     const { endpoints, ...whole } = step;
     const resource = endpoints
       ? encodeLive(step.live!, { ...JSON.parse(step.live!.spec), endpoints })
@@ -123,11 +123,11 @@ export class RouteGuard implements Disposable {
   }
 
   #watchOthers(
-    batch: readonly Step[],
+    batch: readonly WriteStep[],
     routes: LiveRoutes,
     owner: string | undefined,
   ): GuardedWork["isOutdated"] {
-    const stateOf = (step: Step): string =>
+    const stateOf = (step: WriteStep): string =>
       routes.hostsOf(step).flatMap(lookupsFor)
         .flatMap((key) => [...this.#cluster.objects.find(key)])
         .filter((live) => live.owner !== undefined && live.owner !== owner)

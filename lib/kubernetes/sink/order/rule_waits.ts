@@ -4,8 +4,8 @@ import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { PAUSES } from "../../../core/safety/stages/stager.ts";
 import type { LiveRoutes } from "./live_routes.ts";
 import { isGone } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
-import { deleteStep, type Step, writeStep } from "../plan/step.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import { deleteStep, type WriteStep, writeStep } from "../plan/step.ts";
 
 /** The other owner may be offline, or wait for the change itself, so every wait has an end. */
 export class RuleWaits {
@@ -15,7 +15,7 @@ export class RuleWaits {
   #evictable: ReadonlySet<string> = new Set();
 
   /** Must get every plan of the wanted state. `pause` is `push.stagePause` in milliseconds. */
-  follow(plan: Plan, routes: LiveRoutes, now: number, pause: number): void {
+  follow(plan: ClusterPlan, routes: LiveRoutes, now: number, pause: number): void {
     const ends = new Map<string, number>();
     const wait = (change: ObjectName, length: number) =>
       ends.set(keyOf(change), this.#ends.get(keyOf(change)) ?? now + length);
@@ -43,7 +43,7 @@ export class RuleWaits {
 }
 
 /** Returns the updates and deletions of DestinationRules. */
-function ruleChangesOf({ writes, orphans, displaced }: Plan): Step[] {
+function ruleChangesOf({ writes, orphans, displaced }: ClusterPlan): WriteStep[] {
   return [
     ...writes.filter(({ kind, live }) => kind === RULE && live).map((one) => writeStep(one, false)),
     ...[...orphans, ...displaced].filter(({ kind }) => kind === RULE).map(deleteStep),
@@ -54,7 +54,7 @@ function ruleChangesOf({ writes, orphans, displaced }: Plan): Step[] {
  * Only a source with offers can lose a host or a name to another. The owner of an identical route
  * passes it on, and deletes it only if the source is about to lose.
  */
-function evictableIn({ offers, owned, copies, orphans, displaced }: Plan): Set<string> {
+function evictableIn({ offers, owned, copies, orphans, displaced }: ClusterPlan): Set<string> {
   if (!offers?.size) return new Set();
   const leaving = new Set([...orphans, ...displaced]);
   const routes = [...owned, ...copies].filter((live) =>

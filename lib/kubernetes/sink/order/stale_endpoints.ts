@@ -11,12 +11,12 @@ import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import { configuredPorts, foldEntry, resourceOfLive } from "../live/live_resources.ts";
 import { isGone, type LiveObject, parentOf, selectsGenerated } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { entriesSelecting, workloadsFor } from "../workloads/selection.ts";
 
 interface Planned {
-  readonly plan: Plan;
+  readonly plan: ClusterPlan;
   readonly workloads: ClusterView;
 }
 

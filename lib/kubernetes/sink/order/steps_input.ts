@@ -3,10 +3,10 @@ import type { BlockCause, BlockedObject, ObjectName } from "../../../base/model/
 import type { ClusterChange } from "../live/blocked_objects.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";
-import type { Problem } from "../findings.ts";
+import type { SinkProblem } from "../findings.ts";
 import type { LiveObject } from "../live/objects.ts";
-import type { Plan } from "../plan/plan.ts";
-import type { Progress, Step } from "../plan/step.ts";
+import type { ClusterPlan } from "../plan/plan.ts";
+import type { StepHistory, WriteStep } from "../plan/step.ts";
 
 /** The decision on what a plan would remove. */
 export interface Review {
@@ -16,20 +16,20 @@ export interface Review {
   /** The orphans to delete even if they depend on a blocked change, which their source controls. */
   readonly withdrawn?: readonly LiveObject[];
   /** The reasons why the others stay. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly SinkProblem[];
 }
 
 export interface StepsInput {
-  readonly plan: Plan;
+  readonly plan: ClusterPlan;
   readonly review: Review;
   readonly workloads: ClusterView & {
-    readonly steps: readonly Step[];
-    readonly problems: readonly Problem[];
+    readonly steps: readonly WriteStep[];
+    readonly problems: readonly SinkProblem[];
     readonly blocked?: readonly BlockedObject[];
   };
   /** The problems of the scopes that the plan could not cover. */
-  readonly unwatched: readonly Problem[];
-  readonly progress: Progress;
+  readonly unwatched: readonly SinkProblem[];
+  readonly progress: StepHistory;
   readonly describeHold: (hold: ClusterHold) => BlockCause;
   readonly sourceOf?: ((object: ObjectName) => string | undefined) | undefined;
   /** Returns why a change that could be made must wait. */

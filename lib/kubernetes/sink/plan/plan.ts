@@ -8,10 +8,10 @@ import {
   invalidMetadata,
   mutated,
   nameConflict,
-  type Problem,
   problem,
   RULES,
   serviceHost,
+  type SinkProblem,
   terminating,
   unmanagedCopy,
 } from "../findings.ts";
@@ -51,7 +51,7 @@ export interface RefusedWrite extends Write {
   readonly hasRefusedEndpoints?: boolean;
 }
 
-export interface Plan {
+export interface ClusterPlan {
   readonly writes: readonly Write[];
   readonly refused: readonly RefusedWrite[];
   /** Writes that would only remove the mark of a hold. */
@@ -76,7 +76,7 @@ export interface Plan {
   readonly owned: readonly LiveObject[];
   /** The hosts of all desired entries. */
   readonly hosts: ReadonlySet<string>;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly SinkProblem[];
 }
 
 /** An owner's part in an entry of another owner. */
@@ -94,7 +94,7 @@ export interface PlanInput extends ConflictInput {
   readonly refused?: ReadonlyMap<string, RefusedObject> | undefined;
   /** The objects that must go, whatever is desired, and the problems that are known already. */
   readonly evicted?: readonly LiveObject[];
-  readonly problems?: readonly Problem[];
+  readonly problems?: readonly SinkProblem[];
   /** The keys of the desired objects for which an object of another owner serves. */
   readonly satisfied?: ReadonlySet<string>;
   /** By the owner's name for the entry. */
@@ -113,7 +113,7 @@ export interface PlanInput extends ConflictInput {
   readonly dnsForms?: ReadonlyMap<string, Resource> | undefined;
 }
 
-export function plan(input: PlanInput): Plan {
+export function plan(input: PlanInput): ClusterPlan {
   const { owner, desired, objects } = input;
   const label = ownerLabel(owner);
   const writes: Write[] = [];
@@ -125,7 +125,7 @@ export function plan(input: PlanInput): Plan {
   const hosts = new Set<string>();
   const own = (live: LiveObject | undefined) =>
     live?.owner === label && !isGone(live) ? live : undefined;
-  const refuse = (write: Write, why: Problem) => {
+  const refuse = (write: Write, why: SinkProblem) => {
     problems.push(why);
     refused.push({
       ...write,
@@ -212,9 +212,9 @@ export function membershipOf({ kind, name }: ObjectName, input: PlanInput): Live
 }
 
 /** Reports the Services and the other owners' entries that compete for an entry's traffic. */
-function findOverlaps(write: Write, { objects, clusterDomain }: PlanInput): Problem[] {
+function findOverlaps(write: Write, { objects, clusterDomain }: PlanInput): SinkProblem[] {
   const { hosts, listeners = [] } = summarizeDesired(write.resource);
-  const problems: Problem[] = [];
+  const problems: SinkProblem[] = [];
   for (const host of hosts) {
     const service = serviceOf(host, clusterDomain);
     if (service && objects.get(SERVICE, service)) problems.push(serviceHost(write, host, service));

@@ -5,8 +5,8 @@ import type { Scope } from "../../api/resources.ts";
 import type { Cluster } from "../live/cluster.ts";
 import { withoutLosersRules } from "../judge/lost_hosts.ts";
 import { PlacementIndex } from "../judge/placement_index.ts";
-import { type Plan, plan, type PlanInput } from "./plan.ts";
-import type { Step } from "./step.ts";
+import { type ClusterPlan, plan, type PlanInput } from "./plan.ts";
+import type { WriteStep } from "./step.ts";
 import type { StepsInput } from "../order/steps_input.ts";
 import { StepRunner } from "../write/step_runner.ts";
 import type { ShapeInput } from "../workloads/changes.ts";
@@ -64,7 +64,7 @@ export interface OwnerPlan extends Pick<StepsInput, "plan" | "workloads"> {
 interface Comparison<Input> {
   /** Without the entries that give way. */
   readonly input: Input;
-  readonly compared: Plan;
+  readonly compared: ClusterPlan;
   readonly shaped: Shaped;
   readonly site: SitePlan | undefined;
 }
@@ -148,7 +148,7 @@ export class Planner {
       isJudged: this.#options.isJudged !== undefined,
       index: this.#placements,
     });
-    const judged = { ...grouped.input, problemOf: (step: Step) => retries.problemOf(step) };
+    const judged = { ...grouped.input, problemOf: (step: WriteStep) => retries.problemOf(step) };
     const prepared = rivals?.prepare(judged, sites !== undefined) ?? judged;
     const { input, compared, shaped, site } = yield* this.#compare(prepared, sites, mayJoin);
     const result = rivals?.settle(compared, input, site?.results) ??

@@ -13,7 +13,7 @@ import { workloadsKey } from "../live/index_keys.ts";
 import { encodeLive } from "../live/live_resources.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
-import { type Step, writeStep } from "./step.ts";
+import { type WriteStep, writeStep } from "./step.ts";
 
 interface Backends {
   readonly resolution?: string;
@@ -25,16 +25,16 @@ interface Backends {
  * maps to undefined, because it waits for that write. One source's change never waits for another's.
  */
 export function findPreparations(
-  steps: readonly Step[],
+  steps: readonly WriteStep[],
   view: ClusterView,
-  sourceOf?: (step: Step) => string | undefined,
-): Map<Step, Step | undefined> {
+  sourceOf?: (step: WriteStep) => string | undefined,
+): Map<WriteStep, WriteStep | undefined> {
   const entries = steps.filter(({ kind }) => kind === SERVICE_ENTRY);
-  const leaving = new Multimap<Step>();
+  const leaving = new Multimap<WriteStep>();
   for (const step of entries.filter(({ live, departure }) => live && !departure)) {
     for (const host of hostsGivenUp(step)) leaving.add(placeOf(step, host), step);
   }
-  const preparations = new Map<Step, Step | undefined>();
+  const preparations = new Map<WriteStep, WriteStep | undefined>();
   for (const step of leaving.size === 0 ? [] : entries) {
     const source = sourceOf?.(step);
     const oldHalves = hostsTaken(step).flatMap((host) => [...leaving.get(placeOf(step, host))])
@@ -49,26 +49,30 @@ export function findPreparations(
   return preparations;
 }
 
-function hostsWanted({ resource }: Step): readonly string[] {
+function hostsWanted({ resource }: WriteStep): readonly string[] {
   return resource ? summarizeDesired(resource).hosts : [];
 }
 
-function hostsTaken(step: Step): string[] {
+function hostsTaken(step: WriteStep): string[] {
   return hostsWanted(step).filter((host) => !step.live?.hosts.includes(host));
 }
 
-function hostsGivenUp(step: Step): string[] {
+function hostsGivenUp(step: WriteStep): string[] {
   const wanted = hostsWanted(step);
   return isGone(step.live!) ? [] : step.live!.hosts.filter((host) => !wanted.includes(host));
 }
 
 /** istiod joins only the entries of one namespace. */
-function placeOf({ name }: Step, host: string): string {
+function placeOf({ name }: WriteStep, host: string): string {
   return `${namespaceOf(name)} ${host}`;
 }
 
 /** The old half loses its weights. Unless it keeps a host, it also gets the new half's endpoints. */
-function preparationOf(old: Step, newHalf: Resource, view: ClusterView): Step | undefined {
+function preparationOf(
+  old: WriteStep,
+  newHalf: Resource,
+  view: ClusterView,
+): WriteStep | undefined {
   const live = old.live!;
   const wanted: Backends = renderResource(newHalf).spec;
   if (!breakTogether(backendsOf(live, view), wanted)) return undefined;

@@ -12,7 +12,7 @@ import type { Collection } from "../../../core/snapshot/collection.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
-import { type Problem, problem, RULES } from "../findings.ts";
+import { problem, RULES, type SinkProblem } from "../findings.ts";
 import { workloadsKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, selectsGenerated, summarizeDesired } from "../live/objects.ts";
@@ -24,7 +24,7 @@ const NOWHERE = "~";
 const HINT = "put all ports in one service, or give each its own host, as `portHosts: true` does " +
   "for a registry";
 
-export const HAS_SIBLING: Pick<Problem, "message" | "hint"> = {
+export const HAS_SIBLING: Pick<SinkProblem, "message" | "hint"> = {
   message: "another entry has its host, and sidecars would get the ports of only one of them",
   hint: HINT,
 };
@@ -90,8 +90,8 @@ export function hideSiblings(
   entries: Collection,
   shaped: Collection,
   objects: ObjectIndex,
-): { readonly entries: Collection; readonly problems: readonly Problem[] } {
-  const hidden = new Map<Resource, Problem>();
+): { readonly entries: Collection; readonly problems: readonly SinkProblem[] } {
+  const hidden = new Map<Resource, SinkProblem>();
   for (const names of new Set(siblingsIn(entries).values())) {
     const group = names.flatMap(({ name }) => shaped.get(name) ?? []);
     if (!group.some(generatedIdOf)) continue;
@@ -147,7 +147,7 @@ const unexported = cachedByIdentity((entry: Resource): Resource =>
   editEntry(entry, decodeEntry(entry)!, { exportTo: [NOWHERE] })
 );
 
-function hiddenEntry(name: string, visible: string): Problem {
+function hiddenEntry(name: string, visible: string): SinkProblem {
   const message = `sidecars do not get its ports, because ${visible} has its host, and Istio ` +
     "cannot merge entries that select different WorkloadEntries";
   return problem(RULES.hiddenEntry, { kind: SERVICE_ENTRY, name }, message, HINT);

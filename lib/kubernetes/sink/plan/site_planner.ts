@@ -3,7 +3,7 @@ import type { BlockedObject } from "../../../base/model/blocks.ts";
 import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { LiveObject } from "../live/objects.ts";
-import type { Membership, Plan, PlanInput } from "./plan.ts";
+import type { ClusterPlan, Membership, PlanInput } from "./plan.ts";
 import type { WorkloadGenerator } from "../workloads/generate.ts";
 import type { ShapeInput } from "../workloads/changes.ts";
 import type { Shaped } from "../workloads/shapes.ts";
@@ -15,7 +15,7 @@ export interface SharingInput extends ShapeInput {
 }
 
 export interface SitePlan {
-  readonly plan: Plan;
+  readonly plan: ClusterPlan;
   readonly shaped: Shaped;
   readonly results: {
     /** The entries that have been accepted without some of their endpoints. */
@@ -36,9 +36,9 @@ export interface Rivals {
   /** Without merging, leaves out the entries that another source has written. */
   prepare<Input extends PlanInput>(input: Input, merges: boolean): Input;
   /** Leaves out those of a plan's entries that give way. Returns `input` itself if none does. */
-  withoutYielding<Input extends PlanInput>(plan: Plan, input: Input, merges: boolean): Input;
+  withoutYielding<Input extends PlanInput>(plan: ClusterPlan, input: Input, merges: boolean): Input;
   /** `site` is set if endpoints are merged. */
-  settle(plan: Plan, input: ShapeInput, site: SitePlan["results"] | undefined): Plan;
+  settle(plan: ClusterPlan, input: ShapeInput, site: SitePlan["results"] | undefined): ClusterPlan;
 }
 
 /** Merges the endpoints of an owner with those of other owners. */

@@ -7,7 +7,7 @@ import type { Write } from "./plan.ts";
 import { Retries } from "../write/retries.ts";
 
 /** One request. It writes `endpoints` if they are set, or else `resource`, or else deletes `live`. */
-export interface Step extends PhasedStep {
+export interface WriteStep extends PhasedStep {
   readonly isDuringHold?: boolean;
   /** Set if a generated WorkloadEntry shows what a blocked site offers, so it needs no entry. */
   readonly isOffer?: boolean;
@@ -22,10 +22,10 @@ export interface Step extends PhasedStep {
 }
 
 /** The results of earlier requests. */
-export interface Progress {
+export interface StepHistory {
   readonly retries: Retries;
   /** The requests that have not been answered yet, by {@link attemptKey}. */
-  readonly running: ReadonlyMap<string, Step>;
+  readonly running: ReadonlyMap<string, WriteStep>;
   /** The resources that have passed a dry run. */
   readonly tested: Pick<WeakSet<Resource>, "has">;
   /** The digest of an entry that the endpoints of this resource do not change, as a webhook undoes them. */
@@ -33,7 +33,7 @@ export interface Progress {
 }
 
 /** The state before any request. */
-export function noProgress(): Progress {
+export function noProgress(): StepHistory {
   return {
     retries: new Retries(),
     running: new Map(),
@@ -42,13 +42,13 @@ export function noProgress(): Progress {
   };
 }
 
-export function writeStep(write: Write, isHeld: boolean): Step {
+export function writeStep(write: Write, isHeld: boolean): WriteStep {
   const { resource, live } = write;
   const isNew = live === undefined || isGone(live);
   const isDuringHold = isHeld && (isNew || isCreatedDuringHold(live));
   return { ...write, verb: isNew ? "create" : "update", target: resource.version, isDuringHold };
 }
 
-export function deleteStep(live: LiveObject): Step {
+export function deleteStep(live: LiveObject): WriteStep {
   return { kind: live.kind, name: live.name, verb: "delete", target: live.uid, live };
 }

@@ -16,16 +16,16 @@ import { isGone, type LiveObject } from "../live/objects.ts";
 import { HOST_KINDS } from "../order/phases.ts";
 import type { Retries } from "../write/retries.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
-import { type Step, writeStep } from "./step.ts";
+import { type WriteStep, writeStep } from "./step.ts";
 
 /** Maps each step of a swap that lacks a copy to the write of its own, or to undefined if it has it. */
 export function findSwaps(
-  steps: readonly Step[],
+  steps: readonly WriteStep[],
   objects: ObjectIndex,
   retries: Retries,
-): Map<Step, Step | undefined> {
+): Map<WriteStep, WriteStep | undefined> {
   const updates = steps.filter(({ kind, verb }) => verb === "update" && HOST_KINDS.includes(kind));
-  const preparations = new Map<Step, Step | undefined>();
+  const preparations = new Map<WriteStep, WriteStep | undefined>();
   for (const circle of updates.length < 2 ? [] : circlesAmong(updates)) {
     const copies = circle.map((step) => copyOf(step, objects, retries));
     if (copies.every((copy) => copy === undefined)) continue;
@@ -35,15 +35,15 @@ export function findSwaps(
 }
 
 /** Returns the groups of updates in which each takes a host from another. */
-function circlesAmong(updates: readonly Step[]): Step[][] {
-  const givers = new Multimap<Step>();
+function circlesAmong(updates: readonly WriteStep[]): WriteStep[][] {
+  const givers = new Multimap<WriteStep>();
   for (const step of updates) {
     for (const host of removed(withReferences(step), "identities")) givers.add(host, step);
   }
-  const giversOf = (step: Step): Step[] =>
+  const giversOf = (step: WriteStep): WriteStep[] =>
     added(withReferences(step), "identities").flatMap((host) => [...givers.get(host)]);
-  const circles: Step[][] = [];
-  const known = new Set<Step>();
+  const circles: WriteStep[][] = [];
+  const known = new Set<WriteStep>();
   for (const step of givers.size === 0 ? [] : updates) {
     if (known.has(step)) continue;
     const reached = new Set(giversOf(step));
@@ -56,7 +56,7 @@ function circlesAmong(updates: readonly Step[]): Step[][] {
 }
 
 /** Returns undefined if the copy exists or cannot be made. */
-function copyOf(step: Step, objects: ObjectIndex, retries: Retries): Step | undefined {
+function copyOf(step: WriteStep, objects: ObjectIndex, retries: Retries): WriteStep | undefined {
   const { kind, spec } = step.live!;
   const { host, hosts = [host] } = JSON.parse(spec);
   const name = temporaryName(step.name, hosts);

@@ -7,11 +7,11 @@ import { ROUTE, RULE, STAGED_KINDS } from "../../../core/safety/stages/objects.t
 import type { ClusterChange } from "../live/blocked_objects.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
-import { type Step, writeStep } from "../plan/step.ts";
+import { type WriteStep, writeStep } from "../plan/step.ts";
 import type { Review } from "../order/steps_input.ts";
 
 /** Returns the writes of a plan by the key of their object, or of a WorkloadEntry's parent. */
-export function writesOf({ plan, workloads }: OwnerPlan): Map<string, Step[]> {
+export function writesOf({ plan, workloads }: OwnerPlan): Map<string, WriteStep[]> {
   const steps = [...plan.writes.map((one) => writeStep(one, false)), ...workloads.steps];
   return Map.groupBy(
     steps,

@@ -3,13 +3,17 @@
  * guard and the grants have judged the wanted objects by then. Does no I/O.
  */
 import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
-import { type Group, keyOfObject, versionOf } from "../../../core/safety/stages/objects.ts";
+import {
+  keyOfObject,
+  type RelatedObjects,
+  versionOf,
+} from "../../../core/safety/stages/objects.ts";
 import { type Replacement, withReplacements } from "../../../core/safety/stages/replacements.ts";
 import { stageBlocks } from "../../../core/safety/stages/report.ts";
 import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 import { changedRules, lastingBlocks, writesOf } from "./changes.ts";
 import { type ClusterGroup, type Confirmed, type Goal, Survey } from "./survey.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
@@ -107,8 +111,8 @@ export class ClusterStages {
   }
 
   /** Returns the dry runs that are still due. An edit that would be rejected must not begin. */
-  takeTests(staged: readonly StagedGroup[]): Step[] {
-    const idOf = (step: Step) => `${keyOf(step)} ${step.target}`;
+  takeTests(staged: readonly StagedGroup[]): WriteStep[] {
+    const idOf = (step: WriteStep) => `${keyOf(step)} ${step.target}`;
     const writes = staged.flatMap(({ group }) => group.writes).filter(({ resource }) => resource);
     const untested = writes.filter((step) => !this.#tested.has(idOf(step)));
     this.#tested = new Set(writes.map(idOf));
@@ -197,6 +201,6 @@ function isWritable({ stage: { objects }, group: { wanted, free } }: StagedGroup
   );
 }
 
-function editOf({ wanted }: Pick<Group, "wanted">): string {
+function editOf({ wanted }: Pick<RelatedObjects, "wanted">): string {
   return wanted.map(versionOf).sort().join();
 }

@@ -24,7 +24,7 @@ import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** The two versions of an object. At least one exists. */
-export interface Versions extends ObjectName {
+export interface ObjectVersions extends ObjectName {
   live?: LiveObject;
   wanted?: Resource;
 }
@@ -50,8 +50,8 @@ const connectionsOfWantedEntry = cachedByIdentity((entry: Resource): readonly st
 
 export class OwnerObjects {
   readonly #objects: ObjectIndex;
-  readonly #byKey = new Map<string, Versions>();
-  readonly #byHost = new Multimap<Versions>();
+  readonly #byKey = new Map<string, ObjectVersions>();
+  readonly #byHost = new Multimap<ObjectVersions>();
   /** The owner's generated WorkloadEntries, by the value that selects them. */
   readonly #generated = new Multimap<LiveObject>();
 
@@ -79,18 +79,18 @@ export class OwnerObjects {
   }
 
   /** Takes any result of `hostsOf`, such as the key of an object. */
-  having(host: string): ReadonlySet<Versions> {
+  having(host: string): ReadonlySet<ObjectVersions> {
     return this.#byHost.get(host);
   }
 
   /** Returns a text that changes with the live version and its generated WorkloadEntries. */
-  stateOf({ live }: Versions): string {
+  stateOf({ live }: ObjectVersions): string {
     const parts = live ? [live, ...this.#workloadsOf(live)] : [];
     return parts.map(({ name, digest }) => `${name} ${digest}`).sort().join();
   }
 
   /** Returns a live object with its generated WorkloadEntries as endpoints, if it is readable. */
-  asSent({ kind, live, wanted }: Versions): StagedObject | undefined {
+  asSent({ kind, live, wanted }: ObjectVersions): StagedObject | undefined {
     if (live === undefined) return undefined;
     const resource = live.selector?.[SELECTOR_KEY] === undefined
       ? resourceOfLive(live)
@@ -99,7 +99,7 @@ export class OwnerObjects {
   }
 
   /** Returns the endpoints that other sites have in the entries among `versions`. */
-  othersIn(versions: readonly Versions[]): NonNullable<Surroundings["others"]> {
+  othersIn(versions: readonly ObjectVersions[]): NonNullable<Surroundings["others"]> {
     return versions.flatMap(({ live }) => {
       const id = live?.selector?.[SELECTOR_KEY];
       if (live === undefined || id === undefined) return [];
@@ -110,7 +110,7 @@ export class OwnerObjects {
   }
 
   /** Returns the subsets of the entries among `versions` to which other owners route. */
-  routedByOthers(versions: readonly Versions[]): SubsetName[] {
+  routedByOthers(versions: readonly ObjectVersions[]): SubsetName[] {
     const entries = versions.flatMap(({ kind, live }) => kind === SERVICE_ENTRY && live || []);
     return entries.flatMap(({ hosts, owner }) =>
       hosts.flatMap((host) => [...this.#objects.find(splitKey(host))])
@@ -124,7 +124,7 @@ export class OwnerObjects {
     return id === undefined ? [] : [...this.#generated.get(id)];
   }
 
-  #add({ kind, name }: ObjectName, hosts: readonly string[]): Versions {
+  #add({ kind, name }: ObjectName, hosts: readonly string[]): ObjectVersions {
     const key = keyOf({ kind, name });
     const versions = this.#byKey.get(key) ?? { kind, name };
     this.#byKey.set(key, versions);

@@ -6,8 +6,8 @@ import type { ClusterChange } from "../live/blocked_objects.ts";
 import type { Cluster } from "../live/cluster.ts";
 import { RULES } from "../findings.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
-import type { Progress, Step } from "../plan/step.ts";
-import type { Outcome, Steps } from "../write/steps.ts";
+import type { StepHistory, WriteStep } from "../plan/step.ts";
+import type { ReconcileOutcome, Steps } from "../write/steps.ts";
 import type { Review, StepsInput } from "../order/steps_input.ts";
 import { reviewOfStage, withHeirsOf } from "./changes.ts";
 import { blocksOfStages, ClusterStages, type StagedGroup, withStages } from "./cluster_stages.ts";
@@ -30,7 +30,7 @@ export interface WorkInput extends Omit<Goal, "blocked" | "passing"> {
 interface Found {
   readonly staged: readonly StagedGroup[];
   /** The dry runs that must precede them. */
-  readonly tests: readonly Step[];
+  readonly tests: readonly WriteStep[];
   /** The desired objects, with those of the stages. */
   readonly collections: Collections;
   readonly stagedHosts: ReadonlySet<string>;
@@ -51,7 +51,7 @@ export class StagedWork {
   /** `pause` returns `push.stagePause` in milliseconds. */
   constructor(
     { clock, objects }: Pick<Cluster, "clock" | "objects">,
-    progress: Progress,
+    progress: StepHistory,
     pause: () => number,
   ) {
     this.#clock = clock;
@@ -152,7 +152,11 @@ function goalsOf(
   return goals;
 }
 
-function withReport(outcome: Outcome, waiting: readonly BlockedObject[], goal: OwnerPlan): Outcome {
+function withReport(
+  outcome: ReconcileOutcome,
+  waiting: readonly BlockedObject[],
+  goal: OwnerPlan,
+): ReconcileOutcome {
   // Two versions may share an address during a stage, which the user cannot change.
   const isLasting = new Set(goal.workloads.problems.map(({ subject }) => subject));
   return {

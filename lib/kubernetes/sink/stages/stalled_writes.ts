@@ -8,23 +8,23 @@ import { ROUTE } from "../../../core/safety/stages/objects.ts";
 import type { ClusterChange } from "../live/blocked_objects.ts";
 import { blockCauseOf } from "../findings.ts";
 import type { Write } from "../plan/plan.ts";
-import { type Progress, type Step, writeStep } from "../plan/step.ts";
+import { type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";
 import type { Steps } from "../write/steps.ts";
 import type { ClusterGroup } from "./survey.ts";
 
 export type Work = Pick<Steps, "ready" | "repeats" | "nextDue" | "outcome">;
 
 interface Stall {
-  readonly probe: Step;
+  readonly probe: WriteStep;
   /** The wanted version of the object. Undefined if it is to be deleted. */
   readonly goal: string | undefined;
 }
 
 export class StalledWrites {
-  readonly #progress: Progress;
+  readonly #progress: StepHistory;
   readonly #byKey = new Map<string, Stall>();
 
-  constructor(progress: Progress) {
+  constructor(progress: StepHistory) {
     this.#progress = progress;
   }
 

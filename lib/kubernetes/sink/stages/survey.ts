@@ -3,18 +3,18 @@ import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/
 import type { Surroundings } from "../../../core/safety/stages/edit.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import {
-  type Group,
   groupsOf,
+  type RelatedObjects,
   RULE,
   type StagedObject,
 } from "../../../core/safety/stages/objects.ts";
 import type { StageOptions } from "../../../core/safety/stages/stager.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 import type { Review } from "../order/steps_input.ts";
 import { lastingBlocks, removalsOf, writesOf } from "./changes.ts";
-import { OwnerObjects, type Versions } from "./owner_objects.ts";
+import { type ObjectVersions, OwnerObjects } from "./owner_objects.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
 /** The wanted state of an owner, as it would be written without stages. */
@@ -25,7 +25,7 @@ export interface Goal {
   readonly blocked: () => readonly BlockedObject[];
   /** An entry may pass although it is blocked, as when it is written inline for lack of WorkloadEntries. */
   readonly passing: () => readonly ObjectName[];
-  readonly hasFailed: (step: Step) => boolean;
+  readonly hasFailed: (step: WriteStep) => boolean;
   /** Set while the sink recovers from an outage, in which it wrote nothing: when that ends. */
   readonly recoversAt: number | undefined;
   /** Whether a live object must go at once, because its source may no longer have it. */
@@ -33,13 +33,16 @@ export interface Goal {
 }
 
 export interface ClusterGroup
-  extends Group, Surroundings, Pick<StageOptions, "routedByOthers" | "areRulesFixed" | "hasEntry"> {
+  extends
+    RelatedObjects,
+    Surroundings,
+    Pick<StageOptions, "routedByOthers" | "areRulesFixed" | "hasEntry"> {
   /** The keys of its objects. */
   readonly keys: readonly string[];
   /** The objects that a stage may replace, by key. Each has the state of its live version. */
   readonly free: ReadonlyMap<string, ObjectName & { readonly state: string }>;
   /** The writes of the wanted versions of those. */
-  readonly writes: readonly Step[];
+  readonly writes: readonly WriteStep[];
 }
 
 /** An object of a stage, and a state of the cluster in which it needs no write. */
@@ -59,7 +62,7 @@ export class Survey {
   readonly #goal: Goal;
   readonly #objects: OwnerObjects;
   readonly #confirmed: ReadonlyMap<string, Confirmed>;
-  readonly #writes: ReadonlyMap<string, readonly Step[]>;
+  readonly #writes: ReadonlyMap<string, readonly WriteStep[]>;
   readonly #passing: ReadonlySet<string>;
   readonly #removals: ReadonlySet<string>;
   readonly #displaced: ReadonlySet<string>;
@@ -93,7 +96,7 @@ export class Survey {
   }
 
   groupAround(host: string): ClusterGroup {
-    const members = new Map<Versions, Sides>();
+    const members = new Map<ObjectVersions, Sides>();
     const [group] = groupsOf([host], (next) => {
       const sides = Array.from(this.#objects.having(next), (one) => {
         if (!members.has(one)) members.set(one, this.#sidesOf(one));
@@ -122,7 +125,7 @@ export class Survey {
     };
   }
 
-  #sidesOf(versions: Versions): Sides {
+  #sidesOf(versions: ObjectVersions): Sides {
     const { kind, live } = versions;
     const key = keyOf(versions);
     const wanted = versions.wanted && { kind, resource: versions.wanted };

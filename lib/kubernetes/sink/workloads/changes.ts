@@ -1,8 +1,8 @@
 /** Compares generated WorkloadEntries with the cluster. Does no I/O. */
 import { resourceNameOf, SERVICE } from "../../api/resources.ts";
-import { nameConflict, type Problem } from "../findings.ts";
+import { nameConflict, type SinkProblem } from "../findings.ts";
 import { isCurrent, type PlanInput, type Write } from "../plan/plan.ts";
-import { deleteStep, type Step, writeStep } from "../plan/step.ts";
+import { deleteStep, type WriteStep, writeStep } from "../plan/step.ts";
 import type { Generated } from "./generate.ts";
 import {
   isGone,
@@ -22,12 +22,12 @@ import { isWithdrawn } from "../live/index_keys.ts";
 
 export interface ShapeInput extends PlanInput, Pick<ClusterView, "limitsOf"> {
   /** Returns why a step keeps failing, if it does. */
-  readonly problemOf: (step: Step) => Problem | undefined;
+  readonly problemOf: (step: WriteStep) => SinkProblem | undefined;
 }
 
-export interface Obstacle extends Pick<Problem, "message" | "hint"> {
+export interface WorkloadObstacle extends Pick<SinkProblem, "message" | "hint"> {
   /** The rule of a write that has failed. */
-  readonly rule?: Problem["rule"];
+  readonly rule?: SinkProblem["rule"];
   /** Set if the WorkloadEntries would get the traffic of another service. */
   readonly isMisdirected?: true;
 }
@@ -41,7 +41,7 @@ export function existingWorkloads(input: PlanInput): Map<string, LiveObject[]> {
   return Map.groupBy(own, (live) => parentOf(live)!);
 }
 
-export function writesFor({ workloads }: Generated, input: ShapeInput): Step[] {
+export function writesFor({ workloads }: Generated, input: ShapeInput): WriteStep[] {
   return Array.from(workloads, ([name, { resource }]): Write => {
     return { kind: WORKLOAD_ENTRY, name, resource, live: input.objects.get(WORKLOAD_ENTRY, name) };
   }).filter((write) => !isCurrent(write, input) && !staysWithdrawn(write)).map((write) =>
@@ -55,7 +55,7 @@ function staysWithdrawn({ live, resource }: Write): boolean {
     live.annotations[VERSION_KEY] === resource.version;
 }
 
-export function deletesFor(objects: readonly LiveObject[]): Step[] {
+export function deletesFor(objects: readonly LiveObject[]): WriteStep[] {
   return objects.filter(({ isTerminating }) => !isTerminating).map(deleteStep);
 }
 
@@ -64,7 +64,7 @@ export function findObstacle(
   { workloads, dropsLabels }: Generated,
   users: LabelUsers,
   { owner, objects, isWatched }: ShapeInput,
-): Obstacle | undefined {
+): WorkloadObstacle | undefined {
   const needs = (kind: string, verbs: string, purpose: string) =>
     isWatched({ kind, namespace }) ? undefined : {
       message: `the account may not ${purpose}`,

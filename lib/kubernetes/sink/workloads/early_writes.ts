@@ -2,10 +2,10 @@
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ClusterChange } from "../live/blocked_objects.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 
 /** Returns the ServiceEntry that the WorkloadEntry of a step was generated for. */
-export function entryOf({ parent }: Step): ObjectName {
+export function entryOf({ parent }: WriteStep): ObjectName {
   return { kind: SERVICE_ENTRY, name: parent! };
 }
 
@@ -14,9 +14,9 @@ export function entryOf({ parent }: Step): ObjectName {
  * use, and the old half of a rename could select them beside its own.
  */
 export function withoutEarlyWrites(
-  generated: readonly Step[],
+  generated: readonly WriteStep[],
   waiting: readonly ClusterChange[],
-): readonly Step[] {
+): readonly WriteStep[] {
   const absent = new Set(waiting.filter(({ live }) => !live).map(keyOf));
   if (absent.size === 0) return generated;
   return generated.filter((step) =>

@@ -8,8 +8,8 @@
  * inline whenever they cannot be kept right, so a failure costs only what ambient mode drops.
  */
 import { type Scope, SERVICE } from "../../api/resources.ts";
-import { type Problem, sharedAddress, terminating } from "../findings.ts";
-import type { Step } from "../plan/step.ts";
+import { sharedAddress, type SinkProblem, terminating } from "../findings.ts";
+import type { WriteStep } from "../plan/step.ts";
 import {
   type LiveObject,
   ownerLabel,
@@ -37,8 +37,8 @@ import {
   deletesFor,
   existingWorkloads,
   findObstacle,
-  type Obstacle,
   type ShapeInput,
+  type WorkloadObstacle,
   writesFor,
 } from "./changes.ts";
 import { type Generated, type Parent, WorkloadGenerator } from "./generate.ts";
@@ -50,18 +50,18 @@ export interface Shaped {
   /** The desired state, in which some entries have a selector. It has no generated WorkloadEntry. */
   readonly desired: Collections;
   /** The changes of generated WorkloadEntries, each with its `parent`. */
-  readonly steps: readonly Step[];
-  readonly problems: readonly Problem[];
+  readonly steps: readonly WriteStep[];
+  readonly problems: readonly SinkProblem[];
 }
 
 /** The decision for one entry. */
 interface Shape {
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   readonly withSelector?: Resource;
-  readonly obstacle?: Obstacle | undefined;
+  readonly obstacle?: WorkloadObstacle | undefined;
 }
 
-const HANDWRITTEN: Obstacle = {
+const HANDWRITTEN: WorkloadObstacle = {
   message: "it is a manifest, or comes from an earlier release",
   hint: "list it under `services`, or write WorkloadEntries and a workloadSelector",
 };

@@ -1,7 +1,7 @@
 /** Spaces out repeated attempts at the same change, whether they fail or are undone. No I/O. */
 import { backoffDelay } from "../../../base/util/backoff.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { type Problem, problem, RULES } from "../findings.ts";
+import { problem, RULES, type SinkProblem } from "../findings.ts";
 import type { Failure } from "./writer.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 
@@ -69,7 +69,7 @@ export class Retries {
   }
 
   /** Returns what keeps the change from succeeding, once that is worth reporting. */
-  problemOf(change: Change): Problem | undefined {
+  problemOf(change: Change): SinkProblem | undefined {
     const { count = 0, failure } = this.#of(change) ?? {};
     if (failure !== undefined) {
       const isEarly = failure.type === "transient" && count < REPORT_AFTER.transient;

@@ -2,7 +2,7 @@
 import { compact } from "../../../base/util/compact.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { createsFurtherPort } from "../order/phases.ts";
-import type { Progress, Step } from "../plan/step.ts";
+import type { StepHistory, WriteStep } from "../plan/step.ts";
 import { MAX_SLOW } from "./step_queue.ts";
 import { attemptKey, Retries } from "./retries.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -24,9 +24,9 @@ const TIMESTAMP_UNIT = 1000;
 /** The objects that a log line names. */
 const MAX_LOGGED = 5;
 
-export class StepRunner implements Progress {
+export class StepRunner implements StepHistory {
   readonly retries: Retries = new Retries();
-  readonly running = new Map<string, Step>();
+  readonly running = new Map<string, WriteStep>();
   tested = new WeakSet<Resource>();
   readonly unchangedBy = new WeakMap<Resource, string>();
   /** The object that the server made of each resource. */
@@ -50,14 +50,14 @@ export class StepRunner implements Progress {
 
   /** Runs the steps that are due at `time`. Resolves with false if it was superseded before the last. */
   async run(
-    batch: readonly Step[],
+    batch: readonly WriteStep[],
     writer: Writer,
     time: number,
     isSuperseded: () => boolean,
   ): Promise<boolean> {
     // Steps that have failed may be slow again, and must not use up the connections.
     const width = batch.some((step) => this.retries.hasFailed(step)) ? MAX_SLOW : MAX_IN_FLIGHT;
-    const done: Step[] = [];
+    const done: WriteStep[] = [];
     let started = 0;
     let isComplete = true;
     let isDetached = false;
@@ -91,7 +91,7 @@ export class StepRunner implements Progress {
   }
 
   /** Resolves with true if the step has changed the cluster. */
-  async #attempt(step: Step, writer: Writer): Promise<boolean> {
+  async #attempt(step: WriteStep, writer: Writer): Promise<boolean> {
     const { resource, live } = step;
     this.running.set(attemptKey(step), step);
     const result = await send(step, writer).finally(() => this.running.delete(attemptKey(step)));
@@ -111,7 +111,7 @@ export class StepRunner implements Progress {
     return true;
   }
 
-  #logDone(done: readonly Step[]): void {
+  #logDone(done: readonly WriteStep[]): void {
     for (const [action, steps] of Map.groupBy(done, describe)) {
       const fields = { count: steps.length, objects: listFirst(steps.map(keyOf), MAX_LOGGED) };
       this.#log.info(action, fields);
@@ -124,14 +124,14 @@ function withGainedHosts(stored: LiveObject, before: LiveObject | undefined): St
   return gainedHosts.length === 0 ? stored : { ...stored, gainedHosts: compact(gainedHosts) };
 }
 
-function send(step: Step, writer: Writer): Promise<LiveObject | DeleteResult> {
+function send(step: WriteStep, writer: Writer): Promise<LiveObject | DeleteResult> {
   const { resource, live, departure, evictedBy, isDryRun } = step;
   if (resource !== undefined) return writer.write({ ...step, resource });
   if (evictedBy !== undefined) return writer.evict(live!, evictedBy, isDryRun);
   return departure ? writer.depart(departure, isDryRun) : writer.delete(live!, isDryRun);
 }
 
-function describe({ verb, live, resource, endpoints, departure }: Step): string {
+function describe({ verb, live, resource, endpoints, departure }: WriteStep): string {
   if (departure?.copy) return "passed objects to a source that has identical ones";
   if (departure?.handedOver.length === 0) return "removed its endpoints from a shared host";
   if (departure !== undefined) return "left a host to the other sites that serve it";

@@ -1,17 +1,17 @@
 /** Schedules the requests for one plan, and describes what remains undone. Does no I/O. */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";
-import { blockCauseOf, type Problem, RULES } from "../findings.ts";
+import { blockCauseOf, RULES, type SinkProblem } from "../findings.ts";
 import { deferralOf, forcedRemovals, listChanges, removalStep } from "../order/planned_changes.ts";
 import { resolveSteps } from "../order/resolved_steps.ts";
-import type { Step } from "../plan/step.ts";
+import type { WriteStep } from "../plan/step.ts";
 import { StepQueue, UNCONFIRMED } from "./step_queue.ts";
 import type { StepsInput } from "../order/steps_input.ts";
 import { entryOf, withoutEarlyWrites } from "../workloads/early_writes.ts";
 
 /** The state of the cluster after everything possible has been done for one desired state. */
-export interface Outcome {
-  readonly problems: readonly Problem[];
+export interface ReconcileOutcome {
+  readonly problems: readonly SinkProblem[];
   readonly hold: ClusterHold | undefined;
   readonly blocked: readonly BlockedObject[];
 }
@@ -20,7 +20,7 @@ export class Steps {
   readonly #input: StepsInput;
   readonly #queue: StepQueue;
   readonly #blocked: BlockedObject[];
-  readonly #problems: Set<Problem>;
+  readonly #problems: Set<SinkProblem>;
 
   constructor(input: StepsInput) {
     this.#input = input;
@@ -40,12 +40,12 @@ export class Steps {
   }
 
   /** Returns the steps of all phases that have not failed before. */
-  ready(): readonly Step[] {
+  ready(): readonly WriteStep[] {
     return this.#queue.fresh;
   }
 
   /** Returns the next steps that are due for another attempt. */
-  repeats(): readonly Step[] {
+  repeats(): readonly WriteStep[] {
     return this.#queue.repeats();
   }
 
@@ -60,7 +60,7 @@ export class Steps {
   }
 
   /** Describes the cluster, given that no step is ready. */
-  outcome(): Outcome {
+  outcome(): ReconcileOutcome {
     const { plan, review, unwatched, progress } = this.#input;
     const blocked: BlockedObject[] = [];
     for (const { kind, name, parent } of progress.running.values()) {
@@ -101,7 +101,7 @@ export class Steps {
     }
   }
 
-  #scheduleWorkloads(all: readonly Step[]): void {
+  #scheduleWorkloads(all: readonly WriteStep[]): void {
     const { workloads, progress: { retries } } = this.#input;
     for (const one of workloads.problems) this.#problems.add(one);
     for (const one of workloads.blocked ?? []) this.#blocked.push(one);

@@ -6,7 +6,7 @@ import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { ApiError, hasStatus } from "../../api/errors.ts";
 import type { ApiObject } from "../../api/resources.ts";
 import type { Cluster } from "../live/cluster.ts";
-import { type Problem, problem, RULES, scopeProblem } from "../findings.ts";
+import { problem, RULES, scopeProblem, type SinkProblem } from "../findings.ts";
 import {
   DURING_HOLD_KEY,
   FIELD_MANAGER,
@@ -44,7 +44,7 @@ export interface Failure {
    * - `slow`: it ran out of time, so one attempt is worth reporting.
    */
   readonly type: "rejected" | "scope" | "transient" | "slow";
-  readonly problem: Problem;
+  readonly problem: SinkProblem;
 }
 
 /** Undefined if the plan was outdated. */

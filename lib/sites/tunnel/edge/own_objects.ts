@@ -10,7 +10,7 @@ import type { EntryFields } from "../../../core/snapshot/endpoints.ts";
 import { registryOf, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
-import { type Endpoints, targetsByPort } from "../targets.ts";
+import { type DeclaredEndpoints, targetsByPort } from "../targets.ts";
 
 export function isOwn(view: Snapshot, kind: string, name: string): boolean {
   return recordOf(view, kind, name) !== undefined;
@@ -24,7 +24,11 @@ export function optsOut(view: Snapshot, kind: string, resource: Resource): boole
 }
 
 /** Returns the targets that the edge's files give to a ServiceEntry, whose endpoints are `served`. */
-export function ownTargetsOfEntry(view: Snapshot, name: string, served: Endpoints): TunnelTarget[] {
+export function ownTargetsOfEntry(
+  view: Snapshot,
+  name: string,
+  served: DeclaredEndpoints,
+): TunnelTarget[] {
   const record = recordOf(view, SERVICE_ENTRY, name);
   if (record === undefined) return [];
   // A merge labels every endpoint, but a source can choose the value of its label.
@@ -40,10 +44,10 @@ function recordOf(view: Snapshot, kind: string, name: string): Resource | undefi
 }
 
 /** The result has only the fields that determine targets. */
-function asWritten({ bytes }: Resource): Endpoints {
+function asWritten({ bytes }: Resource): DeclaredEndpoints {
   const record: ServiceRecord | ManifestRecord = JSON.parse(new TextDecoder().decode(bytes));
   const spec = ("service" in record ? record.service : record.object["spec"]) as EntryFields;
   const endpoints = (spec.endpoints ?? [])
     .map(({ address, ports }) => ({ address: address ?? "", ports: ports ?? {} }) as WorkloadEntry);
-  return { endpoints, ports: (spec.ports ?? []) as Endpoints["ports"] };
+  return { endpoints, ports: (spec.ports ?? []) as DeclaredEndpoints["ports"] };
 }

@@ -11,7 +11,7 @@ import {
   type TunnelTarget,
 } from "../../../base/model/tunnel.ts";
 import { PROBE_CLIENT } from "./client_address.ts";
-import type { Answer, Stream } from "./http2/stream.ts";
+import type { ConnectAnswer, Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 
 /** Consecutive failed connects, of clients or probes, after which a backend is dead. */
@@ -102,7 +102,7 @@ export class BackendHealth implements Disposable {
   }
 
   /** A client that leaves before the answer proves nothing, so a probe waits in its place. */
-  #failed(target: TunnelTarget, backend: Backend, answer: Answer | undefined): void {
+  #failed(target: TunnelTarget, backend: Backend, answer: ConnectAnswer | undefined): void {
     if (answer !== undefined && !FAILED_CONNECT.includes(answer.status)) return;
     void this.#probe(target, backend);
     if (answer === undefined) return;

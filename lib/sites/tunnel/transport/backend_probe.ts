@@ -3,7 +3,7 @@
 import { whenAborted } from "../../../base/util/until_aborted.ts";
 import type { TunnelTarget } from "../../../base/model/tunnel.ts";
 import { PROBE_CLIENT } from "./client_address.ts";
-import type { Answer } from "./http2/stream.ts";
+import type { ConnectAnswer } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 
 /** The time that a backend gets to close its end before it is reset, in milliseconds. */
@@ -17,10 +17,10 @@ export async function probeBackend(
   link: Link,
   target: TunnelTarget,
   signal: AbortSignal,
-): Promise<Answer | undefined> {
+): Promise<ConnectAnswer | undefined> {
   const stream = link.session.open(target, PROBE_CLIENT);
   if (stream === undefined) return undefined;
-  const answered = new Promise<Answer | undefined>((resolve) => stream.onAnswer = resolve);
+  const answered = new Promise<ConnectAnswer | undefined>((resolve) => stream.onAnswer = resolve);
   link.session.end(stream);
   link.flush();
   const answer = await Promise.race([answered, whenAborted(signal).then(() => undefined)]);

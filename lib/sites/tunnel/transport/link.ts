@@ -5,7 +5,7 @@ import type { Clock } from "../../../base/util/clock.ts";
 import { CLOSE_GRACE } from "../../../core/net/http2/goaway.ts";
 import { encryptedBytesRead, readDirectly, suspendInput, writeDirectly } from "./socket_io.ts";
 import { ProtocolError } from "./http2/frame_reader.ts";
-import { type Role, Session, type SessionEvents } from "./http2/session.ts";
+import { Session, type SessionEvents, type SessionRole } from "./http2/session.ts";
 import { Pacer } from "./pacer.ts";
 import { Turns } from "./turns.ts";
 import { hasChangePriority } from "../../../base/util/change_priority.ts";
@@ -76,7 +76,7 @@ export class Link {
   #ticksSinceWrite = 0;
   #silentTicks = 0;
 
-  constructor(socket: Socket, role: Role, clock: Clock, events: LinkEvents) {
+  constructor(socket: Socket, role: SessionRole, clock: Clock, events: LinkEvents) {
     this.#socket = socket;
     this.#events = events;
     this.#peer = role === "hub" ? "the site" : "the receiver";

@@ -8,6 +8,7 @@ import {
   atLeastMilliseconds,
   atMost,
   CLAIM,
+  type FieldVerdict,
   FILE,
   HEADER_VALUE,
   needsGrant,
@@ -18,7 +19,6 @@ import {
   SECRET,
   SYSTEM_CAS,
   UNRESERVED_PORT,
-  type Verdict,
 } from "./verdicts.ts";
 
 /** Every proxy builds the table, whether or not it calls the host. Maglev's default is 65,537. */
@@ -27,7 +27,7 @@ const HASH_TABLE_SIZE = atMost(131_072);
 export const TABLE_PACKAGE = "istio.networking.v1alpha3.";
 
 /** By the message's full name without {@link TABLE_PACKAGE}, and the field's JSON name. */
-export const FIELD_TABLE: Readonly<Record<string, Readonly<Record<string, Verdict>>>> = {
+export const FIELD_TABLE: Readonly<Record<string, Readonly<Record<string, FieldVerdict>>>> = {
   ServiceEntry: {
     hosts: CLAIM,
     addresses: CLAIM,

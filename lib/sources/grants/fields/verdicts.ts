@@ -4,7 +4,7 @@ import type { ServicePort } from "../../../base/wire/istio.ts";
 import type { Duration } from "../../../base/wire/messages/common.ts";
 
 /** A verdict on a list or map applies to each of its values. */
-export type Verdict =
+export type FieldVerdict =
   /** Any value that Envoy accepts. The fields of a nested message have their own verdicts. */
   | { readonly is: "allowed" }
   /** `rights.ts` compares it with a grant other than `fields`. */
@@ -14,55 +14,55 @@ export type Verdict =
   /** `objection` continues "its FIELD …", for a value that needs the grant. */
   | { readonly is: "limited"; readonly objection: (value: never) => string | undefined };
 
-export const ALLOWED: Verdict = { is: "allowed" };
-export const CLAIM: Verdict = { is: "claim" };
-export const OWN_HOST: Verdict = { is: "reference", to: "host" };
-export const OWN_DELEGATE: Verdict = { is: "reference", to: "delegate" };
+export const ALLOWED: FieldVerdict = { is: "allowed" };
+export const CLAIM: FieldVerdict = { is: "claim" };
+export const OWN_HOST: FieldVerdict = { is: "reference", to: "host" };
+export const OWN_DELEGATE: FieldVerdict = { is: "reference", to: "delegate" };
 
-function limited<T>(objection: (value: T) => string | undefined): Verdict {
+function limited<T>(objection: (value: T) => string | undefined): FieldVerdict {
   return { is: "limited", objection };
 }
 
-export function needsGrant(objection: string, exceptions: readonly unknown[] = []): Verdict {
+export function needsGrant(objection: string, exceptions: readonly unknown[] = []): FieldVerdict {
   return limited((value) => exceptions.includes(value) ? undefined : objection);
 }
 
 /** For enums. A value that the protos lack is decoded as a number. */
-export function oneOf(...names: readonly string[]): Verdict {
+export function oneOf(...names: readonly string[]): FieldVerdict {
   return limited((value: string) => names.includes(value) ? undefined : `is ${value}`);
 }
 
-export function atMost(limit: number): Verdict {
+export function atMost(limit: number): FieldVerdict {
   return limited((value: number | bigint) => value > limit ? `exceeds ${limit}` : undefined);
 }
 
-export function atLeastMilliseconds(limit: number): Verdict {
+export function atLeastMilliseconds(limit: number): FieldVerdict {
   return limited(({ seconds, nanos }: Duration) =>
     Number(seconds) * 1000 + nanos / 1e6 < limit ? `is shorter than ${limit}ms` : undefined
   );
 }
 
-export const SECRET: Verdict = needsGrant("names a Secret of its callers");
+export const SECRET: FieldVerdict = needsGrant("names a Secret of its callers");
 
 const NAMES_FILE = "names a file of its callers' proxies";
 
-export const FILE: Verdict = needsGrant(NAMES_FILE);
+export const FILE: FieldVerdict = needsGrant(NAMES_FILE);
 
 /** The path is that of the system's CAs in Istio's proxy images. */
-export const SYSTEM_CAS: Verdict = needsGrant(NAMES_FILE, [
+export const SYSTEM_CAS: FieldVerdict = needsGrant(NAMES_FILE, [
   "system",
   "/etc/ssl/certs/ca-certificates.crt",
 ]);
 
 /** A gateway with AUTO_PASSTHROUGH forwards to the service that such a name encodes. */
-export const PLAIN_SERVER_NAME: Verdict = limited((name: string) =>
+export const PLAIN_SERVER_NAME: FieldVerdict = limited((name: string) =>
   /^outbound_\./i.test(name) ? "selects a service behind a gateway of the mesh" : undefined
 );
 
 /** https://istio.io/latest/docs/ops/deployment/application-requirements/#ports-used-by-istio */
 const PROXY_PORTS = [15000, 15001, 15002, 15004, 15006, 15008, 15020, 15021, 15053, 15090];
 
-export const UNRESERVED_PORT: Verdict = limited(({ number }: ServicePort) =>
+export const UNRESERVED_PORT: FieldVerdict = limited(({ number }: ServicePort) =>
   PROXY_PORTS.includes(number) ? `include ${number}, which Istio's proxies reserve` : undefined
 );
 
@@ -80,7 +80,7 @@ const REQUEST_VARIABLES: readonly RegExp[] = [
   /^(?:REQUESTED_SERVER_NAME|DOWNSTREAM_TLS_(?:VERSION|CIPHER))$/,
 ];
 
-export const HEADER_VALUE: Verdict = limited((value: string) => {
+export const HEADER_VALUE: FieldVerdict = limited((value: string) => {
   const other = formatCommands(value)
     .find((name) => !REQUEST_VARIABLES.some((pattern) => pattern.test(name)));
   return other && `uses %${other}%, which is not among the variables of the request`;

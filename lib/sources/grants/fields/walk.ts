@@ -2,7 +2,7 @@
 import protobuf from "protobufjs/light.js";
 import { messageType } from "../../../base/wire/descriptor_root.ts";
 import { FIELD_TABLE, TABLE_PACKAGE } from "./table.ts";
-import { needsGrant, type Verdict } from "./verdicts.ts";
+import { type FieldVerdict, needsGrant } from "./verdicts.ts";
 
 export type Message = Readonly<Record<string, unknown>>;
 
@@ -20,7 +20,7 @@ interface FieldNode {
   readonly name: string;
   readonly path: string;
   readonly shape: "single" | "list" | "map";
-  readonly verdict: Verdict;
+  readonly verdict: FieldVerdict;
   readonly children: readonly FieldNode[];
   /** Whether any value in it can be refused. The walk skips the rest, such as endpoints. */
   readonly isChecked: boolean;
@@ -57,7 +57,7 @@ export function fieldPathsOf(kind: string): string[] {
   return treeOf(kind).flatMap(pathsOf);
 }
 
-type Visitor = (verdict: Verdict, found: FieldValue) => void;
+type Visitor = (verdict: FieldVerdict, found: FieldValue) => void;
 
 /** Visits at least each value that is set, and that is limited or a reference. */
 export function walkSpec(kind: string, spec: object, visit: Visitor): void {

@@ -7,7 +7,7 @@ import type { TunnelPlacement } from "../../../base/model/tunnel.ts";
 import type { SharedEntry } from "../../merge/shared_entry.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
-import type { Backend, Contacts } from "../backend.ts";
+import type { Contacts, ReceiverBackend } from "../backend.ts";
 import { sharedHostOf } from "../shared_host.ts";
 import type { ReceiverListener } from "../stream/listener.ts";
 import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
@@ -16,7 +16,7 @@ import type { LocalRoutes } from "./tunnel/local_routes.ts";
 import type { RefusedDial } from "../../../sites/fleet/refusals.ts";
 
 export interface SingleBackendOptions
-  extends Pick<Backend, "offer">, Pick<SingleContactsOptions, "file" | "streams"> {
+  extends Pick<ReceiverBackend, "offer">, Pick<SingleContactsOptions, "file" | "streams"> {
   readonly sources: () => Sources;
   readonly listener: () => Pick<ReceiverListener, "boxOf">;
   /** Returns the decisions of the union. */
@@ -28,14 +28,14 @@ export interface SingleBackendOptions
     | undefined;
 }
 
-export class SingleBackend implements Backend, AsyncDisposable {
+export class SingleBackend implements ReceiverBackend, AsyncDisposable {
   readonly name = "single";
   readonly hasAllSources = true;
   readonly publishesSources = true;
   readonly overrides = {};
   readonly whyNotReady = undefined;
-  readonly offer: Backend["offer"];
-  readonly conflictsOf: Backend["conflictsOf"];
+  readonly offer: ReceiverBackend["offer"];
+  readonly conflictsOf: ReceiverBackend["conflictsOf"];
   readonly #options: SingleBackendOptions;
   #contacts: SingleContacts | undefined;
   #isDisposed = false;

@@ -4,7 +4,7 @@
  */
 import { editDistance } from "../../../base/util/nearest.ts";
 import { listFirst } from "../../../base/util/text.ts";
-import type { Facts, Target } from "../../../core/convert/analysis/facts.ts";
+import type { DestinationFact, Facts } from "../../../core/convert/analysis/facts.ts";
 import { formatLabels } from "../../../core/convert/analysis/label_index.ts";
 import { factsOf } from "../../../core/convert/analysis/read_facts.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
@@ -21,7 +21,7 @@ const MAX_FINDINGS = 20;
 const MAX_LISTED = 10;
 
 type Problem = Pick<Finding, "rule" | "message" | "hint">;
-type Reference = Pick<Target, "host" | "port" | "subset">;
+type Reference = Pick<DestinationFact, "host" | "port" | "subset">;
 
 /** Caches what it reads of each resource, so that a run decodes only the changed ones. */
 export class DanglingRules {

@@ -5,10 +5,10 @@ import { listFirst, plural } from "../../../base/util/text.ts";
 import { quote } from "../../../core/convert/rules/names.ts";
 import type { Settings, SourceSettings } from "../../../base/model/settings.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   ok,
-  type Step,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { byClaim, Catalogue, type EntryStore, hostIn } from "./catalogue.ts";
@@ -34,7 +34,7 @@ export function unmatchedSteps(
   { services }: Pick<RegistryKeys, "services">,
   listed: readonly string[],
   key = "services",
-): Step[] {
+): CheckStep[] {
   if (listed.length === 0) return []; // the cause is elsewhere, and `serviceSteps` names it
   return services.filter((one) => !listed.some((name) => matchesPattern(one, name))).map((one) => {
     const closest = nearest(one, listed);
@@ -51,7 +51,7 @@ export function serviceSteps(
   context: Pick<DiagnosisContext, "settings">,
   services: readonly RegistryService[],
   { emptyHint }: Pick<RegistrySelection, "emptyHint">,
-): Step[] {
+): CheckStep[] {
   const options = entryOptions(config, context.settings.defaults);
   const problem = namespaceProblem(config, options);
   if (problem !== undefined) return [failed("services", problem.message, problem.hint)];
@@ -87,7 +87,7 @@ function loopbackSteps(
   services: readonly RegistryService[],
   mayTunnel: boolean,
   { sinks, listen }: Settings,
-): Step[] {
+): CheckStep[] {
   const local = services.flatMap(({ instances }) => instances)
     .filter(({ address }) => leadsToCaller(address));
   if (local.length === 0) return [];

@@ -2,7 +2,7 @@
  * Mass-deletion protection for a registry, without I/O or clock. Unlike the guard of other sources,
  * it holds only the services that would be lost, so that all other changes flow.
  */
-import { isExcessive, MAX_NAMED, type Verdict } from "../../../core/safety/guard.ts";
+import { type GuardVerdict, isExcessive, MAX_NAMED } from "../../../core/safety/guard.ts";
 import { LOSS_WINDOW } from "../../../core/safety/loss.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { SourceService } from "../../plugin/source_service.ts";
@@ -16,7 +16,7 @@ export type RemovalReasons = ReadonlyMap<Slot, RemovalReason>;
 export interface HeldLoss {
   /** Changes only when a service joins the hold. */
   readonly digest: string;
-  readonly verdict: Verdict;
+  readonly verdict: GuardVerdict;
 }
 
 interface RecentLoss {
@@ -62,7 +62,7 @@ export class Losses {
     return (this.#applied.values().next().value?.time ?? Infinity) + LOSS_WINDOW;
   }
 
-  get #share(): Omit<Verdict, "pass"> {
+  get #share(): Omit<GuardVerdict, "pass"> {
     return { removed: this.#held.size, of: this.#of, limit: this.limit };
   }
 

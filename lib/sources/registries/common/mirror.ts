@@ -25,7 +25,7 @@ export type MirrorContext = Pick<
   "name" | "clock" | "defaults" | "problems" | "guardLimit" | "onGuardLimit"
 >;
 
-export class Mirror implements AsyncDisposable {
+export class RegistryMirror implements AsyncDisposable {
   readonly #context: MirrorContext;
   readonly #onError: (error: unknown) => void;
   readonly #outbox: Outbox;

@@ -1,8 +1,8 @@
 /** Chooses the ports of a service. A port keeps its number as instances come and go. */
 import { compare, type PortKeys } from "./instances.ts";
 import type { PortOrigin } from "./origin.ts";
-import type { Reading } from "./protocols.ts";
-import { isNamedPort, isSidePort, type Role } from "./roles.ts";
+import type { ProtocolReading } from "./protocols.ts";
+import { type InstanceRole, isNamedPort, isSidePort } from "./roles.ts";
 
 export interface Port extends PortOrigin {
   readonly number: number;
@@ -14,11 +14,11 @@ export interface Port extends PortOrigin {
 }
 
 /** The instances of one role that have one protocol. */
-export interface Group extends Role, Reading {}
+export interface InstanceGroup extends InstanceRole, ProtocolReading {}
 
 export interface FilledPort extends Port {
   /** Includes unhealthy instances. */
-  readonly groups: readonly Group[];
+  readonly groups: readonly InstanceGroup[];
 }
 
 type Draft = { -readonly [Key in keyof FilledPort]: FilledPort[Key] };
@@ -31,7 +31,7 @@ type Draft = { -readonly [Key in keyof FilledPort]: FilledPort[Key] };
  */
 export function assignPorts(
   previous: readonly Port[],
-  groups: readonly Group[],
+  groups: readonly InstanceGroup[],
   keys: PortKeys,
 ): FilledPort[] {
   const unplaced = new Set(groups.toSorted(byClaimToMain));
@@ -51,15 +51,15 @@ export function assignPorts(
   return ports.sort((a, b) => Number(b.isMain) - Number(a.isMain) || a.number - b.number);
 }
 
-function belongsTo({ protocol, role }: Port, group: Group): boolean {
+function belongsTo({ protocol, role }: Port, group: InstanceGroup): boolean {
   return protocol === group.protocol && (role === undefined || group.names.includes(role));
 }
 
-function filledWith(group: Group): Omit<FilledPort, "number" | "isMain"> {
+function filledWith(group: InstanceGroup): Omit<FilledPort, "number" | "isMain"> {
   return { protocol: group.protocol, by: group.by, role: group.names[0], groups: [group] };
 }
 
-function place(group: Group, ports: Draft[], keys: PortKeys): void {
+function place(group: InstanceGroup, ports: Draft[], keys: PortKeys): void {
   const common = mostCommonPort(group);
   const isMain = !ports.some((port) => port.isMain);
   const number = isMain ? keys.port ?? common : common;
@@ -78,7 +78,7 @@ function place(group: Group, ports: Draft[], keys: PortKeys): void {
 }
 
 /** Whether a group may be the former instances of a port, with other tags or other clues. */
-function succeeds(group: Group, port: Port, keys: PortKeys): boolean {
+function succeeds(group: InstanceGroup, port: Port, keys: PortKeys): boolean {
   if (isNamedPort(group.names[0]!)) return false;
   if (port.role !== undefined && isSidePort(port.role) !== isSide(group)) return false;
   if (port.number === keys.port || port.protocol === group.protocol) return true;
@@ -97,7 +97,7 @@ function freeNumber(ports: readonly Port[], from: number): number {
  */
 function withoutStaleRoles(
   ports: readonly Port[],
-  groups: readonly Group[],
+  groups: readonly InstanceGroup[],
   keys: PortKeys,
 ): readonly Port[] {
   const main = ports.find(({ isMain }) => isMain);
@@ -128,18 +128,18 @@ function withKeys(ports: readonly Port[], { port, protocol }: PortKeys): readonl
   ];
 }
 
-function isSide({ names }: Group): boolean {
+function isSide({ names }: InstanceGroup): boolean {
   return names.every(isSidePort);
 }
 
-function byClaimToMain(a: Group, b: Group): number {
-  const rank = (one: Group) => Number(isSide(one)) + Number(isNamedPort(one.names[0]!));
+function byClaimToMain(a: InstanceGroup, b: InstanceGroup): number {
+  const rank = (one: InstanceGroup) => Number(isSide(one)) + Number(isNamedPort(one.names[0]!));
   return rank(a) - rank(b) || b.instances.length - a.instances.length ||
     compare(a.protocol, b.protocol) || mostCommonPort(a) - mostCommonPort(b);
 }
 
 /** Prefers the lowest of equally common ports. */
-function mostCommonPort({ instances }: Group): number {
+function mostCommonPort({ instances }: InstanceGroup): number {
   return [...Map.groupBy(instances, ({ port }) => port)]
     .reduce((a, b) => (b[1].length - a[1].length || a[0] - b[0]) > 0 ? b : a)[0];
 }

@@ -4,7 +4,7 @@ import type { Instance } from "./instances.ts";
 import { PROTOCOLS } from "./keys.ts";
 import type { Evidence } from "./origin.ts";
 
-export interface Reading {
+export interface ProtocolReading {
   /** In Istio's spelling. */
   readonly protocol: string;
   /** Absent for the config, the `protocol` metadata and the default. */
@@ -18,12 +18,12 @@ export interface ProtocolContext {
   /** Whether a local DestinationRule originates TLS to an instance on this port. */
   readonly originatesTls: (port: number) => boolean;
   /** An earlier guess, which stands while nothing contradicts it. */
-  readonly remembered: Reading | undefined;
+  readonly remembered: ProtocolReading | undefined;
   /** Called with a port that seems to be opaque TCP, but stays HTTP for lack of an address. */
   readonly onWithheld: (port: number) => void;
 }
 
-const DEFAULT: Reading = { protocol: "HTTP" };
+const DEFAULT: ProtocolReading = { protocol: "HTTP" };
 
 const PROTOCOL_TAG = /^(?:https?|http2|h2c|grpc|grpc-web|tls|tcp)$/;
 
@@ -59,7 +59,10 @@ const WELL_KNOWN: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Returns a reading for each instance of one role. Those that declare nothing share their clues. */
-export function readProtocols(instances: readonly Instance[], context: ProtocolContext): Reading[] {
+export function readProtocols(
+  instances: readonly Instance[],
+  context: ProtocolContext,
+): ProtocolReading[] {
   const declared = instances.map((one) => declaredBy(one, context));
   const silent = instances.filter((_, at) => declared[at] === undefined);
   const guess = byChecks(silent, context) ?? byPorts(silent, context);
@@ -71,7 +74,7 @@ export function readProtocols(instances: readonly Instance[], context: ProtocolC
   });
 }
 
-function declaredBy(instance: Instance, context: ProtocolContext): Reading | undefined {
+function declaredBy(instance: Instance, context: ProtocolContext): ProtocolReading | undefined {
   if (context.configured !== undefined) return { protocol: context.configured };
   if (instance.protocol?.trim()) return { protocol: protocolOf(instance.protocol) };
   const protocol = instance.isSecure ? "HTTPS" : taggedProtocol(instance.tags ?? []);
@@ -89,7 +92,7 @@ function taggedProtocol(tags: readonly string[]): string | undefined {
   return protocols.size === 1 ? [...protocols][0] : undefined;
 }
 
-type Guess = (instance: Instance) => Reading;
+type Guess = (instance: Instance) => ProtocolReading;
 
 function byChecks(silent: readonly Instance[], { remembered }: ProtocolContext): Guess | undefined {
   const protocols = new Set(silent.flatMap(({ checkedWith }) => checkedWith ?? []));
@@ -120,7 +123,11 @@ function byPorts(silent: readonly Instance[], { remembered }: ProtocolContext): 
   return () => isProduct ? { protocol: "TCP", by: "tag" } : DEFAULT;
 }
 
-function ifHarmless(guess: Reading, { port }: Instance, context: ProtocolContext): Reading {
+function ifHarmless(
+  guess: ProtocolReading,
+  { port }: Instance,
+  context: ProtocolContext,
+): ProtocolReading {
   if (guess.protocol === "HTTP") return guess;
   if (context.originatesTls(port)) return DEFAULT;
   if (context.hasAddress || !isOpaque(guess.protocol)) return guess;

@@ -2,7 +2,7 @@
 import { compare, type Instance } from "./instances.ts";
 
 /** Instances that serve the same purpose. */
-export interface Role {
+export interface InstanceRole {
   /** The tags of each sort of instance in it, joined. A port remembers the first. */
   readonly names: readonly string[];
   readonly instances: readonly Instance[];
@@ -33,7 +33,7 @@ export function isNamedPort(roleName: string): boolean {
   return roleName.startsWith(":");
 }
 
-export function rolesOf(instances: readonly Instance[], isPooled = false): Role[] {
+export function rolesOf(instances: readonly Instance[], isPooled = false): InstanceRole[] {
   const sorts = Array.from(Map.groupBy(instances, nameOf), ([name, instances]) => ({
     name,
     instances,

@@ -5,7 +5,7 @@ import type { SourceSettings } from "../../../base/model/settings.ts";
 import type { SourceContext } from "../../plugin/source.ts";
 import type { RegistryClient } from "./feed.ts";
 import type { RegistryKeys } from "./keys.ts";
-import { Mirror } from "./mirror.ts";
+import { RegistryMirror } from "./mirror.ts";
 import { entryOptions, namespaceProblem } from "./options.ts";
 
 /** Short, because endpoints go stale while the registry is not followed. */
@@ -25,7 +25,13 @@ export async function runRegistry(
   if (problem !== undefined) throw new Error(`${problem.message}; ${problem.hint}`);
   const failed = new AbortController();
   const set = await context.services();
-  await using mirror = new Mirror(config, context, client, set, (error) => failed.abort(error));
+  await using mirror = new RegistryMirror(
+    config,
+    context,
+    client,
+    set,
+    (error) => failed.abort(error),
+  );
   await rotate(client, mirror, context, AbortSignal.any([signal, failed.signal]));
   if (!signal.aborted) failed.signal.throwIfAborted();
 }
@@ -33,7 +39,7 @@ export async function runRegistry(
 /** Tries the addresses in turn. The backoff grows only after all of them have failed. */
 async function rotate(
   client: RegistryClient,
-  mirror: Mirror,
+  mirror: RegistryMirror,
   context: SourceContext,
   signal: AbortSignal,
 ): Promise<void> {
@@ -59,7 +65,7 @@ async function rotate(
 async function follow(
   client: RegistryClient,
   address: string,
-  mirror: Mirror,
+  mirror: RegistryMirror,
   signal: AbortSignal,
   onSync: () => void,
 ): Promise<string> {

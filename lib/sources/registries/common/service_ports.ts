@@ -3,9 +3,9 @@ import { matchesPattern } from "../../../base/util/pattern.ts";
 import type { SourceDefaults } from "../../plugin/source.ts";
 import type { RegistryService } from "./feed.ts";
 import { checkInstances, type Instance, type PortKeys } from "./instances.ts";
-import { assignPorts, type Group, type Port } from "./ports.ts";
-import { type ProtocolContext, type Reading, readProtocols } from "./protocols.ts";
-import { isNamedPort, isSidePort, type Role, rolesOf } from "./roles.ts";
+import { assignPorts, type InstanceGroup, type Port } from "./ports.ts";
+import { type ProtocolContext, type ProtocolReading, readProtocols } from "./protocols.ts";
+import { type InstanceRole, isNamedPort, isSidePort, rolesOf } from "./roles.ts";
 import { quote } from "../../../core/convert/rules/names.ts";
 
 export interface ServedPort extends Port {
@@ -90,7 +90,7 @@ function findDoubt(
     "originates TLS; if clients speak plain HTTP, set `protocol: http`";
 }
 
-function groupsOf({ names, instances }: Role, context: ProtocolContext): Group[] {
+function groupsOf({ names, instances }: InstanceRole, context: ProtocolContext): InstanceGroup[] {
   const readings = readProtocols(instances, context);
   const byProtocol = Map.groupBy(instances.keys(), (at) => readings[at]!.protocol);
   return Array.from(byProtocol, ([protocol, indexes]) => ({
@@ -101,7 +101,10 @@ function groupsOf({ names, instances }: Role, context: ProtocolContext): Group[]
   }));
 }
 
-function rememberedFor({ names, instances }: Role, previous: readonly Port[]): Reading | undefined {
+function rememberedFor(
+  { names, instances }: InstanceRole,
+  previous: readonly Port[],
+): ProtocolReading | undefined {
   if (isNamedPort(names[0]!) || !previous.some(({ by }) => by)) return undefined;
   const port = previous.find(({ number }) => instances.every((one) => one.port === number)) ??
     (previous.length === 1 ? previous[0] : undefined);

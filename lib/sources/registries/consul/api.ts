@@ -32,7 +32,7 @@ const MAX_STALENESS = 5000;
 /** Consul's limit on the resources of one authorization request. */
 const MAX_RESOURCES = 64;
 
-export interface Answer<T> {
+export interface ConsulAnswer<T> {
   readonly value: T;
   /** The Raft index of the last change that could affect the value. */
   readonly index: number;
@@ -85,13 +85,13 @@ export class ConsulApi implements Disposable {
     return isNew;
   }
 
-  async read<T>(query: Query<T>): Promise<Answer<T>> {
+  async read<T>(query: Query<T>): Promise<ConsulAnswer<T>> {
     using _slot = await this.#slots.acquire(this.#closed.signal);
     return toAnswer(query, await this.#send(query));
   }
 
   /** Answers when the query's index exceeds `index`, or after {@link WAIT}. 0 answers at once. */
-  async watch<T>(query: Query<T>, index: number): Promise<Answer<T>> {
+  async watch<T>(query: Query<T>, index: number): Promise<ConsulAnswer<T>> {
     const params = { ...query.params, index: String(index), wait: `${WAIT / 1000}s` };
     // Consul adds up to a sixteenth to the wait.
     const wait = index === 0 ? 0 : WAIT + WAIT / 16;
@@ -163,7 +163,7 @@ function isTransient(status: number): boolean {
   return status === 429 || (status >= 500 && status !== 501);
 }
 
-function toAnswer<T>(query: Query<T>, { status, header, text }: WholeResponse): Answer<T> {
+function toAnswer<T>(query: Query<T>, { status, header, text }: WholeResponse): ConsulAnswer<T> {
   const fail = (message: string) => new ResponseError(message, status);
   const index = Number(header("x-consul-index") || NaN);
   if (!Number.isSafeInteger(index) || index < 0) {

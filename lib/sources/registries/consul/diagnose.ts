@@ -9,18 +9,18 @@ import type { HttpTarget } from "../../../core/net/http/json_call.ts";
 import { readFiles } from "../../../core/plugin/diagnosis/dial_steps.ts";
 import { connectFailure, lookUp, within } from "../../../core/plugin/diagnosis/network.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   hasFailure,
   ok,
-  type Step,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { serviceSteps, unmatchedSteps } from "../common/diagnose.ts";
 import { ConsulApi, ResponseError, TIMEOUT } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Continuity } from "./continuity.ts";
-import { type Changes, Mirror } from "./mirror.ts";
+import { type CatalogChanges, CatalogMirror } from "./mirror.ts";
 import { fold, SERVICES, STAMPS } from "./queries.ts";
 import { readServices } from "./reader.ts";
 import { RIGHTS, selectionOf, sharedKeys } from "./selection.ts";
@@ -48,7 +48,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string]
 ];
 
 /** Tests each address, and reads the services through the first that works. */
-export async function diagnose(config: Entry, context: DiagnosisContext): Promise<Step[]> {
+export async function diagnose(config: Entry, context: DiagnosisContext): Promise<CheckStep[]> {
   const addresses = addressesOf(config);
   const targets = addresses.map((address) => targetOf(config, address, context.folder));
   const files = await readFiles({ ...targets[0]!, ...urlAddress(targets[0]!.url) }, context);
@@ -56,7 +56,7 @@ export async function diagnose(config: Entry, context: DiagnosisContext): Promis
   const results = await Promise.all(targets.map((one) => connectionSteps(config, one, context)));
   const working = results.findIndex((steps) => !hasFailure(steps));
   const steps = results.flatMap((steps, at) =>
-    steps.map((step): Step => ({
+    steps.map((step): CheckStep => ({
       ...step,
       ...(step.status === "failed" && working >= 0 && {
         status: "warning",
@@ -73,7 +73,7 @@ async function connectionSteps(
   { datacenter }: Entry,
   target: HttpTarget,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { clock, timeout = TIMEOUT } = context;
   const { url, proxy, tls } = target;
   const server = urlAddress(url);
@@ -108,10 +108,10 @@ async function catalogSteps(
   config: Entry,
   target: HttpTarget,
   context: DiagnosisContext,
-): Promise<Step[]> {
+): Promise<CheckStep[]> {
   const { clock, timeout } = context;
   using api = new ConsulApi(target, { datacenter: config.datacenter, clock, timeout });
-  const mirror = new Mirror(config, new Map());
+  const mirror = new CatalogMirror(config, new Map());
   try {
     await api.loadToken();
     const { value: listed } = await api.read(SERVICES);
@@ -129,7 +129,10 @@ async function catalogSteps(
   }
 }
 
-function unreadableSteps(unreadable: Changes["unreadable"], toStep: typeof failed): Step[] {
+function unreadableSteps(
+  unreadable: CatalogChanges["unreadable"],
+  toStep: typeof failed,
+): CheckStep[] {
   const [first] = unreadable;
   if (first === undefined) return [];
   const names = listFirst(unreadable.map(([{ names }]) => names.service!), 3);
@@ -138,7 +141,7 @@ function unreadableSteps(unreadable: Changes["unreadable"], toStep: typeof faile
   return [toStep("services", detail, remedy)];
 }
 
-async function surveySteps(api: ConsulApi): Promise<Step[]> {
+async function surveySteps(api: ConsulApi): Promise<CheckStep[]> {
   try {
     await api.read(STAMPS);
     return [];
@@ -149,7 +152,7 @@ async function surveySteps(api: ConsulApi): Promise<Step[]> {
   }
 }
 
-function explain(error: unknown): Step {
+function explain(error: unknown): CheckStep {
   const message = errorMessage(error);
   const code = connectErrorOf(error)?.code;
   if (code === "proxy" || code === "proxyUpstream") {

@@ -7,9 +7,9 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { TokenBucket } from "../../../base/util/token_bucket.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
 import type { RegistryFeed } from "../common/feed.ts";
-import type { Answer, ConsulApi } from "./api.ts";
+import type { ConsulAnswer, ConsulApi } from "./api.ts";
 import { assertNotLower, Continuity } from "./continuity.ts";
-import type { Changes, Mirror } from "./mirror.ts";
+import type { CatalogChanges, CatalogMirror } from "./mirror.ts";
 import { checksIn, NODES, type Query, SERVICES, STAMPS } from "./queries.ts";
 import { readServices } from "./reader.ts";
 
@@ -36,14 +36,14 @@ const FEW_SERVICES = 16;
 
 export interface FollowerParts {
   readonly api: ConsulApi;
-  readonly mirror: Mirror;
+  readonly mirror: CatalogMirror;
   readonly feed: RegistryFeed;
   readonly clock: Clock;
   /** Called when surveys start to read every service, because the single request has failed. */
   readonly onSlowSurveys: (reason: string) => void;
 }
 
-type List = Answer<ReadonlyMap<string, readonly string[]>>;
+type List = ConsulAnswer<ReadonlyMap<string, readonly string[]>>;
 
 /** Returns the services to read. It is called between reads, so it sees their results. */
 type Hint = () => readonly string[];
@@ -104,7 +104,7 @@ export class Follower {
     ]);
   }
 
-  async #watch<T>(query: Query<T>, index: number, take: (answer: Answer<T>) => Hint) {
+  async #watch<T>(query: Query<T>, index: number, take: (answer: ConsulAnswer<T>) => Hint) {
     const { api, clock } = this.#parts;
     const budget = new TokenBucket(WATCH_RATE);
     while (true) {
@@ -198,7 +198,7 @@ export class Follower {
   }
 
   /** Reads services, and reports those that are unreadable. */
-  async #read(ids: readonly string[]): Promise<Changes> {
+  async #read(ids: readonly string[]): Promise<CatalogChanges> {
     const { api, mirror, feed, clock } = this.#parts;
     const read = (ids: Iterable<string>) =>
       readServices(api, this.#continuity, mirror.wanted(ids, clock.now()));

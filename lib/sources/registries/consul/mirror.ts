@@ -3,9 +3,9 @@ import { backoffDelay } from "../../../base/util/backoff.ts";
 import type { RegistryService } from "../common/feed.ts";
 import { type Member, toMember } from "./instances.ts";
 import type { Registration } from "./queries.ts";
-import type { Reading, Wanted } from "./reader.ts";
+import type { ServiceReading, Wanted } from "./reader.ts";
 import { selectNames, type Selector, selectsInstance } from "./selection.ts";
-import { Versions } from "./versions.ts";
+import { CatalogVersions } from "./versions.ts";
 
 /** The delays before an unreadable service is read again, in milliseconds. */
 const RETRY = { initial: 1000, max: 30_000 };
@@ -14,13 +14,13 @@ const RETRY = { initial: 1000, max: 30_000 };
 const RECENT = 4;
 
 /** A service that has been reported. */
-export interface Served {
+export interface ReportedService {
   readonly names: RegistryService["names"];
   /** Empty for a stored service that has not been read yet. */
   readonly members: readonly Member[];
 }
 
-export interface Changes {
+export interface CatalogChanges {
   readonly changed: RegistryService[];
   readonly removed: string[];
   readonly unreadable: [service: Omit<RegistryService, "instances">, reason: string][];
@@ -39,16 +39,16 @@ interface Tracked {
 }
 
 /** Services are identified by their folded names. */
-export class Mirror {
-  readonly versions = new Versions();
+export class CatalogMirror {
+  readonly versions = new CatalogVersions();
   readonly #selector: Selector;
-  readonly #served: Map<string, Served>;
+  readonly #served: Map<string, ReportedService>;
   readonly #tracked = new Map<string, Tracked>();
   #listed: ReadonlyMap<string, string> = new Map();
   #recent: string[] = [];
 
   /** `served` outlives the connection, and is kept up to date. */
-  constructor(selector: Selector, served: Map<string, Served>) {
+  constructor(selector: Selector, served: Map<string, ReportedService>) {
     this.#selector = selector;
     this.#served = served;
     for (const [id, { names }] of served) this.#tracked.set(id, { name: names.service! });
@@ -108,8 +108,8 @@ export class Mirror {
   }
 
   /** Records the readings of {@link wanted} services, and returns their differences. */
-  apply(readings: ReadonlyMap<string, Reading>, now: number): Changes {
-    const changes: Changes = { changed: [], removed: [], unreadable: [] };
+  apply(readings: ReadonlyMap<string, ServiceReading>, now: number): CatalogChanges {
+    const changes: CatalogChanges = { changed: [], removed: [], unreadable: [] };
     for (const [id, reading] of readings) {
       const tracked = this.#tracked.get(id)!;
       const { problem } = tracked;
@@ -173,6 +173,6 @@ export class Mirror {
   }
 }
 
-function toService(id: string, { names, members }: Served): RegistryService {
+function toService(id: string, { names, members }: ReportedService): RegistryService {
   return { id, names, instances: members.flatMap(({ instance }) => instance ?? []) };
 }

@@ -4,7 +4,7 @@
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { type Answer, type ConsulApi, PARALLEL_READS } from "./api.ts";
+import { type ConsulAnswer, type ConsulApi, PARALLEL_READS } from "./api.ts";
 import type { Continuity } from "./continuity.ts";
 import { fold, instancesOf, type Registration, type Resource, SERVICES } from "./queries.ts";
 import { RIGHTS } from "./selection.ts";
@@ -21,8 +21,8 @@ export interface Wanted {
   readonly unreadableFor: number;
 }
 
-export type Reading =
-  | { readonly kind: "found"; readonly answer: Answer<readonly Registration[]> }
+export type ServiceReading =
+  | { readonly kind: "found"; readonly answer: ConsulAnswer<readonly Registration[]> }
   | { readonly kind: "gone" }
   | { readonly kind: "unreadable"; readonly reason: string };
 
@@ -36,8 +36,8 @@ export async function readServices(
   api: ConsulApi,
   continuity: Continuity,
   services: readonly Wanted[],
-): Promise<Map<string, Reading>> {
-  const readings = new Map<string, Reading>();
+): Promise<Map<string, ServiceReading>> {
+  const readings = new Map<string, ServiceReading>();
   const doubts: Doubt[] = [];
   let hasFailure = false;
   await forEachConcurrently(services, PARALLEL_READS, async (wanted) => {
@@ -70,7 +70,7 @@ export async function readServices(
 /** An answer that is empty or lacks a served instance. */
 interface Doubt {
   readonly wanted: Wanted;
-  readonly answer: Answer<readonly Registration[]>;
+  readonly answer: ConsulAnswer<readonly Registration[]>;
   /** The nodes of the missing instances. */
   readonly lost: readonly string[];
 }
@@ -82,7 +82,7 @@ interface Evidence {
   readonly denied: ReadonlySet<string> | undefined;
 }
 
-function judge(doubt: Doubt, { listed, hasAcls, denied }: Evidence): Reading {
+function judge(doubt: Doubt, { listed, hasAcls, denied }: Evidence): ServiceReading {
   const { wanted, answer, lost } = doubt;
   const unreadable = (reason: string) => ({ kind: "unreadable", reason }) as const;
   const refused = resourcesOf(doubt).map(keyOf).find((key) => denied?.has(key));

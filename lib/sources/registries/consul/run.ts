@@ -7,7 +7,7 @@ import type { SourceContext } from "../../plugin/source.ts";
 import { ConsulApi } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Follower } from "./follower.ts";
-import { Mirror, type Served } from "./mirror.ts";
+import { CatalogMirror, type ReportedService } from "./mirror.ts";
 import { selectionOf, sharedKeys } from "./selection.ts";
 import { addressesOf, targetOf } from "./target.ts";
 
@@ -19,7 +19,7 @@ export async function run(
   const { clock, folder, log, name } = context;
   const selection = selectionOf(config);
   // The stored services are followed too, so that those which ACLs hide are not taken for removed.
-  const served = new Map<string, Served>();
+  const served = new Map<string, ReportedService>();
   const stored = await context.services();
   for (const key of stored.names()) {
     const { id, names } = readOrigin(stored.get(key)?.annotations) ?? {};
@@ -34,7 +34,7 @@ export async function run(
   const follow: RegistryClient["follow"] = async (address, feed, signal) => {
     const { datacenter } = config;
     using api = new ConsulApi(targetOf(config, address, folder), { datacenter, clock });
-    const mirror = new Mirror(config, served);
+    const mirror = new CatalogMirror(config, served);
     await new Follower({ api, mirror, feed, clock, onSlowSurveys }).run(signal);
   };
   await runRegistry(

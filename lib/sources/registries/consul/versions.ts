@@ -17,7 +17,7 @@ interface Version extends Readonly<Record<Failing, string>> {
 }
 
 /** Services are identified by their folded names. */
-export class Versions {
+export class CatalogVersions {
   readonly #services = new Map<string, { stamp: number; instances: readonly Version[] }>();
   /** The services that have a check that is not passing. */
   readonly #failing = new Set<string>();

@@ -11,8 +11,8 @@ import { isConsumerRecord } from "./instances.ts";
 import { DEFAULT_NAMESPACE, type NacosConfig } from "./keys.ts";
 import { Login } from "./login.ts";
 import { isForbidden, Naming } from "./naming.ts";
-import { type Target, targetsOf } from "./targets.ts";
-import { type Changes, NamespaceWatch } from "./watch.ts";
+import { type NacosTarget, targetsOf } from "./targets.ts";
+import { type NacosFeed, NamespaceWatch } from "./watch.ts";
 
 type Context = Pick<PluginContext, "clock" | "folder" | "log">;
 
@@ -55,7 +55,7 @@ export function selected(config: NacosConfig, listed: ReadonlySet<string>): Read
 }
 
 /** Returns the remedy for a 403 to a list. */
-export function permissionHint({ credentials }: Target, namespace: string): string {
+export function permissionHint({ credentials }: NacosTarget, namespace: string): string {
   if (credentials === undefined) return "set `username` and `passwordFile`";
   const hint = `give the user's role read permission on the namespace ${namespace}`;
   if (namespace !== DEFAULT_NAMESPACE) return hint;
@@ -64,9 +64,9 @@ export function permissionHint({ credentials }: Target, namespace: string): stri
 }
 
 /** Collects the first state of all services, and passes everything on once it is released. */
-export class InitialState implements Changes {
+export class InitialState implements NacosFeed {
   readonly services = new Map<string, RegistryService>();
-  readonly failures = new Map<string, Parameters<Changes["unreadable"]>>();
+  readonly failures = new Map<string, Parameters<NacosFeed["unreadable"]>>();
   #feed: RegistryFeed | undefined;
 
   update(changed: readonly RegistryService[], removed: readonly string[] = []): void {
@@ -94,14 +94,19 @@ export class InitialState implements Changes {
 
 /** Follows all namespaces at one server, until any of its connections ends. */
 class Follower {
-  readonly #target: Target;
+  readonly #target: NacosTarget;
   readonly #config: NacosConfig;
   readonly #log: Context["log"];
   readonly #options: ConnectionOptions;
   readonly #login: Login;
   readonly #state = new InitialState();
 
-  constructor(target: Target, config: NacosConfig, { log }: Context, options: ConnectionOptions) {
+  constructor(
+    target: NacosTarget,
+    config: NacosConfig,
+    { log }: Context,
+    options: ConnectionOptions,
+  ) {
     this.#target = target;
     this.#config = config;
     this.#log = log;

@@ -5,14 +5,14 @@ import { listFirst, plural } from "../../../base/util/text.ts";
 import type { SourceSettings } from "../../../base/model/settings.ts";
 import { connectTcp } from "../../../core/net/dial/tcp.ts";
 import { connectionSteps, diagnoseDial } from "../../../core/plugin/diagnosis/dial_steps.ts";
-import type { Endpoint } from "../../../core/plugin/diagnosis/endpoint.ts";
+import type { CheckedAddress } from "../../../core/plugin/diagnosis/endpoint.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";
 import {
+  type CheckStep,
   type DiagnosisContext,
   failed,
   hasFailure,
   ok,
-  type Step,
   untilFailure,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
@@ -24,7 +24,7 @@ import { Login, LoginError, readCredentials } from "./login.ts";
 import { isForbidden, Naming } from "./naming.ts";
 import { decodePayload, encodePayload } from "./payload.ts";
 import { DEFAULT_PORT, GRPC_OFFSET } from "./servers.ts";
-import { type Target, targetsOf } from "./targets.ts";
+import { type NacosTarget, targetsOf } from "./targets.ts";
 import { explainEmpty } from "./typos.ts";
 import { NamespaceWatch } from "./watch.ts";
 
@@ -36,7 +36,7 @@ const CONSOLE_PORT = 8080;
 export async function diagnose(
   config: Config,
   context: DiagnosisContext,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const targets = targetsOf(config, context.folder);
   const over = new AbortController();
   const options = { clock: context.clock, timeout: context.timeout, signal: over.signal };
@@ -51,7 +51,7 @@ export async function diagnose(
     }));
     const working = results.find(({ steps }) => !hasFailure(steps));
     const steps = results.flatMap(({ target, steps }) =>
-      steps.map((step): Step => ({
+      steps.map((step): CheckStep => ({
         ...(targets.length > 1 && { address: target.name }),
         ...step,
         ...(step.status === "failed" && working && {
@@ -70,11 +70,11 @@ export async function diagnose(
 }
 
 async function serverSteps(
-  target: Target,
+  target: NacosTarget,
   { tls }: Config,
   login: Login,
   context: DiagnosisContext,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const { grpc, name } = target;
   // `diagnoseDial` expands the paths of `tls` itself.
   const secure = grpc.tls && { tls: tls ?? grpc.tls };
@@ -96,12 +96,15 @@ async function serverSteps(
   }
 }
 
-function loginFailure(error: unknown): Step {
+function loginFailure(error: unknown): CheckStep {
   if (error instanceof LoginError) return failed(error.step, error.detail, error.remedy);
   throw error;
 }
 
-async function grpcSteps(target: Target, endpoint: Endpoint): Promise<readonly Step[]> {
+async function grpcSteps(
+  target: NacosTarget,
+  endpoint: CheckedAddress,
+): Promise<readonly CheckStep[]> {
   const request = encodePayload({ type: "ServerCheckRequest", body: {} });
   const outcome = await endpoint.call(REQUEST_PATH, request);
   const isOtherService = /^UNIMPLEMENTED(?!.*HTTP status code)/.test(outcome.failure ?? "");
@@ -113,7 +116,7 @@ async function grpcSteps(target: Target, endpoint: Endpoint): Promise<readonly S
   return untilFailure([...steps, protocolStep(endpoint.address, outcome.response)]);
 }
 
-function protocolStep(address: string, response: Uint8Array = new Uint8Array()): Step {
+function protocolStep(address: string, response: Uint8Array = new Uint8Array()): CheckStep {
   try {
     const { resultCode, message } = decodePayload(response).body;
     if (resultCode === 200) return ok("protocol", `${address} is the gRPC port of a Nacos server`);
@@ -126,10 +129,10 @@ function protocolStep(address: string, response: Uint8Array = new Uint8Array()):
 
 /** Users give the HTTP port, and often do not know that a second port must be reachable. */
 async function explainClosedPort(
-  { server: { port, grpcPort } }: Target,
-  { host, timeout, context }: Endpoint,
-  step: Step,
-): Promise<Step> {
+  { server: { port, grpcPort } }: NacosTarget,
+  { host, timeout, context }: CheckedAddress,
+  step: CheckStep,
+): Promise<CheckStep> {
   const detail = `the gRPC port is not reachable: ${step.detail}`;
   if (port === DEFAULT_PORT + GRPC_OFFSET && grpcPort === port + GRPC_OFFSET) {
     const remedy = `${port} is Nacos's usual gRPC port: give the HTTP port, ${DEFAULT_PORT}`;
@@ -149,14 +152,14 @@ async function explainClosedPort(
 }
 
 async function readSteps(
-  target: Target,
+  target: NacosTarget,
   login: Login,
   config: Config,
   context: DiagnosisContext,
   options: ConnectionOptions,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   const state = new InitialState();
-  const warnings: Step[] = [];
+  const warnings: CheckStep[] = [];
   const lists: string[][] = [];
   for (const namespace of new Set(config.nacosNamespaces)) {
     let what = `connect for the namespace ${namespace}`;
@@ -190,7 +193,7 @@ async function readSteps(
   ];
 }
 
-function unreadableSteps({ failures }: InitialState): Step[] {
+function unreadableSteps({ failures }: InitialState): CheckStep[] {
   const [first] = failures.values();
   if (first === undefined) return [];
   const names = `${plural(failures.size, "service")} (${listFirst([...failures.keys()], 3)})`;

@@ -8,7 +8,7 @@ import { type HttpRequest, readText, sendRequest } from "../../../core/net/http/
 import { within } from "../../../core/plugin/diagnosis/network.ts";
 import { type ConnectionOptions, TIMEOUT } from "./connection.ts";
 import type { Body } from "./payload.ts";
-import type { Credentials, Target } from "./targets.ts";
+import type { Credentials, NacosTarget } from "./targets.ts";
 import { parseJson } from "../../../base/util/bounded_json.ts";
 
 /** Nacos 2.x has only the second path, and 3.2 only the first. */
@@ -43,7 +43,7 @@ interface Token {
 
 /** The login at one server. Concurrent callers share one attempt. */
 export class Login {
-  readonly #target: Target;
+  readonly #target: NacosTarget;
   readonly #options: ConnectionOptions;
   readonly #clock: Clock;
   #paths = LOGIN_PATHS;
@@ -51,7 +51,7 @@ export class Login {
   #attempt: Promise<string> | undefined;
   #replacedAt = -Infinity;
 
-  constructor(target: Target, options: ConnectionOptions) {
+  constructor(target: NacosTarget, options: ConnectionOptions) {
     this.#target = target;
     this.#options = options;
     this.#clock = options.clock;
@@ -136,7 +136,7 @@ export interface HttpAnswer {
 
 /** Calls a path below the server's context path. */
 export function callHttp(
-  { http }: Target,
+  { http }: NacosTarget,
   path: string,
   request: Omit<HttpRequest, "signal">,
   { clock, signal: closed, timeout = TIMEOUT }: ConnectionOptions,

@@ -18,7 +18,7 @@ export interface Credentials {
   readonly passwordFile: string;
 }
 
-export interface Target {
+export interface NacosTarget {
   /** `host:port` of the HTTP port. */
   readonly name: string;
   readonly server: Server;
@@ -31,7 +31,7 @@ export interface Target {
 const SYSTEM_TLS: ClientTlsSettings = { files: { kind: "files" } };
 
 /** Throws if a variable is unset or invalid. Relative paths start from `folder`. */
-export function targetsOf(config: NacosConfig, folder: string): readonly Target[] {
+export function targetsOf(config: NacosConfig, folder: string): readonly NacosTarget[] {
   const tls = config.tls && orThrow(expandTls(config.tls, { folder })).tls;
   const credentials = credentialsOf(config, folder);
   const servers = config.nacos.flatMap((text) => {

@@ -5,24 +5,24 @@
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { nearest } from "../../../base/util/nearest.ts";
 import { listFirst } from "../../../base/util/text.ts";
-import { type Step, warning } from "../../../core/plugin/diagnosis/step.ts";
+import { type CheckStep, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { ConnectionOptions } from "./connection.ts";
 import { DEFAULT_NAMESPACE } from "./keys.ts";
 import { callHttp } from "./login.ts";
 import type { Naming } from "./naming.ts";
 import type { Body } from "./payload.ts";
-import type { Target } from "./targets.ts";
+import type { NacosTarget } from "./targets.ts";
 
 /** The groups are taken from this many services. */
 const SAMPLE = 500;
 
 /** Returns a warning for each of the empty `groups`, or one for their namespace. */
 export async function explainEmpty(
-  target: Target,
+  target: NacosTarget,
   { namespace, login }: Naming,
   groups: readonly string[],
   options: ConnectionOptions,
-): Promise<readonly Step[]> {
+): Promise<readonly CheckStep[]> {
   if (groups.length === 0) return [];
   const accessToken = await login.token();
   const request = { method: "GET", headers: accessToken === undefined ? {} : { accessToken } };
@@ -50,7 +50,7 @@ function itemsOf({ data, serviceList }: Body): readonly Body[] | undefined {
   return Array.isArray(items) ? items.filter(isMapping) : undefined;
 }
 
-function unknownNamespace(id: string, namespaces: readonly Body[]): Step | undefined {
+function unknownNamespace(id: string, namespaces: readonly Body[]): CheckStep | undefined {
   // Nacos 2.x gives the default namespace an empty ID here.
   const idOf = ({ namespace }: Body) => String(namespace || DEFAULT_NAMESPACE);
   const ids = namespaces.map(idOf);
@@ -62,7 +62,7 @@ function unknownNamespace(id: string, namespaces: readonly Body[]): Step | undef
   return warning("namespace", `Nacos has no namespace with the ID ${id}`, remedy);
 }
 
-function emptyGroup(namespace: string, group: string, used: readonly string[]): Step {
+function emptyGroup(namespace: string, group: string, used: readonly string[]): CheckStep {
   const remedy = used.length > 0
     ? suggest("groups", group, used)
     : "check `groups`, and that `nacosNamespaces` has the namespace's ID, not its display name";

@@ -10,7 +10,7 @@ import { hostKey, instancesOf } from "./instances.ts";
 import { type Naming, readServiceInfo, type ServiceInfo, type ServiceName } from "./naming.ts";
 
 /** Receives each service when it is first read, and then its changes. */
-export type Changes = Pick<RegistryFeed, "update" | "unreadable">;
+export type NacosFeed = Pick<RegistryFeed, "update" | "unreadable">;
 
 interface Subscription extends ServiceName {
   /** The `time` of the newest message. */
@@ -30,13 +30,13 @@ const MAX_PARALLEL = 16;
 
 export class NamespaceWatch {
   readonly #naming: Naming;
-  readonly #changes: Changes;
+  readonly #changes: NacosFeed;
   readonly #signal: AbortSignal;
   /** By group, then by service. */
   readonly #groups = new Map<string, Map<string, Subscription>>();
   readonly #slots = new Semaphore(MAX_PARALLEL);
 
-  constructor(naming: Naming, changes: Changes) {
+  constructor(naming: Naming, changes: NacosFeed) {
     this.#naming = naming;
     this.#changes = changes;
     this.#signal = naming.connection.signal;

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { checkEntry, type Entry } from "../../../../lib/app/cli/check/check.ts";
+import { type CheckedEntry, checkEntry } from "../../../../lib/app/cli/check/check.ts";
 import { entryReport, passes } from "../../../../lib/app/cli/check/report.ts";
 import { describeEntry } from "../../../../lib/app/cli/check/text.ts";
 import { monotonicClock } from "../../../../lib/base/util/clock.ts";
@@ -217,7 +217,7 @@ async function entryOf(
   folder: TempFolder,
   address: string,
   more: Config = {},
-): Promise<[Entry, Omit<DiagnosisContext, "hide">]> {
+): Promise<[CheckedEntry, Omit<DiagnosisContext, "hide">]> {
   const path = await writeConfig(folder, { sinks: [address], ...more });
   const snapshot = snapshotOf(readConfig(path))!;
   const { settings } = snapshot;

@@ -1,12 +1,12 @@
 import { assertEquals } from "@std/assert";
-import { summariseAcks, type Summary } from "../../../../lib/app/daemon/telemetry/ack_summary.ts";
+import { type AckCounts, summariseAcks } from "../../../../lib/app/daemon/telemetry/ack_summary.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
 import { ack, nack, peer, push } from "./session_events.ts";
 
 const CHANGE = { bytes: 1, change: true } as const;
 
 function setup() {
-  const summaries: Summary[] = [];
+  const summaries: AckCounts[] = [];
   const clock = new FakeClock();
   const observer = summariseAcks((summary) => void summaries.push(summary), { clock });
   return { summaries, clock, observer };

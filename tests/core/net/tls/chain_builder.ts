@@ -4,7 +4,7 @@
  * @module
  */
 import type { Buffer } from "node:buffer";
-import type { Role } from "../../../../lib/core/net/tls/x509/certificate.ts";
+import type { TlsRole } from "../../../../lib/core/net/tls/x509/certificate.ts";
 import { trustStore } from "../../../../lib/core/net/tls/x509/verify_chain.ts";
 import { DAY, stamp, TempFolder } from "./certificates.ts";
 import { caConfig, openssl } from "./openssl.ts";
@@ -35,7 +35,7 @@ export interface ChainCase {
   /** The reason for refusal. Absent: the chain is valid. */
   readonly refusal?: RegExp;
   /** The role in which the chain is valid despite `refusal`. */
-  readonly validFor?: Role;
+  readonly validFor?: TlsRole;
   /** Pinnace rejects the chain on purpose, though OpenSSL may accept it. */
   readonly stricter?: boolean;
 }
@@ -129,7 +129,7 @@ export function materialOf(
 /** Whether `openssl verify` accepts the folder's chain. `partial`: no root is trusted. */
 export async function opensslAccepts(
   folder: TempFolder,
-  role: Role,
+  role: TlsRole,
   partial = false,
 ): Promise<boolean> {
   const args = [

@@ -8,7 +8,11 @@ import { type LiveObject, summarizeLive } from "../../../../lib/kubernetes/sink/
 import { firstPhase } from "../../../../lib/kubernetes/sink/order/phases.ts";
 import { AUTHORIZATION_POLICY } from "../../../../lib/base/model/kind.ts";
 import { PolicyUnions } from "../../../../lib/kubernetes/sink/order/policy_order.ts";
-import { deleteStep, type Step, writeStep } from "../../../../lib/kubernetes/sink/plan/step.ts";
+import {
+  deleteStep,
+  type WriteStep,
+  writeStep,
+} from "../../../../lib/kubernetes/sink/plan/step.ts";
 import { entry, names, planOf, stored } from "../objects.ts";
 
 Deno.test("phases: an entry gives up a host only after another has taken it over", () => {
@@ -23,7 +27,7 @@ Deno.test("phases: an entry gives up a host only after another has taken it over
 });
 
 Deno.test("phases: the new WorkloadEntries of an entry precede the updates of its others", () => {
-  const step = (name: string, verb: Step["verb"], parent: string): Step => (
+  const step = (name: string, verb: WriteStep["verb"], parent: string): WriteStep => (
     { kind: "WorkloadEntry", name, verb, parent, target: "", live: undefined }
   );
   const steps = [step("a1", "update", "a"), step("a2", "create", "a"), step("b1", "update", "b")];
@@ -79,7 +83,7 @@ Deno.test("phases: no write of a policy allows a caller that is denied before an
       const goal = new Map(wanted.map(written));
       const permitted = [...allowed(cluster), ...allowed(goal)];
       const unions = new PolicyUnions();
-      const pending = (): Step[] => [
+      const pending = (): WriteStep[] => [
         ...wanted.filter(({ name }) => cluster.get(name)?.digest !== goal.get(name)!.digest)
           .map((resource) => ({ kind: AUTHORIZATION_POLICY, name: resource.name, resource }))
           .map((write) => writeStep({ ...write, live: cluster.get(write.name) }, false)),

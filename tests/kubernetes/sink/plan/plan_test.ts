@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { manifestOf, ownerLabel, ownerSlug } from "../../../../lib/kubernetes/sink/live/objects.ts";
-import type { Plan } from "../../../../lib/kubernetes/sink/plan/plan.ts";
+import type { ClusterPlan } from "../../../../lib/kubernetes/sink/plan/plan.ts";
 import { SELECTOR_KEY } from "../../../../lib/kubernetes/sink/live/spec_summary.ts";
 import { entry, handMade, names, planOf, stored } from "../objects.ts";
 
 const a = entry("shop/a");
 const anywhere = { mayWrite: () => true };
 
-function summary({ writes, orphans, displaced, problems }: Plan) {
+function summary({ writes, orphans, displaced, problems }: ClusterPlan) {
   return {
     ...(writes.length > 0 && { writes: names(writes) }),
     ...(orphans.length > 0 && { orphans: names(orphans) }),

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { problem, RULES } from "../../../../lib/kubernetes/sink/findings.ts";
 import { ObjectIndex } from "../../../../lib/kubernetes/sink/live/object_index.ts";
 import { firstPhase } from "../../../../lib/kubernetes/sink/order/phases.ts";
-import type { Plan } from "../../../../lib/kubernetes/sink/plan/plan.ts";
+import type { ClusterPlan } from "../../../../lib/kubernetes/sink/plan/plan.ts";
 import { type Change, Retries } from "../../../../lib/kubernetes/sink/write/retries.ts";
 import { scopesOf } from "../../../../lib/kubernetes/sink/live/scopes.ts";
 import { withStaleMarks } from "../../../../lib/kubernetes/sink/order/stale_endpoints.ts";
@@ -24,7 +24,7 @@ const NO_WORKLOADS = {
   inlineOf: (entry) => entry,
 };
 
-function stepsOf(plan: Plan, retries = new Retries()): Steps {
+function stepsOf(plan: ClusterPlan, retries = new Retries()): Steps {
   return new Steps({
     plan,
     review: { hold: undefined, removable: plan.orphans, problems: [] },

@@ -12,7 +12,10 @@ import type {
 } from "../../../../lib/sources/registries/common/feed.ts";
 import { ConsulApi, TIMEOUT } from "../../../../lib/sources/registries/consul/api.ts";
 import { Follower } from "../../../../lib/sources/registries/consul/follower.ts";
-import { Mirror, type Served } from "../../../../lib/sources/registries/consul/mirror.ts";
+import {
+  CatalogMirror,
+  type ReportedService,
+} from "../../../../lib/sources/registries/consul/mirror.ts";
 import type { Selector } from "../../../../lib/sources/registries/consul/selection.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
 import { until } from "../../../core/net/sockets.ts";
@@ -33,7 +36,7 @@ export class Following implements AsyncDisposable {
   /** The reason that the last connection ended. */
   failure: string | undefined;
   readonly #selector: Selector;
-  readonly #served = new Map<string, Served>();
+  readonly #served = new Map<string, ReportedService>();
   readonly #stop = new AbortController();
   #ended: Promise<void> | undefined;
   #requestsInFlight = 0;
@@ -138,7 +141,7 @@ export class Following implements AsyncDisposable {
       },
       unreadable: ({ id }, reason) => void unreadable.set(id, reason),
     };
-    const mirror = new Mirror(this.#selector, this.#served);
+    const mirror = new CatalogMirror(this.#selector, this.#served);
     const onSlowSurveys = (reason: string) => void this.slowSurveys.push(reason);
     await new Follower({ api, mirror, feed, clock, onSlowSurveys }).run(this.#stop.signal);
   }

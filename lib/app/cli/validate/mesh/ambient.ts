@@ -10,14 +10,14 @@ import { shortHostDomain } from "../../../../base/model/full_host.ts";
 import { isOriginated } from "../../../../base/model/origination.ts";
 import { supplierOf } from "../../../../base/model/supplied_hosts.ts";
 import type { ReadConfig } from "../../read_config.ts";
-import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
+import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entries.ts";
 
 const WAYPOINT_RULE = "ambient/waypoint";
 const WAYPOINT_LABEL = "istio.io/use-waypoint";
 const ADD_WAYPOINT = `deploy a waypoint, and put the label ${WAYPOINT_LABEL} on the namespace; ` +
   `to label the service instead, an invited site needs the grant --metadata ${WAYPOINT_LABEL}`;
 
-export function ambientFindings(read: ReadConfig, entries: readonly Entry[]): Finding[] {
+export function ambientFindings(read: ReadConfig, entries: readonly ValidatedEntry[]): Finding[] {
   const { defaults } = read.result.settings!;
   const local = entries.flatMap((entry) =>
     [...checkTraffic(entry), ...checkExport(entry.exportTo), ...checkEndpoints(entry)]
@@ -35,11 +35,11 @@ export function ambientFindings(read: ReadConfig, entries: readonly Entry[]): Fi
   return [...local, ...supplied, ...checkRules(read, entries)];
 }
 
-function hasWaypoint({ labels }: Entry): boolean {
+function hasWaypoint({ labels }: ValidatedEntry): boolean {
   return (labels[WAYPOINT_LABEL] || "none") !== "none";
 }
 
-function* checkTraffic(entry: Entry): Iterable<Problem> {
+function* checkTraffic(entry: ValidatedEntry): Iterable<Problem> {
   if (isManifest(entry.owner) || hasWaypoint(entry)) return;
   const { service } = entry.owner;
   // A split implies subsets, which need no finding of their own.
@@ -64,7 +64,7 @@ function* checkExport(exportTo: readonly string[]): Iterable<Problem> {
 }
 
 /** The Kubernetes sink avoids both problems for `services`, but never reshapes a manifest. */
-function* checkEndpoints({ owner, endpoints }: Entry): Iterable<Problem> {
+function* checkEndpoints({ owner, endpoints }: ValidatedEntry): Iterable<Problem> {
   if (!isManifest(owner)) return;
   const seen = new Set<string>();
   let lastNetwork = "";
@@ -86,11 +86,11 @@ function* checkEndpoints({ owner, endpoints }: Entry): Iterable<Problem> {
 }
 
 /** A rule for an unknown host gets a note: it may be for a Kubernetes Service with a waypoint. */
-function* checkRules(read: ReadConfig, entries: readonly Entry[]): Iterable<Finding> {
+function* checkRules(read: ReadConfig, entries: readonly ValidatedEntry[]): Iterable<Finding> {
   const settings = read.result.settings!;
   const supplied = suppliedHosts(settings);
   const context = { domain: shortHostDomain(settings.defaults) };
-  const byHost = new Multimap<Entry>();
+  const byHost = new Multimap<ValidatedEntry>();
   for (const entry of entries) {
     for (const host of entry.hosts) byHost.add(host.toLowerCase(), entry);
   }

@@ -13,13 +13,13 @@ import { decodeEntry } from "../../../../base/wire/decode_entry.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import type { LoadedService } from "../../../../core/config/services/loaded_service.ts";
 
-export interface Entry extends EntryOutline {
+export interface ValidatedEntry extends EntryOutline {
   readonly owner: LoadedService | LoadedManifest;
   readonly endpoints: readonly Pick<Endpoint, "address" | "network" | "labels">[];
 }
 
-export function entriesOf({ services, manifests }: ReadConfig): Entry[] {
-  const entries: Entry[] = services.map((owner) => ({ ...owner.service, owner }));
+export function entriesOf({ services, manifests }: ReadConfig): ValidatedEntry[] {
+  const entries: ValidatedEntry[] = services.map((owner) => ({ ...owner.service, owner }));
   for (const owner of manifests) {
     if (owner.outline === undefined) continue;
     const { endpoints } = decodeEntry(owner.resource)!.entry;
@@ -29,21 +29,23 @@ export function entriesOf({ services, manifests }: ReadConfig): Entry[] {
 }
 
 /** Returns the service or manifest that defines each ServiceEntry and manifest object. */
-export function ownersByKey({ services, manifests }: ReadConfig): Map<string, Entry["owner"]> {
+export function ownersByKey(
+  { services, manifests }: ReadConfig,
+): Map<string, ValidatedEntry["owner"]> {
   return new Map([...services, ...manifests].map((owner) => {
     const kind = isManifest(owner) ? owner.kind : SERVICE_ENTRY;
     return [keyOf({ kind, name: owner.name }), owner];
   }));
 }
 
-export function isManifest(owner: Entry["owner"]): owner is LoadedManifest {
+export function isManifest(owner: ValidatedEntry["owner"]): owner is LoadedManifest {
   return "kind" in owner;
 }
 
 /** The path of `problem` starts at a service, or at the spec of a manifest. */
 export function place(
   read: ReadConfig,
-  owner: Entry["owner"],
+  owner: ValidatedEntry["owner"],
   problem: Problem | Finding,
 ): Finding {
   const prefix = [...read.pathOf(owner) ?? [], ...isManifest(owner) ? ["spec"] : []];

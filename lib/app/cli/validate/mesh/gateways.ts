@@ -11,13 +11,17 @@ import { decodeObject } from "../../../../core/snapshot/decode_object.ts";
 import { WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 import type { WorkloadEntry } from "../../../../base/wire/messages.ts";
 import type { ReadConfig } from "../../read_config.ts";
-import { type Entry, isManifest, place } from "./entries.ts";
+import { isManifest, place, type ValidatedEntry } from "./entries.ts";
 
-export function* gatewayFindings(read: ReadConfig, entries: readonly Entry[]): Iterable<Finding> {
+export function* gatewayFindings(
+  read: ReadConfig,
+  entries: readonly ValidatedEntry[],
+): Iterable<Finding> {
   const { sinks } = read.result.settings!;
   const hasOnlyTunnels = sinks.length > 0 && sinks.every((sink) => "tunnel" in sink && sink.tunnel);
   // A tunnel moves an endpoint to the receiver's network.
-  const keepsNetwork = (owner: Entry["owner"]): boolean => !hasOnlyTunnels || optsOut(owner);
+  const keepsNetwork = (owner: ValidatedEntry["owner"]): boolean =>
+    !hasOnlyTunnels || optsOut(owner);
   const routed = gatewayDestinations(read);
   for (const { owner, endpoints, hosts, split } of entries) {
     const subsets = hosts.flatMap((host) => [...routed.get(host.toLowerCase())]);
@@ -74,7 +78,7 @@ function networkOf({ network, labels }: Pick<Endpoint, "network" | "labels">): s
   return network || labels["topology.istio.io/network"];
 }
 
-function optsOut(owner: Entry["owner"]): boolean {
+function optsOut(owner: ValidatedEntry["owner"]): boolean {
   const { annotations } = isManifest(owner)
     ? decodeObject(owner.kind, owner.resource)
     : owner.service;

@@ -12,7 +12,7 @@ import {
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { DefaultSettings } from "../../../../base/model/settings.ts";
 import type { ReadConfig } from "../../read_config.ts";
-import { checkRegistries, type Entry, isManifest, place } from "./entries.ts";
+import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entries.ts";
 
 export const SIDECAR_PORT_RULE = "sidecar/captured-port";
 const DNS_RULE = "sidecar/dns-capture";
@@ -22,7 +22,7 @@ const CAPTURE = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.
 const MESH_ONLY_HOST =
   /\.svc\.|\.(?:local|consul|nacos|global|mesh|test|example|invalid)$|^[^.]*$/i;
 
-export function sidecarFindings(read: ReadConfig, entries: readonly Entry[]): Finding[] {
+export function sidecarFindings(read: ReadConfig, entries: readonly ValidatedEntry[]): Finding[] {
   const { defaults } = read.result.settings!;
   const local = entries.filter((entry) => audienceOf(entry).length > 0).flatMap((entry) =>
     [...checkNames(entry, defaults), ...checkPorts(entry)].map((one) =>
@@ -51,7 +51,7 @@ function plaintextFindings(read: ReadConfig): Finding[] {
     .map(({ object, finding }) => place(read, objects[object]!.owner, finding));
 }
 
-function* checkNames(entry: Entry, defaults: DefaultSettings): Iterable<Problem> {
+function* checkNames(entry: ValidatedEntry, defaults: DefaultSettings): Iterable<Problem> {
   const { hosts, addresses, resolution, endpoints, workloadSelector } = entry;
   const isAllocated = hasAllocatedAddress(entry, defaults.addresses);
   // The proxy itself looks up such a host, so DNS has it.
@@ -68,7 +68,7 @@ function* checkNames(entry: Entry, defaults: DefaultSettings): Iterable<Problem>
   yield { severity, rule: DNS_RULE, path: ["hosts", hosts.indexOf(host)], message, hint };
 }
 
-function* checkPorts(entry: Entry): Iterable<Problem> {
+function* checkPorts(entry: ValidatedEntry): Iterable<Problem> {
   // With resolution NONE, a captured connection still goes where it was meant to.
   if (entry.addresses.length > 0 || entry.resolution === "NONE") return;
   const setting = isManifest(entry.owner) ? "`addresses`" : "`defaults.addresses: auto`";

@@ -18,7 +18,7 @@ import { cachedByBytes } from "./cached_by_bytes.ts";
 import { asBuffer, decodeDer, type DerValue, splitDer } from "./der.ts";
 
 /** The side of a TLS connection that presents a certificate. */
-export type Role = "server" | "client";
+export type TlsRole = "server" | "client";
 
 /** Decoded extensions; each is undefined if absent. */
 export interface Extensions {
@@ -70,7 +70,7 @@ export function isSelfIssued({ subjectDer, issuerDer }: Certificate): boolean {
 }
 
 /** Whether the extended key usage, if present, includes the role. */
-export function allowsRole({ extendedKeyUsage }: Certificate, role: Role): boolean {
+export function allowsRole({ extendedKeyUsage }: Certificate, role: TlsRole): boolean {
   const purpose = role === "server" ? pkix.id_kp_serverAuth : pkix.id_kp_clientAuth;
   return extendedKeyUsage?.includes(purpose) ?? true;
 }

@@ -5,19 +5,19 @@
 import { Buffer } from "node:buffer";
 import { type KeyUsageType, Version } from "@peculiar/asn1-x509";
 import { formatCertDate } from "../format_date.ts";
-import { allowsRole, type Certificate, isSelfIssued, type Role } from "./certificate.ts";
+import { allowsRole, type Certificate, isSelfIssued, type TlsRole } from "./certificate.ts";
 import { canonicalName, forbiddenName } from "./name_constraints.ts";
 
 /** The context in which a certificate is checked. */
 export interface Usage {
-  readonly role: Role;
+  readonly role: TlsRole;
   /** Milliseconds since the epoch. */
   readonly now: number;
   /** Whether this certificate is in the trust store. */
   readonly trusted: boolean;
 }
 
-const LEAF_KEY_USAGES: Readonly<Record<Role, readonly KeyUsageType[]>> = {
+const LEAF_KEY_USAGES: Readonly<Record<TlsRole, readonly KeyUsageType[]>> = {
   server: ["digitalSignature", "keyAgreement", "keyEncipherment"],
   client: ["digitalSignature", "keyAgreement"],
 };

@@ -5,7 +5,7 @@
  */
 import type { Buffer } from "node:buffer";
 import { pemBlocks } from "../pem.ts";
-import { type Certificate, displayName, parseCertificate, type Role } from "./certificate.ts";
+import { type Certificate, displayName, parseCertificate, type TlsRole } from "./certificate.ts";
 import { issuerFault, leafFault, looksSelfSigned, matchesKeyId, type Usage } from "./path_rules.ts";
 import { signatureFault } from "./signature.ts";
 
@@ -141,7 +141,7 @@ class PathSearch {
   }
 }
 
-function hintFor(path: readonly Certificate[], hasNamesake: boolean, role: Role): string {
+function hintFor(path: readonly Certificate[], hasNamesake: boolean, role: TlsRole): string {
   if (path.length === 1 && looksSelfSigned(path[0]!)) {
     return "; it is self-signed, or has the same subject as its CA";
   }

@@ -29,7 +29,7 @@ import { SendOrder } from "./send_order.ts";
 import { Stream } from "./stream.ts";
 
 /** A probe never answers the hub's SETTINGS, so the hub does not take it for a tunnel. */
-export type Role = "hub" | "site" | "probe";
+export type SessionRole = "hub" | "site" | "probe";
 
 export interface SessionEvents {
   /** The hub has accepted the site. Called at most once. */
@@ -62,7 +62,7 @@ const MAX_CONTROL_FRAMES = 50_000;
 const ACCEPTED = encodeHeaders({ ":status": "200" });
 
 export class Session {
-  readonly #role: Role;
+  readonly #role: SessionRole;
   readonly #events: SessionEvents;
   readonly #reader: FrameReader;
   readonly #streams = new Map<number, Stream>();
@@ -79,7 +79,7 @@ export class Session {
   /** Bytes received and not yet returned to the connection's window. */
   #owed = 0;
 
-  constructor(role: Role, events: SessionEvents) {
+  constructor(role: SessionRole, events: SessionEvents) {
     this.#role = role;
     this.#events = events;
     this.#reader = new FrameReader({

@@ -17,7 +17,7 @@ export interface StreamHandler {
 }
 
 /** The site's response to a CONNECT request. */
-export interface Answer {
+export interface ConnectAnswer {
   readonly status: number;
   readonly reason: string;
 }
@@ -28,7 +28,7 @@ export class Stream implements Linked<Stream> {
   next: Stream | undefined;
   handler: StreamHandler | undefined;
   /** Called once at the hub, with undefined if the stream closes without an answer. */
-  onAnswer: ((answer: Answer | undefined) => void) | undefined;
+  onAnswer: ((answer: ConnectAnswer | undefined) => void) | undefined;
   /** Bytes that the peer granted beyond its initial window, minus the bytes sent. */
   sendBalance = 0;
   /** Bytes that the peer may still send. */
@@ -45,7 +45,7 @@ export class Stream implements Linked<Stream> {
   /** `client` is safe to log. See client_address.ts. */
   constructor(readonly id: number, readonly client: string) {}
 
-  answer(answer: Answer | undefined): void {
+  answer(answer: ConnectAnswer | undefined): void {
     const { onAnswer } = this;
     this.onAnswer = undefined;
     onAnswer?.(answer);

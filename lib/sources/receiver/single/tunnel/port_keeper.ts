@@ -14,7 +14,7 @@ import {
 import type { Roles } from "../../../../sites/tunnel/roles.ts";
 import { splitTarget } from "../../../../sites/tunnel/targets.ts";
 import type { SiteHost } from "./sent_hosts.ts";
-import type { Backend, BackendId } from "./stand_ins.ts";
+import type { BackendId, TunnelledBackend } from "./stand_ins.ts";
 import { idOfLease, PortBook } from "./port_book.ts";
 import type { PortFailure } from "../../../../sites/tunnel/transport/route_ports.ts";
 
@@ -32,7 +32,7 @@ export interface PortKeeperOptions {
 /** The backends of one endpoint. */
 type Endpoint = readonly BackendId[];
 
-type Lookup = (id: BackendId) => Backend | undefined;
+type Lookup = (id: BackendId) => TunnelledBackend | undefined;
 
 /** All that some sites need. The ports of other sites stay as they are. */
 export interface Demand {

@@ -1,6 +1,6 @@
 /** The hosts behind the stand-ins of one stream. A new stream sends all tunnelled objects again. */
 import type { Resource } from "../../../../base/model/resource.ts";
-import type { Endpoints } from "../../../../sites/tunnel/targets.ts";
+import type { DeclaredEndpoints } from "../../../../sites/tunnel/targets.ts";
 import { standInFor, withStandIns } from "./stand_ins.ts";
 
 export interface SiteHost {
@@ -27,7 +27,7 @@ export class SentHosts {
   }
 
   /** Returns a marked object with stand-ins. Its hosts count once its push is added. */
-  convert(kind: string, resource: Resource, found: Endpoints): Resource {
+  convert(kind: string, resource: Resource, found: DeclaredEndpoints): Resource {
     const { site } = this;
     const hosts = found.endpoints.map(({ address }) => address.toLowerCase())
       .map((host) => ({ standIn: standInFor(site, host), site, host }));

@@ -14,15 +14,19 @@ import { hasStandIn, isStandIn, STAND_IN_PREFIX } from "../../../../sites/tunnel
 import type { PortLease } from "../../../../sites/tunnel/port_table.ts";
 import { atAddress, isResolvedAtSite, withEndpoints } from "../../../../sites/tunnel/rewrite.ts";
 import { type Use, usesOf } from "../../../../sites/tunnel/roles.ts";
-import { type Endpoints, splitTarget, targetsByPort } from "../../../../sites/tunnel/targets.ts";
+import {
+  type DeclaredEndpoints,
+  splitTarget,
+  targetsByPort,
+} from "../../../../sites/tunnel/targets.ts";
 
-export type Backend = Pick<PortLease, "site" | "target">;
+export type TunnelledBackend = Pick<PortLease, "site" | "target">;
 
 /** A backend's stand-in address and its real port. */
 export type BackendId = string;
 
 /** An object with at least one stand-in. */
-export interface TunnelledObject extends Endpoints {
+export interface TunnelledObject extends DeclaredEndpoints {
   readonly kind: string;
   readonly resource: Resource;
   /** The backends of each endpoint that is a stand-in. */
@@ -44,7 +48,7 @@ export function standInOf(id: BackendId): string {
   return splitTarget(id).host;
 }
 
-export function idOf({ site, target }: Backend): BackendId {
+export function idOf({ site, target }: TunnelledBackend): BackendId {
   const { host, port } = splitTarget(target);
   return formatHostPort(standInFor(site, host), port);
 }
@@ -52,7 +56,7 @@ export function idOf({ site, target }: Backend): BackendId {
 export function withStandIns(
   kind: string,
   resource: Resource,
-  { endpoints }: Endpoints,
+  { endpoints }: DeclaredEndpoints,
   site: string,
 ): Resource {
   const moved = endpoints.map((one) => atAddress(one, standInFor(site, one.address)));
@@ -79,7 +83,7 @@ function read(kind: string, resource: Resource): TunnelledObject | undefined {
   if (!hasStandIn(kind, resource)) return undefined;
   const decoded = decodeObject(kind, resource);
   const { spec } = decoded;
-  const { endpoints, ports }: Endpoints = kind === SERVICE_ENTRY
+  const { endpoints, ports }: DeclaredEndpoints = kind === SERVICE_ENTRY
     ? spec as ServiceEntry
     : { endpoints: [spec as WorkloadEntry], ports: undefined };
   const standIns = endpoints.filter(({ address }) => isStandIn(address));
