@@ -194,3 +194,13 @@ Deno.test("imports: zod's `z` object is not imported, because it bundles every l
   const users = sources("lib").filter(({ text }) => wholeObject.test(text));
   assertEquals(users.map(({ path }) => path), []);
 });
+
+Deno.test("imports: no three exported types share a name", () => {
+  const declaration = /^export (?:abstract class|class|enum|interface|type) (\w+)/gm;
+  const names = sources("lib")
+    .flatMap(({ text }) => [...text.matchAll(declaration)])
+    .map(([, name]) => name);
+  assert(names.length > 30, "the scan finds the program's types");
+  const shared = [...Map.groupBy(names, (name) => name)].filter(([, all]) => all.length >= 3);
+  assertEquals(shared.map(([name]) => name), []);
+});

@@ -2,7 +2,7 @@
 import * as z from "zod";
 import { isMapping } from "../../base/util/is_mapping.ts";
 import { booleanOf } from "../../base/util/text.ts";
-import type { Path } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
 import { COMMA_SEPARATED, respell } from "./settings/spellings.ts";
 import { formsOf, type Schema, schemasAt, traitsOf } from "./settings/traits.ts";
 import { isUnexpanded, UNEXPANDED_HINT } from "./settings/variables.ts";

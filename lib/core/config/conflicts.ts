@@ -6,7 +6,7 @@ import type { Conflict } from "../../base/model/conversion.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Converter, HostDeclarer } from "./converter.ts";
 import { cachedConcat } from "./cached_concat.ts";
-import type { Path } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
 import type { FileContent, SourceFile } from "./source_file.ts";
 
 /** A file and the content selected for it. */

@@ -1,6 +1,6 @@
 /** Limits the number and length of findings, and adds their line and column. */
 import type { Finding } from "../../base/model/finding.ts";
-import type { Path } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
 import { decode } from "./yaml/encoding.ts";
 import { type LineColumn, locate } from "./yaml/positions.ts";
 import { strayTextHinter } from "./yaml/syntax_causes.ts";

@@ -32,7 +32,7 @@ import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
 import { lackingOf, unfinishedOf, unusableResult } from "./load_result.ts";
 import { tryShortcut } from "./shortcut.ts";
-import type { Path } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";
 import { isError, type ReadContext } from "./source_file.ts";

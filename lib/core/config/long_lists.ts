@@ -1,7 +1,8 @@
 /** Bounds the errors of a list. zod checks every item, and keeps kilobytes for each invalid one. */
 import * as z from "zod";
 import { isMapping } from "../../base/util/is_mapping.ts";
-import { MAX_INVALID, type Path, type Problem, tooManyErrors } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
+import { MAX_INVALID, type Problem, tooManyErrors } from "./problem.ts";
 import { respell } from "./settings/spellings.ts";
 import { type Schema, schemasAt } from "./settings/traits.ts";
 

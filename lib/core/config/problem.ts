@@ -1,9 +1,7 @@
 /** Problems found in a document, before they are tied to a file and position. */
+import type { Path } from "../../base/util/value_path.ts";
 import { plural } from "../../base/util/text.ts";
 import type { Finding, Severity } from "../../base/model/finding.ts";
-
-/** The keys and indexes that lead from the root of a document to a value. */
-export type Path = readonly (string | number)[];
 
 /** A finding without a file. `path` is relative to the validated value. */
 export interface Problem {

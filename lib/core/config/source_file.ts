@@ -23,7 +23,8 @@ import {
   type Documents,
   type SyntaxProblem,
 } from "./yaml/parse.ts";
-import { type Path, type Problem, toFinding, type WithPath } from "./problem.ts";
+import type { Path } from "../../base/util/value_path.ts";
+import { type Problem, toFinding, type WithPath } from "./problem.ts";
 import {
   boundBytes,
   equal,

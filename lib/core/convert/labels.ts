@@ -14,10 +14,10 @@ import {
   quote,
   suggestLabelValue,
 } from "./rules/names.ts";
+import type { Path } from "../../base/util/value_path.ts";
 import {
   MAX_FINDINGS_PER_RULE,
   overflowFinding,
-  type Path,
   type RuleInfo,
   type RuleViolation,
   toFinding,

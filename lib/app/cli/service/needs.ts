@@ -3,7 +3,7 @@ import { delimiter, dirname, resolve } from "node:path";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { findIncluded, findRoot } from "../../../core/config/files/files.ts";
 import { splitPattern } from "../../../core/config/files/paths.ts";
-import type { Path } from "../../../core/config/problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import { type HostPort, parseHostPort } from "../../../core/config/settings/address.ts";
 import { expand } from "../../../core/config/settings/expand.ts";
 import { expandTlsFiles } from "../../../core/config/settings/expand_files.ts";

@@ -3,7 +3,8 @@
  * no peer. Each comes from the code that the daemon uses; this file only places them.
  */
 import { systemClock } from "../../../base/util/clock.ts";
-import { type Path, toFinding, warning } from "../../../core/config/problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { toFinding, warning } from "../../../core/config/problem.ts";
 import { expandAddress } from "../../../core/config/settings/expand_address.ts";
 import { ClientCertificates, clientUses } from "../../daemon/client_certificates.ts";
 import { expiryConditions } from "../../daemon/fleet/webhook_alerts.ts";

@@ -2,7 +2,8 @@
 import { basename, dirname, join, matchesGlob, resolve, sep } from "node:path";
 import { errorMessage, FORBIDDEN_PATH, isForbiddenPath } from "../../../base/util/error_message.ts";
 import { shorten } from "../../../base/model/describe.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem } from "../problem.ts";
 import { checkExclusion, exclusionsOf } from "./exclusions.ts";
 import { type Checksums, isFolder, readEntries } from "./folder_entries.ts";
 import { isWithin, nameIn, splitPattern } from "./paths.ts";

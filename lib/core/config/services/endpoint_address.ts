@@ -7,7 +7,8 @@ import { formatHostPort } from "../../../base/util/host_port.ts";
 import { endsInNumber, explainAddress } from "../../../base/model/address_syntax.ts";
 import { describe } from "../../../base/model/describe.ts";
 import type { Endpoint, ServicePort } from "../../../base/model/service.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem } from "../problem.ts";
 import { type Environment, expand, withTrimmedValues } from "../settings/expand.ts";
 
 export interface AddressContext {

@@ -1,7 +1,8 @@
 /** Warns about values of `healthCheck` that are valid, but cannot do what they say. */
 import { booleanOf } from "../../../base/util/text.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
-import { type Path, type Problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, warning } from "../problem.ts";
 import type { HealthCheckInput } from "./health_schema.ts";
 
 const RULE = "pinnace/health-check";

@@ -1,7 +1,8 @@
 /** The `host`, `status` and `headers` of a health check. */
 import * as z from "zod";
 import type { StatusRange } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem } from "../problem.ts";
 import { checkHeaderValue } from "../settings/dial.ts";
 import type { Environment } from "../settings/expand.ts";
 import { reservedHeaderReason } from "../settings/reserved_headers.ts";

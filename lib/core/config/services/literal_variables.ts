@@ -2,7 +2,8 @@
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { shorten } from "../../../base/model/describe.ts";
 import type { Finding } from "../../../base/model/finding.ts";
-import { type Path, type Problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, warning } from "../problem.ts";
 import { pathKey } from "../settings/expand_names.ts";
 
 /** `${name}` with an optional default, and the upper-case `$NAME` and `$(NAME)`. */

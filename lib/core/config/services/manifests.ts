@@ -14,10 +14,10 @@ import { describe, didYouMean } from "../../../base/model/describe.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { Converter } from "../converter.ts";
 import type { Document } from "../yaml/parse.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import {
   type ItemProblem,
   MAX_INVALID,
-  type Path,
   problem,
   tooManyErrors,
   type WithPath,

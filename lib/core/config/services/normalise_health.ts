@@ -11,7 +11,8 @@ import {
 } from "../../../base/model/origination.ts";
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { HealthCheckSettings } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import type { Environment } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
 import { checkClientTls } from "../settings/tls.ts";

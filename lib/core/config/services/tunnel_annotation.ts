@@ -1,6 +1,7 @@
 /** A file can only opt out of a tunnel. The mark itself is for a sink to set. */
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 
 /** `path` leads to the mapping that has `annotations`. */

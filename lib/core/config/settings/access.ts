@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import type { AllowRule, JwtSettings } from "../../../base/model/access.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { checkPath, isOffLoopback, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import {

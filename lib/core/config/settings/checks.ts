@@ -1,6 +1,7 @@
 /** Checks that several sections share: addresses, paths and plaintext listeners. */
 import { isLoopback } from "../../../base/util/loopback.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { portAdvice, usualPort } from "./address.ts";
 import { type Environment, expand } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";

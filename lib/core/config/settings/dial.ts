@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { INSTANCE_HEADER } from "../../../base/model/stream_headers.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { checkPath, isOffLoopback } from "./checks.ts";
 import { type Environment, expand, withoutSecret } from "./expand.ts";
 import { expandAddress } from "./expand_address.ts";

@@ -5,7 +5,8 @@
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { describe } from "../../../base/model/describe.ts";
 import type { Finding } from "../../../base/model/finding.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem } from "../problem.ts";
 import { type Environment, expand, hasReference, withTrimmedValues } from "./expand.ts";
 
 /** Each pattern matches the keys that lead to a value, joined by dots and without list indexes. */

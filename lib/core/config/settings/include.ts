@@ -2,7 +2,8 @@
 import * as z from "zod";
 import { nearest } from "../../../base/util/nearest.ts";
 import type { SourceSettings, XdsSourceSettings } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { parseHostPort } from "./address.ts";
 import { checkAddress } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";

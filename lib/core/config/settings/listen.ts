@@ -1,7 +1,8 @@
 /** The `listen` section: the ports that sinks and clients connect to. */
 import * as z from "zod";
 import type { ListenSettings } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess, listenAllow } from "./access.ts";
 import { addressPath, checkAddress, checkPlaintext, longForm } from "./checks.ts";
 import type { Environment } from "./expand.ts";

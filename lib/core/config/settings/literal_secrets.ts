@@ -2,7 +2,8 @@
  * Rejects secrets that are written literally in the configuration. Settings are stored with each
  * snapshot, so such a secret would end up in the store.
  */
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { hasDefault, hasReference, withDefaults } from "./expand.ts";
 
 const SECRET = /^(proxy-)?authorization$|cookie|token|secret|passw|credential|key/i;

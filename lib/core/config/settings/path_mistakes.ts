@@ -1,7 +1,8 @@
 /** Warns about values that are read as a path, but were meant as something else. */
 import { booleanOf } from "../../../base/util/text.ts";
 import { nameOf } from "../../../base/model/describe.ts";
-import { type Path, type Problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, warning } from "../problem.ts";
 
 /** PEM, PEM in Base64, a bearer token or a JWT. */
 const CONTENT = /-----BEGIN |^LS0tLS1|^Bearer |^eyJ[\w-]+\.[\w-]+\./;

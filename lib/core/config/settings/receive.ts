@@ -12,7 +12,8 @@ import {
   type Settings,
   type SourceRule,
 } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { bearerKeys, checkAccess } from "./access.ts";
 import { checkAddress, checkPath, checkPlaintext, shadowed } from "./checks.ts";
 import type { Environment } from "./expand.ts";

@@ -1,7 +1,8 @@
 /** The `sinks` section: MCP ResourceSinks, and the entries of other registered kinds. */
 import * as z from "zod";
 import type { McpSinkSettings, SinkSettings } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { addressPath, checkAddress, longForm } from "./checks.ts";
 import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";

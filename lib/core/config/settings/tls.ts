@@ -1,7 +1,8 @@
 /** The `tls` key of servers and clients. */
 import * as z from "zod";
 import type { ClientTlsSettings, TlsFiles } from "../../../base/model/settings.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { mapping, path } from "./fields.ts";

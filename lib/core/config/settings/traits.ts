@@ -1,6 +1,6 @@
 /** Attaches traits that zod lacks to schemas, and finds the schemas that read a value. */
 import * as z from "zod";
-import type { Path } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 
 export type Schema = z.core.$ZodType;
 

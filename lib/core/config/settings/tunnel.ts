@@ -2,7 +2,8 @@
 import * as z from "zod";
 import type { McpSinkSettings, ReceiveSettings } from "../../../base/model/settings.ts";
 import type { SinkTunnelSettings, TunnelSettings } from "../../../base/model/tunnel.ts";
-import { type Path, type Problem, problem } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem } from "../problem.ts";
 import type { Environment } from "./expand.ts";
 import { expandTunnel } from "./expand_tunnel.ts";
 import { expandable, mapping, toModel } from "./fields.ts";

@@ -1,7 +1,8 @@
 /** Expands `instance`, and finds variables in settings that do not expand them. */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { nameOf } from "../../../base/model/describe.ts";
-import { type Path, type Problem, problem, warning } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../problem.ts";
 import { type Environment, expand, hasReference } from "./expand.ts";
 import { plainName } from "./fields.ts";
 import { formsOf, type Schema, schemasAt, traitsOf } from "./traits.ts";

@@ -5,7 +5,7 @@
 import { type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from "js-yaml";
 import { readEvents } from "./events.ts";
 import { LINE_END } from "./parse.ts";
-import type { Path } from "../problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 
 /** A line and a column, both from 1. Columns count UTF-16 code units. */
 export interface LineColumn {

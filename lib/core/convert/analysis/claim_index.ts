@@ -1,6 +1,6 @@
 /** Finds objects that claim the same key and are visible from the same namespace. */
 import type { AnalysedObject } from "./facts.ts";
-import type { Path } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import { audienceOf } from "../../../base/model/audience.ts";
 
 export interface KeyClaim {

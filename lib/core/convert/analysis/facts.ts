@@ -2,7 +2,7 @@
 import type { DialledPort } from "../../../base/model/port_tls.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
-import type { Path } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 
 /** Settings needed to expand short host names. */
 export interface FactContext {

@@ -12,7 +12,7 @@ import {
   type TrafficPolicy,
 } from "../../../base/wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
-import type { Path } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import type {
   DestinationFact,
   Encryption,

@@ -8,7 +8,7 @@ import {
   tlsMismatchOf,
 } from "../../../base/model/port_tls.ts";
 import { quote } from "../rules/names.ts";
-import type { Path } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
 import type { AnalysisRule, ReportProblem } from "./analysis_rule.ts";
 import {

@@ -5,7 +5,8 @@ import type { Resource } from "../../../base/model/resource.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { renderResource } from "../render.ts";
-import type { Path, RuleInfo, RuleViolation } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { RuleInfo, RuleViolation } from "../rules/rule.ts";
 import { type Limits, SPEC_LIMITS } from "./field_limits.ts";
 
 /** The loader turns it into an error if a Kubernetes sink would write the object. */

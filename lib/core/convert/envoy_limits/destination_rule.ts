@@ -9,6 +9,7 @@ import type {
   TrafficPolicy,
   TrafficPolicyPortTrafficPolicy,
 } from "../../../base/wire/istio.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import {
   checkDuration,
   checkHeaderText,
@@ -20,7 +21,6 @@ import {
   MAX_HOST_AND_SUBSET,
   MAX_RING_SIZE,
   MAX_SNI_BYTES,
-  type Path,
   type Reject,
   rejectLongHost,
   within,

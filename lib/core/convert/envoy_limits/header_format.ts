@@ -2,7 +2,8 @@
  * Reads the `%COMMAND(argument):length%` substitutions in a header value.
  * https://www.envoyproxy.io/docs/envoy/latest/configuration/advanced/substitution_formatter
  */
-import type { Path, Reject } from "./values.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Reject } from "./values.ts";
 
 /** An escaped percent sign, a substitution, or a stray percent sign. */
 const SUBSTITUTION = /%%|%([A-Z0-9_]+)((?:\([^)]*\))?(?::\d+)?)%|%/g;

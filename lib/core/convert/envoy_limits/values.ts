@@ -2,13 +2,11 @@
  * Envoy's limits on single values. Most are the `validate.rules` of its API:
  * https://github.com/envoyproxy/envoy/tree/main/api/envoy/config
  */
+import type { Path } from "../../../base/util/value_path.ts";
 import { unquoted } from "../../../base/model/re2_quoting.ts";
 import { parseRe2 } from "../../../base/model/re2_syntax.ts";
 import type { Duration } from "../../../base/wire/messages.ts";
 import { utf8Length } from "../../../base/wire/utf8.ts";
-
-/** The keys and indices that lead from the spec to a value. */
-export type Path = readonly (string | number)[];
 
 export interface RejectedValue {
   readonly path: Path;

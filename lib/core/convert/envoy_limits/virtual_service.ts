@@ -6,6 +6,7 @@ import type {
   VirtualService,
 } from "../../../base/wire/istio.ts";
 import { checkFormat } from "./header_format.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import {
   checkDuration,
   checkHeaderText,
@@ -17,7 +18,6 @@ import {
   isHttpStatus,
   MAX_HEADER_BYTES,
   MAX_PARAMETER_NAME_BYTES,
-  type Path,
   type Reject,
   within,
 } from "./values.ts";

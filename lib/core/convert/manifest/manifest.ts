@@ -40,8 +40,8 @@ import {
 } from "../crd/limits.ts";
 import { rulesOf } from "../rules/kind_rules.ts";
 import { quote } from "../rules/names.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 import {
-  type Path,
   type Roots,
   type RuleInfo,
   type RuleViolation,

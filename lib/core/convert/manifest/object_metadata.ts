@@ -4,7 +4,8 @@ import { isMapping } from "../../../base/util/is_mapping.ts";
 import { parseGoTime } from "../../../base/wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../../base/wire/messages.ts";
 import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rules/names.ts";
-import type { Path, RuleViolation } from "../rules/rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { RuleViolation } from "../rules/rule.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
 
 /** The parsed metadata, with the creation time if the manifest specifies one. */

@@ -1,7 +1,8 @@
 /** Validation of workload labels. */
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { isIstioTagKey, isIstioTagValue, quote } from "./names.ts";
-import type { Path, Report } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report } from "./rule.ts";
 
 export const LABEL_KEY_HINT =
   "use name or example.com/name; at most 63 letters, digits, '-', '_' and '.'";

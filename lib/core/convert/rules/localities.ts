@@ -1,6 +1,7 @@
 /** Validates locality patterns: `region/zone/subzone` or a prefix, optionally ending in `*`. */
 import { quote } from "./names.ts";
-import type { Path, Report } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report } from "./rule.ts";
 
 /** A locality and its path in the spec. */
 export interface LocatedLocality {

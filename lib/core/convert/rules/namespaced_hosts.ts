@@ -1,7 +1,8 @@
 /** Validation of `namespace/host` entries in Gateways and Sidecars. */
 import { isAddress } from "./syntax/addresses.ts";
 import { isIstioLabel, isPartialWildcard, isWildcardDomain, quote } from "./names.ts";
-import type { Path, Report } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report } from "./rule.ts";
 
 export interface HostContext {
   /** In a Gateway, the namespace is optional and the host may be an IP address. */

@@ -1,5 +1,6 @@
 /** Rules for parts of a spec that occur in several kinds, or in several places within one kind. */
-import type { Path, Report, Rule, RuleInfo } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report, Rule, RuleInfo } from "./rule.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
 
 /** A rule for one part of an object. Problem paths are relative to the part. */

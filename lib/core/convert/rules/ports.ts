@@ -1,7 +1,8 @@
 /** Validation of port numbers, names and protocols, shared by all kinds. */
 import { isIstioLabel, quote } from "./names.ts";
 import { parseProtocol, PROTOCOL_NAMES } from "./protocols.ts";
-import type { Path, Report } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report } from "./rule.ts";
 
 export function isPort(number: number): boolean {
   return number >= 1 && number <= 65535;

@@ -1,9 +1,7 @@
 /** Validation rule types, and functions that run rules and turn their problems into findings. */
+import type { Path } from "../../../base/util/value_path.ts";
 import type { Finding, Severity } from "../../../base/model/finding.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
-
-/** The keys and indices that lead to a value, starting at the root of the object. */
-export type Path = readonly (string | number)[];
 
 /** A rule violation: its location, a description and an optional remedy. */
 export interface RuleViolation {

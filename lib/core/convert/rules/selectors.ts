@@ -1,7 +1,8 @@
 /** Rules for workload selectors. */
 import type { StringMap } from "../../../base/wire/messages.ts";
 import { quote } from "./names.ts";
-import type { Path, Rule } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Rule } from "./rule.ts";
 
 /** The labels of a selector and their path in the spec. */
 export interface Selector {

@@ -2,7 +2,8 @@
 import { utf8Length } from "../../../base/wire/utf8.ts";
 import type { StringMatch } from "../../../base/wire/istio.ts";
 import { goRegexError } from "./syntax/go_regex.ts";
-import type { Path, Report } from "./rule.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import type { Report } from "./rule.ts";
 
 /** Istio's limit on the regular expressions it passes to Envoy, in bytes. */
 const MAX_REGEX_BYTES = 1024;

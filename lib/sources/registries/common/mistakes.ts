@@ -1,7 +1,8 @@
 /** Warns of values in a registry's entry that load, but cannot do what they say. */
 import { matchesAny, matchesPattern } from "../../../base/util/pattern.ts";
 import type { RegistryKeys } from "./keys.ts";
-import { type Path, type Problem, warning } from "../../../core/config/problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, warning } from "../../../core/config/problem.ts";
 
 export function checkRegistryKeys(keys: RegistryKeys, entry: Path): Problem[] {
   return [

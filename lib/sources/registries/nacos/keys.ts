@@ -2,7 +2,8 @@
 import type * as z from "zod";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { matchesAny } from "../../../base/util/pattern.ts";
-import { type Path, type Problem, problem, warning } from "../../../core/config/problem.ts";
+import type { Path } from "../../../base/util/value_path.ts";
+import { type Problem, problem, warning } from "../../../core/config/problem.ts";
 import { checkPath } from "../../../core/config/settings/checks.ts";
 import { type Environment, expand } from "../../../core/config/settings/expand.ts";
 import type { SchemaTools } from "../../../core/config/settings/kinds.ts";

@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "../../../fast_check.ts";
 import { dump } from "js-yaml";
 import { locate } from "../../../../lib/core/config/yaml/positions.ts";
-import type { Path } from "../../../../lib/core/config/problem.ts";
+import type { Path } from "../../../../lib/base/util/value_path.ts";
 import { runs } from "../../../scale.ts";
 
 function at(text: string, ...path: Path): string {

@@ -3,7 +3,8 @@ import type { LoadBalancerSettings } from "../../../../base/wire/istio.ts";
 import { checkLocalities, widestFirst } from "../localities.ts";
 import { quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 type BalancerRule = PartRule<LoadBalancerSettings>;
 

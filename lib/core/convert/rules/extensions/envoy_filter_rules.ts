@@ -17,7 +17,8 @@ import { goRegexError } from "../syntax/go_regex.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { formatNames, quote } from "../names.ts";
 import { forParts, type Located, type PartRule } from "../part_rules.ts";
-import type { Path, Rule } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Rule } from "../rule.ts";
 import { selectorRules, workloadSelectorOf } from "../selectors.ts";
 
 type ConfigPatch = EnvoyFilterEnvoyConfigObjectPatch;

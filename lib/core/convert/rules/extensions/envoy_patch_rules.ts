@@ -4,7 +4,8 @@ import type { EnvoyFilterEnvoyConfigObjectPatch } from "../../../../base/wire/is
 import type { IstioJson, JsonProblem } from "../../../../base/wire/istio_json.ts";
 import { quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 type ConfigPatch = EnvoyFilterEnvoyConfigObjectPatch;
 

@@ -3,7 +3,8 @@ import type { SidecarPort } from "../../../../base/wire/istio.ts";
 import { isAddress } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";
 import { checkPortName, checkProtocol } from "../ports.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 /** Reports an invalid port name or protocol, and any `targetPort`. */
 export function checkSidecarPort(path: Path, port: SidecarPort, report: Report): void {

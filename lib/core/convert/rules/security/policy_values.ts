@@ -2,7 +2,8 @@
 import { utf8Length } from "../../../../base/wire/utf8.ts";
 import { isAddress, isPrefix } from "../syntax/addresses.ts";
 import { quote } from "../names.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 /** Validates the list of values at `path`. */
 export type ValuesCheck = (path: Path, values: readonly string[], report: Report) => void;

@@ -6,7 +6,8 @@ import { readJwks } from "./jwks.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { quote } from "../names.ts";
 import { forParts, type PartRule } from "../part_rules.ts";
-import type { Path, Report, Rule } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report, Rule } from "../rule.ts";
 import { TARGET_RULES } from "../target_rules.ts";
 
 const HEADER = /^[-_A-Za-z0-9]+$/;

@@ -1,6 +1,7 @@
 /** Validates durations as Istio does: they must be whole milliseconds, and at least 1 ms. */
 import type { Duration } from "../../../../base/wire/messages.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 const SECOND = 1_000_000_000n;
 const MILLISECOND = 1_000_000n;

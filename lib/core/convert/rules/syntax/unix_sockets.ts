@@ -1,6 +1,7 @@
 /** Unix socket addresses: `unix:///path`, or `unix://@name` for an abstract socket. */
 import { quote } from "../names.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 const UNIX = "unix://";
 

@@ -2,7 +2,8 @@
 import type { Destination } from "../../../../base/wire/istio.ts";
 import { isIstioLabel, isWildcardDomain, quote } from "../names.ts";
 import { checkPortNumber } from "../ports.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 /** Reports an invalid host, subset name or port. */
 export function checkDestination(path: Path, destination: Destination, report: Report): void {

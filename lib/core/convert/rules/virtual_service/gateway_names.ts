@@ -1,6 +1,7 @@
 /** Gateway references in a VirtualService: `namespace/name`, `mesh`, or a legacy domain name. */
 import { isDomain, isIstioLabel, quote } from "../names.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 export interface GatewayNameOptions {
   /** Whether the object was generated from a Gateway API route, which allows any non-empty name. */

@@ -5,7 +5,8 @@ import { checkDuration } from "../syntax/durations.ts";
 import { checkHeaders, isAuthority, isHeaderName } from "./http_headers.ts";
 import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 import { checkRegex, checkRegexMatch } from "../string_matches.ts";
 
 const METHODS = [

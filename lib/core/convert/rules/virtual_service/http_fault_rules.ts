@@ -4,7 +4,8 @@ import type { HTTPRoute } from "../../../../base/wire/istio.ts";
 import { checkDuration } from "../syntax/durations.ts";
 import { formatNames, quote } from "../names.ts";
 import type { PartRule } from "../part_rules.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 /** The gRPC status names that an abort accepts. */
 const GRPC_STATUSES = [

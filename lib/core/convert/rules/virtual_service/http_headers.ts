@@ -1,7 +1,8 @@
 /** Validates header names in routes, and header values against Envoy's format syntax. */
 import type { Headers } from "../../../../base/wire/istio.ts";
 import { isEqualFold, quote } from "../names.ts";
-import type { Path, Report } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report } from "../rule.ts";
 
 /** A token as defined in RFC 9110, section 5.6.2. Istio also allows commas. */
 const TOKEN = /^[-!#$%&'*+,.^_`|~0-9A-Za-z]+$/;

@@ -11,7 +11,8 @@ import { checkLabels } from "../labels.ts";
 import { isIstioLabel, quote } from "../names.ts";
 import { forParts, type Located, type PartRule } from "../part_rules.ts";
 import { checkPortNumber } from "../ports.ts";
-import type { Path, Report, Rule } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report, Rule } from "../rule.ts";
 import { checkRegexMatch, checkStringMatch } from "../string_matches.ts";
 
 const stringMatches: PartRule<HTTPMatchRequest> = {

@@ -9,7 +9,8 @@ import { checkGatewayNames } from "./gateway_names.ts";
 import { checkLabels } from "../labels.ts";
 import { formatNames, isWildcardDomain, quote } from "../names.ts";
 import { checkPortNumber } from "../ports.ts";
-import type { Path, Report, Rule } from "../rule.ts";
+import type { Path } from "../../../../base/util/value_path.ts";
+import type { Report, Rule } from "../rule.ts";
 import { isSplit, SPLIT_HINT } from "./split_routes.ts";
 import { isGatewayHost, isSubsetOf } from "./virtual_hosts.ts";
 
