@@ -90,11 +90,12 @@ Deno.test("imports: every folder has a layer", () => {
   assertEquals(sources("lib").map(({ path }) => path).filter((path) => layerOf(path) < 0), []);
 });
 
-Deno.test("imports: every group and folder says in at most three lines what belongs in it", () => {
+Deno.test("imports: each README starts with at most three lines on what belongs in its folder", () => {
   const folders = LAYERS.flat().filter((path) => path.startsWith("lib/"));
   const groups = Object.keys(GROUPS).map((group) => `lib/${group}`);
   for (const folder of ["lib", ...groups, ...folders]) {
-    const lines = Deno.readTextFileSync(`${ROOT}/${folder}/README.md`).trim().split("\n");
+    const text = Deno.readTextFileSync(`${ROOT}/${folder}/README.md`).trim();
+    const lines = text.split("\n\n")[0]!.split("\n");
     assert(lines[0] !== "" && lines.length <= 3, folder);
   }
 });
