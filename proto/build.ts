@@ -1,14 +1,17 @@
 /**
- * Generates the embedded descriptor and the Istio interfaces from the .proto files. Run it with
+ * Generates the embedded descriptor and the message interfaces from the .proto files. Run it with
  * `deno task proto`. The protobufjs parser is used only here, never at run time.
  *
  * @module
  */
 import protobuf from "protobufjs";
-import { buildInterfaces, INTERFACES_FILE } from "./interfaces.ts";
+import { buildInterfaces } from "./interfaces.ts";
 
 /** File name of the generated module, which is written next to the .proto files. */
 export const DESCRIPTOR_FILE = "descriptor.ts";
+
+/** `alternateCommentMode` keeps `//` comments, which are copied to the interfaces. */
+const PARSE_OPTIONS: protobuf.IParseOptions = { keepCase: false, alternateCommentMode: true };
 
 /**
  * Returns the source of the descriptor module for the .proto files in a folder. Throws an error
@@ -41,7 +44,7 @@ export function parseFolder(folder: string): protobuf.Root {
     const text = Deno.readTextFileSync(`${folder}/${path}`);
     let imports: readonly string[];
     try {
-      imports = protobuf.parse(text, root, { keepCase: false }).imports ?? [];
+      imports = protobuf.parse(text, root, PARSE_OPTIONS).imports ?? [];
     } catch (cause) {
       throw new Error(`cannot parse ${path}`, { cause });
     }
@@ -112,5 +115,7 @@ function quote(text: string): string {
 if (import.meta.main) {
   const folder = import.meta.dirname!;
   Deno.writeTextFileSync(`${folder}/${DESCRIPTOR_FILE}`, buildDescriptor(folder));
-  Deno.writeTextFileSync(`${folder}/${INTERFACES_FILE}`, buildInterfaces(parseFolder(folder)));
+  for (const [file, source] of buildInterfaces(parseFolder(folder))) {
+    Deno.writeTextFileSync(`${folder}/${file}`, source);
+  }
 }

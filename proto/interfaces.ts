@@ -1,42 +1,85 @@
 /**
- * Generates TypeScript interfaces for Istio's messages from the .proto files.
+ * Generates TypeScript interfaces for the messages of the .proto files, in the form that
+ * `lib/base/wire/codec.ts` decodes them to.
  *
  * @module
  */
 import protobuf from "protobufjs";
 
-/** File name of the generated module, which is written next to the .proto files. */
-export const INTERFACES_FILE = "istio_messages.ts";
+/** A generated module, which is written next to the .proto files. */
+interface Module {
+  readonly file: string;
+  readonly title: string;
+  /** The packages to generate interfaces for, including the packages within them. */
+  readonly packages: readonly string[];
+}
 
-/**
- * The packages to generate interfaces for, each with a prefix for names that occur in more than one
- * package. Networking names are never prefixed.
- */
-const PACKAGES = [
-  ["istio.networking.v1alpha3", "Networking"],
-  ["istio.networking.v1beta1", "Networking"],
-  ["istio.security.v1beta1", "Security"],
-  ["istio.telemetry.v1alpha1", "Telemetry"],
-  ["istio.extensions.v1alpha1", "Extension"],
-  ["istio.type.v1beta1", "Type"],
-] as const;
-
-/** Maps well-known types to their TypeScript types in `lib/base/wire/messages/common.ts`. */
-const GOOGLE: Readonly<Record<string, string>> = {
-  "google.protobuf.Any": "Any",
-  "google.protobuf.Duration": "Duration",
-  "google.protobuf.Timestamp": "Timestamp",
-  "google.protobuf.Struct": "Struct",
-  "google.protobuf.Value": "Value",
-  "google.protobuf.BoolValue": "Wrapped<boolean>",
-  "google.protobuf.StringValue": "Wrapped<string>",
-  "google.protobuf.DoubleValue": "Wrapped<number>",
-  "google.protobuf.FloatValue": "Wrapped<number>",
-  "google.protobuf.Int32Value": "Wrapped<number>",
-  "google.protobuf.UInt32Value": "Wrapped<number>",
-  "google.protobuf.Int64Value": "Wrapped<Int64>",
-  "google.protobuf.UInt64Value": "Wrapped<Int64>",
+/** The module that the others import from. */
+const GOOGLE: Module = {
+  file: "google_messages.ts",
+  title: "Google's common messages",
+  packages: ["google"],
 };
+
+const MODULES: readonly Module[] = [
+  GOOGLE,
+  {
+    file: "istio_messages.ts",
+    title: "Istio's objects",
+    packages: [
+      "istio.networking.v1alpha3",
+      "istio.networking.v1beta1",
+      "istio.security",
+      "istio.telemetry",
+      "istio.extensions",
+      "istio.type",
+    ],
+  },
+  {
+    file: "xds_messages.ts",
+    title: "Envoy, xDS and MCP messages",
+    packages: ["envoy", "xds", "istio.mcp"],
+  },
+];
+
+/** Names for messages whose own name occurs in several packages, or is unclear without it. */
+const NAMES: Readonly<Record<string, string>> = {
+  "envoy.config.cluster.v3.CircuitBreakers.Thresholds": "CircuitThresholds",
+  "envoy.config.cluster.v3.OutlierDetection": "ClusterOutlierDetection",
+  "envoy.config.core.v3.HttpProtocolOptions": "CommonHttpOptions",
+  "envoy.config.core.v3.Metadata": "EnvoyMetadata",
+  "envoy.config.route.v3.RouteAction.HashPolicy": "RouteHashPolicy",
+  "envoy.config.route.v3.WeightedCluster.ClusterWeight": "ClusterWeight",
+  "envoy.extensions.clusters.aggregate.v3.ClusterConfig": "AggregateCluster",
+  "envoy.extensions.clusters.dynamic_forward_proxy.v3.ClusterConfig": "ForwardProxyCluster",
+  "envoy.extensions.filters.http.cors.v3.CorsPolicy": "HttpCors",
+  "envoy.extensions.filters.http.dynamic_forward_proxy.v3.FilterConfig": "HttpForwardProxy",
+  "envoy.extensions.filters.http.set_filter_state.v3.Config": "FilterStateSetter",
+  "envoy.extensions.filters.network.sni_dynamic_forward_proxy.v3.FilterConfig": "SniForwardProxy",
+  "envoy.extensions.upstreams.http.v3.HttpProtocolOptions": "UpstreamHttpOptions",
+  "envoy.extensions.upstreams.http.v3.HttpProtocolOptions.UseDownstreamHttpConfig": "HttpVersions",
+  "envoy.service.discovery.v3.Resource": "DeltaResource",
+  "envoy.service.status.v3.ClientConfig.GenericXdsConfig": "GenericXdsConfig",
+  "envoy.type.v3.Percent": "EnvoyPercent",
+  "istio.mcp.v1alpha1.Metadata": "McpMetadata",
+  "istio.mcp.v1alpha1.Resource": "McpResource",
+  "istio.type.v1beta1.PortSelector": "TypePortSelector",
+  "istio.type.v1beta1.WorkloadSelector": "TypeWorkloadSelector",
+};
+
+/** Types that stand for no single message. They are declared in the module {@link GOOGLE}. */
+const HELPER_TYPES = `\
+/** A 64-bit integer: a number if it is a safe integer, and a bigint otherwise. */
+export type Int64 = number | bigint;
+
+/** A protobuf map field. Decoded maps have no prototype. */
+export type StringMap<V = string> = Readonly<Record<string, V>>;
+
+/** A wrapper type such as \`google.protobuf.UInt32Value\` or \`google.protobuf.BoolValue\`. */
+export interface Wrapped<T> {
+  readonly value: T;
+}
+`;
 
 const SCALARS: Readonly<Record<string, string>> = {
   string: "string",
@@ -46,87 +89,101 @@ const SCALARS: Readonly<Record<string, string>> = {
   uint64: "Int64",
 };
 
-type Named = protobuf.Type | protobuf.Enum;
-
-/** Returns the source of the interfaces module. Throws if a field has an unsupported type. */
-export function buildInterfaces(root: protobuf.Root): string {
-  const names = namesOf(root);
-  const body = [...names.keys()].flatMap((type) =>
-    type instanceof protobuf.Type ? [interfaceOf(type, names)] : []
-  ).join("\n");
-  const used = [...new Set(Object.values(GOOGLE).map((text) => text.replace(/<.*/, "")))]
-    .concat("Int64", "StringMap").filter((name) => new RegExp(`\\b${name}\\b`).test(body)).sort();
-  return [
-    "/**",
-    " * Istio's objects as decoding gives them. Generated by `deno task proto`; do not edit.",
-    " *",
-    " * @module",
-    " */",
-    `import type { ${used.join(", ")} } from "../lib/base/wire/messages/common.ts";`,
-    "",
-    body,
-  ].join("\n");
+/**
+ * Returns the source of each generated module, by file name. Throws if two messages would get the
+ * same name.
+ */
+export function buildInterfaces(root: protobuf.Root): Map<string, string> {
+  checkNames(MODULES.flatMap((module) => messagesOf(root, module)));
+  const common = ["Int64", "StringMap", "Wrapped", ...messagesOf(root, GOOGLE).map(nameOf)].sort();
+  return new Map(MODULES.map((module) => {
+    const body = messagesOf(root, module).map(interfaceOf).join("\n");
+    const used = common.filter((name) => new RegExp(`^  readonly .*\\b${name}\\b`, "m").test(body));
+    const source = [
+      "/**",
+      ` * ${module.title} as decoding gives them. Generated by \`deno task proto\`; do not edit.`,
+      " *",
+      " * @module",
+      " */",
+      module === GOOGLE
+        ? `\n${HELPER_TYPES}`
+        : `import type { ${used.join(", ")} } from "./${GOOGLE.file}";\n`,
+      body,
+    ];
+    return [module.file, source.join("\n")];
+  }));
 }
 
-function namesOf(root: protobuf.Root): Map<Named, string> {
-  const found = PACKAGES.flatMap(([packageName, prefix]) => {
-    const scope = root.lookup(packageName) as protobuf.Namespace;
-    return [...typesIn(scope)].map((type) => ({
-      type,
-      word: prefix,
-      name: nameIn(type, packageName),
-    }));
-  });
-  const counts = Map.groupBy(found, ({ name }) => name);
-  return new Map(found.map(({ type, word: prefix, name }) => [
-    type,
-    prefix !== "Networking" && counts.get(name)!.length > 1 ? `${prefix}${name}` : name,
-  ]));
+function messagesOf(root: protobuf.Root, { packages }: Module): protobuf.Type[] {
+  return packages
+    .flatMap((name) => [...typesIn(root.lookup(name) as protobuf.Namespace)])
+    .filter((type) => !isWrapper(type));
 }
 
-function* typesIn(scope: protobuf.NamespaceBase): Generator<Named> {
+function* typesIn(scope: protobuf.NamespaceBase): Generator<protobuf.Type> {
   for (const item of scope.nestedArray) {
-    if (item instanceof protobuf.Type || item instanceof protobuf.Enum) yield item;
+    if (item instanceof protobuf.Type) yield item;
     if (item instanceof protobuf.Namespace) yield* typesIn(item);
   }
 }
 
+function isWrapper({ fullName }: protobuf.Type): boolean {
+  return /^\.google\.protobuf\.(?:Bool|Bytes|String|Double|Float|U?Int\d+)Value$/.test(fullName);
+}
+
 /** Flattens a nested type name: `Server.TLSOptions` becomes `ServerTLSOptions`. */
-function nameIn(type: Named, packageName: string): string {
-  return type.fullName.slice(packageName.length + 2).replaceAll(/[._]/g, "");
+function nameOf(type: protobuf.Type): string {
+  const outer = type.parent instanceof protobuf.Type ? nameOf(type.parent) : "";
+  return NAMES[type.fullName.slice(1)] ?? outer + type.name.replaceAll("_", "");
 }
 
-function interfaceOf(type: protobuf.Type, names: ReadonlyMap<Named, string>): string {
-  const name = names.get(type)!;
-  const head = `/** \`${type.fullName.slice(1)}\`. */`;
-  const fields = type.fieldsArray;
-  if (fields.length === 0) {
-    return `${head}\nexport type ${name} = Readonly<Record<never, never>>;\n`;
+/** TypeScript would silently merge two interfaces that have the same name. */
+function checkNames(messages: readonly protobuf.Type[]): void {
+  for (const [name, sharing] of Map.groupBy(messages, nameOf)) {
+    if (sharing.length === 1) continue;
+    const fullNames = sharing.map(({ fullName }) => fullName.slice(1)).join(" and ");
+    throw new Error(`${fullNames} are both named ${name}: add one to NAMES in proto/interfaces.ts`);
   }
-  const lines = fields.map((field) => {
-    field.resolve();
-    const single = !field.repeated && !field.map;
-    const optional = single && (field.hasPresence || field.resolvedType instanceof protobuf.Type);
-    return `  readonly ${field.name}${optional ? "?" : ""}: ${typeOf(field, names)};`;
-  });
-  return [head, `export interface ${name} {`, ...lines, "}", ""].join("\n");
 }
 
-function typeOf(field: protobuf.Field, names: ReadonlyMap<Named, string>): string {
-  const one = itemOf(field, names);
+function interfaceOf(type: protobuf.Type): string {
+  const exclusive = type.oneofsArray
+    .filter(({ oneof }) => oneof.length > 1)
+    .map(({ oneof }) => `At most one of these is set: \`${oneof.join("`, `")}\`.`);
+  const head = docComment([`\`${type.fullName.slice(1)}\`.`, type.comment ?? [], exclusive].flat());
+  if (type.fieldsArray.length === 0) {
+    return `${head}\nexport type ${nameOf(type)} = Readonly<Record<never, never>>;\n`;
+  }
+  const fields = type.fieldsArray.flatMap(linesOf).map((line) => `  ${line}`);
+  return [head, `export interface ${nameOf(type)} {`, ...fields, "}", ""].join("\n");
+}
+
+function linesOf(field: protobuf.Field): string[] {
+  field.resolve();
+  const single = !field.repeated && !field.map;
+  const optional = single && (field.hasPresence || field.resolvedType instanceof protobuf.Type);
+  const declaration = `readonly ${field.name}${optional ? "?" : ""}: ${typeOf(field)};`;
+  return field.comment ? [docComment([field.comment]), declaration] : [declaration];
+}
+
+function docComment(sentences: readonly string[]): string {
+  const text = sentences.join(" ").replaceAll("\n", " ").replaceAll("*/", "*\\/");
+  return `/** ${text} */`;
+}
+
+function typeOf(field: protobuf.Field): string {
+  const one = itemOf(field);
   if (field.map) return one === "string" ? "StringMap" : `StringMap<${one}>`;
   if (!field.repeated) return one;
   return one.includes("|") ? `readonly (${one})[]` : `readonly ${one}[]`;
 }
 
-function itemOf(field: protobuf.Field, names: ReadonlyMap<Named, string>): string {
-  const { resolvedType } = field;
-  if (resolvedType === null) return SCALARS[field.type] ?? "number";
+function itemOf({ type, resolvedType }: protobuf.Field): string {
+  if (resolvedType === null) return SCALARS[type] ?? "number";
   if (resolvedType instanceof protobuf.Enum) {
     const values = Object.keys(resolvedType.values).map((value) => JSON.stringify(value));
     return [...values, "number"].join(" | ");
   }
-  const text = GOOGLE[resolvedType.fullName.slice(1)] ?? names.get(resolvedType as Named);
-  if (text === undefined) throw new Error(`${field.fullName}: unsupported field type`);
-  return text;
+  if (isWrapper(resolvedType)) return `Wrapped<${itemOf(resolvedType.fields.value!)}>`;
+  return nameOf(resolvedType);
 }

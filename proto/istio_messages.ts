@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Duration, Int64, StringMap, Struct, Wrapped } from "../lib/base/wire/messages/common.ts";
+import type { Duration, Int64, StringMap, Struct, Wrapped } from "./google_messages.ts";
 
 /** `istio.networking.v1alpha3.DestinationRule`. */
 export interface DestinationRule {
@@ -61,7 +61,7 @@ export interface Subset {
   readonly trafficPolicy?: TrafficPolicy;
 }
 
-/** `istio.networking.v1alpha3.LoadBalancerSettings`. */
+/** `istio.networking.v1alpha3.LoadBalancerSettings`. At most one of these is set: `simple`, `consistentHash`, `backendUtilization`. */
 export interface LoadBalancerSettings {
   readonly simple?: "UNSPECIFIED" | "LEAST_CONN" | "RANDOM" | "PASSTHROUGH" | "ROUND_ROBIN" | "LEAST_REQUEST" | number;
   readonly consistentHash?: LoadBalancerSettingsConsistentHashLB;
@@ -72,7 +72,7 @@ export interface LoadBalancerSettings {
   readonly warmup?: WarmupConfiguration;
 }
 
-/** `istio.networking.v1alpha3.LoadBalancerSettings.ConsistentHashLB`. */
+/** `istio.networking.v1alpha3.LoadBalancerSettings.ConsistentHashLB`. At most one of these is set: `httpHeaderName`, `httpCookie`, `useSourceIp`, `httpQueryParameterName`. At most one of these is set: `ringHash`, `maglev`. */
 export interface LoadBalancerSettingsConsistentHashLB {
   readonly httpHeaderName?: string;
   readonly httpCookie?: LoadBalancerSettingsConsistentHashLBHTTPCookie;
@@ -332,7 +332,7 @@ export interface EnvoyFilterPatch {
   readonly filterClass: "UNSPECIFIED" | "AUTHN" | "AUTHZ" | "STATS" | number;
 }
 
-/** `istio.networking.v1alpha3.EnvoyFilter.EnvoyConfigObjectMatch`. */
+/** `istio.networking.v1alpha3.EnvoyFilter.EnvoyConfigObjectMatch`. At most one of these is set: `listener`, `routeConfiguration`, `cluster`, `waypoint`. */
 export interface EnvoyFilterEnvoyConfigObjectMatch {
   readonly context: "ANY" | "SIDECAR_INBOUND" | "SIDECAR_OUTBOUND" | "GATEWAY" | "WAYPOINT" | number;
   readonly proxy?: EnvoyFilterProxyMatch;
@@ -413,6 +413,7 @@ export interface ServiceEntry {
   readonly endpoints: readonly WorkloadEntry[];
   readonly exportTo: readonly string[];
   readonly subjectAltNames: readonly string[];
+  /** In place of endpoints. */
   readonly workloadSelector?: WorkloadSelector;
 }
 
@@ -421,6 +422,7 @@ export interface ServicePort {
   readonly number: number;
   readonly protocol: string;
   readonly name: string;
+  /** Port of the endpoints; 0: the same as number. */
   readonly targetPort: number;
 }
 
@@ -584,7 +586,7 @@ export interface TLSMatchAttributes {
   readonly sourceNamespace: string;
 }
 
-/** `istio.networking.v1alpha3.HTTPRedirect`. */
+/** `istio.networking.v1alpha3.HTTPRedirect`. At most one of these is set: `port`, `derivePort`. */
 export interface HTTPRedirect {
   readonly uri: string;
   readonly authority: string;
@@ -601,7 +603,7 @@ export interface HTTPDirectResponse {
   readonly body?: HTTPBody;
 }
 
-/** `istio.networking.v1alpha3.HTTPBody`. */
+/** `istio.networking.v1alpha3.HTTPBody`. At most one of these is set: `string`, `bytes`. */
 export interface HTTPBody {
   readonly string?: string;
   readonly bytes?: Uint8Array;
@@ -620,7 +622,7 @@ export interface RegexRewrite {
   readonly rewrite: string;
 }
 
-/** `istio.networking.v1alpha3.StringMatch`. */
+/** `istio.networking.v1alpha3.StringMatch`. At most one of these is set: `exact`, `prefix`, `regex`. */
 export interface StringMatch {
   readonly exact?: string;
   readonly prefix?: string;
@@ -655,7 +657,7 @@ export interface HTTPFaultInjection {
   readonly abort?: HTTPFaultInjectionAbort;
 }
 
-/** `istio.networking.v1alpha3.HTTPFaultInjection.Delay`. */
+/** `istio.networking.v1alpha3.HTTPFaultInjection.Delay`. At most one of these is set: `fixedDelay`, `exponentialDelay`. */
 export interface HTTPFaultInjectionDelay {
   readonly percent: number;
   readonly fixedDelay?: Duration;
@@ -663,7 +665,7 @@ export interface HTTPFaultInjectionDelay {
   readonly percentage?: Percent;
 }
 
-/** `istio.networking.v1alpha3.HTTPFaultInjection.Abort`. */
+/** `istio.networking.v1alpha3.HTTPFaultInjection.Abort`. At most one of these is set: `httpStatus`, `grpcStatus`, `http2Error`. */
 export interface HTTPFaultInjectionAbort {
   readonly httpStatus?: number;
   readonly grpcStatus?: string;
@@ -690,6 +692,7 @@ export interface Percent {
 /** `istio.networking.v1alpha3.WorkloadEntry`. */
 export interface WorkloadEntry {
   readonly address: string;
+  /** By the name of the service port. */
   readonly ports: StringMap<number>;
   readonly labels: StringMap;
   readonly network: string;
@@ -711,7 +714,7 @@ export interface WorkloadGroupObjectMeta {
   readonly annotations: StringMap;
 }
 
-/** `istio.networking.v1alpha3.ReadinessProbe`. */
+/** `istio.networking.v1alpha3.ReadinessProbe`. At most one of these is set: `httpGet`, `tcpSocket`, `exec`, `grpc`. */
 export interface ReadinessProbe {
   readonly initialDelaySeconds: number;
   readonly timeoutSeconds: number;
@@ -919,7 +922,7 @@ export interface TracingTracingSelector {
   readonly mode: "CLIENT_AND_SERVER" | "CLIENT" | "SERVER" | number;
 }
 
-/** `istio.telemetry.v1alpha1.Tracing.CustomTag`. */
+/** `istio.telemetry.v1alpha1.Tracing.CustomTag`. At most one of these is set: `literal`, `environment`, `header`, `formatter`. */
 export interface TracingCustomTag {
   readonly literal?: TracingLiteral;
   readonly environment?: TracingEnvironment;
@@ -961,7 +964,7 @@ export interface Metrics {
   readonly reportingInterval?: Duration;
 }
 
-/** `istio.telemetry.v1alpha1.MetricSelector`. */
+/** `istio.telemetry.v1alpha1.MetricSelector`. At most one of these is set: `metric`, `customMetric`. */
 export interface MetricSelector {
   readonly metric?: "ALL_METRICS" | "REQUEST_COUNT" | "REQUEST_DURATION" | "REQUEST_SIZE" | "RESPONSE_SIZE" | "TCP_OPENED_CONNECTIONS" | "TCP_CLOSED_CONNECTIONS" | "TCP_SENT_BYTES" | "TCP_RECEIVED_BYTES" | "GRPC_REQUEST_MESSAGES" | "GRPC_RESPONSE_MESSAGES" | number;
   readonly customMetric?: string;
@@ -999,7 +1002,7 @@ export interface AccessLoggingFilter {
   readonly expression: string;
 }
 
-/** `istio.extensions.v1alpha1.TrafficExtension`. */
+/** `istio.extensions.v1alpha1.TrafficExtension`. At most one of these is set: `wasm`, `lua`. */
 export interface TrafficExtension {
   readonly selector?: TypeWorkloadSelector;
   readonly targetRefs: readonly PolicyTargetReference[];

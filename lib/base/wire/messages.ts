@@ -3,193 +3,151 @@
  * maps are always present, and nested messages only if they were sent. Any field may be omitted
  * when encoding (see {@link Partially}).
  */
+import type * as istio from "../../../proto/istio_messages.ts";
+import type * as xds from "../../../proto/xds_messages.ts";
 import { codecOf, type MessageCodec } from "./message_codec.ts";
-import type { ClientStatusRequest, ClientStatusResponse } from "./messages/client_status.ts";
-import type {
-  AggregateCluster,
-  Cluster,
-  ForwardProxyCluster,
-  UpstreamHttpOptions,
-} from "./messages/cluster.ts";
-import type { NoSettings } from "./messages/common.ts";
-import type {
-  DeltaDiscoveryRequest,
-  DeltaDiscoveryResponse,
-  DiscoveryRequest,
-  DiscoveryResponse,
-} from "./messages/discovery.ts";
-import type { ClusterLoadAssignment } from "./messages/endpoint.ts";
-import type { HttpCors, HttpFault } from "./messages/http_filters.ts";
-import type {
-  FilterStateSetter,
-  HttpConnectionManager,
-  HttpForwardProxy,
-  Listener,
-  SniForwardProxy,
-  TcpProxy,
-} from "./messages/listener.ts";
-import type {
-  IncrementalMeshConfigRequest,
-  IncrementalMeshConfigResponse,
-  McpResource,
-  MeshConfigRequest,
-  MeshConfigResponse,
-  RequestResources,
-  Resources,
-} from "./messages/mcp.ts";
-import type {
-  DestinationRule,
-  ServiceEntry,
-  VirtualService,
-  WorkloadEntry,
-} from "./messages/networking.ts";
-import type { FilterConfig, PreviousPriorities, RouteConfiguration } from "./messages/route.ts";
-import type { ProxyProtocolTransport, UpstreamTlsContext } from "./messages/tls.ts";
 
+export type * from "../../../proto/google_messages.ts";
+export type * from "../../../proto/istio_messages.ts";
+export type * from "../../../proto/xds_messages.ts";
 export type { MessageCodec, Partially } from "./message_codec.ts";
-export type * from "./messages/client_status.ts";
-export type * from "./messages/cluster.ts";
-export type * from "./messages/common.ts";
-export type * from "./messages/config_source.ts";
-export type * from "./messages/discovery.ts";
-export type * from "./messages/endpoint.ts";
-export type * from "./messages/http_filters.ts";
-export type * from "./messages/listener.ts";
-export type * from "./messages/matcher.ts";
-export type * from "./messages/mcp.ts";
-export type * from "./messages/networking.ts";
-export type * from "./messages/node.ts";
-export type * from "./messages/route.ts";
-export type * from "./messages/tls.ts";
 
-export const mcpResourceCodec: MessageCodec<McpResource> = codecOf("istio.mcp.v1alpha1.Resource");
-export const requestResourcesCodec: MessageCodec<RequestResources> = codecOf(
+/** A port of a ServiceEntry. Pinnace's own model also has a `ServicePort`. */
+export type ServiceEntryPort = istio.ServicePort;
+
+/** A filter, transport socket or other extension. Envoy has a message of this shape for each. */
+export type NamedExtension = xds.TypedExtensionConfig;
+
+export const mcpResourceCodec: MessageCodec<xds.McpResource> = codecOf(
+  "istio.mcp.v1alpha1.Resource",
+);
+export const requestResourcesCodec: MessageCodec<xds.RequestResources> = codecOf(
   "istio.mcp.v1alpha1.RequestResources",
 );
-export const resourcesCodec: MessageCodec<Resources> = codecOf("istio.mcp.v1alpha1.Resources");
-export const meshConfigRequestCodec: MessageCodec<MeshConfigRequest> = codecOf(
+export const resourcesCodec: MessageCodec<xds.Resources> = codecOf("istio.mcp.v1alpha1.Resources");
+export const meshConfigRequestCodec: MessageCodec<xds.MeshConfigRequest> = codecOf(
   "istio.mcp.v1alpha1.MeshConfigRequest",
 );
-export const meshConfigResponseCodec: MessageCodec<MeshConfigResponse> = codecOf(
+export const meshConfigResponseCodec: MessageCodec<xds.MeshConfigResponse> = codecOf(
   "istio.mcp.v1alpha1.MeshConfigResponse",
 );
-export const incrementalMeshConfigRequestCodec: MessageCodec<IncrementalMeshConfigRequest> =
+export const incrementalMeshConfigRequestCodec: MessageCodec<xds.IncrementalMeshConfigRequest> =
   codecOf("istio.mcp.v1alpha1.IncrementalMeshConfigRequest");
-export const incrementalMeshConfigResponseCodec: MessageCodec<IncrementalMeshConfigResponse> =
+export const incrementalMeshConfigResponseCodec: MessageCodec<xds.IncrementalMeshConfigResponse> =
   codecOf("istio.mcp.v1alpha1.IncrementalMeshConfigResponse");
-export const discoveryRequestCodec: MessageCodec<DiscoveryRequest> = codecOf(
+export const discoveryRequestCodec: MessageCodec<xds.DiscoveryRequest> = codecOf(
   "envoy.service.discovery.v3.DiscoveryRequest",
 );
-export const discoveryResponseCodec: MessageCodec<DiscoveryResponse> = codecOf(
+export const discoveryResponseCodec: MessageCodec<xds.DiscoveryResponse> = codecOf(
   "envoy.service.discovery.v3.DiscoveryResponse",
 );
-export const deltaDiscoveryRequestCodec: MessageCodec<DeltaDiscoveryRequest> = codecOf(
+export const deltaDiscoveryRequestCodec: MessageCodec<xds.DeltaDiscoveryRequest> = codecOf(
   "envoy.service.discovery.v3.DeltaDiscoveryRequest",
 );
-export const deltaDiscoveryResponseCodec: MessageCodec<DeltaDiscoveryResponse> = codecOf(
+export const deltaDiscoveryResponseCodec: MessageCodec<xds.DeltaDiscoveryResponse> = codecOf(
   "envoy.service.discovery.v3.DeltaDiscoveryResponse",
 );
-export const serviceEntryCodec: MessageCodec<ServiceEntry> = codecOf(
+export const serviceEntryCodec: MessageCodec<istio.ServiceEntry> = codecOf(
   "istio.networking.v1alpha3.ServiceEntry",
 );
-export const workloadEntryCodec: MessageCodec<WorkloadEntry> = codecOf(
+export const workloadEntryCodec: MessageCodec<istio.WorkloadEntry> = codecOf(
   "istio.networking.v1alpha3.WorkloadEntry",
 );
-export const virtualServiceCodec: MessageCodec<VirtualService> = codecOf(
+export const virtualServiceCodec: MessageCodec<istio.VirtualService> = codecOf(
   "istio.networking.v1alpha3.VirtualService",
 );
-export const destinationRuleCodec: MessageCodec<DestinationRule> = codecOf(
+export const destinationRuleCodec: MessageCodec<istio.DestinationRule> = codecOf(
   "istio.networking.v1alpha3.DestinationRule",
 );
-export const clusterCodec: MessageCodec<Cluster> = codecOf(
+export const clusterCodec: MessageCodec<xds.Cluster> = codecOf(
   "envoy.config.cluster.v3.Cluster",
 );
-export const clusterLoadAssignmentCodec: MessageCodec<ClusterLoadAssignment> = codecOf(
+export const clusterLoadAssignmentCodec: MessageCodec<xds.ClusterLoadAssignment> = codecOf(
   "envoy.config.endpoint.v3.ClusterLoadAssignment",
 );
-export const listenerCodec: MessageCodec<Listener> = codecOf(
+export const listenerCodec: MessageCodec<xds.Listener> = codecOf(
   "envoy.config.listener.v3.Listener",
 );
-export const routeConfigurationCodec: MessageCodec<RouteConfiguration> = codecOf(
+export const routeConfigurationCodec: MessageCodec<xds.RouteConfiguration> = codecOf(
   "envoy.config.route.v3.RouteConfiguration",
 );
-export const httpConnectionManagerCodec: MessageCodec<HttpConnectionManager> = codecOf(
+export const httpConnectionManagerCodec: MessageCodec<xds.HttpConnectionManager> = codecOf(
   "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
 );
-export const tcpProxyCodec: MessageCodec<TcpProxy> = codecOf(
+export const tcpProxyCodec: MessageCodec<xds.TcpProxy> = codecOf(
   "envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy",
 );
-export const sniForwardProxyCodec: MessageCodec<SniForwardProxy> = codecOf(
+export const sniForwardProxyCodec: MessageCodec<xds.SniForwardProxy> = codecOf(
   "envoy.extensions.filters.network.sni_dynamic_forward_proxy.v3.FilterConfig",
 );
-export const httpForwardProxyCodec: MessageCodec<HttpForwardProxy> = codecOf(
+export const httpForwardProxyCodec: MessageCodec<xds.HttpForwardProxy> = codecOf(
   "envoy.extensions.filters.http.dynamic_forward_proxy.v3.FilterConfig",
 );
-export const forwardProxyClusterCodec: MessageCodec<ForwardProxyCluster> = codecOf(
+export const forwardProxyClusterCodec: MessageCodec<xds.ForwardProxyCluster> = codecOf(
   "envoy.extensions.clusters.dynamic_forward_proxy.v3.ClusterConfig",
 );
-export const aggregateClusterCodec: MessageCodec<AggregateCluster> = codecOf(
+export const aggregateClusterCodec: MessageCodec<xds.AggregateCluster> = codecOf(
   "envoy.extensions.clusters.aggregate.v3.ClusterConfig",
 );
-export const upstreamHttpOptionsCodec: MessageCodec<UpstreamHttpOptions> = codecOf(
+export const upstreamHttpOptionsCodec: MessageCodec<xds.UpstreamHttpOptions> = codecOf(
   "envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
 );
-export const upstreamTlsContextCodec: MessageCodec<UpstreamTlsContext> = codecOf(
+export const upstreamTlsContextCodec: MessageCodec<xds.UpstreamTlsContext> = codecOf(
   "envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
 );
-export const proxyProtocolCodec: MessageCodec<ProxyProtocolTransport> = codecOf(
+export const proxyProtocolCodec: MessageCodec<xds.ProxyProtocolUpstreamTransport> = codecOf(
   "envoy.extensions.transport_sockets.proxy_protocol.v3.ProxyProtocolUpstreamTransport",
 );
 /** The plaintext transport socket. */
-export const rawBufferCodec: MessageCodec<NoSettings> = codecOf(
+export const rawBufferCodec: MessageCodec<xds.RawBuffer> = codecOf(
   "envoy.extensions.transport_sockets.raw_buffer.v3.RawBuffer",
 );
-export const httpFaultCodec: MessageCodec<HttpFault> = codecOf(
+export const httpFaultCodec: MessageCodec<xds.HTTPFault> = codecOf(
   "envoy.extensions.filters.http.fault.v3.HTTPFault",
 );
-export const httpCorsCodec: MessageCodec<HttpCors> = codecOf(
+export const httpCorsCodec: MessageCodec<xds.HttpCors> = codecOf(
   "envoy.extensions.filters.http.cors.v3.CorsPolicy",
 );
 /** The HTTP filter that answers CORS preflight requests. */
-export const corsCodec: MessageCodec<NoSettings> = codecOf(
+export const corsCodec: MessageCodec<xds.Cors> = codecOf(
   "envoy.extensions.filters.http.cors.v3.Cors",
 );
-export const clientStatusRequestCodec: MessageCodec<ClientStatusRequest> = codecOf(
+export const clientStatusRequestCodec: MessageCodec<xds.ClientStatusRequest> = codecOf(
   "envoy.service.status.v3.ClientStatusRequest",
 );
-export const clientStatusResponseCodec: MessageCodec<ClientStatusResponse> = codecOf(
+export const clientStatusResponseCodec: MessageCodec<xds.ClientStatusResponse> = codecOf(
   "envoy.service.status.v3.ClientStatusResponse",
 );
 /** The HTTP filter that forwards a request according to its route. */
-export const routerCodec: MessageCodec<NoSettings> = codecOf(
+export const routerCodec: MessageCodec<xds.Router> = codecOf(
   "envoy.extensions.filters.http.router.v3.Router",
 );
 /** The HTTP filter that translates gRPC-Web to gRPC. */
-export const grpcWebCodec: MessageCodec<NoSettings> = codecOf(
+export const grpcWebCodec: MessageCodec<xds.GrpcWeb> = codecOf(
   "envoy.extensions.filters.http.grpc_web.v3.GrpcWeb",
 );
 /** The listener filter that detects TLS and extracts the SNI. */
-export const tlsInspectorCodec: MessageCodec<NoSettings> = codecOf(
+export const tlsInspectorCodec: MessageCodec<xds.TlsInspector> = codecOf(
   "envoy.extensions.filters.listener.tls_inspector.v3.TlsInspector",
 );
 /** The listener filter that detects HTTP. */
-export const httpInspectorCodec: MessageCodec<NoSettings> = codecOf(
+export const httpInspectorCodec: MessageCodec<xds.HttpInspector> = codecOf(
   "envoy.extensions.filters.listener.http_inspector.v3.HttpInspector",
 );
 /** The listener filter that restores the original destination of a redirected connection. */
-export const originalDstCodec: MessageCodec<NoSettings> = codecOf(
+export const originalDstCodec: MessageCodec<xds.OriginalDst> = codecOf(
   "envoy.extensions.filters.listener.original_dst.v3.OriginalDst",
 );
 /** The retry predicate that avoids endpoints that were already tried. */
-export const previousHostsCodec: MessageCodec<NoSettings> = codecOf(
+export const previousHostsCodec: MessageCodec<xds.PreviousHostsPredicate> = codecOf(
   "envoy.extensions.retry.host.previous_hosts.v3.PreviousHostsPredicate",
 );
-export const previousPrioritiesCodec: MessageCodec<PreviousPriorities> = codecOf(
+export const previousPrioritiesCodec: MessageCodec<xds.PreviousPrioritiesConfig> = codecOf(
   "envoy.extensions.retry.priority.previous_priorities.v3.PreviousPrioritiesConfig",
 );
-export const filterConfigCodec: MessageCodec<FilterConfig> = codecOf(
+export const filterConfigCodec: MessageCodec<xds.FilterConfig> = codecOf(
   "envoy.config.route.v3.FilterConfig",
 );
-export const filterStateSetterCodec: MessageCodec<FilterStateSetter> = codecOf(
+export const filterStateSetterCodec: MessageCodec<xds.FilterStateSetter> = codecOf(
   "envoy.extensions.filters.http.set_filter_state.v3.Config",
 );

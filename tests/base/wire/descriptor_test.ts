@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { buildDescriptor, DESCRIPTOR_FILE, parseFolder } from "../../../proto/build.ts";
-import { buildInterfaces, INTERFACES_FILE } from "../../../proto/interfaces.ts";
+import { buildInterfaces } from "../../../proto/interfaces.ts";
 
 const folder = fileURLToPath(new URL("../../../proto", import.meta.url));
 
@@ -9,9 +9,19 @@ Deno.test("descriptor: the embedded copy matches the .proto files (deno task pro
   assertEquals(Deno.readTextFileSync(`${folder}/${DESCRIPTOR_FILE}`), buildDescriptor(folder));
 });
 
-Deno.test("descriptor: the Istio interfaces match the .proto files (deno task proto)", () => {
-  const text = buildInterfaces(parseFolder(folder));
-  assertEquals(Deno.readTextFileSync(`${folder}/${INTERFACES_FILE}`), text);
+Deno.test("descriptor: the interfaces match the .proto files (deno task proto)", () => {
+  const modules = buildInterfaces(parseFolder(folder));
+  const files = [...Deno.readDirSync(folder)].map(({ name }) => name);
+  assertEquals([...modules.keys()], files.filter((name) => name.endsWith("_messages.ts")).sort());
+  for (const [file, text] of modules) {
+    assertEquals(Deno.readTextFileSync(`${folder}/${file}`), text, file);
+  }
+});
+
+Deno.test("descriptor: refuses to give two interfaces the same name", () => {
+  const root = parseFolder(folder);
+  root.define("envoy.other.v3", { Gateway: { fields: {} } });
+  assertThrows(() => buildInterfaces(root), Error, "envoy.other.v3.Gateway are both named Gateway");
 });
 
 Deno.test("descriptor: names an invalid .proto file", async () => {
