@@ -6,7 +6,7 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import fc from "../fast_check.ts";
 import type { Json, JsonObject } from "../../lib/base/wire/proto_json.ts";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
-import type { RegexMatcher } from "../../lib/base/wire/messages/matcher.ts";
+import type { RegexMatcher } from "../../lib/base/wire/messages.ts";
 import { regexMatcher } from "../../lib/core/view/envoy/regex_matchers.ts";
 import { envoyPattern } from "../../lib/core/view/shared/pattern.ts";
 import { readCases, resourcesOf, viewOf } from "../core/view/envoy/envoy_world.ts";

@@ -1,5 +1,5 @@
 /** Builds `google.protobuf.Duration` messages. */
-import type { Duration } from "./messages/common.ts";
+import type { Duration } from "../../../proto/google_messages.ts";
 
 /** Converts milliseconds to a Duration. */
 export function durationOf(ms: number): Duration {

@@ -7,7 +7,7 @@ import { envoyMessageType, nearestEnvoyMessage } from "./envoy_types.ts";
 import type { IstioJson } from "./istio_json.ts";
 import { MessageReaders } from "./istio_json/messages.ts";
 import { type JsonPath, ParseContext } from "./istio_json/problems.ts";
-import type { Struct, Value } from "./messages/common.ts";
+import type { Struct, Value } from "../../../proto/google_messages.ts";
 import { structJson } from "./proto_json.ts";
 
 const readers = new MessageReaders({

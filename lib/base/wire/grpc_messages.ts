@@ -1,6 +1,6 @@
 /** Types and codecs for the gRPC health and reflection services. */
 import { codecOf, type MessageCodec } from "./message_codec.ts";
-import type { StringMap } from "./messages/common.ts";
+import type { StringMap } from "../../../proto/google_messages.ts";
 
 /** `grpc.health.v1.HealthCheckRequest`. */
 export interface HealthCheckRequest {

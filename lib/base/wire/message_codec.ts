@@ -1,6 +1,6 @@
 /** Typed codecs for individual message types. */
 import { type Allocate, decode, type DecodeOptions, encode } from "./codec.ts";
-import type { Any } from "./messages/common.ts";
+import type { Any } from "../../../proto/google_messages.ts";
 
 /** A message to encode. Any field at any depth may be omitted or undefined. */
 export type Partially<T> = { readonly [K in keyof T]?: PartialValue<T[K]> | undefined };

@@ -3,7 +3,7 @@ import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../util/error_message.ts";
 import { decode, type DecodeOptions, encode } from "./codec.ts";
 import { messageType } from "./descriptor_root.ts";
-import type { Any, Duration, Value } from "./messages/common.ts";
+import type { Any, Duration, Value } from "../../../proto/google_messages.ts";
 import { WireError } from "./wire_error.ts";
 
 export type Json =

@@ -1,8 +1,7 @@
 /** Decodes a resource of any kind, for checks that read fields by name. */
 import type { DecodeOptions } from "../../base/wire/codec.ts";
-import type { StringMap } from "../../base/wire/messages/common.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import { mcpResourceCodec } from "../../base/wire/messages.ts";
+import { mcpResourceCodec, type StringMap } from "../../base/wire/messages.ts";
 import { isKindName, specCodec } from "../../base/wire/istio.ts";
 import { WireError } from "../../base/wire/wire_error.ts";
 

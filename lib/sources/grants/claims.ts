@@ -2,7 +2,7 @@
 import { compact } from "../../base/util/compact.ts";
 import { type BackendAddress, backendsOf, targetPortOf } from "../../core/snapshot/backends.ts";
 import { parseRange, type Range } from "./ranges.ts";
-import type { StringMap } from "../../base/wire/messages/common.ts";
+import type { StringMap } from "../../base/wire/messages.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";

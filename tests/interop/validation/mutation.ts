@@ -8,7 +8,7 @@ import protobuf from "protobufjs/light.js";
 import { decode } from "../../../lib/base/wire/codec.ts";
 import { nameOf, root } from "../../base/wire/arbitrary.ts";
 import { type Chance, mutated } from "./chance.ts";
-import type { Struct } from "../../../lib/base/wire/messages/common.ts";
+import type { Struct } from "../../../lib/base/wire/messages.ts";
 import { NUMBER_POOL, TEXT_POOL } from "./mutation_pools.ts";
 import { StructMutator } from "./struct_mutation.ts";
 

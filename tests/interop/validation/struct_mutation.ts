@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Struct, Value } from "../../../lib/base/wire/messages/common.ts";
+import type { Struct, Value } from "../../../lib/base/wire/messages.ts";
 import type { Chance } from "./chance.ts";
 
 type Fields = Record<string, Value>;

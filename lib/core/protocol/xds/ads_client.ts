@@ -8,9 +8,9 @@
 import type {
   DeltaDiscoveryRequest,
   DiscoveryRequest,
-} from "../../../base/wire/messages/discovery.ts";
-import type { Status } from "../../../base/wire/messages/common.ts";
-import type { Node } from "../../../base/wire/messages/node.ts";
+  Node,
+  Status,
+} from "../../../base/wire/messages.ts";
 import { xdsTypeByUrl } from "../../../base/model/xds_type.ts";
 import { quote } from "../quote.ts";
 

@@ -5,7 +5,7 @@ import type {
   CommonHttpOptions,
   ConnectionPoolSettings,
   Duration,
-  Http2Options,
+  Http2ProtocolOptions,
   Partially,
   TcpProxy,
 } from "../../../base/wire/messages.ts";
@@ -91,7 +91,7 @@ export function httpConnectionsOf(
 }
 
 /** Returns the HTTP/2 options for upstream connections. */
-export function http2OptionsOf({ http }: ConnectionPoolSettings): Partially<Http2Options> {
+export function http2OptionsOf({ http }: ConnectionPoolSettings): Partially<Http2ProtocolOptions> {
   const { maxConcurrentStreams = 0, http2KeepAlive } = http ?? {};
   const interval = clampedDuration(http2KeepAlive?.interval);
   const timeout = clampedDuration(http2KeepAlive?.timeout);

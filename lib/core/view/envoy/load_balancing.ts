@@ -3,11 +3,11 @@ import type { Service } from "../../../base/model/service.ts";
 import type {
   Cluster,
   ClusterOutlierDetection,
+  ClusterRoundRobinLbConfig,
   Int64,
   LoadBalancerSettings,
   OutlierDetection,
   Partially,
-  SlowStarting,
 } from "../../../base/wire/messages.ts";
 import type { ClusterPolicy } from "../rules/traffic_policies.ts";
 import { clampedDuration } from "../shared/durations.ts";
@@ -51,7 +51,7 @@ function ring(size: Int64): Partially<Cluster> {
 
 function slowStart(
   { warmup, warmupDurationSecs }: LoadBalancerSettings,
-): Partially<SlowStarting> | undefined {
+): Partially<ClusterRoundRobinLbConfig> | undefined {
   const window = clampedDuration(warmup?.duration ?? warmupDurationSecs);
   if (window === undefined) return undefined;
   if (warmup === undefined) return { slowStartConfig: { slowStartWindow: window } };

@@ -1,5 +1,6 @@
 /** Builds the per-route config of Envoy's fault injection and CORS filters. */
 import {
+  type Any,
   type CorsPolicy,
   type HttpCors,
   httpCorsCodec,
@@ -8,7 +9,6 @@ import {
   type StringMap,
   type StringMatcher,
 } from "../../../base/wire/messages.ts";
-import type { Any } from "../../../base/wire/messages/common.ts";
 import type { RouteFeatures } from "../rules/route_features.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";

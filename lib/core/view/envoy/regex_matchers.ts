@@ -1,7 +1,11 @@
 /** Builds regex matchers that an Envoy with default settings accepts. */
 import { parseRe2 } from "../../../base/model/re2_syntax.ts";
-import type { Partially, RouteMatch, StringMatcher } from "../../../base/wire/messages.ts";
-import type { RegexMatcher } from "../../../base/wire/messages/matcher.ts";
+import type {
+  Partially,
+  RegexMatcher,
+  RouteMatch,
+  StringMatcher,
+} from "../../../base/wire/messages.ts";
 
 /** Envoy's default limit on RE2 program size (`re2.max_program_size.error_level`). */
 const DEFAULT_PROGRAM_SIZE = 100;

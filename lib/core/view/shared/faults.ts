@@ -1,7 +1,7 @@
 /** Translates fault injection for Envoy and gRPC clients. */
 import type {
   FractionalPercent,
-  HttpFault,
+  HTTPFault,
   HTTPFaultInjection,
   Partially,
 } from "../../../base/wire/messages.ts";
@@ -31,7 +31,7 @@ const GRPC_STATUS: ReadonlyMap<string, number> = new Map(
 export function faultOf(
   { delay, abort }: HTTPFaultInjection,
   onUnsupported: (what: string) => void,
-): Partially<HttpFault> | undefined {
+): Partially<HTTPFault> | undefined {
   const fault = {
     delay: delay && delayOf(delay, onUnsupported),
     abort: abort && abortOf(abort, onUnsupported),
@@ -42,7 +42,7 @@ export function faultOf(
 function delayOf(
   { fixedDelay, percentage, percent }: NonNullable<HTTPFaultInjection["delay"]>,
   onUnsupported: (what: string) => void,
-): Partially<HttpFault>["delay"] {
+): Partially<HTTPFault>["delay"] {
   const time = clampedDuration(fixedDelay);
   if (time === undefined) {
     onUnsupported("the fault delay, which needs a positive fixedDelay");
@@ -54,7 +54,7 @@ function delayOf(
 function abortOf(
   { httpStatus, grpcStatus, percentage }: NonNullable<HTTPFaultInjection["abort"]>,
   onUnsupported: (what: string) => void,
-): Partially<HttpFault>["abort"] {
+): Partially<HTTPFault>["abort"] {
   const share = fractionOf(percentage?.value ?? 0);
   if (httpStatus !== undefined && isHttpStatus(httpStatus)) {
     return { httpStatus, percentage: share };

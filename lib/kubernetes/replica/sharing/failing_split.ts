@@ -6,7 +6,7 @@ import type { LiveObject } from "../../sink/live/objects.ts";
 import { mappings } from "../../sink/live/spec_summary.ts";
 import { ROUTE_KIND } from "../../sink/order/phases.ts";
 import { withTraffic } from "../../../core/safety/resolve/needs.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { isReachable } from "./members.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

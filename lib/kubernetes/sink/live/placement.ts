@@ -9,7 +9,7 @@ import type { ApiObject } from "../../api/resources.ts";
 import { mappings } from "./spec_summary.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { mark, type MeshMarks, unmark } from "./mesh_marks.ts";

@@ -1,7 +1,7 @@
 /** The parts of an object's `spec` that plans read. Nothing in a cluster's object is trusted. */
 import { type SubsetName, withTraffic } from "../../../core/safety/resolve/needs.ts";
 import { type ApiObject, SERVICE } from "../../api/resources.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";

@@ -2,7 +2,7 @@
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { type Mesh, type MeshRule, type Revision, selects } from "./settings.ts";
 
 /** A host that Pinnace writes, or a pattern for those that a source may send. */

@@ -4,7 +4,7 @@ import * as z from "zod";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { namespaceOf, REVISION_LABEL } from "../../../base/model/resource.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { hasStatus } from "../../api/errors.ts";
 import {

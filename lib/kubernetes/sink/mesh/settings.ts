@@ -3,7 +3,7 @@
  * https://istio.io/latest/docs/reference/config/istio.mesh.v1alpha1/#MeshConfig
  */
 import * as z from "zod";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 
 /** Istio also takes the unquoted booleans of YAML. */
 export const stringMap = z.record(z.string(), z.coerce.string());

@@ -4,7 +4,7 @@
  * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/serviceregistry/serviceentry/controller.go
  */
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { Placed } from "../live/placement.ts";

@@ -5,7 +5,7 @@ import { ObjectIndex } from "../live/object_index.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
-import type { StringMap } from "../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../base/wire/messages.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { labelPairsOf } from "../../../core/safety/references.ts";
 import { ruleKey, selectorKey } from "../live/index_keys.ts";

@@ -1,7 +1,7 @@
 /** The verdicts that a field can have for a confined source. */
 import { formatCommands } from "../../../core/convert/envoy_limits/header_format.ts";
 import type { ServicePort } from "../../../base/wire/istio.ts";
-import type { Duration } from "../../../base/wire/messages/common.ts";
+import type { Duration } from "../../../base/wire/messages.ts";
 
 /** A verdict on a list or map applies to each of its values. */
 export type FieldVerdict =

@@ -10,7 +10,7 @@ import type { ApiObject } from "../../../api/resources.ts";
 import { MANAGED_BY } from "../../../sink/live/objects.ts";
 import { list, mappings } from "../../../sink/live/spec_summary.ts";
 import type { SourceGrants } from "../../../../sources/grants/rights.ts";
-import type { StringMap } from "../../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../../base/wire/messages.ts";
 import { ROLE_KEY } from "../../lease_rules.ts";
 
 /** Istio allows one wildcard, at either end. */

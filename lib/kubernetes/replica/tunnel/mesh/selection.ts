@@ -8,7 +8,7 @@ import { isGone, type LiveObject } from "../../../sink/live/objects.ts";
 import type { PlannedObject } from "../../../sink/live/placement.ts";
 import { SELECTOR_KEY } from "../../../sink/live/spec_summary.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
-import type { StringMap } from "../../../../base/wire/messages/common.ts";
+import type { StringMap } from "../../../../base/wire/messages.ts";
 
 export function isOwnedEntry(live: LiveObject): boolean {
   return live.kind === SERVICE_ENTRY && live.owner !== undefined && live.isWritten && !isGone(live);
