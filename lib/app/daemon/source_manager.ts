@@ -49,6 +49,7 @@ import type { StateFile } from "../../core/store/state_file.ts";
 import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
 import type { TunnelStatus } from "../../base/model/tunnel.ts";
 import { hasStandIns } from "../../sources/ingest/tunnelled.ts";
+import { RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export interface SourceManagerOptions
   extends
@@ -363,7 +364,9 @@ export class SourceManager implements AsyncDisposable {
     this.#settings = settings;
     this.#configurePulls(settings);
     if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
-    if (isNewBackend) this.#listener.endStreams("the receiver's sinks have changed; reconnect");
+    if (isNewBackend) {
+      this.#listener.endStreams(`the receiver's sinks have ${RECONNECT_PHRASES.unavailable}`);
+    }
   }
 
   /** Follows the local rules that affect how registries are read. */

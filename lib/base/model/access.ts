@@ -1,6 +1,7 @@
 /** Authorization rules for ports: which callers are admitted, and what they may do. */
 import { matchesIdentityPattern } from "./identity_pattern.ts";
 import { matchesPattern } from "../util/pattern.ts";
+import { REFUSAL_PHRASES } from "./wire_phrases.ts";
 
 /** The resources that a caller may read, or that a source may write. */
 export interface AccessScope {
@@ -110,8 +111,8 @@ export function decide(access: Access, caller: VerifiedCaller): Grant | Denial {
   if (rule !== undefined) return { ...grant, rule };
   if (!authenticated) {
     const message = acceptsBearerTokens(access)
-      ? "a token (authorization: Bearer …) or a client certificate is required"
-      : "a client certificate is required";
+      ? `a token (authorization: Bearer …) or ${REFUSAL_PHRASES.certificateRequired}`
+      : REFUSAL_PHRASES.certificateRequired;
     return { code: "UNAUTHENTICATED", message };
   }
   const names = [...certified ?? [], ...bearer === undefined ? [] : [bearerName(bearer)]];

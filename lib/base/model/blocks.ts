@@ -3,6 +3,7 @@
  * object of an acknowledged push is delivered. Status, alerts and rollouts all read these records.
  */
 import { plural } from "../util/text.ts";
+import { ISTIOD_GONE_REASON } from "./wire_phrases.ts";
 
 /**
  * The causes of a block, most serious first. `wave` is the effect on a rollout: the change is parked,
@@ -76,10 +77,10 @@ export function stagedCause(stage: string): BlockCause {
   };
 }
 
-/** A receiver's cause while it has lost istiod. Edges recognize its reason, which must not change. */
+/** A receiver's cause while it has lost istiod. */
 export const ISTIOD_GONE: BlockCause = {
   code: "staged",
-  reason: "istiod was not connected to the receiver, so the change has reached no proxy",
+  reason: ISTIOD_GONE_REASON,
   remedy: "it continues when istiod connects; see `pinnace status` at the receiver",
 };
 

@@ -1,5 +1,6 @@
 /** Formats YAML values, paths, counts and suggestions for use in messages. */
 import { nearest } from "../util/nearest.ts";
+import { keyRemedy } from "./wire_phrases.ts";
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
@@ -27,5 +28,5 @@ export function nameOf(path: readonly (string | number)[]): string {
 /** Returns a hint that names the closest candidate, or undefined if none is close. */
 export function didYouMean(word: string, candidates: Iterable<string>): string | undefined {
   const closest = nearest(word, candidates);
-  return closest === undefined ? undefined : `did you mean ${closest}?`;
+  return closest === undefined ? undefined : keyRemedy(closest);
 }

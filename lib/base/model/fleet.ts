@@ -49,11 +49,6 @@ export const TUNNEL_DOWN: SiteProblem = {
   remedy: "run `pinnace check` at the site",
 };
 
-/** Returns the subject with which a site reports that a service has lost its TLS. It is a wire format. */
-export function unencryptedSubject(service: string): string {
-  return `unencrypted ${service}`;
-}
-
 export const ISTIOD_GONE: SiteProblem = {
   kind: "alert",
   severity: "error",

@@ -1,13 +1,12 @@
 /** The endpoints that lead every caller to its own machine. */
 import ipaddr from "ipaddr.js";
 import type { SinkSettings } from "./settings.ts";
+import { REPORT_REMEDIES } from "./wire_phrases.ts";
 
 export const LOOPBACK_RULE = "pinnace/loopback-endpoint";
 
 /** For whoever does not know which of the settings keeps the endpoint out of a tunnel. */
-export const LOOPBACK_REMEDY = "list this machine's address, or turn on the tunnel: " +
-  "`tunnel: true` on the edge's sink, no `tunnel: false` on the service, and `receive.tunnel` on " +
-  "the receiver";
+export const LOOPBACK_REMEDY: string = REPORT_REMEDIES.loopback;
 
 export const REGISTRY_LOOPBACK_REMEDY =
   "register this machine's address, turn on the tunnel with " +

@@ -1,5 +1,6 @@
 /** The terms that a tunnel's two ends share with delivery and with the status. */
 import { isMapping } from "../util/is_mapping.ts";
+import { REPORT_REMEDIES } from "./wire_phrases.ts";
 
 /**
  * `true` on a ServiceEntry or WorkloadEntry that an edge sends to be tunnelled. A receiver never
@@ -144,12 +145,8 @@ export function whyDown({ lastError }: TunnelStatus): string {
 /** The state of a sink that has `tunnel`, but whose receiver lacks the feature. */
 export const NOT_OFFERED = {
   message: "the receiver offers no tunnel to this edge, so it is sent no changes",
-  remedy: "set `receive.tunnel` on every replica of the receiver, upgrading it if need be, and " +
-    "connect with a client certificate; or remove `tunnel` from the sink",
+  remedy: REPORT_REMEDIES.noTunnel,
 } as const;
-
-export const LOCAL_ADDRESS_REMEDY =
-  "register another address, or set `tunnel: { allowLocal: true }` on the sink";
 
 export interface Permission {
   /** Whether the target may be, or resolve to, a loopback or link-local address. */

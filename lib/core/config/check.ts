@@ -13,6 +13,7 @@ import { adviceFor, isRequired } from "./advice.ts";
 import { respell } from "./settings/spellings.ts";
 import { type Schema, schemasAt } from "./settings/traits.ts";
 import { shortenInvalidLists } from "./long_lists.ts";
+import { TRUNCATION_REMEDIES } from "../../base/model/wire_phrases.ts";
 
 export type Checked<T> =
   | { readonly ok: true; readonly value: T }
@@ -141,7 +142,7 @@ function wrongType(path: Path, value: unknown, expected: readonly string[]): Pro
   }
   if (value === null) {
     const hint = path.length === 1 && path[0] === "services"
-      ? "for no services, write `services: []`"
+      ? TRUNCATION_REMEDIES.services
       : `set it to ${expectedNames}${
         typeof path.at(-1) === "string" ? OR_REMOVE : ", or remove it"
       }`;

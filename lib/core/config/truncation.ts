@@ -8,8 +8,8 @@ import { isPrefix, lostFinalNewline } from "./files/read_file.ts";
 import { differingItems, itemsOf, keyOf, resourceKeysOf } from "./items.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { FileContent, Outline, SourceFile } from "./source_file.ts";
-import { TRUNCATION_REMEDIES } from "./truncation_remedies.ts";
 import { lossBetween } from "./watch/content_loss.ts";
+import { TRUNCATION_REMEDIES } from "../../base/model/wire_phrases.ts";
 
 /** The error for a configuration that lost its `include`. */
 export const INCLUDE_GONE: Problem = problem(

@@ -1,5 +1,7 @@
 /** Adds the likely cause and the remedy to the error with which a sink's stream ended. */
 import { explainTooLarge } from "../net/grpc/too_large.ts";
+import { phrasePattern, REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
+import { drainReasonStart } from "../net/dial/dial_failure.ts";
 
 /** Describes a stream that the other side ended. */
 export interface SinkEnd {
@@ -32,14 +34,18 @@ export function explainSinkEnd(end: SinkEnd): string {
   return failure;
 }
 
+const { yourCertificate, uncheckable, clientCertificate } = REFUSAL_PHRASES;
+const REFUSAL = phrasePattern`${drainReasonStart(12)}: (${yourCertificate} .*)\)$`;
+/** A receiver that cannot read its records refuses all sites, and can renew none. */
+const CERTIFICATE_FAULT = phrasePattern`${yourCertificate} (?!${uncheckable})|${clientCertificate}`;
+
 /** Rewords the GOAWAY with which a receiver refuses a certificate, which reads like a shutdown. */
 export function explainRefusal(failure: string): string {
-  const refusal = /GOAWAY, code 12: (your certificate .*)\)$/s.exec(failure)?.[1];
+  const refusal = REFUSAL.exec(failure)?.[1];
   return refusal === undefined ? failure : `the receiver refused this edge: ${refusal}`;
 }
 
 /** Whether the error of a stream or a tunnel says, or suggests, that its certificate was refused. */
 export function blamesCertificate(failure: string): boolean {
-  // A receiver that cannot read its records refuses all sites, and can renew none.
-  return /your certificate (?!cannot be checked)|the client certificate/.test(failure);
+  return CERTIFICATE_FAULT.test(failure);
 }

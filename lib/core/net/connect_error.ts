@@ -21,6 +21,9 @@ export type ConnectCode =
   /** The TLS handshake failed for another reason, such as a refused client certificate. */
   | "handshake";
 
+/** Precedes the reason for which a proxy was not reached. */
+export const NO_PROXY_CONNECTION = "cannot connect to the proxy: ";
+
 export class ConnectError extends Error {
   override readonly name: string = "ConnectError";
   /** In terms of the settings `tls` and `proxy`. A caller with other settings goes by `code`. */

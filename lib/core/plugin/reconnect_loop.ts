@@ -2,6 +2,7 @@
 import { type Backoff, backoffDelay, DIAL_BACKOFF } from "../../base/util/backoff.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
+import { phrasePattern, RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** Time up that resets the backoff, so that a crash-looping peer is retried slowly. Milliseconds. */
 const STABLE = 30_000;
@@ -30,11 +31,13 @@ export interface Disconnect {
   readonly retry?: number;
 }
 
-/** Whether a Pinnace ended the stream only to apply new settings. Released ones use this wording. */
+const { unavailable, abortedSingular, abortedPlural } = RECONNECT_PHRASES;
+const RECONNECT_REQUEST =
+  phrasePattern`^(?:UNAVAILABLE: .* ${unavailable}|ABORTED: .* (?:${abortedSingular}|${abortedPlural}))$`;
+
+/** Whether a Pinnace ended the stream only to apply new settings. */
 export function isReconnectRequest(reason: string): boolean {
-  return /^(?:UNAVAILABLE: .* changed; reconnect|ABORTED: .* source ha(?:s|ve) changed)$/.test(
-    reason,
-  );
+  return RECONNECT_REQUEST.test(reason);
 }
 
 export interface Timing {

@@ -20,6 +20,7 @@ import type {
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
 import type { RefusedDial } from "../../sites/fleet/refusals.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export interface ReplicaBackendOptions {
   readonly log: Log;
@@ -155,7 +156,7 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
   }
 
   #unavailable(): EndStatus {
-    const message = `the receiver cannot write to its cluster: ${this.#reason}`;
+    const message = `${REFUSAL_PHRASES.receiverFault} write to its cluster: ${this.#reason}`;
     return { code: "UNAVAILABLE", message };
   }
 }

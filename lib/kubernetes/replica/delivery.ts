@@ -10,6 +10,7 @@ import type { Leases } from "./lease.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Liveness } from "./liveness.ts";
 import type { ReplicaTunnels } from "./tunnel/tunnels.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** The parts that all deliveries of a replica share. */
 export interface ReplicaContext {
@@ -42,5 +43,5 @@ export const NO_PROBLEMS: Problems = { findings: [], holds: [] };
 /** Returns the message for the source when its delivery has ended with `error`. */
 export function describeEnd(error: unknown): string {
   if (error instanceof DOMException) return "the receiver's sink is stopping; reconnect";
-  return `the receiver cannot write to its cluster: ${errorMessage(error)}`;
+  return `${REFUSAL_PHRASES.receiverFault} write to its cluster: ${errorMessage(error)}`;
 }

@@ -9,6 +9,7 @@ import {
 } from "../../core/server/session/duplicate_streams.ts";
 import { MANAGED_BY, OWNER_KEY, ownerLabel, ownerSlug } from "../sink/live/objects.ts";
 import { formatOffers, type Offers, parseOffers } from "./lease_offers.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export interface LeaseObject {
   readonly apiVersion?: string;
@@ -193,7 +194,8 @@ export function denialOf(
   const isProtected = annotations[ANNOTATIONS.source] === claim.name &&
     annotations[ANNOTATIONS.authenticated];
   if (!isProtected || isAuthenticated(claim.namedBy)) return undefined;
-  const message = `${claim.name} has authenticated before and must present a certificate or token`;
+  const message =
+    `${claim.name} ${REFUSAL_PHRASES.authenticatedBefore} and must present a certificate or token`;
   return { code: "PERMISSION_DENIED", message };
 }
 

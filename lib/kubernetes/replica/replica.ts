@@ -34,6 +34,7 @@ import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
 import type { ConnectedReplica, ReplicaHost } from "./host.ts";
 import { type RefusedDial, RIVAL_REFUSAL } from "../../sites/fleet/refusals.ts";
 import { SharedRefusals } from "./shared_refusals.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** Milliseconds. */
 const MAINTENANCE_INTERVAL = 2500;
@@ -89,7 +90,9 @@ export async function runReplica(
 }
 
 function leaseFailure(error: unknown): EndStatus {
-  const message = `the receiver cannot take the source's Lease: ${errorMessage(error)}`;
+  const message = `${REFUSAL_PHRASES.receiverFault} take the source's Lease: ${
+    errorMessage(error)
+  }`;
   return { code: "UNAVAILABLE", message };
 }
 

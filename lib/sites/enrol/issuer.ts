@@ -13,6 +13,7 @@ import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
 import type { CertificateRequest } from "./messages.ts";
 import { editRecord, ENDED_BY_RESTORE, sha256, type SiteRecord, type SiteStore } from "./record.ts";
 import { BACKDATE } from "../../base/model/certificate_expiry.ts";
+import { ENROLMENT_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** In milliseconds. The CA alone admits nobody, so an early expiry would protect nothing. */
 const CA_LIFETIME = 30 * 365 * 86_400_000;
@@ -71,7 +72,10 @@ export async function issue(
   let event: IssueOutcome["event"];
   const record = await editRecord(store, source, async (before) => {
     if (before.revoked?.keys.includes(key)) {
-      throw new RefusalError(`this key of ${source} is revoked`, inviteAgain(source));
+      throw new RefusalError(
+        `this key of ${source} ${ENROLMENT_PHRASES.revoked}`,
+        inviteAgain(source),
+      );
     }
     const invitation = invitationFor(request, before, now);
     if (invitation !== undefined) {
@@ -83,7 +87,9 @@ export async function issue(
     const held = credentialFor(request, before, key);
     if (now > held.expires + settings.renewAfterExpiry) {
       throw new RefusalError(
-        `the certificate expired on ${formatCertDate(held.expires)}, too long ago to renew`,
+        `the certificate expired on ${
+          formatCertDate(held.expires)
+        }, ${ENROLMENT_PHRASES.expired} to renew`,
         `raise receive.enrol.renewAfterExpiry on the receiver, or ${inviteAgain(source)}`,
       );
     }

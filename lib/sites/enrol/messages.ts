@@ -8,6 +8,7 @@ import * as z from "zod";
 import { namespaceSchema } from "../../core/config/settings/grants.ts";
 import { digestSchema, sourceSchema } from "./record.ts";
 import { secretSchema } from "./token.ts";
+import { ENROLMENT_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export const ENROL_PROTOCOL = "pinnace-enrol/1";
 
@@ -59,10 +60,9 @@ export type CertificateRequest = Exclude<Request, { type: "cas" }>;
 export type EnrolmentAnswer = z.output<typeof answerSchema>;
 export type Issued = Extract<EnrolmentAnswer, { type: "issued" }>;
 
-/** `join` recognizes this answer by its message, which 0.3.0 sends too. */
 export const BUSY = {
   type: "unavailable",
-  message: "the receiver has too many enrolment requests",
+  message: ENROLMENT_PHRASES.busy,
   hint: "try again in a minute",
 } as const satisfies EnrolmentAnswer;
 

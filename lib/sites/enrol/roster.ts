@@ -15,6 +15,7 @@ import {
 } from "./record.ts";
 import { sourceRule } from "../../base/model/identity_pattern.ts";
 import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** The parts of a certificate that a verdict depends on. */
 export interface Presented {
@@ -116,7 +117,9 @@ export class Roster {
         entries.every(({ text, record }) => text !== undefined && record !== undefined)
       : this.#isCurrent && entries.every(({ isDamaged }) => !isDamaged);
     if (!isKnown) {
-      return { refusal: "cannot be checked against the site records; see the receiver's log" };
+      return {
+        refusal: `${REFUSAL_PHRASES.uncheckable} against the site records; see the receiver's log`,
+      };
     }
     const credential = entries[0]?.record?.credential;
     // With a second name, a certificate could pass by one record and be named by another.

@@ -2,6 +2,7 @@
 import { BLOCK_CODES, type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { FleetSite, SiteProblem } from "../../base/model/fleet.ts";
 import { readProblem } from "./report.ts";
+import { waitsForMessage } from "../../base/model/wire_phrases.ts";
 
 /** As many as a report has, which counts the others. */
 const MAX_NAMED = 5;
@@ -12,7 +13,7 @@ export function blockProblem(block: BlockedObject): SiteProblem {
     kind: "blocked",
     severity: BLOCK_CODES[code].isRefusal ? "error" : "warning",
     subject: keyOf(block),
-    message: waitsFor === undefined ? `blocked (${code}): ${reason}` : `waits for ${waitsFor}`,
+    message: waitsFor === undefined ? `blocked (${code}): ${reason}` : waitsForMessage(waitsFor),
     remedy,
   };
 }

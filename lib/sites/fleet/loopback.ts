@@ -1,24 +1,19 @@
 /** The fleet's warnings about loopback endpoints. An edge and its receiver may both give them. */
 import { plural } from "../../base/util/text.ts";
 import type { SiteProblem } from "../../base/model/fleet.ts";
-import {
-  LOOPBACK_EFFECT,
-  LOOPBACK_REMEDY,
-  LOOPBACK_RULE,
-} from "../../base/model/loopback_endpoint.ts";
+import { LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
 import { readProblem } from "./report.ts";
+import { LOOPBACK_MESSAGE } from "../../base/model/wire_phrases.ts";
 
 const MAX_NAMED = 5;
 export const MAX_LOOPBACK_PROBLEMS: number = MAX_NAMED + 1;
-
-const MESSAGE = `a loopback endpoint ${LOOPBACK_EFFECT} [${LOOPBACK_RULE}]`;
 
 export function loopbackProblem(subject: string): SiteProblem {
   return {
     kind: "config",
     severity: "warning",
     subject,
-    message: MESSAGE,
+    message: LOOPBACK_MESSAGE,
     remedy: LOOPBACK_REMEDY,
   };
 }
@@ -35,5 +30,5 @@ export function loopbackProblems(names: readonly string[]): SiteProblem[] {
 }
 
 export function isLoopbackProblem({ message }: SiteProblem): boolean {
-  return message === MESSAGE;
+  return message === LOOPBACK_MESSAGE;
 }

@@ -1,5 +1,6 @@
 /** Removes possible secrets from the messages that leave an edge. */
 import type { Finding } from "../../base/model/finding.ts";
+import { UNKNOWN_KEY } from "../../base/model/wire_phrases.ts";
 
 const MASK = "…";
 
@@ -57,10 +58,7 @@ const PLAIN_KEY = /^(?=.{1,32}$)[a-z]+(?:[A-Z_-][a-z]+)*$/;
 
 /** Masks an unknown key that may hold a value, as `{pass:VALUE}` without a space does. */
 export function withoutOddKey(message: string): string {
-  return message.replace(
-    /(?<=unknown (?:key|field) `).*(?=`)/s,
-    (key) => PLAIN_KEY.test(key) ? key : MASK,
-  );
+  return message.replace(UNKNOWN_KEY, (key) => PLAIN_KEY.test(key) ? key : MASK);
 }
 
 /** Masks the names in a finding's message, if a key on its path may be part of a value. */

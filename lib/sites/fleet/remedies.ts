@@ -1,10 +1,13 @@
 /** The remedies of reported problems. Operators follow them, so a site can only choose among these. */
 import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../../base/model/fleet.ts";
-import { LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
-import { LOCAL_ADDRESS_REMEDY, NOT_OFFERED } from "../../base/model/tunnel.ts";
-import { TRUNCATION_REMEDIES } from "../../core/config/truncation_remedies.ts";
 import { isLoopbackProblem } from "./loopback.ts";
 import { withoutOddKey } from "./redact.ts";
+import {
+  FILTERED_REMEDY,
+  NAME_REMEDY,
+  REPORT_REMEDIES,
+  TRUNCATION_REMEDIES,
+} from "../../base/model/wire_phrases.ts";
 
 export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
   config: "run `pinnace status` at the site",
@@ -16,24 +19,12 @@ export const REMEDIES: Readonly<Record<SiteProblem["kind"], string>> = {
   alert: "run `pinnace check` at the site",
 };
 
-/** Receivers of other releases recognize this wording, so it must not change. */
-export const FILTERED_REMEDY =
-  "run `pinnace validate` on the site's files; a filtered sink gets no details";
-
 const FILTERED_ADVICE = `${REMEDIES.config}; a filtered sink gets no details`;
 
 /** The remedies for a valid file that an edge refuses. */
 export const FILE_REMEDIES: readonly string[] = Object.values(TRUNCATION_REMEDIES);
 
-const SPECIFIC: readonly string[] = [
-  ...FILE_REMEDIES,
-  NOT_OFFERED.remedy,
-  LOCAL_ADDRESS_REMEDY,
-  LOOPBACK_REMEDY,
-];
-
-/** These name one key or variable. */
-const SUGGESTION = /^did you mean `?\w{1,40}`?\?$|^set \w{1,80}, or use a literal value$/;
+const SPECIFIC: readonly string[] = [...FILE_REMEDIES, ...Object.values(REPORT_REMEDIES)];
 
 /** No edge puts a command into a message, where a list of sites would show it like a remedy. */
 const COMMAND = /(?<![\w/.-])(?:pinnace|kubectl|helm|sudo)\s+[a-z-][^`]*/g;
@@ -65,7 +56,7 @@ function isRefusedObject({ kind, severity }: SiteProblem): boolean {
 
 function withOwnRemedy(problem: SiteProblem): SiteProblem {
   const { kind, message, remedy } = problem;
-  const isKnown = remedy === undefined || SPECIFIC.includes(remedy) || SUGGESTION.test(remedy);
+  const isKnown = remedy === undefined || SPECIFIC.includes(remedy) || NAME_REMEDY.test(remedy);
   const own = remedy === FILTERED_REMEDY ? FILTERED_ADVICE : REMEDIES[kind];
   return {
     ...problem,

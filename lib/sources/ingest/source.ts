@@ -28,6 +28,7 @@ import { systemSlices } from "../../base/util/slices.ts";
 import { runToCompletion } from "../../base/util/run_to_completion.ts";
 import { screenPush, versionsForTunnel } from "./tunnelled.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
+import { RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
 
 /** More objects than this are prepared in time slices, because the thread also carries tunnels. */
 const MAX_AT_ONCE = 100;
@@ -103,7 +104,7 @@ export class KnownSource extends SourceResources {
     super.moveTo(site);
     this.#context.outdated(this);
     // Tunnel ports belong to the site, so the source must send its tunnelled objects again.
-    if (this.#stream?.tunnel) this.end("the site of this source has changed");
+    if (this.#stream?.tunnel) this.end(`the site of this ${RECONNECT_PHRASES.abortedSingular}`);
   }
 
   /** Judges the blocked changes again, after a hold or another source has changed. */
@@ -135,7 +136,7 @@ export class KnownSource extends SourceResources {
   applyPolicy({ keep, ...grants }: SourcePolicy): void {
     const { namespaces, kinds } = grants;
     if (describeGrants(grants) !== describeGrants(this.#grants)) {
-      this.end("the grants of this source have changed");
+      this.end(`the grants of this ${RECONNECT_PHRASES.abortedPlural}`);
     }
     if (!isRestricted(grants)) this.#record.setTolerated([]);
     if (canonicalJson(grants) !== canonicalJson(this.#grants)) this.#context.outdated(this);

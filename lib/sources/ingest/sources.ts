@@ -25,6 +25,7 @@ import { ReviewQueue } from "./review_queue.ts";
 import { waitAtMost } from "../../base/util/clock.ts";
 import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
+import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export interface SourcesOptions extends SourceServices {
   readonly store: SourceStore;
@@ -198,11 +199,11 @@ export class Sources implements PullConnector, AsyncDisposable {
     const source = this.#sources.get(name);
     if (source === undefined) {
       const isFull = this.#sources.size >= MAX_SOURCES && this.#findIdle() === undefined;
-      return isFull ? `too many sources; the limit is ${MAX_SOURCES}` : undefined;
+      return isFull ? `${REFUSAL_PHRASES.tooManySources}; the limit is ${MAX_SOURCES}` : undefined;
     }
     const losesAuthentication = isAuthenticated(source.namedBy) && !isAuthenticated(info.namedBy);
     if (!losesAuthentication || isPulled(name, this.#rules)) return undefined;
-    return `${name} has authenticated before and must present a certificate or token`;
+    return `${name} ${REFUSAL_PHRASES.authenticatedBefore} and must present a certificate or token`;
   }
 
   /**

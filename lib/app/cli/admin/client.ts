@@ -25,6 +25,7 @@ import { shellWord } from "../../../base/util/shell.ts";
 import { parseAdminAddress } from "./address.ts";
 import { AdminError } from "./error.ts";
 import { type AdminOptions, locate, type Located } from "./locate.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 export { AdminError, type AdminOptions };
 
@@ -89,7 +90,8 @@ async function request(target: Target, options: HttpRequest): Promise<HttpRespon
     | { error?: string }
     | undefined;
   const error = String(body?.error ?? describeStatus(address, route, errorResponse));
-  const remedy = error.startsWith("a client certificate")
+  const { certificateRequired, certificateNeeded } = REFUSAL_PHRASES;
+  const remedy = error.startsWith(certificateRequired) || error.startsWith(certificateNeeded)
     ? "use --cert and --key"
     : status === 401 && await tokenRemedy(target, options);
   throw new AdminError(escapeControls(remedy ? `${error} (${remedy})` : error), { status });

@@ -34,6 +34,7 @@ import { proxyOf } from "../../../core/net/dial/targets.ts";
 import { stepsAfterJoin } from "./after_join.ts";
 import { protectExistingKey } from "./existing_key.ts";
 import { withUnusedProxy } from "./unused_proxy.ts";
+import { ENROLMENT_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 export interface JoinFlags {
   readonly tokenFile?: string;
@@ -181,8 +182,8 @@ async function knowsKey(ask: Ask, source: string, tls: string): Promise<boolean>
     return true;
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
-    // A refusal has no code, and 0.3.0 uses these words too.
-    return /is revoked|too long ago/.test(error.message);
+    const { revoked, expired } = ENROLMENT_PHRASES;
+    return error.message.includes(revoked) || error.message.includes(expired);
   }
 }
 

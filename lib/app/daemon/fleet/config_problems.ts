@@ -3,7 +3,8 @@ import { basename, isAbsolute, relative } from "node:path";
 import { redact, withoutExcerpts, withoutStrayKeys } from "../../../sites/fleet/redact.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { ReportAudience, SiteProblem } from "../../../base/model/fleet.ts";
-import { FILE_REMEDIES, FILTERED_REMEDY, REMEDIES } from "../../../sites/fleet/remedies.ts";
+import { FILE_REMEDIES, REMEDIES } from "../../../sites/fleet/remedies.ts";
+import { FILTERED_REMEDY } from "../../../base/model/wire_phrases.ts";
 
 /** Errors in these sections may name other sinks, servers and clients. */
 const PRIVATE_SECTIONS: readonly unknown[] = [

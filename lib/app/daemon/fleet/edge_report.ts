@@ -16,12 +16,12 @@ import {
   type ReportAudience,
   type SiteProblem,
   type SiteReport,
-  unencryptedSubject,
 } from "../../../base/model/fleet.ts";
 import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
+import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
 
 /** An entry of `include` whose server is unreachable. */
 export interface Outage {

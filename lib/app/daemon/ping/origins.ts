@@ -2,7 +2,7 @@
 import { listFirst, plural } from "../../../base/util/text.ts";
 import { problemText } from "../../../sites/fleet/query.ts";
 import type { AlertKind } from "../../../base/model/alerts.ts";
-import { type FleetSite, SITE_SCHEME, unencryptedSubject } from "../../../base/model/fleet.ts";
+import { type FleetSite, SITE_SCHEME } from "../../../base/model/fleet.ts";
 import {
   type CheckStep,
   failed,
@@ -13,6 +13,7 @@ import {
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
 import type { Origin, PingDestination, PingProblem } from "./destination.ts";
+import { unencryptedSubject, waitsForMessage } from "../../../base/model/wire_phrases.ts";
 
 /** The most sites or problems that get a step of their own. */
 const MAX_LISTED = 5;
@@ -115,7 +116,7 @@ export function explainAbsence(query: string, destination: PingDestination): Che
   if (block !== undefined) {
     // A change that only depends on a blocked one does not repeat the cause.
     const cause = problems.find(({ site, subject }) =>
-      site === block.site && block.message === `waits for ${subject}`
+      site === block.site && block.message === waitsForMessage(subject ?? "")
     );
     const detail = `${name} lacks it: ${problemText(block)}${cause ? `, ${cause.message}` : ""}`;
     return [

@@ -1,4 +1,5 @@
 /** Expands `${NAME}` and `${NAME:-default}` references to environment variables in configuration strings. */
+import { variableRemedy } from "../../../base/model/wire_phrases.ts";
 
 /** Returns the value of a variable, or undefined if it is not set. */
 export type Environment = (name: string) => string | undefined;
@@ -71,7 +72,7 @@ export function expand(text: string, environment: Environment = processEnvironme
       problem ??= {
         ok: false,
         message: `environment variable ${name} is not set`,
-        hint: `set ${name}, or use a literal value`,
+        hint: variableRemedy(name),
         unset: name,
       };
     }

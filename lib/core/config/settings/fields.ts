@@ -17,6 +17,7 @@ import {
   SIZE_PATTERN,
   sizeAdvice,
 } from "./units.ts";
+import { keyRemedy } from "../../../base/model/wire_phrases.ts";
 
 /** The rule and hint of a custom issue. */
 export interface IssueDetail {
@@ -77,10 +78,8 @@ function unknownKey(
     params: {
       rule: "config/unknown-key",
       isTypo: closest !== undefined,
-      hint: closest !== undefined
-        ? `did you mean \`${closest}\`?`
-        : hintOfNeighbour(key, options) ??
-          `valid keys: ${known.join(", ")}${options.otherwise ?? ""}`,
+      hint: closest !== undefined ? keyRemedy(`\`${closest}\``) : hintOfNeighbour(key, options) ??
+        `valid keys: ${known.join(", ")}${options.otherwise ?? ""}`,
     },
   };
 }

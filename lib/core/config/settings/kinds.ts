@@ -13,6 +13,7 @@ import { checkDial, dialKeys } from "./dial.ts";
 import type { Environment } from "./expand.ts";
 import * as fields from "./fields.ts";
 import { advised, neverBlank, withVariables } from "./traits.ts";
+import { keyRemedy } from "../../../base/model/wire_phrases.ts";
 
 /** Passing all of zod would put its 60 locales into the bundle, and into each loader's memory. */
 const BUILDERS = {
@@ -90,7 +91,7 @@ export class Kinds<Entry extends SinkSettings | SourceSettings> {
       const section = mappingOf(keys[name]);
       const elsewhere = {
         ...misplacedKeys(name, section, [builtInKey, ...Object.keys(dialKeys)]),
-        [numeronym(name)]: `did you mean \`${name}\`?`,
+        [numeronym(name)]: keyRemedy(`\`${name}\``),
         ...this.#list.hints,
         ...plugin.hints,
       };

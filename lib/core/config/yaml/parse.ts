@@ -16,8 +16,8 @@ import { readEvents } from "./events.ts";
 import { withoutForeignContent } from "./foreign_objects.ts";
 import { isUnambiguousKey, meaningInYaml11, plainScalars } from "./plain_scalars.ts";
 import { type Problem, problem, type WithPath } from "../problem.ts";
-import { TRUNCATION_REMEDIES } from "../truncation_remedies.ts";
 import { findCause, hintForReason } from "./syntax_causes.ts";
+import { TRUNCATION_REMEDIES } from "../../../base/model/wire_phrases.ts";
 
 /** A problem with a line and column, both from 1, for errors that have no path. */
 export interface SyntaxProblem extends Problem {

@@ -3,6 +3,7 @@ import { type Denial, type Grant, scopeKey } from "../../../base/model/access.ts
 import type { Clock } from "../../../base/util/clock.ts";
 import { inBatches } from "../../../base/util/slices.ts";
 import type { PushStream } from "../grpc/push_stream.ts";
+import { RECONNECT_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 /** Interval for rechecking streams and connections, because credentials expire. In milliseconds. */
 export const RECHECK_INTERVAL = 300_000;
@@ -81,7 +82,10 @@ export class StreamAuthorizer implements Disposable {
   async #recheck(stream: PushStream, before: Grant): Promise<void> {
     const now = await this.#check(stream);
     if (now === undefined || scopeKey(now.rule) === scopeKey(before.rule)) return;
-    stream.end({ code: "UNAVAILABLE", message: "your permissions have changed; reconnect" });
+    stream.end({
+      code: "UNAVAILABLE",
+      message: `your permissions have ${RECONNECT_PHRASES.unavailable}`,
+    });
   }
 
   async #check(stream: PushStream): Promise<Grant | undefined> {

@@ -21,6 +21,7 @@ import { connectTcp } from "./tcp.ts";
 import { unaryCall } from "./unary_call.ts";
 import { type HttpCall, unframedClient } from "./unframed_client.ts";
 import { closedError, tlsError } from "../tls/tls_errors.ts";
+import { NO_PROXY_CONNECTION } from "../connect_error.ts";
 
 export interface DialAddress {
   /** IP address or host name. A channel connects to one of a name's addresses. */
@@ -265,7 +266,7 @@ class DialledCall {
     }
     const failure = failureOf(status);
     const unreached = this.#options.proxy !== undefined && !this.#reached;
-    return failure !== undefined && unreached ? `cannot connect to the proxy: ${failure}` : failure;
+    return failure !== undefined && unreached ? NO_PROXY_CONNECTION + failure : failure;
   }
 
   #keepAlive(filter: Http2Filter): void {

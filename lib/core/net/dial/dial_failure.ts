@@ -18,6 +18,10 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
   return [grpc.status[code], details].filter(Boolean).join(": ");
 }
 
+/** Ends the message of {@link notGrpc}. A check replaces it with its own remedy. */
+export const NOT_GRPC_ADVICE =
+  ": a proxy may have no working backend, or the port serves something else";
+
 /** Explains a non-gRPC response. grpc-js reports its body as an oversized message. */
 export function notGrpc(
   contentType: string | undefined,
@@ -27,8 +31,7 @@ export function notGrpc(
   if (contentType === undefined || contentType.startsWith("application/grpc")) return undefined;
   if (details.includes("HTTP status code")) return undefined;
   const status = httpStatus === undefined ? "" : ` with HTTP status code ${httpStatus}`;
-  return `the response is ${contentType.slice(0, 100)}${status}, not gRPC: ` +
-    "a proxy may have no working backend, or the port serves something else";
+  return `the response is ${contentType.slice(0, 100)}${status}, not gRPC${NOT_GRPC_ADVICE}`;
 }
 
 /** Explains a failed plaintext connection from the server's first bytes, if they show the cause. */
@@ -58,7 +61,12 @@ export function wrongProtocol(greeting: string): Error | undefined {
 /** Describes a GOAWAY. */
 export function drainReason({ code, debug }: DrainNotice): string {
   const cause = debug === "" ? "" : `: ${sanitizeStatusMessage(debug)}`;
-  return `the peer is going away (GOAWAY, code ${code}${cause})`;
+  return `${drainReasonStart(code)}${cause})`;
+}
+
+/** Returns the text by which the {@link drainReason} of an HTTP/2 error code is recognized. */
+export function drainReasonStart(code: number): string {
+  return `the peer is going away (GOAWAY, code ${code}`;
 }
 
 /** Describes the server's HTTP/2 violation. */

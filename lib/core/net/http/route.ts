@@ -15,7 +15,7 @@ import { readExtraCas, readSystemCas } from "../tls/system_roots.ts";
 import type { TlsMaterial } from "../tls/tls_files.ts";
 import { connectFailure, connectTcp } from "../dial/tcp.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
-import { ConnectError } from "../connect_error.ts";
+import { ConnectError, NO_PROXY_CONNECTION } from "../connect_error.ts";
 
 /** The destination of a request. Paths are absolute. */
 export interface HttpRoute {
@@ -104,7 +104,7 @@ async function connectToProxy(proxy: ProxyServer, signal: AbortSignal): Promise<
   } catch (error) {
     signal.throwIfAborted();
     const { code, message } = error as ConnectError;
-    const text = `cannot connect to the proxy: ${message}`;
+    const text = NO_PROXY_CONNECTION + message;
     throw new ConnectError(code === "unreachable" ? code : "proxy", text);
   }
 }

@@ -30,6 +30,7 @@ import {
   wrongNameRemedy,
 } from "./tls_errors.ts";
 import { hasEnrolledCertificate } from "./enrolled.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 /** CAs that are trusted in addition to `ca`. */
 export interface DefaultCas {
@@ -77,7 +78,7 @@ export async function readClientTls(
 ): Promise<ClientTlsMaterial> {
   const { material, own } = await readClientFiles(files, signal);
   if (own !== undefined && own.notAfter < Date.now()) {
-    const message = `the client certificate ${own.subject} expired on ${
+    const message = `${REFUSAL_PHRASES.clientCertificate} ${own.subject} expired on ${
       formatCertDate(own.notAfter)
     }`;
     const hint = await hasEnrolledCertificate(files)

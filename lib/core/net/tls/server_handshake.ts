@@ -11,6 +11,7 @@ import { holdInput, peerChain, propagateBackpressure, rawSocketOf } from "./runt
 import type { TlsMaterial } from "./tls_files.ts";
 import type { PortEnrolment } from "./enrolled.ts";
 import { unmapAddress } from "../../../base/util/host_port.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 /** The rules for accepting clients. */
 export interface ClientPolicy {
@@ -220,7 +221,11 @@ async function verifyClient(
     const address = rawSocketOf(secured).remoteAddress ?? "";
     await policy.enrolment?.refused({ chain, ca, fault, address, signal });
     const message = `the client's certificate (${clientName}) ${fault}`;
-    return { reason: "handshake", message, clientMessage: `your certificate ${fault}` };
+    return {
+      reason: "handshake",
+      message,
+      clientMessage: `${REFUSAL_PHRASES.yourCertificate} ${fault}`,
+    };
   }
   const allowed = [...uris, ...dnsNames].some((name) =>
     policy.allow.some((pattern) => matchesIdentityPattern(pattern, name))
@@ -229,7 +234,7 @@ async function verifyClient(
     return {
       reason: "allow",
       message: `${clientName} is not in the allow list`,
-      clientMessage: "none of your certificate's names is allowed to connect",
+      clientMessage: `${REFUSAL_PHRASES.noAllowedName}'s names is allowed to connect`,
     };
   }
   return { identity: { uris, dnsNames, expires }, criteria };
@@ -262,7 +267,7 @@ async function judgeChain(
 function withoutCertificate(criteria: ClientCriteria): Admission | Rejection {
   const { certificate, allow } = criteria.policy;
   if (certificate === "request" && allow.length === 0) return { criteria };
-  const clientMessage = "a client certificate is required"; // the admin client matches this prefix
+  const clientMessage = REFUSAL_PHRASES.certificateRequired;
   return { reason: "handshake", message: "the client presented no certificate", clientMessage };
 }
 

@@ -1,6 +1,7 @@
 /** Explains the failures of a TLS client, each with its remedy. */
 import { ConnectError } from "../connect_error.ts";
 import { plainCommand } from "../../../base/util/shell.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 export const CLOSED = "the server closed the connection during the TLS handshake";
 export const REISSUE_SERVER = "reissue the server's certificate";
@@ -54,7 +55,10 @@ export function tlsError(error: unknown, client: Client): ConnectError {
 export function closedError(closed: string, { cert }: Pick<Client, "cert">): ConnectError {
   return cert === undefined
     ? handshakeError(`${closed}; it may require a client certificate`, TRY_CLIENT)
-    : handshakeError(`${closed}; it may have rejected the client certificate`, REISSUE_CLIENT);
+    : handshakeError(
+      `${closed}; it may have rejected ${REFUSAL_PHRASES.clientCertificate}`,
+      REISSUE_CLIENT,
+    );
 }
 
 export function isReset(error: unknown): boolean {
@@ -90,7 +94,10 @@ function alertError(alert: string, { cert, serverName, protocol }: Client): Conn
           "the server requires a client certificate, but none is configured",
           ADD_CLIENT,
         )
-        : handshakeError(`the server rejected the client certificate (${alert})`, REISSUE_CLIENT);
+        : handshakeError(
+          `the server rejected ${REFUSAL_PHRASES.clientCertificate} (${alert})`,
+          REISSUE_CLIENT,
+        );
     case "HandshakeFailure": {
       // TLS 1.2 has this one alert for all of these causes.
       const detail =

@@ -5,7 +5,10 @@ import { connectFailure } from "./network.ts";
 import { explainOtherProtocol } from "./other_protocol.ts";
 import { type CheckStep, failed } from "./step.ts";
 import { ADD_CLIENT, REISSUE_CLIENT } from "../../net/tls/tls_errors.ts";
-import { connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
+import { connectErrorOf, NO_PROXY_CONNECTION, TimeoutError } from "../../net/connect_error.ts";
+import { phrasePattern, REFUSAL_PHRASES as PHRASES } from "../../../base/model/wire_phrases.ts";
+import { drainReasonStart, NOT_GRPC_ADVICE } from "../../net/dial/dial_failure.ts";
+import { INSTANCE_HEADER } from "../../../base/model/stream_headers.ts";
 
 /** The first group of the pattern, if it has one, replaces the message, to drop its own advice. */
 type Cause = readonly [
@@ -14,26 +17,37 @@ type Cause = readonly [
   remedy: string,
 ];
 
+const INADEQUATE_SECURITY = drainReasonStart(12);
+const ENHANCE_YOUR_CALM = drainReasonStart(11);
+
 /** The reasons that a Pinnace server gives for rejecting a certificate after the handshake. */
 const GOAWAY_CAUSES: readonly Cause[] = [
-  [/(a client certificate is (?:required|needed))/, "tls", ADD_CLIENT],
   [
-    /GOAWAY, code 12: (none of your certificate.*)\)$/s,
+    phrasePattern`(${PHRASES.certificateRequired}|${PHRASES.certificateNeeded})`,
+    "tls",
+    ADD_CLIENT,
+  ],
+  [
+    phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.noAllowedName}.*)\)$`,
     "authorization",
     "add a name of the client certificate to `allow` of the server's listener",
   ],
   [
-    /GOAWAY, code 12: (your certificate .*); if the receiver lost its records/s,
+    phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} .*); ${PHRASES.lostRecords}`,
     "tls",
     "if the receiver has lost its site records, restore them there from a backup; without one, " +
     "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
   ],
   [
-    /GOAWAY, code 12: (your certificate .*); get a new token/s,
+    phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} .*); ${PHRASES.newToken}`,
     "tls",
     "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
   ],
-  [/GOAWAY, code 12: (your certificate .*)\)$/s, "tls", REISSUE_CLIENT],
+  [
+    phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} .*)\)$`,
+    "tls",
+    REISSUE_CLIENT,
+  ],
 ];
 
 const PROXY_ROUTE = "if it is a proxy, route all methods of the gRPC service to the backend";
@@ -41,7 +55,7 @@ const PROXY_ROUTE = "if it is a proxy, route all methods of the gRPC service to 
 const NO_ANSWER = "the server speaks HTTP/2, but does not answer the call: check that it is not " +
   "overloaded, and what it waits for, such as the API server of a replica or the backend of a proxy";
 
-/** The messages of a Pinnace are matched in the wording of earlier releases too. */
+/** The gRPC statuses of a Pinnace server, and those that grpc-js makes of HTTP statuses. */
 const STATUS_CAUSES: readonly Cause[] = [
   [
     /(.*HTTP status code 40[13])/,
@@ -60,49 +74,49 @@ const STATUS_CAUSES: readonly Cause[] = [
     "and TLS",
   ],
   [
-    /^(the response is .*, not gRPC):|HTTP status code/s,
+    phrasePattern`^(.*)${NOT_GRPC_ADVICE}|HTTP status code`,
     "protocol",
     `this is an HTTP server: check the port; ${PROXY_ROUTE}`,
   ],
   [
-    /^(?:UNAUTHENTICATED|PERMISSION_DENIED).*(?:has authenticated before|name of a token)/s,
+    phrasePattern`^(?:UNAUTHENTICATED|PERMISSION_DENIED).*(?:${PHRASES.authenticatedBefore}|${PHRASES.tokenName})`,
     "authorization",
     "present the certificate or token of that name, or choose another `instance`",
   ],
   [
-    /^PERMISSION_DENIED.*this Pinnace itself/s,
+    phrasePattern`^PERMISSION_DENIED.*${PHRASES.ownInstance}`,
     "authorization",
     "set a different `instance` in each configuration; the default is the host name",
   ],
   [
-    /^PERMISSION_DENIED.*receive\.collections/s,
+    phrasePattern`^PERMISSION_DENIED.*${PHRASES.noCollection}`,
     "authorization",
     "on the receiver, make `kinds` of this source's entry in `receive.from` agree with " +
     "`receive.collections`",
   ],
   [
-    /^PERMISSION_DENIED.*receive\.from/s,
+    phrasePattern`^PERMISSION_DENIED.*${PHRASES.unknownSource}`,
     "authorization",
     "on the receiver, add that name to `receive.from`",
   ],
   [
-    /^PERMISSION_DENIED.*x-pinnace-instance/s,
+    phrasePattern`^PERMISSION_DENIED.*${INSTANCE_HEADER}`,
     "authorization",
     "change `instance` in this configuration",
   ],
   [
-    /^PERMISSION_DENIED.*too many sources/s,
+    phrasePattern`^PERMISSION_DENIED.*${PHRASES.tooManySources}`,
     "authorization",
     "make the receiver forget a source that is no longer used",
   ],
   [/^PERMISSION_DENIED/, "authorization", "have the server allow this identity"],
   [
-    /^UNAVAILABLE: the receiver cannot/,
+    phrasePattern`^UNAVAILABLE: ${PHRASES.receiverFault}`,
     "protocol",
     "repair the receiver's Kubernetes sink; checking the receiver's configuration shows how",
   ],
   [
-    /^the peer is going away \(GOAWAY, code 11|^RESOURCE_EXHAUSTED/,
+    phrasePattern`^${ENHANCE_YOUR_CALM}|^RESOURCE_EXHAUSTED`,
     "protocol",
     "the server is at one of its limits: try again, or raise the limit",
   ],
@@ -118,7 +132,7 @@ export async function explainFailure(
   if (!stages.has("files")) return failed("files", failure, "check that the files can be read");
   if (!stages.has("tcp")) {
     if (proxy === undefined) return connectFailure("tcp", endpoint.address, failure);
-    const reason = failure.replace(/^cannot connect to the proxy: /, "");
+    const reason = failure.replace(phrasePattern`^${NO_PROXY_CONNECTION}`, "");
     return connectFailure("proxy", formatHostPort(proxy.host, proxy.port), reason);
   }
   if (proxy !== undefined && !stages.has("tunnel")) {

@@ -13,6 +13,7 @@ import { MANAGED_BY, ownerSlug } from "../../sink/live/objects.ts";
 import { instanceOf, type LeaseObject, ROLE_KEY } from "../lease_rules.ts";
 import { list, mappings } from "../../sink/live/spec_summary.ts";
 import { type Entrance, parseMapping } from "../../sink/live/placement.ts";
+import { stoppedReplicaIn, stoppedReplicaMessage } from "../../../base/model/wire_phrases.ts";
 
 /** The annotation with a Lease's content, as JSON. */
 const RECORD_KEY = "pinnace/record";
@@ -119,7 +120,7 @@ export function entranceIn(
 export function abandoned(record: TunnelRecord, at: string): TunnelRecord {
   const { holder, status } = record;
   if (holder === undefined || status.state === "down") return { ...record, holder: undefined };
-  const message = `the replica ${instanceOf(holder)} has stopped, or cannot reach the API server`;
+  const message = stoppedReplicaMessage(instanceOf(holder));
   return {
     ...record,
     holder: undefined,
@@ -127,9 +128,9 @@ export function abandoned(record: TunnelRecord, at: string): TunnelRecord {
   };
 }
 
-/** Returns the instance that {@link abandoned} has named. 0.3.0 stores the same words. */
+/** Returns the instance that {@link abandoned} has named. */
 export function abandonedBy({ lastError }: TunnelStatus): string | undefined {
-  return /^the replica (.*) has stopped, or cannot reach/.exec(lastError?.message ?? "")?.[1];
+  return stoppedReplicaIn(lastError?.message ?? "");
 }
 
 function leaseWith(name: string, role: string, content: object, version?: string): LeaseObject {

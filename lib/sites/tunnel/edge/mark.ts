@@ -34,7 +34,7 @@ import { isIP } from "node:net";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { isMarked } from "../marks.ts";
 import { isLocalAddress } from "../transport/backend.ts";
-import { LOCAL_ADDRESS_REMEDY } from "../../../base/model/tunnel.ts";
+import { REPORT_REMEDIES } from "../../../base/model/wire_phrases.ts";
 
 export const UNSUPPORTED_RULE = "tunnel/unsupported";
 export const LOCAL_ADDRESS_RULE = "tunnel/local-address";
@@ -162,7 +162,7 @@ function localAddressFinding(subject: string, target: TunnelTarget): Finding {
     subject,
     message: `the tunnel leaves out ${target}, a loopback or link-local endpoint that is not ` +
       "from the edge's files",
-    hint: LOCAL_ADDRESS_REMEDY,
+    hint: REPORT_REMEDIES.localAddress,
   };
 }
 

@@ -29,6 +29,7 @@ import type { PeerIdentity } from "../../../core/net/http2/filter.ts";
 import type { TunnelHub, TunnelVerdict } from "../../../sites/tunnel/transport/hub.ts";
 import type { Box } from "../../../base/model/tunnel.ts";
 import { nameTunnel } from "./source_name.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 export interface ReceiverListenerOptions
   extends
@@ -193,7 +194,7 @@ const ALL_COLLECTIONS: readonly string[] = KINDS.map(({ collection }) => collect
 /** Rejects a source with our own instance name, because looped resources would never be deleted. */
 function rejectSelf(connector: SourceConnector, instance: string): SourceConnector {
   const refused =
-    `the source is this Pinnace itself, or another with the same \`instance\` (${instance}); ` +
+    `the source is ${REFUSAL_PHRASES.ownInstance}, or another with the same \`instance\` (${instance}); ` +
     "give each Pinnace its own `instance`";
   return {
     connect: (source) => source.instance === instance ? { refused } : connector.connect(source),

@@ -44,6 +44,7 @@ import {
 import { type RefusedDial, RIVAL_REFUSAL } from "../../../sites/fleet/refusals.ts";
 import type { Box } from "../../../base/model/tunnel.ts";
 import { isAuthenticated } from "../../ingest/source_rules.ts";
+import { RECONNECT_PHRASES, REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 export interface ReceiverOptions {
   /** The node id that is sent to sources. */
@@ -158,11 +159,13 @@ export class Receiver implements AsyncDisposable {
     if (naming.kind === "denied") return naming;
     const { name, by, kinds } = naming;
     if (this.#collectionsOf(kinds).length === 0) {
-      return denial(`none of the kinds that ${name} may push is in receive.collections`);
+      return denial(
+        `none of the kinds that ${name} may push is in ${REFUSAL_PHRASES.noCollection}`,
+      );
     }
     if (!this.#histories.get(name)?.authenticated || isAuthenticated(by)) return naming;
     return denial(
-      `source name ${name} requires a certificate or token, because it has authenticated before`,
+      `source name ${name} requires a certificate or token, because it ${REFUSAL_PHRASES.authenticatedBefore}`,
     );
   }
 
@@ -267,7 +270,7 @@ export class Receiver implements AsyncDisposable {
     } else if (scopeKey(naming) !== this.#permissions.get(stream)) {
       handler.end({
         code: "UNAVAILABLE",
-        message: "the permissions of this source have changed; reconnect",
+        message: `the permissions of this source have ${RECONNECT_PHRASES.unavailable}`,
       });
     }
   }

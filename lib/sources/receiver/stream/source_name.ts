@@ -12,6 +12,7 @@ import type { TokenIndex } from "../../../core/net/auth/token_index.ts";
 import { unmapAddress } from "../../../base/util/host_port.ts";
 import type { PeerIdentity } from "../../../core/net/http2/filter.ts";
 import type { TunnelVerdict } from "../../../sites/tunnel/transport/hub.ts";
+import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 /** How a source's name was established. The first four methods are authenticated. */
 export type NamedBy = "uri" | "dns" | "token" | "jwt" | "instance" | "address";
@@ -72,7 +73,7 @@ export function nameSource(
 export function nameTunnel(identity: PeerIdentity, from: readonly SourceRule[]): TunnelVerdict {
   const found = nameInCertificate(identity);
   if (found === undefined) {
-    return { refused: "the client certificate has no SPIFFE ID or DNS name" };
+    return { refused: `${REFUSAL_PHRASES.clientCertificate} has no SPIFFE ID or DNS name` };
   }
   if ("kind" in found) return { refused: found.message };
   const { name, by } = found;
@@ -86,7 +87,8 @@ interface Name {
 
 type Denied = Extract<SourceNaming, { kind: "denied" }>;
 
-const NOT_ALLOWED = "this source is not allowed by the receiver's receive.from setting";
+const NOT_ALLOWED =
+  `this source is not allowed by the receiver's ${REFUSAL_PHRASES.unknownSource} setting`;
 
 const CREDENTIALS_REQUIRED = "this receiver requires a client certificate or a token " +
   "(authorization: Bearer …), but neither was sent";
@@ -118,7 +120,7 @@ function certificateName(name: string, by: NamedBy): Name | Denied {
   if (name.length <= MAX_CERTIFICATE_NAME && PRINTABLE.test(name)) return { name, by };
   return denied(
     "PERMISSION_DENIED",
-    "the name in the client certificate is too long or not printable ASCII",
+    `the name in ${REFUSAL_PHRASES.clientCertificate} is too long or not printable ASCII`,
   );
 }
 
@@ -156,7 +158,9 @@ function checkInstance(
       "starting and ending with a letter or digit";
   }
   if (isIP(instance) !== 0) return "must not be an IP address";
-  return tokens.has(instance) ? "is the name of a token, but that token was not sent" : undefined;
+  return tokens.has(instance)
+    ? `is the ${REFUSAL_PHRASES.tokenName}, but that token was not sent`
+    : undefined;
 }
 
 function denied(code: Denied["code"], message: string): Denied {

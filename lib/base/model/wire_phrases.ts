@@ -1,0 +1,120 @@
+/**
+ * The English that Pinnace processes recognize in each other's messages, or in stored records.
+ * Released versions match these words, so they must never change. All other wording may.
+ * `docs/contributing/wire-extensions.md` says who sends and who reads each of them.
+ */
+
+/** Parts of the GOAWAY, gRPC status or HTTP error with which a server turns a client away. */
+export const REFUSAL_PHRASES = {
+  certificateRequired: "a client certificate is required",
+  /** Only 0.1.0 sends this, in place of `certificateRequired`. */
+  certificateNeeded: "a client certificate is needed",
+  /** Starts the message, and is followed by the certificate's fault. */
+  yourCertificate: "your certificate",
+  /** The one fault that is the receiver's own, so that renewing the certificate does not help. */
+  uncheckable: "cannot be checked",
+  /** Starts the message. */
+  noAllowedName: "none of your certificate",
+  /** An edge asks for a new certificate after any error that has these words. */
+  clientCertificate: "the client certificate",
+  /** This and `newToken` start the remedy, which follows the fault after a semicolon. */
+  lostRecords: "if the receiver lost its records",
+  newToken: "get a new token",
+  authenticatedBefore: "has authenticated before",
+  tokenName: "name of a token",
+  ownInstance: "this Pinnace itself",
+  unknownSource: "receive.from",
+  noCollection: "receive.collections",
+  tooManySources: "too many sources",
+  /** Starts the message of a replica whose cluster fails it. */
+  receiverFault: "the receiver cannot",
+} as const;
+
+/** The last words of a status that ends a stream only to apply new settings. */
+export const RECONNECT_PHRASES = {
+  unavailable: "changed; reconnect",
+  abortedSingular: "source has changed",
+  abortedPlural: "source have changed",
+} as const;
+
+/** The answers to an enrolment request have no code. */
+export const ENROLMENT_PHRASES = {
+  revoked: "is revoked",
+  expired: "too long ago",
+  /** The whole message. */
+  busy: "the receiver has too many enrolment requests",
+} as const;
+
+/** The reason of the `staged` verdict that a receiver gives while it has lost istiod. */
+export const ISTIOD_GONE_REASON =
+  "istiod was not connected to the receiver, so the change has reached no proxy";
+
+/** The remedies of a report for a file that looks truncated. They quote nothing from it. */
+export const TRUNCATION_REMEDIES = {
+  newline: "if the file is complete, add a newline at its end",
+  blankKey: "if the file is complete, remove the key, or write {} after it",
+  services: "for no services, write `services: []`",
+  manifests:
+    "for none, add the document `{ apiVersion: v1, kind: List, items: [] }` or remove the file",
+  include: "to include nothing, write `include: []`",
+} as const;
+
+/** The other remedies of a report that a receiver shows. It replaces those it does not know. */
+export const REPORT_REMEDIES = {
+  noTunnel: "set `receive.tunnel` on every replica of the receiver, upgrading it if need be, and " +
+    "connect with a client certificate; or remove `tunnel` from the sink",
+  localAddress: "register another address, or set `tunnel: { allowLocal: true }` on the sink",
+  loopback: "list this machine's address, or turn on the tunnel: " +
+    "`tunnel: true` on the edge's sink, no `tunnel: false` on the service, and `receive.tunnel` on " +
+    "the receiver",
+} as const;
+
+/** The remedy of a configuration error in the report to a sink that gets only some objects. */
+export const FILTERED_REMEDY =
+  "run `pinnace validate` on the site's files; a filtered sink gets no details";
+
+/** Returns the remedy for a misspelt key. */
+export function keyRemedy(key: string): string {
+  return `did you mean ${key}?`;
+}
+
+/** Returns the remedy for an environment variable that is not set. */
+export function variableRemedy(variable: string): string {
+  return `set ${variable}, or use a literal value`;
+}
+
+/** Matches {@link keyRemedy} and {@link variableRemedy} if they have nothing but a name. */
+export const NAME_REMEDY = /^did you mean `?\w{1,40}`?\?$|^set \w{1,80}, or use a literal value$/;
+
+/** Finds the key in the report of an edge of 0.3.0, which does not mask it. */
+export const UNKNOWN_KEY = /(?<=unknown (?:key|field) `).*(?=`)/s;
+
+/** The message of a report's warning about a loopback endpoint. */
+export const LOOPBACK_MESSAGE =
+  "a loopback endpoint leads a client on another machine, or in a pod, to itself " +
+  "[pinnace/loopback-endpoint]";
+
+/** Returns the message of a report for an object that only depends on the blocked one. */
+export function waitsForMessage(blocked: string): string {
+  return `waits for ${blocked}`;
+}
+
+/** Returns the subject with which a report says that a service has lost its TLS. */
+export function unencryptedSubject(service: string): string {
+  return `unencrypted ${service}`;
+}
+
+/** Returns the error that is stored in the Lease of a tunnel whose replica has stopped. */
+export function stoppedReplicaMessage(instance: string): string {
+  return `the replica ${instance} has stopped, or cannot reach the API server`;
+}
+
+/** Returns the instance in a {@link stoppedReplicaMessage}. */
+export function stoppedReplicaIn(message: string): string | undefined {
+  return /^the replica (.*) has stopped, or cannot reach/.exec(message)?.[1];
+}
+
+/** A template tag for a regular expression in which the inserted phrases match literally. */
+export function phrasePattern(source: TemplateStringsArray, ...phrases: string[]): RegExp {
+  return new RegExp(String.raw(source, ...phrases.map((phrase) => RegExp.escape(phrase))), "s");
+}
