@@ -18,8 +18,8 @@ export class Backends implements AsyncDisposable {
   readonly #replica: ReplicaBackend;
   #buildFleet: typeof buildFleet | undefined;
 
-  constructor(options: SingleBackendOptions & ReplicaBackendOptions) {
-    const streams = () => this.current === this.#single ? options.streams() : [];
+  constructor(options: Omit<SingleBackendOptions, "streams"> & ReplicaBackendOptions) {
+    const streams = () => this.current === this.#single ? options.receiver.listener.streams : [];
     this.#single = new SingleBackend({ ...options, streams });
     this.#replica = new ReplicaBackend(options);
   }

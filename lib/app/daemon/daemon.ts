@@ -48,7 +48,7 @@ import { WebhookAlerts } from "./fleet/webhook_alerts.ts";
 
 export interface DaemonOptions
   extends
-    Pick<ConfigStateOptions, "config" | "record" | "records">,
+    Pick<ConfigStateOptions, "config" | "records">,
     Pick<ConfigFollowerOptions, "ownsProcess" | "earlyWorker">,
     IntakeOptions,
     DeliveryOptions {
@@ -170,19 +170,10 @@ export class Daemon implements AsyncDisposable {
     this.#discovery = delivery.discovery;
     this.#storedViews = delivery.storedViews;
     this.#sinks = delivery.sinks;
-    this.#consumers = delivery.consumers;
-    const intake = new Intake(shared, options, {
-      sessions: this.#discovery.sessions,
-      overlay: this.#live.overlay,
-      stages: this.#stages,
-      istiods: this.#istiods,
+    this.#consumers = () => delivery.consumers();
+    const intake = new Intake(shared, options, delivery, {
       signal: this.#stopping.signal,
-      consumers: this.#consumers,
-      sinks: () => this.sinks,
-      isStoreCopied: options.record?.copied ?? false,
       onEvent: (event) => this.#configState.observe(event),
-      beforeSave: (snapshot) => delivery.saveAhead("publisher", () => snapshot),
-      sinkBlocks: () => this.#sinks.consumers().flatMap(({ blocks }) => blocks?.listed ?? []),
       identified: (source, server) => {
         if (this.#configState.setServer(source, server)) this.#discovery.sessions.refresh();
       },
@@ -247,7 +238,7 @@ export class Daemon implements AsyncDisposable {
 
   /** The open receiver addresses, for sources. */
   get receiverAddresses(): readonly string[] {
-    return openAddresses(this.#sources.ports);
+    return openAddresses(this.#sources.listener.ports);
   }
 
   /** The URL of the admin listener. */
@@ -380,7 +371,7 @@ export class Daemon implements AsyncDisposable {
     this.#shared.sender.cutAfter(stalled);
     await step(this.#discovery.open(settings));
     await step(this.#sources.open(settings));
-    throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.ports }, settings);
+    throwIfIdle({ listen: this.#discovery.ports, receive: this.#sources.listener.ports }, settings);
     await step(this.#adminService.open(settings));
     this.#allow(settings);
   }
@@ -448,7 +439,7 @@ export class Daemon implements AsyncDisposable {
       sessions: () => this.#discovery.sessions.list(),
       sinks: () => this.sinks,
       consumers,
-      ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.ports }),
+      ports: () => ({ listen: this.#discovery.ports, receive: this.#sources.listener.ports }),
       clientCertificates: () => this.#clientCertificates.list(),
       sources: () => this.#sources.statuses(this.#holds.list()),
       fleet: () =>

@@ -4,6 +4,7 @@ import { programId } from "../../base/util/program_id.ts";
 import { systemSlices } from "../../base/util/slices.ts";
 import { resolveHost } from "../../core/net/dial/dial_target.ts";
 import type { NamespaceRecord, StatefulSinkServices } from "../../core/plugin/sink_host.ts";
+import type { Overlay } from "../../core/rollout/overlay.ts";
 import type { RolloutStore } from "../../core/rollout/rollout_store.ts";
 import { IstiodStages, type IstiodStagesOptions } from "../../core/rollout/stages/istiod_stages.ts";
 import type { StoredStages } from "../../core/rollout/stages/stored.ts";
@@ -14,6 +15,7 @@ import {
   isIstiod,
   type SessionObserver,
 } from "../../core/server/session/session_info.ts";
+import type { Sessions } from "../../core/server/session/sessions.ts";
 import type { CacheFolder } from "../../core/store/cache_folder.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
 import { IstiodWatch, type StoredIstiod } from "./istiod_watch.ts";
@@ -57,8 +59,17 @@ interface DeliveryHooks
   readonly pulledFrom: (server: string) => readonly string[];
 }
 
+/** The delivery, as the sources and their tunnels use it. */
+export interface Downstream {
+  readonly overlay: Overlay;
+  /** The discovery streams, whose responses a warm-up withholds. */
+  readonly sessions: Sessions;
+  readonly sinks: Pick<SinkManager, "status">;
+  consumers(): readonly Consumer[];
+}
+
 /** Holds the rollout, its overlay, the discovery server and the sinks. The daemon runs them. */
-export class Delivery {
+export class Delivery implements Downstream {
   readonly rollouts: RolloutController;
   readonly stages: IstiodStages;
   readonly istiods: IstiodWatch;
@@ -67,8 +78,6 @@ export class Delivery {
   readonly discovery: DiscoveryServer;
   readonly storedViews: StoredViews;
   readonly sinks: SinkManager;
-  readonly consumers =
-    (): Consumer[] => [...this.discovery.sessions.list(), ...this.sinks.consumers()];
 
   constructor(shared: SharedParts, options: DeliveryOptions, hooks: DeliveryHooks) {
     const { log, folder, commands, telemetry } = shared;
@@ -176,6 +185,19 @@ export class Delivery {
         unresolved: logUnresolved(log, commands.offline),
       },
     }, hooks.sinkFor);
+  }
+
+  get overlay(): Overlay {
+    return this.live.overlay;
+  }
+
+  get sessions(): Sessions {
+    return this.discovery.sessions;
+  }
+
+  /** Returns the discovery streams, and the sinks that have none. */
+  consumers(): Consumer[] {
+    return [...this.sessions.list(), ...this.sinks.consumers()];
   }
 
   /** Saves what the stages need, here and at receivers, if a restart finds these snapshots. */

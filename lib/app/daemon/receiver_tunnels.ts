@@ -11,7 +11,6 @@ import type { Resource } from "../../base/model/resource.ts";
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import { ListenError } from "../../core/net/listen/listener.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
-import type { Overlay } from "../../core/rollout/overlay.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
 import { TUNNEL_KINDS } from "../../sites/tunnel/marks.ts";
 import { bypassingClients } from "../../sites/tunnel/mesh_bypass.ts";
@@ -21,24 +20,21 @@ import { refuseOwnPorts } from "../../sites/tunnel/own_ports.ts";
 import { PortKeeper } from "../../sources/receiver/single/tunnel/port_keeper.ts";
 import { SentHosts } from "../../sources/receiver/single/tunnel/sent_hosts.ts";
 import { endpointsOf } from "../../sites/tunnel/targets.ts";
-import { TunnelHub, type TunnelHubOptions } from "../../sites/tunnel/transport/hub.ts";
+import { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
 import type { SharedParts } from "./shared_parts.ts";
+import type { Downstream } from "./delivery.ts";
+import type { Destination } from "./destination.ts";
 import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
+import type { ReceiverListener } from "../../sources/receiver/stream/listener.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
-/** The parts of the daemon, other than the sources, that tunnels use. */
-export interface TunnelHost extends Pick<SharedParts, "log" | "limiter" | "cache" | "telemetry"> {
+export interface ReceiverTunnelsOptions {
+  readonly shared: Pick<SharedParts, "log" | "limiter" | "cache" | "telemetry">;
   readonly file: StateFile<PortLease>;
-  readonly isStoreCopied: boolean;
-  readonly overlay: Overlay;
-  readonly pause: () => Disposable;
-  readonly consumers: () => readonly Consumer[];
-  readonly sinks: () => readonly SinkStatus[];
-}
-
-export interface ReceiverTunnelsOptions extends TunnelHost, Pick<TunnelHubOptions, "authorize"> {
   readonly sources: Sources;
-  readonly backend: () => ReceiverBackend;
+  readonly listener: Pick<ReceiverListener, "authorizeTunnel">;
+  readonly destination: Pick<Destination, "backends" | "pause">;
+  readonly delivery: Downstream;
 }
 
 /** The time that open connections get to finish at shutdown, in milliseconds. */
@@ -57,16 +53,16 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   /** Without settings, it only withdraws stored endpoints. Throws a ListenError for a bad address. */
   constructor(configured: TunnelSettings | undefined, options: ReceiverTunnelsOptions) {
     const settings = configured && expanded(configured);
-    this.#options = options;
+    const { shared, delivery } = this.#options = options;
     this.#settings = settings;
-    this.#findingLog = new FindingLog(options.log, { category: "tunnel" });
+    this.#findingLog = new FindingLog(shared.log, { category: "tunnel" });
     this.hub = settings && this.#createHub(settings);
     this.routes = new LocalRoutes({
       keeper: settings && this.#createKeeper(settings),
       address: settings?.address,
       clock: monotonicClock,
-      served: () => options.overlay.unmapped(),
-      isDelivered: () => isDelivered(options.consumers(), options.sinks()),
+      served: () => delivery.overlay.unmapped(),
+      isDelivered: () => isDelivered(delivery.consumers(), delivery.sinks.status()),
       displaced: () =>
         (this.hub?.displacedRoutes() ?? [])
           .filter((name) => name.startsWith(OWN_ROUTES)).map((name) =>
@@ -86,8 +82,8 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   }
 
   /** Opens the stored ports. Await it before any peer or sink is served. */
-  async start(): Promise<void> {
-    const { sources, overlay, isStoreCopied } = this.#options;
+  async start(isStoreCopied: boolean): Promise<void> {
+    const { sources, delivery: { overlay } } = this.#options;
     for (const [name, collections] of sources.inboundSets()) this.routes.offer(name, collections);
     overlay.setAddressMap((snapshot) => this.routes.endpoints.of(snapshot));
     this.#subscription = overlay.subscribe(() => this.routes.servedChanged());
@@ -97,9 +93,9 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
 
   /** Pauses publishing, so that new endpoints appear with their ports. */
   offered(source: string, collections: Collections | undefined): void {
-    const published = this.#options.backend().publishesSources ? collections : undefined;
+    const published = this.#backend.publishesSources ? collections : undefined;
     if (!this.routes.offer(source, published)) return;
-    const pause = this.#options.pause();
+    const pause = this.#options.destination.pause();
     void this.routes.update().finally(() => pause[Symbol.dispose]());
   }
 
@@ -109,7 +105,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   }
 
   open(site: string): TunnelStream {
-    const { publishesSources } = this.#options.backend();
+    const { publishesSources } = this.#backend;
     const hosts = new SentHosts(site);
     const added = this.routes.addStream(hosts);
     return {
@@ -137,11 +133,11 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
 
   /** A replica also forgets a source whose configuration stream has moved, but may have its tunnel. */
   forgotten(source: string): void {
-    if (this.#options.backend().hasAllSources) this.hub?.forget(source);
+    if (this.#backend.hasAllSources) this.hub?.forget(source);
   }
 
   findings(): Finding[] {
-    const streams = this.#options.consumers().filter(({ key }) => key !== undefined);
+    const streams = this.#options.delivery.consumers().filter(({ key }) => key !== undefined);
     return this.routes.findings(streams.some(({ kind }) => kind === "istio"));
   }
 
@@ -150,13 +146,17 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
     await Promise.all([this.routes[Symbol.asyncDispose](), this.hub?.drain(DRAIN_TIMEOUT)]);
   }
 
+  get #backend(): ReceiverBackend {
+    return this.#options.destination.backends.current;
+  }
+
   #refresh(): void {
-    const { cache, overlay } = this.#options;
-    if (cache.current !== undefined) overlay.refresh([], monotonicClock.now());
+    const { shared, delivery } = this.#options;
+    if (shared.cache.current !== undefined) delivery.overlay.refresh([], monotonicClock.now());
   }
 
   #createHub({ address, forwarded, connectionsPerSite, mesh }: TunnelSettings): TunnelHub {
-    const { authorize, limiter, log, telemetry } = this.#options;
+    const { limiter, log, telemetry } = this.#options.shared;
     const logger = log.logger("tunnel");
     // The address may appear later, as a virtual IP does.
     const addressProblem = () => forwarded ? undefined : whyNotLocal(address);
@@ -168,12 +168,12 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
       connectionsPerSite,
       refusedClients: bypassingClients({ mesh }),
       limiter,
-      authorize: (peer) => {
-        const verdict = authorize(peer);
+      authorize: ({ identity }) => {
+        const verdict = this.#options.listener.authorizeTunnel(identity);
         const refused = "source" in verdict ? addressProblem() : undefined;
         return refused === undefined ? verdict : { refused };
       },
-      placementOf: (source) => this.#options.backend().placementOf(source),
+      placementOf: (source) => this.#backend.placementOf(source),
       onClosed: (site, connection) => telemetry.connections.record({ site }, connection),
       onBackendChange: ({ source, target: backend }, reason) => {
         if (reason === undefined) logger.info("a backend is reachable again", { source, backend });
@@ -187,7 +187,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
   }
 
   #createKeeper(settings: TunnelSettings): PortKeeper {
-    const { file, sources, backend } = this.#options;
+    const { file, sources } = this.#options;
     return new PortKeeper({
       settings,
       file,
@@ -199,7 +199,7 @@ export class ReceiverTunnels implements SourceTunnels, AsyncDisposable {
         );
         return this.hub!.setRoutes(
           OWN_ROUTES + site,
-          new Map(backend().publishesSources ? routes : []),
+          new Map(this.#backend.publishesSources ? routes : []),
         );
       },
     });

@@ -2,17 +2,11 @@
 import { truncate } from "../../base/util/text.ts";
 import { siteSourceName } from "../../sources/ingest/source_rules.ts";
 import type { Sources } from "../../sources/ingest/sources.ts";
+import type { MergeController } from "../../sources/merge/merge_controller.ts";
 import type { Hidden } from "../../sources/merge/union.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
-import type { HeldCandidate } from "../../core/publish/types.ts";
 import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
 import type { LostConflicts, ServingReport } from "../../core/server/services/admission.ts";
-
-/** The decisions of the guard and the union about the updates of sources. */
-export interface Verdicts {
-  readonly held: () => readonly HeldCandidate[];
-  readonly hidden: (source: string) => Iterable<Hidden>;
-}
 
 /** Resources named per cause. The rest are only counted. */
 const MAX_EXAMPLES = 5;
@@ -27,8 +21,8 @@ const MAX_TEXT = 500;
  */
 export function reportServing(
   name: string,
-  sources: Pick<Sources, "standing">,
-  verdicts: Verdicts,
+  sources: Pick<Sources, "standing" | "holds">,
+  merge: Pick<MergeController, "hidden">,
   { hasAllSources }: Pick<ReceiverBackend, "hasAllSources">,
 ): ServingReport | undefined {
   const standing = sources.standing(name);
@@ -44,9 +38,9 @@ export function reportServing(
   // The site's holds and conflicts concern another member's resources unless the two sets are equal.
   if (differing) return { refused, standby, conflicts: [] };
   const part = site === undefined ? name : siteSourceName(site);
-  const hold = verdicts.held().find((one) => one.part === part);
+  const hold = sources.holds().find((one) => one.part === part);
   const held = hold && { id: hold.id, removed: hold.verdict.removed, of: hold.verdict.of };
-  const conflicts = summarize(verdicts.hidden(part));
+  const conflicts = summarize(merge.hidden(part));
   const hasProblem = (refused ?? held ?? blocked) !== undefined || conflicts.length > 0;
   if (!isConnected && !hasProblem) return undefined;
   return { refused, standby, held, blocked, conflicts };

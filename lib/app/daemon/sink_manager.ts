@@ -11,6 +11,7 @@ import type { Member } from "../../core/rollout/member.ts";
 import * as kinds from "../kinds/sinks.ts";
 import type { Hold } from "../../core/publish/types.ts";
 import type { Alert } from "../../base/model/alerts.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
 import { whyDown } from "../../base/model/tunnel.ts";
 import type { Lag } from "../../core/plugin/sink_member.ts";
 import { monotonicTimeOf } from "../../base/util/monotonic_time.ts";
@@ -99,6 +100,11 @@ export class SinkManager implements AsyncDisposable {
   /** Returns the sinks that are not discovery streams. */
   consumers(): Consumer[] {
     return this.#sinks.tasks.flatMap((sink) => sink.consumer() ?? []);
+  }
+
+  /** Returns the objects that those sinks have not written. */
+  blockedObjects(): BlockedObject[] {
+    return this.consumers().flatMap(({ blocks }) => blocks?.listed ?? []);
   }
 
   /** Peers identify this process by `instance`, so a new one restarts every sink. */

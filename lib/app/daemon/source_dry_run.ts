@@ -5,7 +5,7 @@ import { dryRunInUnion } from "../../sources/ingest/dry_run.ts";
 import { HostCompletion } from "../../sources/ingest/host_completion.ts";
 import type { AcceptedPush } from "../../sources/ingest/received.ts";
 import { prepareAdmission } from "../../sources/ingest/source_admission.ts";
-import type { SourceServices } from "../../sources/ingest/source_context.ts";
+import type { SourceMerge } from "../../sources/ingest/source_context.ts";
 import { policyOf, siteSourceName, type SourceRules } from "../../sources/ingest/source_rules.ts";
 import { emptySet } from "../../sources/ingest/source_set.ts";
 import type { Sources } from "../../sources/ingest/sources.ts";
@@ -29,12 +29,13 @@ import { type PortLease, PortTable } from "../../sites/tunnel/port_table.ts";
 import { endpointsOf, targetsOf } from "../../sites/tunnel/targets.ts";
 import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
 
-export interface DryRunHost extends Pick<SourceServices, "allowed"> {
+export interface DryRunHost {
   readonly settings: Settings;
   /** With the rules of invited sites. */
   readonly rules: SourceRules;
   readonly backend: ReceiverBackend;
   readonly sources: Pick<Sources, "has" | "inboundSets">;
+  readonly merge: Pick<SourceMerge, "allow" | "conflictsOf">;
   readonly tunnels: Pick<SourceTunnels, "refusal"> | undefined;
   /** The tunnel ports of a single receiver. */
   readonly portLeases: readonly PortLease[];
@@ -74,7 +75,7 @@ async function judge(
   sent: readonly AcceptedPush[],
   signal: AbortSignal,
 ): Promise<DryRun> {
-  const { settings, rules, backend, sources } = host;
+  const { settings, rules, backend, sources, merge } = host;
   const grants = policyOf(source, rules);
   if (grants === undefined) throw new Error(`no rule allows source ${source.name}`);
   const owner = grants.site === undefined ? source.name : siteSourceName(grants.site);
@@ -110,13 +111,13 @@ async function judge(
   // 3. So does the union of a single receiver. It ranks a source by its limits, also a new one.
   using undo = new DisposableStack();
   if (!sources.has(owner)) {
-    host.allowed(owner, rankingNamespaces(grants), grants.confined);
-    undo.defer(() => host.allowed(owner, []));
+    merge.allow(owner, rankingNamespaces(grants), grants.confined);
+    undo.defer(() => merge.allow(owner, []));
   }
   const tunnel = source.mayTunnel ? settings.receive?.tunnel : undefined;
   const result = dryRunInUnion({
     stored: sources.inboundSets().get(owner) ?? new Map(),
-    others: backend.conflictsOf(owner)!,
+    others: merge.conflictsOf(owner)!,
     guardLimit: settings.push.guard,
     blocked: tunnel === undefined ? [] : withoutPorts(sent, owner, tunnel, host.portLeases),
     grants,

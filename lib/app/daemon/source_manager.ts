@@ -5,80 +5,73 @@ import type { StatusSource } from "../admin/status.ts";
 import type { ReceiveSettings, Settings, SourceSettings } from "../../base/model/settings.ts";
 import { ValidationWorker } from "../../sources/ingest/validate/push_validator.ts";
 import type { SourceStore } from "../../sources/ingest/received.ts";
-import type { SourceEvent, SourceStatus } from "../../sources/ingest/source_events.ts";
+import type { SourceStatus } from "../../sources/ingest/source_events.ts";
 import type { SourceRules } from "../../sources/ingest/source_rules.ts";
-import { Sources, type SourcesOptions } from "../../sources/ingest/sources.ts";
+import { Sources } from "../../sources/ingest/sources.ts";
 import { staleSourceAlerts } from "../../sources/ingest/stale_sources.ts";
-import type { SharedEntry } from "../../sources/merge/shared_entry.ts";
 import type { Overlap } from "../../sources/merge/union.ts";
-import { Warmup, type WarmupOptions } from "../../sources/ingest/warmup.ts";
+import { Warmup } from "../../sources/ingest/warmup.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
-import type { HeldCandidate, Hold } from "../../core/publish/types.ts";
+import type { HeldCandidate, Hold, HoldEvent } from "../../core/publish/types.ts";
 import { resourceCount, type Snapshot } from "../../core/snapshot/snapshot.ts";
-import type { ListenerStatus } from "../../core/net/listen/listeners.ts";
 import { Supervisor } from "../../base/util/supervisor.ts";
-import type { Suggest } from "../../base/util/shell.ts";
-import type { Logger } from "../../base/log/log.ts";
 import { shortHostDomain } from "../../base/model/full_host.ts";
 import { pluginOf } from "../../core/plugin/plugin.ts";
 import { RunningSource } from "../../sources/plugin/running_source.ts";
 import type { Source, SourceDefaults, SourceStreams } from "../../sources/plugin/source.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import * as kinds from "../kinds/sources.ts";
-import { reportServing, type Verdicts } from "./serving_report.ts";
+import { reportServing } from "./serving_report.ts";
 import { sourceStatuses } from "./source_status.ts";
-import {
-  ReceiverListener,
-  type ReceiverListenerOptions,
-} from "../../sources/receiver/stream/listener.ts";
+import { ReceiverListener } from "../../sources/receiver/stream/listener.ts";
 import type { DryRunJudge } from "../../sources/receiver/stream/dry_runs.ts";
 import type { Alert } from "../../base/model/alerts.ts";
-import type { SourceConflicts, UnionChanges } from "../../sources/ingest/source_context.ts";
 import type { BlockedAt } from "../admin/blocked.ts";
 import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { type TlsTarget, tlsTargetsIn } from "../../core/snapshot/tls_targets.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import { ownershipAlerts } from "../../sources/ingest/ownership_alerts.ts";
-import type { Enrolment, EnrolmentOptions } from "./enrolment.ts";
+import type { Enrolment } from "./enrolment.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import type { Outage } from "./fleet/edge_report.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import type { ReceiverBackend } from "../../sources/receiver/backend.ts";
-import { Backends, clusterOf } from "./backends.ts";
-import type { StateFile } from "../../core/store/state_file.ts";
-import type { ReceiverTunnels, TunnelHost } from "./receiver_tunnels.ts";
+import { type Backends, clusterOf } from "./backends.ts";
+import type { StoredConfigRecord } from "../../core/store/config_record.ts";
+import type { StateFile, WarmupMarker } from "../../core/store/state_file.ts";
+import type { ReceiverTunnels } from "./receiver_tunnels.ts";
 import type { TunnelStatus } from "../../base/model/tunnel.ts";
 import { hasStandIns } from "../../sources/ingest/tunnelled.ts";
 import { RECONNECT_PHRASES } from "../../base/model/wire_phrases.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
+import type { SitePresence } from "../../base/model/shared_hosts.ts";
+import { resolveHost } from "../../core/net/dial/dial_target.ts";
+import type { PortLease } from "../../sites/tunnel/port_table.ts";
+import { hasAdsClient } from "../../sources/xds/node.ts";
+import type { Downstream } from "./delivery.ts";
+import type { Destination } from "./destination.ts";
+import { portOptions, type SharedParts } from "./shared_parts.ts";
+import { logTokenProblems, reportWarmup } from "./telemetry/source_log.ts";
 
-export interface SourceManagerOptions
-  extends
-    Omit<ReceiverListenerOptions, "connector" | "validate" | "serving" | "dryRun" | "backend"> {
-  readonly verdicts: Verdicts;
-  readonly conflictsOf: (name: string) => SourceConflicts;
-  readonly sharedEntries: () => Iterable<SharedEntry>;
-  readonly takeChanges: () => UnionChanges;
-  readonly store: SourceStore;
-  /** Stores the reports of a single receiver's sources. */
-  readonly contacts: StateFile<unknown>;
-  readonly warmup: Omit<WarmupOptions, "clock" | "sources">;
-  /** Publishes a source's resources; see `Publisher.offer`. */
-  readonly offer: SourcesOptions["offer"];
-  readonly guardLimit: SourcesOptions["guardLimit"];
-  readonly onHold: SourcesOptions["onHold"];
-  readonly pause: SourcesOptions["pause"];
-  /** Called with the namespaces that a source may write to. */
-  readonly allowed: SourcesOptions["allowed"];
-  readonly granted: SourcesOptions["granted"];
-  readonly onEvent: (event: SourceEvent) => void;
-  readonly suggest: Suggest;
-  /** Builds commands that read the configuration. */
-  readonly offline: Suggest;
+export interface SourceManagerOptions {
+  /** The store's folder, also while snapshots are kept in memory only. */
+  readonly storeFolder: string;
+  /** The record found at startup, which says whether the store was copied. */
+  readonly record: StoredConfigRecord | undefined;
+  /** Stores the resources received from other sources. */
+  readonly sources: SourceStore;
+  readonly warmup: WarmupMarker;
+  readonly tunnelPorts: StateFile<PortLease>;
   readonly workerUrl: string;
-  readonly pullLog: Logger;
-  readonly sites: Pick<EnrolmentOptions, "folder" | "storeFolder" | "log">;
-  readonly tunnelHost: TunnelHost;
-  readonly streams: Omit<SourceStreams, "connector" | "validate" | "sender">;
+}
+
+/** The parts of the daemon that the sources call. */
+export interface SourceNeighbours {
+  readonly destination: Destination;
+  readonly delivery: Downstream;
+  /** Must not throw. */
+  readonly onHold: (event: HoldEvent) => void;
+  readonly identified: NonNullable<SourceStreams["identified"]>;
 }
 
 /** The settings whose change restarts an entry of `include`. */
@@ -94,16 +87,14 @@ const UNUSED_DEFAULTS: SourceDefaults = { namespace: "", exportTo: [] };
 /** Receives resources from remote sources. Disposing it closes all streams. */
 export class SourceManager implements AsyncDisposable {
   readonly sources: Sources;
-  readonly #backends: Backends;
-  readonly #suggest: Suggest;
-  readonly #offline: Suggest;
+  readonly listener: ReceiverListener;
+  readonly #shared: SharedParts;
+  readonly #options: SourceManagerOptions;
+  readonly #neighbours: SourceNeighbours;
   readonly #warmup: Warmup;
   readonly #validator: ValidationWorker;
-  readonly #listener: ReceiverListener;
   readonly #pulls: Supervisor<PullKey, RunningSource>;
-  readonly #sites: SourceManagerOptions["sites"];
   readonly #closing = new AbortController();
-  readonly #tunnelHost: TunnelHost;
   #tunnels: ReceiverTunnels | undefined;
   #tunnelKey: string | undefined;
   #enrolment: Enrolment | undefined;
@@ -113,68 +104,23 @@ export class SourceManager implements AsyncDisposable {
   #tlsTargets: readonly TlsTarget[] = [];
   #guardLimit = 1;
 
-  constructor(options: SourceManagerOptions) {
-    this.#suggest = options.suggest;
-    this.#offline = options.offline;
-    this.#sites = options.sites;
-    this.#tunnelHost = options.tunnelHost;
-    this.#backends = new Backends({
-      log: options.tunnelHost.log,
-      file: options.contacts,
-      offer: options.offer,
-      conflictsOf: options.conflictsOf,
-      sharedEntries: options.sharedEntries,
-      sources: () => this.sources,
-      listener: () => this.#listener,
-      streams: () => this.#listener.streams,
-      tunnels: () => this.#tunnels,
-    });
-    this.sources = new Sources({
-      suggest: options.suggest,
-      store: options.store,
-      clock: monotonicClock,
-      offer: (name, collections, offer) => this.backend.offer(name, collections, offer),
-      guardLimit: () => this.backend.publishesSources ? options.guardLimit() : 1,
-      onHold: options.onHold,
-      tunnels: () => this.#tunnels,
-      isIpv6Mesh: () => this.#isIpv6Mesh,
-      conflictsOf: (name) => this.backend.conflictsOf(name),
-      takeChanges: options.takeChanges,
-      pause: options.pause,
-      allowed: options.allowed,
-      granted: options.granted,
-      onEvent: (event) => {
-        options.onEvent(event);
-        if (event.kind === "synced") this.#warmup.synced(event.name);
-        if (event.kind === "forgotten") {
-          this.#warmup.forgotten(event.name);
-          this.#tunnels?.forgotten(event.name);
-        }
-      },
-    });
-    this.#warmup = new Warmup({ ...options.warmup, clock: monotonicClock, sources: this.sources });
-    const { workerUrl } = options;
+  constructor(shared: SharedParts, options: SourceManagerOptions, neighbours: SourceNeighbours) {
+    this.#shared = shared;
+    this.#options = options;
+    this.#neighbours = neighbours;
     this.#validator = new ValidationWorker({
-      createWorker: () => spawnWorker(workerUrl, "validate"),
+      createWorker: () => spawnWorker(options.workerUrl, "validate"),
     });
-    const { validate } = this.#validator;
-    this.#listener = new ReceiverListener({
-      ...options,
-      connector: this.sources,
-      validate,
-      backend: () => this.backend,
-      onClosed: (stream) => this.#backends.closed(stream),
-      serving: (name) => reportServing(name, this.sources, options.verdicts, this.backend),
-      dryRun: (...call) => this.#dryRun(options, ...call),
+    this.sources = this.#createSources();
+    this.#warmup = new Warmup({
+      clock: monotonicClock,
+      marker: options.warmup,
+      sources: this.sources,
+      publisher: neighbours.destination,
+      withhold: reportWarmup(shared.log, neighbours.delivery.sessions.withholding),
     });
-    const { folder, sender, pullLog: log } = options;
-    const streams = { ...options.streams, connector: this.sources, validate, sender };
-    const guardLimit = () => this.#guardLimit;
-    const host = { folder, log, streams, guardLimit, clock: monotonicClock, random: Math.random };
-    this.#pulls = new Supervisor(({ config, ...settings }) => {
-      const source = pluginOf<Source>(kinds, config.kind ?? "xds");
-      return new RunningSource(source, config, { ...host, ...settings });
-    });
+    this.listener = this.#createListener();
+    this.#pulls = this.#createPulls();
   }
 
   get backend(): ReceiverBackend {
@@ -184,11 +130,6 @@ export class SourceManager implements AsyncDisposable {
   /** Whether a source that warm-up gave up on is still missing. */
   get isMissingSources(): boolean {
     return this.#warmup.alerts().length > 0;
-  }
-
-  /** The receiver ports. */
-  get ports(): readonly ListenerStatus[] {
-    return this.#listener.ports;
   }
 
   /** Undefined unless tunnels are on, or the store has tunnelled objects. */
@@ -235,7 +176,7 @@ export class SourceManager implements AsyncDisposable {
   statuses(held: readonly HeldCandidate[]): readonly StatusSource[] {
     return sourceStatuses({
       known: this.sources.status(),
-      streams: this.#listener.streams,
+      streams: this.listener.streams,
       pulls: this.#pulls.tasks.map((source) => source.status()),
       held,
       findings: this.findings(),
@@ -247,6 +188,19 @@ export class SourceManager implements AsyncDisposable {
     return this.#currentVerdicts().flatMap(({ name, blocks }) =>
       blocks ? [{ source: name, blocks }] : []
     );
+  }
+
+  /** Returns the objects of a source that lack a tunnel port or wait for a confirmation. */
+  blocksOf(source: string): BlockedObject[] {
+    return [...this.#tunnels?.routes.blocksOf(source) ?? [], ...this.sources.heldObjects(source)];
+  }
+
+  presence(): SitePresence[] {
+    return this.sources.presence((name) => this.backend.leftAt?.(name));
+  }
+
+  isAway(name: string): boolean {
+    return this.sources.isAway(name);
   }
 
   /** Returns the findings of the `include` entries. */
@@ -263,14 +217,15 @@ export class SourceManager implements AsyncDisposable {
   alerts(overlaps: () => readonly Overlap[]): Alert[] {
     const ownership = ownershipAlerts(this.#currentVerdicts());
     if (!this.backend.hasAllSources) return ownership;
+    const { admin, offline } = this.#shared.commands;
     const stale = staleSourceAlerts(
       this.sources.areAllConnected ? [] : this.sources.status(),
       overlaps,
       monotonicClock.now(),
-      this.#suggest,
+      admin,
     );
-    const down = this.#pulls.tasks.flatMap((one) => one.alerts(this.#offline));
-    return [...this.#warmup.alerts(this.#suggest), ...stale, ...down, ...ownership];
+    const down = this.#pulls.tasks.flatMap((one) => one.alerts(offline));
+    return [...this.#warmup.alerts(admin), ...stale, ...down, ...ownership];
   }
 
   /** A replica's facts about a source that has left are out of date: another replica may have it. */
@@ -300,14 +255,16 @@ export class SourceManager implements AsyncDisposable {
     const key = enrol && canonicalJson([enrol, clusterOf(settings) ?? {}]);
     if (key === this.#enrolmentKey) return;
     this.#enrolmentKey = key;
-    await this.#listener[Symbol.asyncDispose]();
+    await this.listener[Symbol.asyncDispose]();
     await this.#enrolment?.[Symbol.asyncDispose]();
     this.#enrolment = undefined;
     if (enrol === undefined) return;
     const { Enrolment } = await import("./enrolment.ts");
     this.#closing.signal.throwIfAborted();
     this.#enrolment = new Enrolment(settings, {
-      ...this.#sites,
+      folder: this.#shared.folder,
+      storeFolder: this.#options.storeFolder,
+      log: this.#shared.log.logger("enrol"),
       sources: this.sources,
       contacts: ({ receive }) => receive ? this.backend.contacts(receive).contacts : [],
       onRefused: (dial) => this.backend.refused?.(dial),
@@ -325,18 +282,19 @@ export class SourceManager implements AsyncDisposable {
   async loadTunnels({ receive }: Settings): Promise<void> {
     const key = canonicalJson(receive?.tunnel ?? {});
     if (key === this.#tunnelKey) return;
-    await this.#listener[Symbol.asyncDispose]();
+    await this.listener[Symbol.asyncDispose]();
     await this.#tunnels?.[Symbol.asyncDispose]();
     if (receive?.tunnel || this.#tunnels || this.sources.inboundSets().values().some(hasStandIns)) {
       const { ReceiverTunnels } = await import("./receiver_tunnels.ts");
       this.#closing.signal.throwIfAborted();
       this.#tunnels = new ReceiverTunnels(receive?.tunnel, {
-        ...this.#tunnelHost,
+        ...this.#neighbours,
+        shared: this.#shared,
+        file: this.#options.tunnelPorts,
         sources: this.sources,
-        backend: () => this.backend,
-        authorize: ({ identity }) => this.#listener.authorizeTunnel(identity),
+        listener: this.listener,
       });
-      await this.#tunnels.start();
+      await this.#tunnels.start(this.#options.record?.copied ?? false);
       this.#closing.signal.throwIfAborted();
     }
     this.#tunnelKey = key;
@@ -365,7 +323,7 @@ export class SourceManager implements AsyncDisposable {
     this.#configurePulls(settings);
     if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
     if (isNewBackend) {
-      this.#listener.endStreams(`the receiver's sinks have ${RECONNECT_PHRASES.unavailable}`);
+      this.listener.endStreams(`the receiver's sinks have ${RECONNECT_PHRASES.unavailable}`);
     }
   }
 
@@ -378,21 +336,92 @@ export class SourceManager implements AsyncDisposable {
     if (this.#settings !== undefined) this.#configurePulls(this.#settings);
   }
 
+  #createSources(): Sources {
+    const { commands, telemetry } = this.#shared;
+    const { destination, onHold } = this.#neighbours;
+    return new Sources({
+      clock: monotonicClock,
+      store: this.#options.sources,
+      suggest: commands.admin,
+      publisher: destination,
+      merge: destination,
+      tunnels: () => this.#tunnels,
+      isIpv6Mesh: () => this.#isIpv6Mesh,
+      onHold,
+      onEvent: (event) => {
+        telemetry.sources(event);
+        if (event.kind === "synced") this.#warmup.synced(event.name);
+        if (event.kind === "forgotten") {
+          this.#warmup.forgotten(event.name);
+          this.#tunnels?.forgotten(event.name);
+        }
+      },
+    });
+  }
+
+  #createListener(): ReceiverListener {
+    const { log, sender, serving, telemetry } = this.#shared;
+    const { destination } = this.#neighbours;
+    return new ReceiverListener({
+      ...portOptions(this.#shared, "receive"),
+      sender,
+      state: serving,
+      observer: telemetry.receiver,
+      tokenProblem: logTokenProblems(log),
+      connector: this.sources,
+      validate: this.#validator.validate,
+      backend: () => this.backend,
+      onClosed: (stream) => this.#backends.closed(stream),
+      serving: (name) => reportServing(name, this.sources, destination, this.backend),
+      dryRun: (...call) => this.#dryRun(...call),
+    });
+  }
+
+  #createPulls(): Supervisor<PullKey, RunningSource> {
+    const { folder, log, sender, dial, telemetry } = this.#shared;
+    const { delivery, identified } = this.#neighbours;
+    const streams = {
+      connector: this.sources,
+      validate: this.#validator.validate,
+      sender,
+      dial,
+      resolve: resolveHost,
+      observer: telemetry.pulls,
+      identified,
+      hasClient: (node: string, address: string) =>
+        hasAdsClient(delivery.sessions.list(), node, address),
+    };
+    const host = {
+      folder,
+      log: log.logger("pull"),
+      streams,
+      guardLimit: () => this.#guardLimit,
+      clock: monotonicClock,
+      random: Math.random,
+    };
+    return new Supervisor(({ config, ...settings }) => {
+      const source = pluginOf<Source>(kinds, config.kind ?? "xds");
+      return new RunningSource(source, config, { ...host, ...settings });
+    });
+  }
+
+  get #backends(): Backends {
+    return this.#neighbours.destination.backends;
+  }
+
   get #isIpv6Mesh(): boolean {
     return [processEnvironment("KUBERNETES_SERVICE_HOST"), this.#tunnels?.address]
       .some((address) => address?.includes(":"));
   }
 
-  async #dryRun(
-    { allowed }: SourceManagerOptions,
-    ...call: Parameters<DryRunJudge>
-  ): ReturnType<DryRunJudge> {
+  async #dryRun(...call: Parameters<DryRunJudge>): ReturnType<DryRunJudge> {
     const { dryRunOfSource } = await import("./source_dry_run.ts");
     if (this.#settings === undefined) throw new Error("the receiver is starting or stopping");
     const { backend, sources } = this;
     const settings = this.withSites(this.#settings);
     return await dryRunOfSource({
-      ...{ settings, backend, sources, allowed },
+      ...{ settings, backend, sources },
+      merge: this.#neighbours.destination,
       rules: rulesOf(settings, backend),
       tunnels: this.#tunnels,
       portLeases: this.#tunnels?.routes.leases ?? [],
@@ -417,7 +446,7 @@ export class SourceManager implements AsyncDisposable {
 
   /** Sets the receiver's access rules. They also apply to open streams. */
   configureAccess(settings: Settings): void {
-    this.#listener.allow(this.withSites(settings).receive);
+    this.listener.allow(this.withSites(settings).receive);
   }
 
   /**
@@ -425,7 +454,7 @@ export class SourceManager implements AsyncDisposable {
    * ListenError that names the setting to change.
    */
   async open(settings: Settings): Promise<void> {
-    await this.#listener.open(this.withSites(settings), this.#enrolment, this.#tunnels?.hub);
+    await this.listener.open(this.withSites(settings), this.#enrolment, this.#tunnels?.hub);
     this.configureAccess(settings); // The records may have changed meanwhile.
   }
 
@@ -440,7 +469,7 @@ export class SourceManager implements AsyncDisposable {
       saved,
       this.#pulls[Symbol.asyncDispose](),
       this.#tunnels?.[Symbol.asyncDispose](),
-      this.#listener[Symbol.asyncDispose](),
+      this.listener[Symbol.asyncDispose](),
     ]);
     await this.#enrolment?.[Symbol.asyncDispose]();
     await this.#validator[Symbol.asyncDispose]();

@@ -24,9 +24,10 @@ import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
 export interface ReplicaBackendOptions {
   readonly log: Log;
-  readonly sources: () => Pick<Sources, "delivered">;
-  readonly offer: ReceiverBackend["offer"];
-  readonly tunnels: () => { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
+  readonly receiver: {
+    readonly sources: Pick<Sources, "delivered">;
+    readonly tunnelling: { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
+  };
 }
 
 /** How long a disconnected source's set is kept, to resume from it. Milliseconds. */
@@ -50,7 +51,7 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
 
   constructor(options: ReplicaBackendOptions) {
     this.#options = options;
-    this.tunnel = () => options.tunnels()?.entrance;
+    this.tunnel = () => options.receiver.tunnelling?.entrance;
   }
 
   /** Edges must reach a replica with tunnels during an outage, so it stays in its Service. */
@@ -76,10 +77,6 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
     this.#connected?.refused(dial);
   }
 
-  /** Withdraws what this process has published as a single receiver. */
-  readonly offer: ReceiverBackend["offer"] = (name, _, options) =>
-    this.#options.offer(name, undefined, options);
-
   sinkFor(config: SinkSettings): Sink | undefined {
     if (config.name !== this.sink?.name) return undefined;
     const sink: typeof kubernetes = {
@@ -88,11 +85,6 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
       run: async (...args) => await (await import("./run.ts")).run(this, ...args),
     };
     return sink as Sink;
-  }
-
-  /** The cluster decides conflicts. */
-  conflictsOf(): undefined {
-    return undefined;
   }
 
   contacts(): Contacts {
@@ -111,7 +103,7 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
 
   listed(published: Snapshot): Snapshot {
     this.#listing ??= new ReplicaListing(this.#options.log, published.settings);
-    return this.#listing.of(published, this.#options.sources().delivered());
+    return this.#listing.of(published, this.#options.receiver.sources.delivered());
   }
 
   placementOf(source: string): TunnelPlacement {

@@ -2,7 +2,7 @@
 import type { Clock } from "../../base/util/clock.ts";
 import { Readers } from "../../base/util/indexes/readers.ts";
 import type { JudgementInputs } from "./judgement_inputs.ts";
-import type { UnionChanges } from "./source_context.ts";
+import type { SourceMerge } from "./source_context.ts";
 
 /** Milliseconds. Many changes share one review. */
 const REVIEW_DELAY = 200;
@@ -22,7 +22,7 @@ export interface Reviewed {
 export interface ReviewQueueOptions<Source> {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  readonly takeChanges: () => UnionChanges | undefined;
+  readonly merge: Pick<SourceMerge, "takeChanges">;
   /** Returns the source of that name, and the members of a site. */
   readonly servedAs: (name: string) => readonly Source[];
 }
@@ -115,8 +115,8 @@ export class ReviewQueue<Source extends Reviewed> {
   }
 
   #collect(): void {
-    const { takeChanges, servedAs } = this.#options;
-    const { keys = [], sources = [] } = takeChanges() ?? {};
+    const { merge, servedAs } = this.#options;
+    const { keys, sources } = merge.takeChanges();
     for (const [owner, changed] of keys) {
       // A source is no rival of its own.
       const rivals = this.#readers.of(changed).difference(new Set(servedAs(owner)));

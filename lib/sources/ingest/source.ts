@@ -142,8 +142,8 @@ export class KnownSource extends SourceResources {
     if (canonicalJson(grants) !== canonicalJson(this.#grants)) this.#context.outdated(this);
     this.#grants = grants;
     this.recordGrantedHosts(grants.hosts);
-    this.#context.allowed(this.name, rankingNamespaces(grants), grants.confined);
-    this.#context.granted?.(this.name, grants);
+    this.#context.merge.allow(this.name, rankingNamespaces(grants), grants.confined);
+    this.#context.merge.setGrants(this.name, grants);
     if (keep !== this.#keep) {
       this.#keep = keep;
       this.#updateExpiry();
@@ -364,7 +364,7 @@ export class KnownSource extends SourceResources {
   }
 
   #conflicts(): SourceConflicts | undefined {
-    return this.#context.conflictsOf?.(this.#servedAs);
+    return this.#context.merge.conflictsOf(this.#servedAs);
   }
 
   #updateBlocks(): void {

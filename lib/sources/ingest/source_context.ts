@@ -24,32 +24,38 @@ export interface UnionChanges {
   readonly sources: Iterable<string>;
 }
 
+/** The publisher, as the sources use it. */
+export interface SourcePublisher {
+  /** The share of a set whose loss is held. 1 disables the guard. */
+  readonly guardLimit: number;
+  /** Publishes the resources of a source that have passed its guard. See `Publisher.offer`. */
+  offer(name: string, collections: Collections | undefined, options: OfferOptions): void;
+  /** Suspends publishing until disposed, so that a set is saved first. See `Publisher.pause`. */
+  pause(): Disposable;
+}
+
+/** The merge of all sources' resources, which needs their rights and decides their conflicts. */
+export interface SourceMerge {
+  /**
+   * Takes the namespace patterns that a source may write to, before its set is offered. Empty allows
+   * all.
+   */
+  allow(name: string, namespaces: readonly string[], isConfined?: boolean): void;
+  /** Takes the grants of a source before its set is offered, and none when it is forgotten. */
+  setGrants(name: string, grants: SourceGrants | undefined): void;
+  /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
+  conflictsOf(name: string): SourceConflicts | undefined;
+  /** Returns the changes since the last call. */
+  takeChanges(): UnionChanges;
+}
+
 /** The services that the table of sources passes on from its owner. */
 export interface SourceServices {
   readonly clock: Clock;
-  /** Publishes the resources of a source that have passed its guard. See `Publisher.offer`. */
-  readonly offer: (
-    name: string,
-    collections: Collections | undefined,
-    options: OfferOptions,
-  ) => void;
-  /** Returns the share of a set whose loss is held. 1 disables the guard. */
-  readonly guardLimit: () => number;
+  readonly publisher: SourcePublisher;
+  readonly merge: SourceMerge;
   /** Must not throw. */
   readonly onHold: (event: HoldEvent) => void;
-  /** Suspends publishing until disposed, so that a set is saved first. See `Publisher.pause`. */
-  readonly pause: () => Disposable;
-  /**
-   * Called with the namespace patterns that a source may write to, before its set is offered. Empty
-   * allows all.
-   */
-  readonly allowed: (name: string, namespaces: readonly string[], isConfined?: boolean) => void;
-  /** Called with the grants of a source before its set is offered, and with none when it is forgotten. */
-  readonly granted?: ((name: string, grants: SourceGrants | undefined) => void) | undefined;
-  /** Returns the union's decisions on a source's resources. A replica has none: its cluster decides. */
-  readonly conflictsOf?: (name: string) => SourceConflicts | undefined;
-  /** Returns the changes since the last call. */
-  readonly takeChanges?: () => UnionChanges;
   /** Returns undefined while tunnels are off. */
   readonly tunnels?: () => SourceTunnels | undefined;
   /** Whether the cluster of this pod, or the address of its tunnels, is IPv6. */
@@ -59,6 +65,8 @@ export interface SourceServices {
 }
 
 export interface SourceContext<Source> extends SourceServices {
+  /** Called after each offer to the publisher. */
+  readonly offered: (name: string) => void;
   /** Saves a source. Rejects on failure. */
   readonly save: (source: StoredSource) => Promise<void>;
   /** Aborted when the table of sources is closed. */

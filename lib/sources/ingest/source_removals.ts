@@ -9,7 +9,7 @@ import type { SourceServices } from "./source_context.ts";
 import type { ForgetReason } from "./source_events.ts";
 import { isPulled, type SourceRules } from "./source_rules.ts";
 
-export interface RemovalOptions extends Pick<SourceServices, "allowed" | "granted" | "onEvent"> {
+export interface RemovalOptions extends Pick<SourceServices, "merge" | "onEvent"> {
   readonly store: SourceStore;
   readonly suggest?: Suggest;
 }
@@ -106,7 +106,7 @@ export class SourceRemovals {
 
   async #forget(source: KnownSource, why: ForgetReason): Promise<boolean> {
     const { name } = source;
-    const { allowed, onEvent, store } = this.#options;
+    const { merge, onEvent, store } = this.#options;
     this.#sources.delete(name);
     this.#sites.delete(source);
     source.retire(
@@ -115,8 +115,8 @@ export class SourceRemovals {
         : "the source was forgotten",
     );
     this.#onRemoved(source);
-    allowed(name, []); // clears its namespace limit
-    this.#options.granted?.(name, undefined);
+    merge.allow(name, []); // clears its namespace limit
+    merge.setGrants(name, undefined);
     onEvent({ kind: "forgotten", name, why });
     const before = this.#pending.get(name);
     const removing = Promise.all([before, source.saved()]).then(() => store.remove(name)).then(

@@ -21,7 +21,7 @@ import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 
 type ResourcesContext = Pick<
   SourceContext<unknown>,
-  "clock" | "signal" | "save" | "offer" | "guardLimit" | "tunnels" | "pause" | "onEvent" | "onHold"
+  "clock" | "signal" | "save" | "publisher" | "offered" | "tunnels" | "onEvent" | "onHold"
 >;
 
 type Guarding = "unguarded" | Omit<GuardOptions, "limit" | "now">;
@@ -154,7 +154,7 @@ export abstract class SourceResources {
     this.#site = site;
     this.offerAccepted();
     this.offerHeld();
-    void this.#saver.commit(this.#state, this.#context.pause());
+    void this.#saver.commit(this.#state, this.#context.publisher.pause());
   }
 
   /** Adds the resources that were served from a new member. Only for sites. */
@@ -281,7 +281,7 @@ export abstract class SourceResources {
     if (set === this.#set && this.isSaved) return undefined;
     this.#set = set;
     // Save before publishing, so that a restart does not serve less than was served before.
-    const pause = this.#context.pause();
+    const pause = this.#context.publisher.pause();
     this.#offerLatest(trusted ? "unguarded" : {});
     this.onAdopted();
     return this.#saver.commit(this.#state, pause, signal);
@@ -315,13 +315,13 @@ export abstract class SourceResources {
     options: Guarding,
     causes?: readonly Cause[],
   ): void {
-    const { clock, guardLimit, tunnels } = this.#context;
+    const { clock, publisher, tunnels } = this.#context;
     tunnels?.()?.offered(this.name, collections);
     if (options === "unguarded") this.#guarded.force(collections);
     else {
       this.#guarded.offer(collections, {
         ...options,
-        limit: guardLimit(),
+        limit: publisher.guardLimit,
         now: clock.now(),
         surroundingsOf: (before, after) => this.surroundingsOf(before, after),
       });
@@ -330,10 +330,11 @@ export abstract class SourceResources {
   }
 
   #publish(causes: readonly Cause[] | undefined): void {
-    const { clock, offer } = this.#context;
+    const { clock, publisher, offered } = this.#context;
     const { served } = this.#guarded;
-    const offered = served && withPlaceholders(served, this.#placeholders);
-    offer(this.name, offered, { changedAt: clock.now(), ...(causes && { causes }) });
+    const collections = served && withPlaceholders(served, this.#placeholders);
+    publisher.offer(this.name, collections, { changedAt: clock.now(), ...(causes && { causes }) });
+    offered(this.name);
   }
 
   get #state(): SourceState {

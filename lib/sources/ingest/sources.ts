@@ -65,28 +65,23 @@ export class Sources implements PullConnector, AsyncDisposable {
     this.#reviews = new ReviewQueue({
       clock: options.clock,
       signal: this.#end.signal,
-      takeChanges: () => options.takeChanges?.(),
+      merge: options.merge,
       servedAs: (name) => this.#servedAs(name),
     });
-    this.#options = {
-      ...options,
-      // An offer can change owners and conflicts without changing what is published.
-      offer: (name, collections, how) => {
-        options.offer(name, collections, how);
-        this.#changed(name);
-      },
-      onHold: (event) => {
-        options.onHold(event);
-        if (event.part !== undefined) this.review([event.part]);
-      },
-    };
-    this.#removals = new SourceRemovals(this.#sources, this.#sites, this.#options, (source) => {
+    this.#options = options;
+    this.#removals = new SourceRemovals(this.#sources, this.#sites, options, (source) => {
       this.#reviews.delete(source);
       this.#updateSiteOf(source);
     });
     this.#context = {
       maxSetBytes: MAX_SET_BYTES,
-      ...this.#options,
+      ...options,
+      // An offer can change owners and conflicts without changing what is published.
+      offered: (name) => this.#changed(name),
+      onHold: (event) => {
+        options.onHold(event);
+        if (event.part !== undefined) this.review([event.part]);
+      },
       save: async (source) => {
         await this.#removals.pending(source.name);
         // A member's push is acknowledged only when the copy that its site serves is saved too.
@@ -133,7 +128,8 @@ export class Sources implements PullConnector, AsyncDisposable {
     const offering = [...this.#sources.values()].filter(({ site }) => site === undefined);
     for (const source of offering) {
       const owned = ownedBefore(source, bySource.get(source.name) ?? new Map());
-      this.#options.offer(source.name, owned, options);
+      this.#options.publisher.offer(source.name, owned, options);
+      this.#changed(source.name);
     }
     for (const source of offering) source.offerAccepted(options.causes);
   }
@@ -143,7 +139,8 @@ export class Sources implements PullConnector, AsyncDisposable {
     if (this.#end.signal.aborted) return;
     const before = this.#rules;
     this.#rules = rules;
-    using _ = this.#options.pause(); // resources move between sources and sites in one snapshot
+    // Resources move between sources and sites in one snapshot.
+    using _ = this.#options.publisher.pause();
     this.#handOver(before);
     const replaced = new Set<KnownSource>();
     const unconfigured: KnownSource[] = [];
@@ -185,7 +182,7 @@ export class Sources implements PullConnector, AsyncDisposable {
       if (idle !== undefined) void this.#removals.remove(idle, "expired");
       source = this.#add({ name, set: emptySet(), firstSeen: this.#nextFirstSeen() });
     }
-    using _ = this.#options.pause();
+    using _ = this.#options.publisher.pause();
     source.applyPolicy({ ...policy, namespaces });
     this.#sites.assign(source, policy?.site);
     return source.connect(info);
@@ -375,9 +372,10 @@ export class Sources implements PullConnector, AsyncDisposable {
   }
 
   #restore(stored: StoredSource): KnownSource {
+    const { merge } = this.#options;
     const policy = policyOf(stored, this.#rules);
-    if (policy) this.#options.allowed(stored.name, rankingNamespaces(policy), policy.confined);
-    this.#options.granted?.(stored.name, policy);
+    if (policy) merge.allow(stored.name, rankingNamespaces(policy), policy.confined);
+    merge.setGrants(stored.name, policy);
     return this.#add(stored);
   }
 

@@ -5,6 +5,7 @@
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import { formatNames } from "../../core/convert/rules/names.ts";
 import { type Clock, waitAtMost } from "../../base/util/clock.ts";
+import type { Publisher } from "../../core/publish/publisher.ts";
 import { SAVE_TIMEOUT } from "../../core/publish/publisher_status.ts";
 import { type Expectation, expectedSources } from "./expected_sources.ts";
 import { Expiry } from "./expiry.ts";
@@ -20,8 +21,7 @@ export interface WarmupOptions {
   readonly clock: Clock;
   readonly marker: Pick<WarmupMarker, "load" | "save">;
   readonly sources: Pick<Sources, "find" | "status" | "isSaved">;
-  /** Resolves once all accepted pushes are published. */
-  readonly flushed: () => Promise<void>;
+  readonly publisher: Pick<Publisher, "flushed">;
   /** Sets or clears the reason for withholding responses. Called only when it changes. */
   readonly withhold: (reason: string | undefined) => void;
 }
@@ -130,7 +130,10 @@ export class Warmup implements Disposable {
   async #finish(): Promise<void> {
     this.#warming = false;
     this.#timer.stop();
-    await Promise.all([this.#options.flushed(), this.#withinBudget(this.#updateMarker())]);
+    await Promise.all([
+      this.#options.publisher.flushed(),
+      this.#withinBudget(this.#updateMarker()),
+    ]);
     if (!this.#end.signal.aborted) this.#withhold(undefined);
   }
 

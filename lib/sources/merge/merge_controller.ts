@@ -1,5 +1,5 @@
 /** Connects the union of local and remote resources to the publisher, the settings and the log. */
-import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import { RULE_KINDS, type SitePresence } from "../../base/model/shared_hosts.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { mergeModeOf, type Settings } from "../../base/model/settings.ts";
@@ -18,7 +18,26 @@ import { GroupedEntries } from "./grouped_entries.ts";
 import type { ExistingHosts, SourceGrants } from "../grants/rights.ts";
 import type { PendingEntries } from "./claim.ts";
 import type { SharedEntry } from "./shared_entry.ts";
-import { type WithdrawalOptions, Withdrawals } from "./withdrawals.ts";
+import { Withdrawals } from "./withdrawals.ts";
+import type { Clock } from "../../base/util/clock.ts";
+import type { Overlay } from "../../core/rollout/overlay.ts";
+import type { SnapshotCache } from "../../core/snapshot/cache.ts";
+
+/** Tells which sites are connected to this receiver. */
+export interface SiteConnections {
+  /** The times may precede this process. */
+  presence(): readonly SitePresence[];
+  /** The local configuration and pulled servers are never away. */
+  isAway(name: string): boolean;
+}
+
+/** The parts that are needed to withdraw an absent site's endpoints from shared hosts. */
+export interface WithdrawalParts {
+  readonly clock: Clock;
+  readonly sites: SiteConnections;
+  readonly cache: Pick<SnapshotCache, "current">;
+  readonly overlay: Pick<Overlay, "setFilter" | "refresh" | "delayedNames">;
+}
 
 /** Owns the union, which is created when the publisher requests it. */
 export class MergeController implements Disposable {
@@ -31,29 +50,21 @@ export class MergeController implements Disposable {
   readonly #holders = new ServedHolders();
   readonly #grouped = new GroupedEntries();
   readonly #dnsSenders = new DnsSenders();
-  readonly withdrawals: Withdrawals | undefined;
+  readonly #withdrawals: Withdrawals | undefined;
   #union: Union | undefined;
   #others: OtherObjects | undefined;
   #merger: Merger | undefined;
 
-  constructor(log: Log, withdrawals?: WithdrawalOptions) {
+  /** Without `parts`, no endpoint is ever withdrawn. */
+  constructor(log: Log, parts?: WithdrawalParts) {
     this.#findingLog = new FindingLog(log, { category: "source" });
-    this.withdrawals = withdrawals && new Withdrawals({
-      ...withdrawals,
-      union: () => this.#union,
-      onChanged: (restored) => {
-        for (const source of restored) {
-          log.logger("source").info("endpoints are no longer withdrawn", { source });
-        }
-        this.logFindings();
-      },
-    });
+    this.#withdrawals = parts && this.#createWithdrawals(log, parts);
   }
 
   /** Creates the merger. The publisher calls this once. Stored resources keep their owners. */
   readonly createMerger = (stored: Snapshot | undefined): Merger => {
     const served = stored === undefined ? {} : { served: stored.collections };
-    const { withdrawals } = this;
+    const withdrawals = this.#withdrawals;
     const presenceOf = withdrawals && ((source: string) => withdrawals.presenceOf(source));
     const union = new Union({ merge: "refuse", presenceOf, ...served });
     if (stored !== undefined) setMerge(union, stored.settings);
@@ -97,14 +108,14 @@ export class MergeController implements Disposable {
   finishRestore(): void {
     this.#union?.finishRestore();
     this.#currentGroups().restore(undefined);
-    this.withdrawals?.update();
+    this.#withdrawals?.update();
   }
 
   /** Applies the settings for shared hosts. Returns true if the served resources changed. */
   configure(settings: Settings): boolean {
     const before = this.#union?.collections;
     if (this.#union !== undefined) setMerge(this.#union, settings);
-    this.withdrawals?.configure(settings.receive?.withdrawAfter);
+    this.#withdrawals?.configure(settings.receive?.withdrawAfter);
     return this.#union?.collections !== before;
   }
 
@@ -113,7 +124,7 @@ export class MergeController implements Disposable {
     return [
       ...this.#union?.findings() ?? [],
       ...this.#grouped.findings(),
-      ...this.withdrawals?.findings() ?? [],
+      ...this.#withdrawals?.findings() ?? [],
     ];
   }
 
@@ -176,14 +187,35 @@ export class MergeController implements Disposable {
     return this.#holders.takeChangedKeys(this.#merger);
   }
 
-  /** Logs the conflicts, skipping those that were already logged and still exist. */
-  logFindings(): void {
+  /** Call it after each publication. It applies the withdrawals, and logs new conflicts. */
+  published(): void {
+    this.#withdrawals?.update();
     this.#findingLog.logNow(this.findings());
   }
 
   [Symbol.dispose](): void {
-    this.withdrawals?.[Symbol.dispose]();
+    this.#withdrawals?.[Symbol.dispose]();
     this.#findingLog[Symbol.dispose]();
+  }
+
+  #createWithdrawals(log: Log, { clock, sites, cache, overlay }: WithdrawalParts): Withdrawals {
+    const withdrawals = new Withdrawals({
+      clock,
+      sites: () => sites.presence(),
+      isConnected: (name) => !sites.isAway(name),
+      refresh: (names) => {
+        if (cache.current) overlay.refresh([...names, ...overlay.delayedNames()], clock.now());
+      },
+      union: () => this.#union,
+      onChanged: (restored) => {
+        for (const source of restored) {
+          log.logger("source").info("endpoints are no longer withdrawn", { source });
+        }
+        this.#findingLog.logNow(this.findings());
+      },
+    });
+    overlay.setFilter((entry) => withdrawals.filter(entry));
+    return withdrawals;
   }
 
   /** Reading the merger's collections brings the groups up to date. */

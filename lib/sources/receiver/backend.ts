@@ -10,7 +10,6 @@ import type { DryRun } from "../../base/model/dry_run.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import type { SharedHost, SiteContact, SiteReport } from "../../base/model/fleet.ts";
 import type { TunnelPlacement } from "../../base/model/tunnel.ts";
-import type { SourceConflicts, SourceServices } from "../ingest/source_context.ts";
 import type { ReceiveSettings, SinkSettings } from "../../base/model/settings.ts";
 import type { Sink } from "../../core/plugin/sink.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
@@ -102,21 +101,17 @@ export interface ReceiverBackend extends Admission {
   readonly name: "single" | "replica";
   /** False if a source that has left this process may be connected to another. */
   readonly hasAllSources: boolean;
-  /** Whether the sets of sources pass this process's guard, snapshots, pins and tunnel ports. */
+  /** Whether the sets of sources pass this process's guard, merge, snapshots, pins and tunnel ports. */
   readonly publishesSources: boolean;
   /** Replaces these settings of `receive`. */
   readonly overrides: Pick<ReceiveSettings, "keep" | "warmup">;
   /** Why edges should not be sent to this process now. */
   readonly whyNotReady: string | undefined;
 
-  /** Takes the set of a source that has passed the guard. */
-  offer: SourceServices["offer"];
   /** Returns what runs in place of a configured sink, if the back end delivers through it. */
   sinkFor(config: SinkSettings): Sink | undefined;
 
-  /** Returns the verdicts on a source's objects, unless its {@link Delivery} reports them. */
-  conflictsOf(source: string): SourceConflicts | undefined;
-  /** Judges objects without writing them. Absent if {@link conflictsOf} has the verdicts. */
+  /** Judges objects without writing them. Absent if the merge of this process judges them. */
   dryRun?(request: DryRunRequest, signal: AbortSignal): Promise<DryRun>;
   /** Returns every source of the receiver, connected or not. */
   contacts(receive: ReceiveSettings): Contacts;

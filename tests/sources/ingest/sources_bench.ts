@@ -18,6 +18,7 @@ import type { SourceEvent } from "../../../lib/sources/ingest/source_events.ts";
 import { Sources } from "../../../lib/sources/ingest/sources.ts";
 import { FakeClock, settle } from "../../base/util/fake_clock.ts";
 import { resource } from "../../core/snapshot/snapshots.ts";
+import type { SourceMerge } from "../../../lib/sources/ingest/source_context.ts";
 import type { Collections } from "../../../lib/core/snapshot/collection.ts";
 
 export const TYPE = "istio/networking/v1alpha3/serviceentries";
@@ -36,6 +37,14 @@ export const PULL: XdsSourceSettings = {
   address: "127.0.0.1:1",
   headers: {},
   namespaces: [],
+};
+
+/** A merge that finds no conflicts. */
+export const NO_MERGE: SourceMerge = {
+  allow: () => {},
+  setGrants: () => {},
+  conflictsOf: () => undefined,
+  takeChanges: () => ({ keys: new Map(), sources: [] }),
 };
 
 /** Creates a full push of exactly these names. */
@@ -88,13 +97,18 @@ export class Bench implements AsyncDisposable {
       store: disk,
       clock: this.clock,
       onEvent: (event) => this.events.push(event),
-      pause: () => ({ [Symbol.dispose]: () => {} }),
-      allowed: (name, namespaces) => this.allowed.push(`${name}: ${namespaces.join(" ")}`),
-      guardLimit: () => 0.5,
       onHold: () => {},
-      offer: (name, collections) => {
-        this.#put(name, collections);
-        this.offers.push(`${name}: ${this.names(name).join(" ")}`);
+      merge: {
+        ...NO_MERGE,
+        allow: (name, namespaces) => this.allowed.push(`${name}: ${namespaces.join(" ")}`),
+      },
+      publisher: {
+        guardLimit: 0.5,
+        pause: () => new DisposableStack(),
+        offer: (name, collections) => {
+          this.#put(name, collections);
+          this.offers.push(`${name}: ${this.names(name).join(" ")}`);
+        },
       },
     });
   }

@@ -7,6 +7,7 @@ import { EVICTION_SIZE, Sources } from "../../../lib/sources/ingest/sources.ts";
 import { FakeClock } from "../../base/util/fake_clock.ts";
 import { fullTest } from "../../scale.ts";
 import { resource } from "../../core/snapshot/snapshots.ts";
+import { NO_MERGE } from "./sources_bench.ts";
 
 const SIGNAL = new AbortController().signal;
 
@@ -35,12 +36,14 @@ function registry({ guard = 1, maxSetBytes }: { guard?: number; maxSetBytes?: nu
     store: new MemorySourceStore(),
     clock: new FakeClock(),
     onEvent: () => {},
-    allowed: () => {},
-    pause: () => ({ [Symbol.dispose]: () => {} }),
-    ...(maxSetBytes === undefined ? {} : { maxSetBytes }),
-    guardLimit: () => guard,
     onHold: () => {},
-    offer: (name, collections) => offered.set(name, collections?.get("ServiceEntry")?.size ?? 0),
+    ...(maxSetBytes === undefined ? {} : { maxSetBytes }),
+    merge: NO_MERGE,
+    publisher: {
+      guardLimit: guard,
+      pause: () => new DisposableStack(),
+      offer: (name, collections) => offered.set(name, collections?.get("ServiceEntry")?.size ?? 0),
+    },
   });
   const receive = { address: "a", insecure: true, from: [], tokens: {}, merge: "refuse" } as const;
   sources.configure({ receive: { ...receive, collections: [] }, pull: [] });

@@ -28,7 +28,7 @@ async function start(
       load: () => Promise.resolve(state.marker),
       save: (names) => Promise.resolve(void (state.marker = names)),
     },
-    flushed: () => state.published,
+    publisher: { flushed: () => state.published },
     withhold: (reason) => state.reason = reason,
   });
   await warmup.load(stored.resources ?? 0);

@@ -1,10 +1,9 @@
 /** The back end of a single receiver, and of every instance that is no receiver: its own snapshots. */
-import type { SourceConflicts } from "../../ingest/source_context.ts";
 import type { Sources } from "../../ingest/sources.ts";
 import type { SharedHost } from "../../../base/model/fleet.ts";
 import type { ReceiveSettings } from "../../../base/model/settings.ts";
 import type { TunnelPlacement } from "../../../base/model/tunnel.ts";
-import type { SharedEntry } from "../../merge/shared_entry.ts";
+import type { MergeController } from "../../merge/merge_controller.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
 import type { Contacts, ReceiverBackend } from "../backend.ts";
@@ -15,17 +14,19 @@ import type { SingleContacts, SingleContactsOptions } from "./contacts.ts";
 import type { LocalRoutes } from "./tunnel/local_routes.ts";
 import type { RefusedDial } from "../../../sites/fleet/refusals.ts";
 
-export interface SingleBackendOptions
-  extends Pick<ReceiverBackend, "offer">, Pick<SingleContactsOptions, "file" | "streams"> {
-  readonly sources: () => Sources;
-  readonly listener: () => Pick<ReceiverListener, "boxOf">;
-  /** Returns the decisions of the union. */
-  readonly conflictsOf: (source: string) => SourceConflicts;
-  readonly sharedEntries: () => Iterable<SharedEntry>;
-  /** Returns undefined unless tunnels are on, or the store has tunnelled objects. */
-  readonly tunnels: () =>
+/** The parts of the receiver that its back end reads. */
+export interface ReceiverParts {
+  readonly sources: Sources;
+  readonly listener: Pick<ReceiverListener, "boxOf" | "streams">;
+  /** Undefined unless tunnels are on, or the store has tunnelled objects. */
+  readonly tunnelling:
     | { readonly hub: TunnelHub | undefined; readonly routes: LocalRoutes }
     | undefined;
+}
+
+export interface SingleBackendOptions extends Pick<SingleContactsOptions, "file" | "streams"> {
+  readonly receiver: ReceiverParts;
+  readonly merge: Pick<MergeController, "sharedEntries">;
 }
 
 export class SingleBackend implements ReceiverBackend, AsyncDisposable {
@@ -34,28 +35,24 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
   readonly publishesSources = true;
   readonly overrides = {};
   readonly whyNotReady = undefined;
-  readonly offer: ReceiverBackend["offer"];
-  readonly conflictsOf: ReceiverBackend["conflictsOf"];
   readonly #options: SingleBackendOptions;
   #contacts: SingleContacts | undefined;
   #isDisposed = false;
 
   constructor(options: SingleBackendOptions) {
     this.#options = options;
-    this.offer = options.offer;
-    this.conflictsOf = options.conflictsOf;
   }
 
   /** Loads the contact book, which only a receiver needs. The sources must have been loaded. */
   async startContacts(): Promise<void> {
     const { SingleContacts } = await import("./contacts.ts");
     if (this.#contacts !== undefined || this.#isDisposed) return;
-    const { file, streams, sources, tunnels } = this.#options;
+    const { file, streams, receiver } = this.#options;
     this.#contacts = new SingleContacts({
       file,
       streams,
-      sources: sources(),
-      tunnels: () => tunnels()?.hub?.statuses(),
+      sources: receiver.sources,
+      tunnels: () => receiver.tunnelling?.hub?.statuses(),
     });
     await this.#contacts.book.start();
   }
@@ -74,7 +71,7 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
   }
 
   tunnelProcessOf(source: string): string | undefined {
-    return this.#options.tunnels()?.hub?.current(source)?.liveProcess;
+    return this.#options.receiver.tunnelling?.hub?.current(source)?.liveProcess;
   }
 
   sinkFor(): undefined {
@@ -92,19 +89,19 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
 
   sharedHosts(): SharedHost[] {
     return Array.from(
-      this.#options.sharedEntries(),
+      this.#options.merge.sharedEntries(),
       ({ state, sitesWithEndpoints, withdrawn }) =>
         sharedHostOf(state, sitesWithEndpoints, withdrawn),
     );
   }
 
   listed(published: Snapshot): Snapshot {
-    return this.#options.tunnels()?.routes.endpoints.of(published) ?? published;
+    return this.#options.receiver.tunnelling?.routes.endpoints.of(published) ?? published;
   }
 
   /** The box in the last report stands in for one without a stream, also after a restart. */
   placementOf(source: string): TunnelPlacement {
-    const connected = this.#options.listener().boxOf(source);
+    const connected = this.#options.receiver.listener.boxOf(source);
     return {
       served: connected ?? this.#contacts?.book.find(source)?.report?.box,
       isPublished: true,

@@ -15,6 +15,11 @@ import { changesOf } from "../../../core/snapshot/changes_of.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
+import { kubernetesSinks } from "../../../base/model/kubernetes_sinks.ts";
+import { stagePauseOf } from "../../../base/model/settings.ts";
+import type { Publisher } from "../../../core/publish/publisher.ts";
+import type { SnapshotCache } from "../../../core/snapshot/cache.ts";
+import type { Sources } from "../../ingest/sources.ts";
 
 /** Times are in milliseconds. A sink that is down has its own alert, so the wait for it is limited. */
 const POLL_INTERVAL = 20;
@@ -26,14 +31,11 @@ const NOT_STARTED = stagedCause("the receiver is preparing the first stage");
 export interface PendingRoutesOptions {
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Whether any destination applies changes in stages. */
-  readonly hasStages: () => boolean;
-  readonly istiods: Pick<IstiodStages, "isInOutage" | "hasMissedChange" | "isAnswered">;
-  /** Resolves once every offer so far is published. */
-  readonly published: () => Promise<void>;
-  /** Returns the sinks that have stages of their own. */
-  readonly sinks: () => readonly Consumer[];
-  readonly onReport: (source: string) => void;
+  readonly cache: Pick<SnapshotCache, "current">;
+  readonly publisher: Pick<Publisher, "flushed">;
+  readonly sources: Pick<Sources, "review">;
+  readonly stages: Pick<IstiodStages, "isActive" | "isInOutage" | "hasMissedChange" | "isAnswered">;
+  readonly delivery: { consumers(): readonly Consumer[] };
 }
 
 export class PendingRoutes {
@@ -56,8 +58,10 @@ export class PendingRoutes {
     else this.#offers.set(source, collections);
     // Without an earlier service, no request can fail.
     const hadObjects = before?.values().some(({ size }) => size > 0);
-    if (!hadObjects || collections === undefined || !this.#options.hasStages()) return;
-    const { isInOutage } = this.#options.istiods;
+    if (!hadObjects || collections === undefined) return;
+    const { stages } = this.#options;
+    if (!stages.isActive && this.#stagingSinks().length === 0) return;
+    const { isInOutage } = stages;
     const blocks = isInOutage
       ? missedChanges(before!, collections)
       : mayBeStaged(before!, collections).map((one) => ({ ...one, ...NOT_STARTED }));
@@ -66,28 +70,38 @@ export class PendingRoutes {
     void this.#release(source, blocks, isInOutage);
   }
 
+  /** Returns the names of the sinks that have stages of their own. */
+  #stagingSinks(): string[] {
+    const settings = this.#options.cache.current?.snapshot.settings;
+    if (settings === undefined || stagePauseOf(settings.push) === 0) return [];
+    return kubernetesSinks(settings).map(({ name }) => name);
+  }
+
   async #release(
     source: string,
     blocks: readonly BlockedObject[],
     awaitsIstiod: boolean,
   ): Promise<void> {
-    const { clock, signal, published, sinks, istiods, onReport } = this.#options;
+    const { clock, signal, publisher, sources, stages, delivery } = this.#options;
     const isNewest = (): boolean => this.#pending.get(source) === blocks;
     const waitWhile = async (isWaiting: () => boolean, interval: number): Promise<void> => {
       while (isNewest() && isWaiting() && !signal.aborted) await clock.sleep(interval, signal);
     };
-    await published();
-    await waitWhile(() => awaitsIstiod && istiods.hasMissedChange, OUTAGE_POLL_INTERVAL);
+    await publisher.flushed();
+    await waitWhile(() => awaitsIstiod && stages.hasMissedChange, OUTAGE_POLL_INTERVAL);
 
-    const awaited = sinks();
+    const staging = this.#stagingSinks();
+    const awaited = delivery.consumers().filter(({ sink }) =>
+      staging.some((name) => name === sink)
+    );
     const haveReported = (): boolean =>
-      (!awaitsIstiod || istiods.isAnswered) &&
+      (!awaitsIstiod || stages.isAnswered) &&
       awaited.every((sink) => (sink.member?.()?.answered ?? 0) >= (sink.desired?.step ?? 0));
     const deadline = clock.now() + SINK_TIMEOUT;
     await waitWhile(() => !haveReported() && clock.now() < deadline, POLL_INTERVAL);
     if (!isNewest()) return;
     this.#pending.delete(source);
-    onReport(source);
+    sources.review([source]);
   }
 }
 

@@ -5,18 +5,22 @@ import { conflictBlock } from "../../merge/hidden.ts";
 import type { MergeController } from "../../merge/merge_controller.ts";
 import { LOCAL_PART } from "../../../core/publish/source_states.ts";
 import type { MeshNetwork } from "../../grants/mesh_network.ts";
-import type { PendingEntries } from "../../merge/claim.ts";
+import type { Sources } from "../../ingest/sources.ts";
+import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
+
+/** A part that can delay accepted objects, such as for a stage, a tunnel port or a confirmation. */
+export interface Delayer {
+  blocksOf(source: string): readonly BlockedObject[];
+}
 
 export interface UnionConflictsOptions {
   readonly merge: MergeController;
-  readonly network?: () => MeshNetwork;
-  readonly blockedEntries: NonNullable<PendingEntries["blocked"]>;
-  /** The objects that the sinks without a stream have not written. */
-  readonly sinkBlocks: () => readonly BlockedObject[];
-  /** Returns the source of a published object. */
-  readonly sourceOf: (kind: string, name: string) => string | undefined;
-  /** Returns the objects of a source that lack a tunnel port or wait for a confirmation. */
-  readonly waiting: (source: string) => readonly BlockedObject[];
+  readonly publisher: { readonly newest: Pick<Snapshot, "origins"> | undefined };
+  readonly ranges?: { readonly network: MeshNetwork };
+  readonly sources: Pick<Sources, "blockedEntries">;
+  /** Lists the objects that the sinks without a stream have not written. */
+  readonly sinks: { blockedObjects(): readonly BlockedObject[] };
+  readonly delayers: readonly Delayer[];
 }
 
 /** The key under which a judgement depends on the mesh's ranges. No host has a space. */
@@ -35,20 +39,21 @@ export class UnionConflicts {
   }
 
   of(source: string): SourceConflicts {
-    const { merge, blockedEntries, waiting, network } = this.#options;
+    const { merge, sources, delayers, ranges } = this.#options;
+    const delayed = delayers.flatMap((one) => one.blocksOf(source));
     return {
-      undelivered: [...this.#inCluster.get(source) ?? [], ...waiting(source)],
+      undelivered: [...this.#inCluster.get(source) ?? [], ...delayed],
       notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
       isServed: (kind, resource) => merge.isServed(source, kind, resource),
       existingHosts: (domain, reads) => {
         reads.add(NETWORK_KEY);
-        return { ...merge.existingHostsOf(source, domain, reads), network: network?.() };
+        return { ...merge.existingHostsOf(source, domain, reads), network: ranges?.network };
       },
       predict: (kind, resource, isRemoved, refusedHosts) => {
         const conflict = merge.predict(source, kind, resource, {
-          blocked: blockedEntries,
+          blocked: (name) => sources.blockedEntries(name),
           isRemoved,
           refusedHosts,
         });
@@ -64,7 +69,7 @@ export class UnionConflicts {
     const { merge } = this.#options;
     const sources = [...merge.takeAffected(), ...this.#takeChangedInCluster()];
     const keys = new Map(merge.takeChangedHolders());
-    const network = this.#options.network?.();
+    const network = this.#options.ranges?.network;
     if (network !== this.#network) {
       keys.set(LOCAL_PART, new Set(keys.get(LOCAL_PART)).add(NETWORK_KEY));
     }
@@ -73,9 +78,13 @@ export class UnionConflicts {
   }
 
   #takeChangedInCluster(): string[] {
-    const { sinkBlocks, sourceOf } = this.#options;
+    const { sinks, publisher } = this.#options;
+    const origins = publisher.newest?.origins;
     const before = this.#inCluster;
-    const now = Map.groupBy(sinkBlocks(), ({ kind, name }) => sourceOf(kind, name));
+    const now = Map.groupBy(
+      sinks.blockedObjects(),
+      ({ kind, name }) => sourceOf(origins, kind, name),
+    );
     this.#inCluster = now;
     return [...new Set([...before.keys(), ...now.keys()])]
       .filter((source) => source !== undefined)

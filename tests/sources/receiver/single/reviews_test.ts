@@ -7,7 +7,7 @@ import { LOCAL_PART } from "../../../../lib/core/publish/source_states.ts";
 import { UnionConflicts } from "../../../../lib/sources/receiver/single/union_conflicts.ts";
 import { addressesOf } from "../../../../lib/sites/tunnel/marks.ts";
 import { FakeClock, settle } from "../../../base/util/fake_clock.ts";
-import { Disk, RECEIVE, SIGNAL } from "../../ingest/sources_bench.ts";
+import { Disk, NO_MERGE, RECEIVE, SIGNAL } from "../../ingest/sources_bench.ts";
 import { runs } from "../../../scale.ts";
 import { SETTINGS } from "../../../core/snapshot/snapshots.ts";
 import { anEntry, snapshotOf } from "../../../core/view/istio_objects.ts";
@@ -37,31 +37,36 @@ class Receiver implements AsyncDisposable {
   readonly sources: Sources;
 
   constructor(from, merge = "refuse") {
-    const conflicts = new UnionConflicts({
-      merge: this.#merge,
-      blockedEntries: (source) => this.sources.blockedEntries(source),
-      sinkBlocks: () => this.sinkBlocks,
-      sourceOf: (kind, name) => this.#merger.origins.get(kind)?.get(name)?.version,
-      waiting: (source) => this.sources.heldObjects(source),
-    });
     this.sources = new Sources({
       store: new Disk(),
       clock: this.clock,
       onEvent: () => {},
-      pause: () => ({ [Symbol.dispose]: () => {} }),
-      allowed: (...limits) => this.#merge.allow(...limits),
-      offer: (name, collections) => this.#merger.set(name, collections),
-      guardLimit: () => 0.5,
       onHold: () => {},
-      conflictsOf: (name) => {
-        const all = conflicts.of(name);
-        const existingHosts = (domain, reads) => {
-          this.judged.add(name);
-          return all.existingHosts(domain, reads);
-        };
-        return { ...all, existingHosts };
+      publisher: {
+        guardLimit: 0.5,
+        pause: () => new DisposableStack(),
+        offer: (name, collections) => this.#merger.set(name, collections),
       },
-      takeChanges: () => conflicts.takeChanges(),
+      merge: {
+        ...NO_MERGE,
+        allow: (...limits) => this.#merge.allow(...limits),
+        conflictsOf: (name) => {
+          const all = conflicts.of(name);
+          const existingHosts = (domain, reads) => {
+            this.judged.add(name);
+            return all.existingHosts(domain, reads);
+          };
+          return { ...all, existingHosts };
+        },
+        takeChanges: () => conflicts.takeChanges(),
+      },
+    });
+    const conflicts = new UnionConflicts({
+      merge: this.#merge,
+      publisher: { newest: this.#merger },
+      sources: this.sources,
+      sinks: { blockedObjects: () => this.sinkBlocks },
+      delayers: [{ blocksOf: (source) => this.sources.heldObjects(source) }],
     });
     this.configure(from, merge);
   }
