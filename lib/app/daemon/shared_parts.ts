@@ -1,5 +1,6 @@
-/** The objects that both the intake and the delivery of a daemon use. */
+/** The objects and the state that all parts of a daemon use. */
 import type { Log } from "../../base/log/log.ts";
+import type { Bounds } from "../../base/model/bounds.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { dialWith } from "../../core/net/dial/dial_target.ts";
 import type { Sender } from "../../core/net/grpc/sender.ts";
@@ -10,6 +11,19 @@ import type { SnapshotCache } from "../../core/snapshot/cache.ts";
 import type { Commands } from "./command_flags.ts";
 import { logPorts } from "./telemetry/port_log.ts";
 import type { Telemetry } from "./telemetry/telemetry.ts";
+
+/** How far the daemon is in its life. Only the daemon changes it. */
+export interface DaemonState {
+  /** The settings in effect. Undefined until the first ones are applied. */
+  settings: Settings | undefined;
+  /** The limits that were applied at startup. */
+  bounds: Bounds;
+  /** Whether the store has been read, including the sets of the sources. */
+  isRestored: boolean;
+  isStarted: boolean;
+  /** Aborted at shutdown. */
+  readonly stopping: AbortController;
+}
 
 export interface SharedParts {
   readonly log: Log;

@@ -25,7 +25,8 @@ import { StoreWatch, type WatchedStore } from "../../../core/store/store_watch.t
 import { TimeoutFileSystem } from "../../../core/store/timeout_file_system.ts";
 import type { StoredTargets } from "../../../sites/tunnel/retained_targets.ts";
 import { ListenError } from "../../../core/net/listen/listener.ts";
-import { Daemon, type DaemonOptions, NothingToServeError } from "../../daemon/daemon.ts";
+import { Daemon, NothingToServeError } from "../../daemon/daemon.ts";
+import type { DaemonOptions } from "../../daemon/parts.ts";
 import { onDebugSignal } from "../debug_signal.ts";
 import { EXIT } from "../exit.ts";
 import { onReload, onStop } from "../interrupt.ts";

@@ -1,0 +1,145 @@
+/** Collects the state of all parts for the admin service, the alerts and the reports to a receiver. */
+import type { Alert } from "../../base/model/alerts.ts";
+import type { Finding } from "../../base/model/finding.ts";
+import { monotonicClock } from "../../base/util/clock.ts";
+import { unencryptedFindings } from "../../core/plugin/unencrypted.ts";
+import type { Holds } from "../../core/publish/holds.ts";
+import type { SnapshotCache } from "../../core/snapshot/cache.ts";
+import { alteredAt, blocksOf } from "../admin/blocked.ts";
+import type { AdminServiceSources } from "./admin_sources.ts";
+import type { Alerting } from "./alerting.ts";
+import type { ClientCertificates } from "./client_certificates.ts";
+import type { ConfigFollower } from "./config/config_follower.ts";
+import type { ConfigState } from "./config/config_state.ts";
+import type { Delivery, DeliveryOptions } from "./delivery.ts";
+import type { ConfigProblems } from "./fleet/config_problems.ts";
+import type { EdgeState } from "./fleet/edge_report.ts";
+import type { Intake, IntakeOptions } from "./intake.ts";
+import { type DaemonState, portOptions, type SharedParts } from "./shared_parts.ts";
+import { sinkAlerts } from "./sink_manager.ts";
+
+export interface ReportedParts {
+  readonly options: IntakeOptions & DeliveryOptions & { readonly config: string };
+  readonly state: Readonly<DaemonState>;
+  readonly cache: SnapshotCache;
+  readonly clientCertificates: ClientCertificates;
+  readonly configProblems: ConfigProblems;
+  readonly shared: SharedParts;
+  readonly delivery: Delivery;
+  readonly intake: Intake;
+  readonly holds: Holds;
+  readonly alerting: Alerting;
+  readonly configState: ConfigState;
+  readonly files: ConfigFollower;
+}
+
+export function alertsOf({ shared, delivery, intake, holds, configState }: ReportedParts): Alert[] {
+  return [
+    ...intake.publisher.status().alerts,
+    ...holds.alerts(),
+    ...delivery.rollouts.alerts(),
+    ...delivery.istiods.alerts(),
+    ...delivery.live.alerts(),
+    ...configState.alerts(),
+    ...intake.sources.enrolmentAlerts(),
+    ...sinkAlerts(delivery.sinks.status(), monotonicClock.now(), shared.commands.offline),
+    ...intake.sources.alerts(() => intake.merge.overlaps()),
+  ];
+}
+
+export function edgeStateOf(parts: ReportedParts): EdgeState {
+  const { configProblems, files, intake, delivery, clientCertificates } = parts;
+  return {
+    configProblems,
+    findings: files.state?.findings,
+    loopbackAt: (sink) => intake.rules.loopbackAt(sink),
+    checks: delivery.live.results,
+    outages: intake.sources.outages(),
+    alerts: alertsOf(parts),
+    certificates: clientCertificates.list(),
+    now: Date.now(),
+  };
+}
+
+/** The admin service is created first, so most parts must be looked up at each call. */
+export function adminSourcesOf(parts: ReportedParts): AdminServiceSources {
+  const { options, state, cache } = parts;
+  const sources = () => parts.intake.sources;
+  return {
+    config: options.config,
+    listenerOptions: () => ({
+      ...portOptions(parts.shared, "admin"),
+      connections: () => state.bounds.adminConnections,
+    }),
+    cache,
+    store: options.store,
+    snapshot: () => {
+      const published = parts.intake.publisher.newest;
+      return published && sources().backend.listed(published);
+    },
+    publisher: () => parts.intake.publisher,
+    holds: () => parts.holds,
+    blocked: () => [
+      ...blocksOf(parts.delivery.consumers()),
+      ...parts.delivery.stages.blocks().map((blocks) => ({ destination: "istiod", blocks })),
+      ...sources().blocks(),
+    ],
+    isStageInterrupted: () => parts.delivery.stages.isInterrupted,
+    istiods: () => parts.delivery.istiods,
+    backend: () => sources().backend,
+    rollout: () => parts.delivery.rollouts.rollout,
+    checks: () => parts.delivery.live.results,
+    served: (id) =>
+      sources().backend.publishesSources ? parts.delivery.overlay.find(id) : undefined,
+    withheld: () => parts.delivery.sessions.withholding.reasons,
+    alerts: () => alertsOf(parts),
+    notices: () => parts.alerting.webhook.counts,
+    reload: () => parts.files.state,
+    disk: async () => state.isStarted ? await parts.files.compare() : { kind: "starting" },
+    sessions: () => parts.delivery.sessions.list(),
+    sinks: () => parts.delivery.sinks.status(),
+    consumers: () => parts.delivery.consumers(),
+    ports: () => ({ listen: parts.delivery.discovery.ports, receive: sources().listener.ports }),
+    clientCertificates: () => parts.clientCertificates.list(),
+    sources: () => sources().statuses(parts.holds.list()),
+    fleet: () =>
+      state.settings?.receive &&
+      sources().fleet(
+        state.settings.receive,
+        parts.intake.rules.loopbackBySource(),
+        parts.delivery.istiods.alertedSources(),
+      ),
+    tunnels: () => sources().tunnels(),
+    entrance: () => sources().tunnelling?.entrance,
+    forget: (name) => sources().sources.forget(name),
+    events: () => parts.shared.telemetry.events,
+    findings: () => findingsOf(parts),
+    connections: () => parts.delivery.discovery.connections,
+    pushLoop: () => parts.shared.sender.state,
+    warn: (message) => parts.shared.log.logger("admin").warn(message),
+  };
+}
+
+function findingsOf({ options, intake, delivery }: ReportedParts): Finding[] {
+  const consumers = delivery.consumers();
+  return [
+    ...intake.merge.findings(),
+    ...intake.sources.findings(),
+    ...intake.ranges.findings(),
+    ...intake.rules.findings(),
+    ...delivery.sinks.findings(),
+    ...alteredAt(consumers),
+    ...unencryptedFindings(consumers),
+    ...options.sources.findings(),
+    ...options.rollouts.findings(),
+    ...options.health.findings(),
+    ...options.fleet.findings(),
+    ...options.views.findings(),
+    ...options.stages.findings(),
+    ...options.istiods.findings(),
+    ...options.retained.findings(),
+    ...options.tunnelPorts.findings(),
+    ...intake.sources.tunnelling?.findings() ?? [],
+    ...delivery.discovery.findings(),
+  ];
+}
