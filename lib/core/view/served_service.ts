@@ -4,6 +4,7 @@ import type { EnvoySettings } from "../../base/model/settings.ts";
 import type { Headers } from "../../base/wire/messages.ts";
 import type { RouteFeatures, RouteTarget } from "./rules/route_features.ts";
 import type { HostPolicies } from "./rules/traffic_policies.ts";
+import type { Omission } from "./rules/omission.ts";
 
 /**
  * A service as clients see it. Immutable, and keeps its object identity until it changes. If its
@@ -53,10 +54,10 @@ export interface Traffic {
   readonly ruleKey?: readonly string[];
   /** Traffic policies by host. */
   readonly policies?: ReadonlyMap<string, HostPolicies>;
-  /** Descriptions of the rule features that no xDS client gets. */
-  readonly unserved: readonly string[];
-  /** Descriptions of the rules for these hosts that lose to other rules. */
-  readonly overruled?: readonly string[];
+  /** The rule features that no xDS client gets. */
+  readonly unserved: readonly Omission[];
+  /** The rules for these hosts that lose to other rules. */
+  readonly overruled?: readonly Omission[];
   /** Destinations outside the group, by host. Hosts without a service are omitted. */
   readonly elsewhere?: ReadonlyMap<string, ExternalDestination>;
 }
@@ -94,6 +95,8 @@ export interface StreamRoute {
 export interface HttpRoute {
   /** Identifies the route in findings, for example `http route 1`. */
   readonly of?: string;
+  /** The index in the VirtualService's `http`. For a delegate's route, that of the delegating one. */
+  readonly index?: number;
   /** Set if the route comes from another VirtualService than that of its {@link Traffic}. */
   readonly virtualService?: string;
   /** The route applies if any of these matches. Empty matches every request. */

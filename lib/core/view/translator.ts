@@ -7,6 +7,8 @@ import type { Addresses } from "../../base/model/service.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
 import type { ServedService, ViewContext } from "./served_service.ts";
+import type { RuleOrigin } from "./rules/omission.ts";
+import type { RouteTarget } from "./rules/route_features.ts";
 
 /** A warning about a view. */
 export interface ViewFinding {
@@ -16,7 +18,18 @@ export interface ViewFinding {
   readonly rule: string;
   /** States what the clients do not get, the cause and the remedy. */
   readonly message: string;
+  /** The field of a traffic rule that causes it. */
+  readonly origin?: RuleOrigin | undefined;
+  /** For `view/unserved-traffic`, what the clients do not get. The message names them too. */
+  readonly omitted?: string;
+  /** Set if the message has a remedy that replaces the usual one of its rule. */
+  readonly hasRemedy?: true;
+  /** The hosts, or their ports or subsets, that rules name and no service has. */
+  readonly missing?: readonly RouteTarget[];
 }
+
+/** A finding without its service's key. */
+export type ViewIssue = Omit<ViewFinding, "key">;
 
 /** A service's contribution to a view. `Data` is the translator's input for shared resources. */
 export interface Contribution<Data> {

@@ -226,6 +226,7 @@ Deno.test("catalogue: derives traffic from VirtualServices and DestinationRules,
   assertEquals(traffic.http, [
     {
       of: "http route 1",
+      index: 0,
       matches: [{
         path: { kind: "prefix", value: "/v2" },
         headers: { "x-tier": { kind: "exact", value: "gold" } },
@@ -235,6 +236,7 @@ Deno.test("catalogue: derives traffic from VirtualServices and DestinationRules,
     },
     {
       of: "http route 2",
+      index: 1,
       matches: [],
       to: [
         { host, subset: "v1", weight: 80 },
@@ -301,7 +303,10 @@ Deno.test("catalogue: reports and skips a route whose delegate is missing", () =
   const targets = traffic.http.map(({ to }) => to[0]?.host);
   assertEquals(targets, ["a.s.svc.cluster.local"]);
   assertEquals(traffic.unserved.length, 1);
-  assert(traffic.unserved.every((text) => text.includes("s/odd")), traffic.unserved.join());
+  assert(
+    traffic.unserved.every(({ text }) => text.includes("s/odd")),
+    JSON.stringify(traffic.unserved),
+  );
 });
 
 Deno.test("catalogue: tracks changes to the destination service of a route", () => {
@@ -380,7 +385,7 @@ Deno.test("catalogue: keeps the ports of TCP and TLS routes and separates the tw
     { kind: "tcp", to: target("new") },
     { kind: "tls", port: 443, to: target("sealed") },
   ]);
-  assertEquals(traffic.unserved, [
+  assertEquals(traffic.unserved.map(({ text }) => text), [
     "the sourceSubnet match of tcp route 2: connections to its port (any port if unset) " +
     "fail unless an earlier route matches them (VirtualService s/connections)",
   ]);

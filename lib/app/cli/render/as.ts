@@ -93,10 +93,8 @@ export async function renderAsWith(
   const { view, notes } = await viewOf(snapshot, options, context);
   for (const note of notes) await err.write(`${escapeControls(note)}\n`);
   const standIns = new RegistryStandIns(snapshot);
-  const certain = findingsOf(view, options.as).filter(({ message }) =>
-    !standIns.isNamedIn(message)
-  );
-  await err.write(describeFindings(certain));
+  const certain = view.findings.filter((finding) => !standIns.isMissedBy(finding));
+  await err.write(describeFindings(findingsOf(certain, options.as)));
   const all = types.map((type) => ({ type, found: resourcesOf(view, type, options.resources) }));
   for (const { type, found } of all) {
     await out.write(formatResources(type, found, options, out.colours));
@@ -155,7 +153,7 @@ async function viewOf(
   }
 }
 
-function findingsOf({ findings }: XdsView, as: ViewKind): Finding[] {
+function findingsOf(findings: XdsView["findings"], as: ViewKind): Finding[] {
   return findings.map(({ key, rule, message }) => ({
     severity: "warning",
     rule,

@@ -13,7 +13,7 @@ import { audiencesOf, type CheckedKind, VIEW_KINDS } from "./audiences.ts";
 import type { ReportedFinding } from "./findings_report.ts";
 import { LossOrigins } from "./loss_origins.ts";
 import { type GeneratedLoss, LOSS_RULES } from "./loss_rules.ts";
-import { type Loss, lossesOf, NOT_SERVED } from "./losses.ts";
+import { type Loss, lossesOf } from "./losses.ts";
 import { RegistryStandIns } from "./registry_stand_ins.ts";
 import { sampleOf } from "./sample.ts";
 
@@ -78,7 +78,7 @@ export function clientFindings(
 /** Only the losses of the local rules are certain, since a registry's ports and endpoints are not. */
 function dependsOnRegistry(loss: Loss, standIns: RegistryStandIns, origins: LossOrigins): boolean {
   const isStandIn = standIns.has(loss.key);
-  if (loss.rule === "view/missing-target") return isStandIn || standIns.isNamedIn(loss.message);
+  if (loss.rule === "view/missing-target") return isStandIn || standIns.isMissedBy(loss);
   return isStandIn && origins.of(loss).position === undefined;
 }
 
@@ -99,16 +99,15 @@ function findingOf(
   severity: "warning" | "note",
   generated: GeneratedLoss | undefined,
 ): ReportedFinding {
-  const { rule, key, message, client } = loss;
+  const { rule, key, message, omitted, hasRemedy, client } = loss;
   const clients = VIEW_KINDS.filter((kind) => loss.kinds.has(kind));
   const who = listAll(clients.map((kind) => CLIENT_NAMES[kind])) + describeClient(client);
-  const hasRemedy = /[;:] use /.test(message);
   const hint = hasRemedy ? undefined : (generated ?? LOSS_RULES[rule])?.hint;
   return {
     severity,
     rule,
     ...(key === "" ? {} : { subject: loss.ignored?.name ?? key }),
-    message: message.startsWith(NOT_SERVED) ? `${who} ${message}` : `for ${who}: ${message}`,
+    message: omitted === undefined ? `for ${who}: ${message}` : `${who} do not get ${omitted}`,
     ...(hint === undefined ? {} : { hint }),
     clients,
   };

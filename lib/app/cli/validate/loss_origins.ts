@@ -1,7 +1,4 @@
-/**
- * Finds the object and field that are responsible for a loss. Views work on encoded objects, so
- * their findings have no paths. They do name the object, the route or subset, and the field.
- */
+/** Finds the file and the YAML path of the object and field that are responsible for a loss. */
 import { resolve } from "node:path";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import type { LoadedManifest } from "../../../core/config/services/manifests.ts";
@@ -11,12 +8,9 @@ import type { ReadConfig } from "../read_config.ts";
 import { type GeneratedLoss, LOSS_RULES } from "./loss_rules.ts";
 import type { Loss } from "./losses.ts";
 import type { LoadedService } from "../../../core/config/services/loaded_service.ts";
-
-type Path = NonNullable<Finding["path"]>;
-
-const OBJECT = /\b(VirtualService|DestinationRule) ([^\s/]+\/[\w.-]*\w)/;
-const ROUTE = /\b(http|tcp|tls) route (\d+)/;
-const SUBSET = /\bsubset ([\w-]+)/;
+import type { RouteTarget } from "../../../core/view/rules/route_features.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
+import type { Path } from "../../../base/util/value_path.ts";
 
 export class LossOrigins {
   readonly #read: ReadConfig;
@@ -64,8 +58,7 @@ export class LossOrigins {
 
 function objectOf(loss: Loss): string {
   if (loss.ignored !== undefined) return loss.key;
-  const [, kind, name] = OBJECT.exec(loss.message) ?? [];
-  if (kind !== undefined) return `${kind} ${name}`;
+  if (loss.origin !== undefined) return keyOf(loss.origin);
   const routes = LOSS_RULES[loss.rule]?.field === "routes" && virtualServiceOf(loss);
   return routes ? `VirtualService ${routes}` : entryOf(loss);
 }
@@ -86,30 +79,14 @@ function servicePath({ rule }: Loss): Path {
 }
 
 function manifestPath({ kind, record }: LoadedManifest, loss: Loss): Path {
-  const { rule, message, ignored } = loss;
+  const { ignored, missing, origin } = loss;
   if (ignored !== undefined) return ignored.field ? ["spec", ignored.field] : ["kind"];
   if (kind === "ServiceEntry") return ["spec", ...servicePath(loss)];
   const { object } = JSON.parse(new TextDecoder().decode(record.bytes)) as ManifestRecord;
-  const part = partOf(kind, object["spec"], message);
-  const fields = [...fieldsOf(part.reduce(childOf, object["spec"]), [])];
-  const field = rule === "view/missing-target"
-    ? missingDestination(fields, message)
-    : firstNamed(fields, message.replace(ROUTE, "").replace(OBJECT, ""));
-  return ["spec", ...part, ...field ?? []];
-}
-
-/** Returns the path of the route or subset that a message names. */
-function partOf(kind: string, spec: unknown, message: string): Path {
-  if (kind === "VirtualService") {
-    const [, protocol, number] = ROUTE.exec(message) ?? [];
-    return protocol === undefined ? [] : [protocol, Number(number) - 1];
-  }
-  const subsets = childOf(spec, "subsets");
-  const name = SUBSET.exec(message)?.[1];
-  const index = Array.isArray(subsets)
-    ? subsets.findIndex((subset) => childOf(subset, "name") === name)
-    : -1;
-  return index < 0 ? [] : ["subsets", index];
+  const spec: Field = { path: ["spec"], value: object["spec"] };
+  if (missing && !origin) return (missingDestination(spec, missing) ?? spec).path;
+  const start = origin?.subset === undefined ? spec : subsetOf(spec, origin.subset) ?? spec;
+  return (origin?.path ?? servicePath(loss)).reduce(nearestField, start).path;
 }
 
 interface Field {
@@ -117,38 +94,35 @@ interface Field {
   readonly value: unknown;
 }
 
-/** Returns the field that the message names first, or the field within it that it names next. */
-function firstNamed(fields: readonly Field[], message: string): Path | undefined {
-  let found: Path | undefined;
-  for (const word of message.split(/\W+/)) {
-    if (word === "name" || word === "host" || word === "route") continue; // also ordinary words
-    const within = fields.filter(({ path }) =>
-      path.at(-1) === word && (found ?? []).every((part, index) => path[index] === part)
-    );
-    found = within.toSorted((a, b) => a.path.length - b.path.length)[0]?.path ?? found;
-  }
-  return found;
+/** Returns the least deeply nested field with that key, or `parent` if it contains none. */
+function nearestField(parent: Field, key: string | number): Field {
+  const found = descendantsOf(parent).filter(({ path }) => path.at(-1) === key);
+  return found.sort((a, b) => a.path.length - b.path.length)[0] ?? parent;
 }
 
-function missingDestination(fields: readonly Field[], message: string): Path | undefined {
-  const isNamed = (label: string, key: string) => ({ path, value }: Field) =>
-    path.at(-1) === key && !path.includes("match") &&
-    [" ", ",", "."].some((end) => message.includes(`${label} ${value}${end}`));
-  return (fields.find(isNamed("subset", "subset")) ?? fields.find(isNamed("port", "number")) ??
-    fields.find(isNamed("host", "host")))?.path;
+function subsetOf(spec: Field, name: string): Field | undefined {
+  return childrenOf(nearestField(spec, "subsets"))
+    .find(({ value }) => isMapping(value) && value["name"] === name);
 }
 
-function* fieldsOf(value: unknown, path: Path): Iterable<Field> {
+/** Returns the first field that names a missing subset, or else a missing port, or else a host. */
+function missingDestination(spec: Field, missing: readonly RouteTarget[]): Field | undefined {
+  const fields = descendantsOf(spec).filter(({ path }) => !path.includes("match"));
+  const find = (key: string, values: readonly unknown[]) =>
+    fields.find(({ path, value }) => path.at(-1) === key && values.includes(value));
+  const hosts = missing.filter(({ port, subset }) => port === undefined && subset === undefined);
+  return find("subset", missing.map(({ subset }) => subset)) ??
+    find("number", missing.map(({ port }) => port)) ??
+    find("host", hosts.map(({ host }) => host));
+}
+
+function descendantsOf(parent: Field): Field[] {
+  return childrenOf(parent).flatMap((child) => [child, ...descendantsOf(child)]);
+}
+
+function childrenOf({ path, value }: Field): Field[] {
   const children = Array.isArray(value)
-    ? value.entries()
+    ? [...value.entries()]
     : Object.entries(isMapping(value) ? value : {});
-  for (const [key, child] of children) {
-    yield { path: [...path, key], value: child };
-    yield* fieldsOf(child, [...path, key]);
-  }
-}
-
-function childOf(value: unknown, key: string | number): unknown {
-  if (Array.isArray(value)) return value[Number(key)];
-  return isMapping(value) ? value[key] : undefined;
+  return children.map(([key, child]) => ({ path: [...path, key], value: child }));
 }

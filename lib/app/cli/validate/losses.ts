@@ -9,19 +9,16 @@ import type { ClientWorkload } from "../../../core/view/client_workload.ts";
 import { SidecarScopes } from "../../../core/view/rules/sidecar_scopes.ts";
 import { keyOf, SnapshotViews } from "../../../core/view/select.ts";
 import type { Catalogue, ServedService } from "../../../core/view/served_service.ts";
-import { NO_ADDRESSES } from "../../../core/view/translator.ts";
-import { CLIENT_NAMES, VIEW_BUILDERS } from "../../../core/view/view_builders.ts";
+import { NO_ADDRESSES, type ViewFinding } from "../../../core/view/translator.ts";
+import { VIEW_BUILDERS } from "../../../core/view/view_builders.ts";
 import type { Audience } from "./audiences.ts";
 import { type IgnoredObject, ignoredObjects } from "./ignored_objects.ts";
 import { wildcardLoops } from "./wildcard_loops.ts";
 
 /** Something in the configuration that some kinds of client do not get. */
-export interface Loss {
-  readonly rule: string;
+export interface Loss extends ViewFinding {
   /** The service's key, or the object's kind and name. */
   readonly key: string;
-  /** If it starts with {@link NOT_SERVED}, the names of the clients complete it. */
-  readonly message: string;
   readonly kinds: Set<ViewKind>;
   readonly served?: ServedService;
   readonly ignored?: IgnoredObject;
@@ -37,12 +34,6 @@ export interface Losses {
   readonly sampled: readonly ViewKind[];
 }
 
-export const NOT_SERVED = "do not get ";
-
-const CLIENTS_FIRST = new RegExp(
-  `^(?:xDS clients|${Object.values(CLIENT_NAMES).join("|")}) (?=${NOT_SERVED})`,
-);
-
 /** The number of objects that the views for namespaces and labels may read in total. */
 const SCOPE_BUDGET = 30_000;
 
@@ -57,9 +48,8 @@ export function lossesOf(
 ): Losses {
   const found = new Map<string, Loss>();
   const add = (kind: ViewKind, loss: Omit<Loss, "kinds">) => {
-    const message = loss.message.replace(CLIENTS_FIRST, "");
-    const id = `${loss.key}\n${loss.rule}\n${message}`;
-    const known = found.get(id) ?? { ...loss, message, kinds: new Set() };
+    const id = `${loss.key}\n${loss.rule}\n${loss.omitted ?? loss.message}`;
+    const known = found.get(id) ?? { ...loss, kinds: new Set() };
     found.set(id, known);
     known.kinds.add(kind);
   };
@@ -86,7 +76,9 @@ export function lossesOf(
     }
     for (const ignored of ignoredObjects(selected)) {
       const loss = { rule: "view/ignored-object", key: `${ignored.kind} ${ignored.name}`, ignored };
-      for (const kind of kinds) add(kind, { ...loss, message: NOT_SERVED + ignored.what });
+      for (const kind of kinds) {
+        add(kind, { ...loss, message: ignored.what, omitted: ignored.what });
+      }
     }
   }
   return { losses: [...found.values()], unchecked: budget.unchecked, sampled: [...sampled] };

@@ -10,6 +10,7 @@ import { makeSnapshot, type Snapshot } from "../../../core/snapshot/snapshot.ts"
 import { serviceEntryCodec } from "../../../base/wire/messages.ts";
 import { hostsInRules } from "./sample.ts";
 import { encodeResource } from "../../../base/wire/encode_resource.ts";
+import type { ViewFinding } from "../../../core/view/translator.ts";
 
 /** The real port is unknown. This one is unlikely to clash with a local service. */
 const PORT = { name: "http", number: 1, protocol: "HTTP" };
@@ -53,8 +54,8 @@ export class RegistryStandIns {
     return this.#keys.has(key);
   }
 
-  /** Whether a finding's message names one of the hosts. */
-  isNamedIn(message: string): boolean {
-    return message.split(/[\s,;:()"]+/).some((word) => this.#hosts.has(word));
+  /** Whether a finding misses one of the hosts, or a port or subset of it, which the registry may have. */
+  isMissedBy({ missing = [] }: ViewFinding): boolean {
+    return missing.some(({ host }) => this.#hosts.has(host));
   }
 }

@@ -7,7 +7,13 @@
  */
 import type { Endpoint, ServicePort } from "../../../base/model/service.ts";
 import { appliesToPort } from "../rules/combined_routes.ts";
-import type { HttpMatch, Traffic, ValueMatch, WeightedTarget } from "../served_service.ts";
+import type {
+  HttpMatch,
+  HttpRoute,
+  Traffic,
+  ValueMatch,
+  WeightedTarget,
+} from "../served_service.ts";
 import { clusterName, detectsProtocol, protocolClass } from "../shared/names.ts";
 import { endpointsWith } from "../shared/served_parts.ts";
 import { streamTargets } from "../shared/streams.ts";
@@ -15,35 +21,44 @@ import {
   type ClusterShare,
   clusterShares,
   defaultCluster,
+  type MissingTarget,
   type RoutedService,
 } from "../shared/targets.ts";
 import { plural } from "../../../base/util/text.ts";
+import { routeOrigin, virtualServiceOrigin } from "../rules/omission.ts";
+import type { ViewIssue } from "../translator.ts";
 
 export interface DubboDestination {
   readonly cluster: string;
   /** The endpoints of the service's own cluster for the port. */
   readonly endpoints: readonly Endpoint[];
   /** Destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingTarget[];
   /** Findings for the routing features that Dubbo ignores. */
-  readonly findings: readonly (readonly [rule: string, message: string])[];
+  readonly findings: readonly ViewIssue[];
 }
 
 /** Returns the destination of calls to a port. */
 export function dubboDestination(routed: RoutedService, port: ServicePort): DubboDestination {
-  const { service } = routed;
+  const { service, traffic } = routed;
   const route = catchAllRoute(routed, port);
   const to = route.to ?? [{ host: service.hosts[0]!, weight: 1 }];
   const { shares, missing } = clusterShares(routed, port, to);
-  const findings = [...routeFindings(route)];
+  const findings = [...routeFindings(route, traffic)];
+  const reportSplit = (message: string, field: string): void => {
+    const origin = route.http === undefined
+      ? virtualServiceOrigin(traffic, "tcp", field)
+      : routeOrigin(route.http, traffic, field);
+    findings.push({ rule: "view/dubbo-split", message, origin });
+  };
   const { own, other } = partitionShares(routed, port, shares);
   const weight = own.reduce((sum, share) => sum + share.weight, 0);
   if (other !== undefined && other.weight > weight) {
-    if (shares.length > 1) findings.push(splitBetweenServices(shares, other));
+    if (shares.length > 1) reportSplit(splitBetweenServices(shares, other), "route");
     return { cluster: other.cluster, endpoints: service.endpoints, missing, findings };
   }
-  if (other !== undefined) findings.push(splitBetweenServices(shares, undefined));
-  else if (own.length > 1) findings.push(splitBetweenSubsets(own));
+  if (other !== undefined) reportSplit(splitBetweenServices(shares, undefined), "route");
+  else if (own.length > 1) reportSplit(splitBetweenSubsets(own), "subset");
   const endpoints = endpointsOf(routed, own);
   return { cluster: defaultCluster(service, port), endpoints, missing, findings };
 }
@@ -52,9 +67,10 @@ export function dubboDestination(routed: RoutedService, port: ServicePort): Dubb
 interface CatchAllRoute {
   /** Absent if there is no catch-all route. */
   readonly to?: readonly WeightedTarget[];
-  /** The number of conditional routes that precede it. */
-  readonly conditional: number;
-  readonly hasTimeout: boolean;
+  /** Set if it is an HTTP route. */
+  readonly http?: HttpRoute;
+  /** The conditional routes that precede it. */
+  readonly conditional: readonly HttpRoute[];
 }
 
 /**
@@ -70,18 +86,17 @@ export function followsHttpRoutes({ http }: Traffic, port: ServicePort): boolean
 function catchAllRoute({ service, traffic }: RoutedService, port: ServicePort): CatchAllRoute {
   if (!followsHttpRoutes(traffic, port)) {
     const to = streamTargets(service, traffic, port);
-    return { ...(to === undefined ? {} : { to }), conditional: 0, hasTimeout: false };
+    return { ...(to === undefined ? {} : { to }), conditional: [] };
   }
-  let conditional = 0;
-  for (const { matches, to, timeout } of traffic.http) {
+  const conditional: HttpRoute[] = [];
+  for (const http of traffic.http) {
+    const { matches, to } = http;
     const here = matches.filter((match) => match.port === undefined || match.port === port.number);
     if (here.length === 0 && matches.length > 0) continue;
-    if (matches.length === 0 || here.some(matchesAll)) {
-      return { to, conditional, hasTimeout: timeout !== undefined };
-    }
-    conditional++;
+    if (matches.length === 0 || here.some(matchesAll)) return { to, http, conditional };
+    conditional.push(http);
   }
-  return { conditional, hasTimeout: false };
+  return { conditional };
 }
 
 function matchesAll({ path, method, headers, without, queryParams }: HttpMatch): boolean {
@@ -139,50 +154,49 @@ function endpointsOf(
 }
 
 function* routeFindings(
-  { to, conditional, hasTimeout }: CatchAllRoute,
-): Iterable<[string, string]> {
-  if (conditional > 0) {
+  { to, http, conditional }: CatchAllRoute,
+  traffic: Traffic,
+): Iterable<ViewIssue> {
+  if (conditional.length > 0) {
     const rest = to === undefined
       ? "there is no catch-all route, so calls go to all endpoints"
       : "all calls use the catch-all route";
-    yield [
-      "view/dubbo-match",
-      `omitting ${plural(conditional, "conditional route")} because Dubbo cannot match calls on ` +
-      `path, method or header: ${rest}`,
-    ];
+    yield {
+      rule: "view/dubbo-match",
+      message: `omitting ${plural(conditional.length, "conditional route")} because Dubbo cannot ` +
+        `match calls on path, method or header: ${rest}`,
+      origin: routeOrigin(conditional[0]!, traffic, "match", "method"),
+    };
   }
-  if (hasTimeout) {
-    yield [
-      "view/dubbo-timeout",
-      "the route timeout is ignored; set `timeout` on the application's references",
-    ];
+  if (http?.timeout !== undefined) {
+    yield {
+      rule: "view/dubbo-timeout",
+      message: "the route timeout is ignored; set `timeout` on the application's references",
+      origin: routeOrigin(http, traffic, "timeout"),
+    };
   }
 }
 
-function splitBetweenSubsets(own: readonly OwnShare[]): [string, string] {
+function splitBetweenSubsets(own: readonly OwnShare[]): string {
   const names = own.map(({ subset }) =>
     subset === undefined ? "all endpoints" : `subset ${subset}`
   );
   const weights = own.map(({ weight }) => weight).join(":");
-  return [
-    "view/dubbo-split",
-    `traffic is not split ${weights} between ${names.join(" and ")}: their endpoints all get ` +
+  return `traffic is not split ${weights} between ${
+    names.join(" and ")
+  }: their endpoints all get ` +
     "an equal share of calls; control the split with the number of endpoints, or " +
-    "call through an Envoy sidecar",
-  ];
+    "call through an Envoy sidecar";
 }
 
 function splitBetweenServices(
   shares: readonly ClusterShare[],
   chosen: ClusterShare | undefined,
-): [string, string] {
+): string {
   const where = chosen === undefined
     ? "its own endpoints, which have"
     : `${chosen.cluster}, which has`;
   const weights = shares.map(({ cluster, weight }) => `${weight} to ${cluster}`).join(", ");
-  return [
-    "view/dubbo-split",
-    `traffic is not split (${weights}): all calls go to ${where} the largest share; ` +
-    "call through an Envoy sidecar to split traffic",
-  ];
+  return `traffic is not split (${weights}): all calls go to ${where} the largest share; ` +
+    "call through an Envoy sidecar to split traffic";
 }

@@ -5,21 +5,22 @@ import type { ViewFinding } from "../translator.ts";
 import { protocolClass } from "../shared/names.ts";
 import type { EndpointGroup, GroupedEndpoints } from "../shared/group_endpoints.ts";
 import { isMetadataPort } from "./metadata.ts";
+import type { RuleOrigin } from "../rules/omission.ts";
 
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #key: string;
-  readonly #messages = new Map<string, Set<string>>();
+  readonly #byRule = new Map<string, Map<string, ViewFinding>>();
   readonly #repeated = new Set<string>();
 
   constructor(key: string) {
     this.#key = key;
   }
 
-  add(rule: string, message: string): void {
-    const messages = this.#messages.get(rule);
-    if (messages === undefined) this.#messages.set(rule, new Set([message]));
-    else messages.add(message);
+  add(rule: string, message: string, origin?: RuleOrigin): void {
+    const byMessage = this.#byRule.get(rule) ?? new Map<string, ViewFinding>();
+    byMessage.set(message, { key: this.#key, rule, message, ...(origin && { origin }) });
+    this.#byRule.set(rule, byMessage);
   }
 
   /** Checks the service. `provided` is the port served to Dubbo, if any. */
@@ -122,9 +123,7 @@ export class Findings {
         `duplicate endpoints: ${[...this.#repeated].join(", ")}; the first of each is used`,
       );
     }
-    return [...this.#messages].flatMap(([rule, messages]) =>
-      Array.from(messages, (message) => ({ key: this.#key, rule, message }))
-    );
+    return [...this.#byRule.values()].flatMap((byMessage) => [...byMessage.values()]);
   }
 }
 

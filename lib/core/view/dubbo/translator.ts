@@ -21,13 +21,19 @@ import {
   needsDnsFallback,
   unservedFindings,
 } from "../shared/served_parts.ts";
-import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
+import {
+  destinationsByHost,
+  type MissingTarget,
+  missingTargets,
+  type RoutedService,
+} from "../shared/targets.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { skippedTcpRoutes } from "../shared/streams.ts";
 import { dubboDestination, followsHttpRoutes } from "./destination.ts";
 import { dubboEndpoints, withoutDraining } from "./endpoints.ts";
 import { Findings, isRpcPort } from "./findings.ts";
 import { isMetadataPort, metadataFindings } from "./metadata.ts";
+import { type Omission, virtualServiceOrigin } from "../rules/omission.ts";
 
 export const dubboTranslator: Translator<DubboHost | undefined> = {
   standing() {
@@ -56,7 +62,7 @@ class DubboApplication {
   readonly #parts: Part<DubboHost>[] = [];
   readonly #lookUps = new Set<string>();
   readonly #findings: Findings;
-  readonly #missing = new Set<string>();
+  readonly #missing: MissingTarget[] = [];
 
   constructor(served: ServedService, addresses: Addresses) {
     this.#served = served;
@@ -79,20 +85,23 @@ class DubboApplication {
   #all(): ViewFinding[] {
     return [
       ...unservedFindings(this.#served, "Dubbo applications", this.#unserved()),
-      ...missingTargets(this.#served.key, [...this.#missing]),
+      ...missingTargets(this.#served.key, this.#missing),
       ...this.#findings.all(),
     ];
   }
 
   /** Describes the unsupported rule features. Dubbo supports only route destinations. */
-  #unserved(): string[] {
+  #unserved(): Omission[] {
     const { service, traffic, routesOnly } = this.#served;
     // Dubbo calls applications by name, so route-only entries are not served.
     if (routesOnly) {
       const hosts = service.hosts.join(", ");
-      return [
-        `the routes of VirtualService ${traffic.virtualService} for ${hosts}, which no service declares`,
-      ];
+      return [{
+        text: `the routes of VirtualService ${traffic.virtualService} for ${hosts}, ` +
+          "which no service declares",
+        origin: virtualServiceOrigin(traffic, "hosts"),
+        missing: service.hosts.map((host) => ({ host })),
+      }];
     }
     const ports = service.ports.filter((port) => followsHttpRoutes(traffic, port));
     return [
@@ -123,8 +132,10 @@ class DubboApplication {
     const { service } = routed;
     const host = service.hosts[0]!;
     const destination = dubboDestination(routed, port);
-    for (const target of destination.missing) this.#missing.add(target);
-    for (const [rule, message] of destination.findings) this.#findings.add(rule, message);
+    this.#missing.push(...destination.missing);
+    for (const { rule, message, origin } of destination.findings) {
+      this.#findings.add(rule, message, origin);
+    }
     const domains = domainsOf(service, []).filter(({ text }) =>
       !text.includes("*") && (hasHosts || !service.hosts.includes(text.toLowerCase()))
     );

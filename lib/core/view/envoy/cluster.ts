@@ -14,19 +14,20 @@ import { endpointsWith } from "../shared/served_parts.ts";
 import type { DestinationHost, RoutedService } from "../shared/targets.ts";
 import { viewResource } from "../shared/view_resource.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
-import { assignmentOf, type ClusterIssue, type LoadAssignment } from "./endpoint.ts";
+import { assignmentOf, type LoadAssignment } from "./endpoint.ts";
 import { ADS, DNS_CACHE } from "./extensions.ts";
 import { connectOptions, thresholdsOf } from "./connection_pool.ts";
 import { commonLbConfigOf, lbPolicyOf, outlierDetectionOf, outlierOf } from "./load_balancing.ts";
 import { policyIssues } from "./policy_issues.ts";
 import { httpOptions, transportSocket, type Upstream } from "./upstream.ts";
+import type { ViewIssue } from "../translator.ts";
 
 /** The clusters of one port. */
 export interface Clusters {
   readonly clusters: readonly Resource[];
   /** The load assignments of the EDS clusters. */
   readonly assignments: readonly Resource[];
-  readonly issues: readonly ClusterIssue[];
+  readonly issues: readonly ViewIssue[];
 }
 
 /** Builds the default cluster and the subset clusters of a port, or only their endpoints. */
@@ -42,7 +43,7 @@ export function clustersOf(
   }
   const clusters: Resource[] = [];
   const assignments: Resource[] = [];
-  const issues: ClusterIssue[] = [];
+  const issues: ViewIssue[] = [];
   const policies = traffic.policies?.get(service.hosts[0]!);
   for (const [subset, endpoints] of parts) {
     const name = clusterName(service.hosts[0]!, port.number, subset);
@@ -69,7 +70,7 @@ export function clustersOf(
   return { clusters, assignments, issues };
 }
 
-const FIRST_ENDPOINT_ONLY: ClusterIssue = {
+const FIRST_ENDPOINT_ONLY: ViewIssue = {
   rule: "view/round-robin-endpoints",
   message: "resolution DNS_ROUND_ROBIN uses only the first endpoint; use DNS for several",
 };

@@ -9,19 +9,14 @@ import {
   groupEndpoints,
   type WeightedEndpoint,
 } from "../shared/group_endpoints.ts";
+import type { ViewIssue } from "../translator.ts";
 
 /** A cluster's load assignment and the problems found while building it. */
 export interface LoadAssignment {
   readonly assignment: Partially<ClusterLoadAssignment>;
   /** Number of endpoints. */
   readonly size: number;
-  readonly issues: readonly ClusterIssue[];
-}
-
-/** A finding without its service key. */
-export interface ClusterIssue {
-  readonly rule: string;
-  readonly message: string;
+  readonly issues: readonly ViewIssue[];
 }
 
 /**
@@ -43,7 +38,7 @@ export function assignmentOf(
   name: string,
 ): LoadAssignment {
   const { groups, repeated, drainIgnored } = groupEndpoints(service, port, endpoints);
-  const issues: ClusterIssue[] = [];
+  const issues: ViewIssue[] = [];
   const unusable = (place: EndpointAddress) => !isUsable(place, usesDns(service));
   let kept = groups;
   if (groups.some(({ endpoints }) => endpoints.some(({ place }) => unusable(place)))) {
@@ -102,7 +97,7 @@ function isUsable(place: EndpointAddress, isDns: boolean): boolean {
   return isIpAddress(place.address);
 }
 
-function unusableEndpoints(dropped: readonly WeightedEndpoint[], isDns: boolean): ClusterIssue {
+function unusableEndpoints(dropped: readonly WeightedEndpoint[], isDns: boolean): ViewIssue {
   const texts = dropped.map(({ place }) => place.kind === "pipe" ? place.path : place.address);
   const expected = isDns
     ? "a DNS name or an IP address"

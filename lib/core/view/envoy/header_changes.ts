@@ -5,6 +5,7 @@
 import type { Headers, HeaderValueOption, Partially } from "../../../base/wire/messages.ts";
 import { isSafeHeaderValue, MAX_HEADER_BYTES } from "../../convert/envoy_limits/values.ts";
 import { utf8Length } from "../../../base/wire/utf8.ts";
+import type { OnOmission } from "../rules/omission.ts";
 
 /** Envoy's request and response header operations. */
 export interface HeaderChanges {
@@ -26,11 +27,13 @@ export interface TranslatedHeaders {
  */
 export function headerChanges(
   { request, response }: Headers,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): TranslatedHeaders {
   const authority = hostOf(request?.set) ?? hostOf(request?.add);
   const valid = authority !== undefined && isSafeHeaderValue(authority);
-  if (authority !== undefined && !valid) onUnsupported("a host header that contains line breaks");
+  if (authority !== undefined && !valid) {
+    onUnsupported("a host header that contains line breaks", "request");
+  }
   const changes = {
     requestHeadersToAdd: additions(request, onUnsupported),
     requestHeadersToRemove: removals(request, onUnsupported),
@@ -57,7 +60,7 @@ const FORMAT = new RegExp(`^(?:[^%]|%%|%(?:${COMMANDS.join("|")})%)*$`);
 
 function additions(
   operations: Operations,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): Partially<HeaderValueOption>[] {
   const of = (
     texts: Readonly<Record<string, string>>,
@@ -66,7 +69,10 @@ function additions(
     Object.entries(texts).sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([key, value]) => {
       if (isHost(key)) return [];
       if (isName(key) && isValue(value)) return [{ header: { key, value }, appendAction }];
-      onUnsupported(`the header ${JSON.stringify(key)} with the value ${JSON.stringify(value)}`);
+      onUnsupported(
+        `the header ${JSON.stringify(key)} with the value ${JSON.stringify(value)}`,
+        key,
+      );
       return [];
     });
   return [
@@ -75,10 +81,10 @@ function additions(
   ];
 }
 
-function removals(operations: Operations, onUnsupported: (what: string) => void): string[] {
+function removals(operations: Operations, onUnsupported: OnOmission): string[] {
   return (operations?.remove ?? []).filter((name) => {
     if (isHost(name)) return false;
-    if (!isName(name)) onUnsupported(`the removal of the header ${JSON.stringify(name)}`);
+    if (!isName(name)) onUnsupported(`the removal of the header ${JSON.stringify(name)}`, "remove");
     return isName(name);
   });
 }

@@ -8,6 +8,7 @@ import {
   clusterShares,
   defaultCluster,
   defaultShare,
+  type MissingTarget,
   type RoutedService,
 } from "../shared/targets.ts";
 import { nameGroups, streamTargets } from "../shared/streams.ts";
@@ -96,7 +97,7 @@ export interface ListenerParts {
    */
   readonly parts: readonly ListenerPart[];
   /** Destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingTarget[];
   /** Hosts that no TLS route matches. */
   readonly unrouted?: readonly string[];
 }

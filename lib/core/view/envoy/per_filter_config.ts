@@ -13,13 +13,14 @@ import type { RouteFeatures } from "../rules/route_features.ts";
 import { FAULT_FILTER, faultOf } from "../shared/faults.ts";
 import { envoyPattern } from "../shared/pattern.ts";
 import { regexMatcher } from "./regex_matchers.ts";
+import type { OnOmission } from "../rules/omission.ts";
 
 export const CORS_FILTER = "envoy.filters.http.cors";
 
 /** Returns a route's HTTP filter configs by filter name, or undefined if it needs none. */
 export function perFilterConfig(
   { fault, corsPolicy }: RouteFeatures,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): StringMap<Any> | undefined {
   const faultConfig = fault && faultOf(fault, onUnsupported);
   if (faultConfig === undefined && corsPolicy === undefined) return undefined;
@@ -31,7 +32,7 @@ export function perFilterConfig(
   };
 }
 
-function corsOf(cors: CorsPolicy, onUnsupported: (what: string) => void): Partially<HttpCors> {
+function corsOf(cors: CorsPolicy, onUnsupported: OnOmission): Partially<HttpCors> {
   const { allowOrigins, allowOrigin, maxAge, unmatchedPreflights } = cors;
   const origins = allowOrigins.length > 0
     ? allowOrigins.flatMap((origin) => originOf(origin, onUnsupported))
@@ -53,12 +54,12 @@ const ANY_ORIGIN: Partially<StringMatcher> = { safeRegex: { regex: ".*" } };
 /** Converts an allowed origin. One whose regex Envoy would reject is dropped. */
 function originOf(
   { exact, prefix, regex }: CorsPolicy["allowOrigins"][number],
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): Partially<StringMatcher>[] {
   if (exact !== undefined) return [exact === "*" ? ANY_ORIGIN : { exact }];
   if (prefix !== undefined) return [prefix === "" ? ANY_ORIGIN : { prefix }];
   const pattern = regex === undefined || regex === "" ? undefined : envoyPattern(regex);
   if (pattern !== undefined) return [{ safeRegex: regexMatcher(pattern) }];
-  onUnsupported(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`);
+  onUnsupported(`the corsPolicy origin ${JSON.stringify(regex ?? "")}`, "corsPolicy", "regex");
   return [];
 }

@@ -13,13 +13,14 @@ import { type Domain, domainsOf, hostSpellings, RANK, resolveDomains } from "../
 import { detectsProtocol } from "../shared/names.ts";
 import { portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
-import type { RoutedService } from "../shared/targets.ts";
+import type { MissingTarget, RoutedService } from "../shared/targets.ts";
 import { forwardPort } from "./extensions.ts";
 import { byPlace, type Placed } from "./places.ts";
 import { DEFAULT_RETRIES } from "./retries.ts";
 import { largestBodySize, MAX_BODY_BYTES, routeOf } from "./route_actions.ts";
 import { fromSlab } from "../../../base/wire/slabs.ts";
 import { bytesResource } from "../../../base/wire/bytes_resource.ts";
+import type { Omission } from "../rules/omission.ts";
 
 /** A service's part of the route configuration of a port. */
 export interface RoutePart extends Placed {
@@ -70,11 +71,11 @@ const ANY_HOST = "*";
 export interface RoutePartResult {
   readonly part: RoutePart;
   /** Destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingTarget[];
   /** Mirror hosts, ports and subsets that do not exist. */
-  readonly missingMirrors: readonly string[];
-  /** Descriptions of the route features that Envoy does not accept. */
-  readonly refused: readonly string[];
+  readonly missingMirrors: readonly MissingTarget[];
+  /** The route features that Envoy does not accept. */
+  readonly refused: readonly Omission[];
 }
 
 /** Builds the service's part of the route configuration for a port. */
@@ -85,17 +86,14 @@ export function routePart(
 ): RoutePartResult {
   const { routes, missing, missingMirrors } = portRoutes(routed, port);
   const { service } = routed;
-  const refused: string[] = [];
-  const called = {
-    number: port.number + context.envoy.portOffset,
-    refuse: (what: string) => void refused.push(what),
-  };
+  const refused: Omission[] = [];
+  const boundPort = port.number + context.envoy.portOffset;
   const dynamic = service.resolution === "DYNAMIC_DNS";
   const virtualHost = {
     name: virtualHostName(service, port),
     routes: [
-      ...(dynamic ? [otherPortsRoute([port.number, called.number])] : []),
-      ...routes.map((route) => routeOf(route, called)),
+      ...(dynamic ? [otherPortsRoute([port.number, boundPort])] : []),
+      ...routes.map((route) => routeOf(route, boundPort, refused)),
     ],
     retryPolicy: DEFAULT_RETRIES,
     typedPerFilterConfig: dynamic ? forwardPort(port.targetPort ?? port.number) : undefined,

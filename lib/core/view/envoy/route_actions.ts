@@ -21,30 +21,35 @@ import { perFilterConfig } from "./per_filter_config.ts";
 import { regexMatcher, withRegexLimits } from "./regex_matchers.ts";
 import { retryPolicy } from "./retries.ts";
 import { isHttpStatus, isSafeHeaderValue } from "../../convert/envoy_limits/values.ts";
+import { type Omission, type OnOmission, routeOrigin } from "../rules/omission.ts";
 
 /** The port that a route is served on. */
-export interface CalledPort {
+interface CalledPort {
   /** The port number that clients connect to. */
   readonly number: number;
-  /** Called with a description of each feature that Envoy does not accept. */
-  readonly refuse: (what: string) => void;
+  /** Called for each feature that Envoy does not accept. */
+  readonly refuse: OnOmission;
 }
 
 /** The action for requests that must not be forwarded. */
 const UNAVAILABLE = { directResponse: { status: 503 } };
 
 /**
- * Builds an Envoy route. A feature that Envoy does not accept is omitted. If that would misroute
- * requests, they fail instead.
+ * Builds an Envoy route. A feature that Envoy does not accept is omitted, and added to `refused`.
+ * If that would misroute requests, they fail instead. `number` is the port that clients connect to.
  */
-export function routeOf(route: PortRoute, called: CalledPort): Partially<Route> {
+export function routeOf(route: PortRoute, number: number, refused: Omission[]): Partially<Route> {
   const { features } = route;
   const match = withRegexLimits(route.match);
+  const refuse: OnOmission = (text, ...path) => {
+    if (features === undefined) return void refused.push({ text });
+    const { of, place = {} } = features;
+    refused.push({ text: `${text} (${of})`, origin: routeOrigin(place, {}, ...path) });
+  };
+  const called = { number, refuse };
   if (features === undefined) return { match, ...actionOf(route, called, undefined) };
-  const refuse = (what: string) => called.refuse(`${what} (${features.of})`);
-  const here = { ...called, refuse };
   const translated = features.headers && headerChanges(features.headers, refuse);
-  const action = actionOf(route, here, translated?.authority);
+  const action = actionOf(route, called, translated?.authority);
   return {
     match,
     ...action,
@@ -130,7 +135,7 @@ function rewriteOf(
   const { uri, authority, uriRegexRewrite } = rewrite;
   const host = authority === "" ? {} : { host: authority };
   if (!isSafeHeaderValue(uri) || !isSafeHeaderValue(authority)) {
-    refuse("a rewrite that contains line breaks: matching requests fail");
+    refuse("a rewrite that contains line breaks: matching requests fail", "rewrite");
     return undefined;
   }
   if (uriRegexRewrite === undefined) {
@@ -139,7 +144,10 @@ function rewriteOf(
   const { match, rewrite: substitution } = uriRegexRewrite;
   const regex = envoyPattern(match);
   if (regex === undefined || match === "" || !isSubstitution(substitution, regex)) {
-    refuse(`the uriRegexRewrite of ${JSON.stringify(match)}: matching requests fail`);
+    refuse(
+      `the uriRegexRewrite of ${JSON.stringify(match)}: matching requests fail`,
+      "uriRegexRewrite",
+    );
     return undefined;
   }
   return { ...host, path: { regexRewrite: { pattern: regexMatcher(regex), substitution } } };
@@ -173,6 +181,8 @@ function redirectOf(redirect: HTTPRedirect, called: CalledPort): Action {
   if (responseCode === undefined || portRedirect > 65535 || !texts.every(isSafeHeaderValue)) {
     called.refuse(
       `a redirect with code ${redirectCode} to port ${portRedirect}: matching requests fail`,
+      "redirect",
+      responseCode === undefined ? "redirectCode" : "port",
     );
     return UNAVAILABLE;
   }
@@ -198,12 +208,20 @@ function redirectPort({ port, derivePort, scheme }: HTTPRedirect, called: number
 
 function directResponseOf({ status, body }: HTTPDirectResponse, { refuse }: CalledPort): Action {
   if (!isHttpStatus(status)) {
-    refuse(`a directResponse with status ${status}: matching requests fail`);
+    refuse(
+      `a directResponse with status ${status}: matching requests fail`,
+      "directResponse",
+      "status",
+    );
     return UNAVAILABLE;
   }
   const inlineBytes = body?.bytes ?? encoder.encode(body?.string ?? "");
   if (inlineBytes.length > MAX_BODY_BYTES) {
-    refuse(`a directResponse larger than ${MAX_BODY_BYTES} bytes: matching requests fail`);
+    refuse(
+      `a directResponse larger than ${MAX_BODY_BYTES} bytes: matching requests fail`,
+      "directResponse",
+      "body",
+    );
     return UNAVAILABLE;
   }
   return {

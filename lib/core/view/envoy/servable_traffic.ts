@@ -3,12 +3,13 @@ import { envoyPattern, widerPattern } from "../shared/pattern.ts";
 import type { HttpMatch, HttpRoute, Traffic, ValueMatch } from "../served_service.ts";
 import { MAX_PARAMETER_NAME_BYTES } from "../../convert/envoy_limits/values.ts";
 import { utf8Length } from "../../../base/wire/utf8.ts";
+import { type FieldOmission, headerPath, type Omission, routeOrigin } from "../rules/omission.ts";
 
 /** Traffic rules that Envoy accepts. */
 export interface ServableTraffic {
   readonly traffic: Traffic;
-  /** Descriptions of the removed match conditions. */
-  readonly refused: readonly string[];
+  /** The removed match conditions. */
+  readonly refused: readonly Omission[];
 }
 
 /**
@@ -16,13 +17,15 @@ export interface ServableTraffic {
  * of such a match fail, so that they do not fall through to a later route.
  */
 export function servableTraffic(traffic: Traffic): ServableTraffic {
-  const refused: string[] = [];
+  const refused: Omission[] = [];
   if (traffic.http.length === 0) return { traffic, refused };
   const http = traffic.http.flatMap((given): HttpRoute[] => {
     const of = describeRoute(given, traffic);
+    const { index, virtualService = traffic.virtualService } = given;
+    const place = { index, virtualService };
     const route = given.features === undefined
       ? given
-      : { ...given, features: { ...given.features, of } };
+      : { ...given, features: { ...given.features, of, place } };
     const good: HttpMatch[] = [];
     const wider: HttpMatch[] = [];
     for (const match of route.matches) {
@@ -30,7 +33,10 @@ export function servableTraffic(traffic: Traffic): ServableTraffic {
       if (problem === undefined) good.push(servable(match));
       else {
         wider.push(servable(match));
-        refused.push(`${problem} in a match of ${of}`);
+        refused.push({
+          text: `${problem.text} in a match of ${of}`,
+          origin: routeOrigin(given, traffic, "match", ...problem.path),
+        });
       }
     }
     if (wider.length === 0) return [{ ...route, matches: good }];
@@ -47,20 +53,25 @@ function describeRoute({ of, features, virtualService }: HttpRoute, traffic: Tra
   return owner === undefined ? route : `${route} of VirtualService ${owner}`;
 }
 
-function problemOf(match: HttpMatch): string | undefined {
+function problemOf(match: HttpMatch): FieldOmission | undefined {
   const { path, method, headers, without = {}, queryParams = {} } = match;
-  const texts = [
-    path,
-    method,
-    ...[headers, without, queryParams].flatMap(Object.values<ValueMatch>),
+  const conditionsOf = (values: HttpMatch["headers"], pathOf: (name: string) => string[]) =>
+    Object.entries(values).map(([name, value]) => ({ name, value, path: pathOf(name) }));
+  const ofHeaders = [
+    ...conditionsOf(headers, headerPath),
+    ...conditionsOf(without, (name) => ["withoutHeaders", name]),
   ];
-  const pattern = texts.find((text) => text?.kind === "regex" && servableValue(text) === undefined);
-  if (pattern !== undefined) return `the regex ${JSON.stringify(textOf(pattern))}`;
-  const names = [...Object.keys(headers), ...Object.keys(without)];
-  const name = names.find((header) => !isHeaderName(header));
-  if (name !== undefined) return `the header name ${JSON.stringify(name)}`;
-  const parameter = Object.keys(queryParams).find((one) => !isParameterName(one));
-  return parameter === undefined ? undefined : `the query parameter ${JSON.stringify(parameter)}`;
+  const ofParameters = conditionsOf(queryParams, (name) => ["queryParams", name]);
+  const ofLine = [{ value: path, path: ["uri"] }, { value: method, path: ["method"] }];
+  for (const { value, path } of [...ofLine, ...ofHeaders, ...ofParameters]) {
+    if (value?.kind !== "regex" || servableValue(value) !== undefined) continue;
+    return { text: `the regex ${JSON.stringify(value.value)}`, path: [...path, "regex"] };
+  }
+  const header = ofHeaders.find(({ name }) => !isHeaderName(name));
+  if (header) return { text: `the header name ${JSON.stringify(header.name)}`, path: header.path };
+  const parameter = ofParameters.find(({ name }) => !isParameterName(name));
+  return parameter &&
+    { text: `the query parameter ${JSON.stringify(parameter.name)}`, path: parameter.path };
 }
 
 /**

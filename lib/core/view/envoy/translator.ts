@@ -14,12 +14,24 @@ import {
   type Part,
   type Translator,
   type ViewFinding,
+  type ViewIssue,
 } from "../translator.ts";
 import type { ServedService, Traffic, ViewContext } from "../served_service.ts";
 import { mayCarryHttp, protocolClass } from "../shared/names.ts";
-import { destinations, isHidden, unservedFindings, usesDns } from "../shared/served_parts.ts";
+import {
+  destinations,
+  isHidden,
+  omissionFinding,
+  unservedFindings,
+  usesDns,
+} from "../shared/served_parts.ts";
 import { streamTargets } from "../shared/streams.ts";
-import { destinationsByHost, missingTargets, type RoutedService } from "../shared/targets.ts";
+import {
+  destinationsByHost,
+  type MissingTarget,
+  missingTargets,
+  type RoutedService,
+} from "../shared/targets.ts";
 import { clustersOf } from "./cluster.ts";
 import { assembleListener } from "./listener.ts";
 import { boundPort, listenerName, type ListenerPart, listenerParts } from "./listener_part.ts";
@@ -33,6 +45,7 @@ import {
   routesName,
   TCP_CATCH_ALL,
 } from "./route.ts";
+import { virtualServiceOrigin } from "../rules/omission.ts";
 
 /** A service's part of a shared listener or route configuration. */
 export type EnvoyPart = ListenerPart | RoutePart;
@@ -82,8 +95,8 @@ class EnvoyService {
   readonly #clusters: Resource[] = [];
   readonly #assignments: Resource[] = [];
   readonly #parts: Part<EnvoyPart>[] = [];
-  readonly #missing: string[] = [];
-  readonly #missingMirrors: string[] = [];
+  readonly #missing: MissingTarget[] = [];
+  readonly #missingMirrors: MissingTarget[] = [];
   /** Keyed by rule and message, so that a problem on several ports is reported once. */
   readonly #findings = new Map<string, ViewFinding>();
 
@@ -93,11 +106,12 @@ class EnvoyService {
     this.#context = context;
     const { traffic, refused } = servableTraffic(served.traffic);
     this.#traffic = traffic;
-    for (const what of refused) {
-      this.#report(
-        "view/match",
-        `Envoy rejects ${what}: requests that might satisfy the match fail`,
-      );
+    for (const { text, origin } of refused) {
+      this.#report({
+        rule: "view/match",
+        message: `Envoy rejects ${text}: requests that might satisfy the match fail`,
+        origin,
+      });
     }
   }
 
@@ -125,7 +139,7 @@ class EnvoyService {
   #servablePorts(service: Service): readonly ServicePort[] {
     return service.ports.filter((port) => {
       const problem = unservable(service, port, this.#context);
-      if (problem !== undefined) this.#report(problem.rule, problem.message);
+      if (problem !== undefined) this.#report(problem);
       return problem === undefined;
     });
   }
@@ -149,7 +163,7 @@ class EnvoyService {
     const routing = routePart(routed, port, this.#context);
     this.#missing.push(...routing.missing);
     this.#missingMirrors.push(...routing.missingMirrors);
-    for (const what of routing.refused) this.#reportUnsupported(what);
+    for (const one of routing.refused) this.#report(omissionFinding("Envoys", one));
     this.#add("RouteConfiguration", routes, routing.part);
     if (catchAll) {
       this.#add("RouteConfiguration", routes, otherHostsPart(routed, port, this.#context));
@@ -162,37 +176,41 @@ class EnvoyService {
   #reportSecondary({ service, traffic }: RoutedService, port: ServicePort): void {
     const hasOwnEndpoint = service.endpoints !== this.#served.service.endpoints;
     if (!hasOwnEndpoint && streamTargets(service, traffic, port) === undefined) return;
-    this.#report(
-      "view/port-taken",
-      `TCP connections for ${service.hosts[0]} on port ${port.number} are routed like those for ` +
+    this.#report({
+      rule: "view/port-taken",
+      message:
+        `TCP connections for ${
+          service.hosts[0]
+        } on port ${port.number} are routed like those for ` +
         "the first host, because TCP carries no host name; move it to a service with its own addresses",
-    );
+    });
   }
 
   #addClusters(routed: RoutedService, port: ServicePort): void {
     const built = clustersOf(routed, port, this.#context, this.#endpointsOnly);
     this.#clusters.push(...built.clusters);
     this.#assignments.push(...built.assignments);
-    for (const { rule, message } of built.issues) this.#report(rule, message);
+    for (const issue of built.issues) this.#report(issue);
   }
 
   #reportUnrouted(host: string, { number }: ServicePort): void {
     const by = this.#served.traffic.virtualService;
-    this.#report(
-      "view/server-name",
-      `TLS connections for ${host} on port ${number} are not served: no tls route of ` +
+    this.#report({
+      rule: "view/server-name",
+      message: `TLS connections for ${host} on port ${number} are not served: no tls route of ` +
         `VirtualService ${by} matches that name; add a route that lists it in sniHosts`,
-    );
+      origin: virtualServiceOrigin(this.#served.traffic, "tls", "sniHosts"),
+    });
   }
 
   /** HTTP clients put any port other than 80 in `Host`, and Envoy connects to that port. */
   #reportHostPort({ number, targetPort = number }: ServicePort): void {
     if (number === 80 || targetPort === number) return;
-    this.#report(
-      "view/dynamic-dns-port",
-      `requests with port ${number} in Host go to that port instead of targetPort ` +
+    this.#report({
+      rule: "view/dynamic-dns-port",
+      message: `requests with port ${number} in Host go to that port instead of targetPort ` +
         `${targetPort}, because resolution DYNAMIC_DNS uses the port in the request`,
-    );
+    });
   }
 
   contribution(): Contribution<EnvoyPart> {
@@ -214,13 +232,8 @@ class EnvoyService {
     this.#parts.push({ type, name, data: place === undefined ? data : { ...data, place } });
   }
 
-  /** Reports a rule feature that Envoy does not accept. */
-  #reportUnsupported(what: string): void {
-    this.#report("view/unserved-traffic", `Envoys do not get ${what}`);
-  }
-
-  #report(rule: string, message: string): void {
-    this.#findings.set(`${rule} ${message}`, { key: this.#served.key, rule, message });
+  #report(issue: ViewIssue): void {
+    this.#findings.set(`${issue.rule} ${issue.message}`, { key: this.#served.key, ...issue });
   }
 }
 
@@ -229,7 +242,7 @@ function unservable(
   service: Service,
   port: ServicePort,
   context: ViewContext,
-): { rule: string; message: string } | undefined {
+): ViewIssue | undefined {
   const kind = protocolClass(port);
   if (kind === "udp") {
     return {

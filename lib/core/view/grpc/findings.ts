@@ -5,19 +5,25 @@ import type { ServedService, Traffic } from "../served_service.ts";
 import { protocolClass } from "../shared/names.ts";
 import { unservedFindings } from "../shared/served_parts.ts";
 import { skippedTcpRoutes } from "../shared/streams.ts";
-import { missingTargets } from "../shared/targets.ts";
+import { type MissingTarget, missingTargets } from "../shared/targets.ts";
 import { unservedRouteFeatures } from "../rules/unserved_route_features.ts";
 import { faultOf } from "../shared/faults.ts";
 import { unservedPolicies } from "../rules/unserved_policies.ts";
 import { grpcRetries } from "./retries.ts";
+import {
+  distinctOmissions,
+  type FieldOmission,
+  type Omission,
+  routeOrigin,
+} from "../rules/omission.ts";
 
-type Report = (rule: string, message: string) => void;
+type Report = (rule: string, message: string, origin?: Omission["origin"]) => void;
 
 /** Collects the findings for one service, without duplicates. */
 export class Findings {
   readonly #served: ServedService;
-  readonly #unsupported: string[] = [];
-  readonly #missing: string[] = [];
+  readonly #unsupported: Omission[] = [];
+  readonly #missing: MissingTarget[] = [];
   readonly #repeated: string[] = [];
   #unix = false;
   #drainIgnored = false;
@@ -27,12 +33,12 @@ export class Findings {
   }
 
   /** Records match conditions that clients cannot evaluate. */
-  unsupported(conditions: readonly string[]): void {
+  unsupported(conditions: readonly Omission[]): void {
     for (const condition of conditions) this.#unsupported.push(condition);
   }
 
   /** Records destination hosts, ports and subsets that do not exist. */
-  missing(targets: readonly string[]): void {
+  missing(targets: readonly MissingTarget[]): void {
     for (const target of targets) this.#missing.push(target);
   }
 
@@ -59,7 +65,8 @@ export class Findings {
       ...unservedFindings(this.#served, "gRPC clients", unserved),
       ...missingTargets(key, this.#missing),
     ];
-    const report: Report = (rule, message) => void findings.push({ key, rule, message });
+    const report: Report = (rule, message, origin) =>
+      void findings.push({ key, rule, message, ...(origin && { origin }) });
     this.#reportService(report);
     this.#reportTraffic(report);
     this.#reportEndpoints(report);
@@ -93,8 +100,8 @@ export class Findings {
   }
 
   #reportTraffic(report: Report): void {
-    for (const what of new Set(this.#unsupported)) {
-      report("view/grpc-match", `gRPC clients cannot match calls on ${what}`);
+    for (const { text, origin } of distinctOmissions(this.#unsupported)) {
+      report("view/grpc-match", `gRPC clients cannot match calls on ${text}`, origin);
     }
   }
 
@@ -133,18 +140,21 @@ const SUPPORTED_SETTINGS: ReadonlySet<string> = new Set([
 ]);
 
 /** Describes the unsupported parts of the traffic rules, for use in findings. */
-function unservedTraffic({ failover }: Service, traffic: Traffic): string[] {
+function unservedTraffic({ failover }: Service, traffic: Traffic): Omission[] {
   if (traffic.http.length === 0 && traffic.policies === undefined) return [];
-  const parts = traffic.http.flatMap(({ features, virtualService = traffic.virtualService }) => {
+  const parts = traffic.http.flatMap((route) => {
+    const { features, virtualService = traffic.virtualService } = route;
     if (features === undefined) return [];
-    const faults: string[] = [];
-    if (features.fault !== undefined) faultOf(features.fault, (what) => faults.push(what));
-    const retries = features.retries === undefined
-      ? []
-      : grpcRetries(features.retries, failover !== undefined).unserved;
-    return [...faults, ...retries.map((what) => `the retry setting ${what}`)].map((what) =>
-      `${what} (${features.of}, VirtualService ${virtualService})`
-    );
+    const { fault, retries, of } = features;
+    const fields: FieldOmission[] = [];
+    if (fault !== undefined) faultOf(fault, (text, ...path) => fields.push({ text, path }));
+    if (retries !== undefined) {
+      fields.push(...grpcRetries(retries, failover !== undefined).unserved);
+    }
+    return fields.map(({ text, path }) => ({
+      text: `${text} (${of}, VirtualService ${virtualService})`,
+      origin: routeOrigin(route, traffic, ...path),
+    }));
   });
   return [
     ...unservedRouteFeatures(traffic, SUPPORTED_FEATURES),

@@ -4,12 +4,13 @@
  */
 import type { HttpMatch, HttpRoute, ValueMatch } from "../served_service.ts";
 import { matchesRe2, re2Pattern, widerPattern } from "../shared/pattern.ts";
+import { type FieldOmission, headerPath, type Omission, routeOrigin } from "../rules/omission.ts";
 
 /** HTTP routes adapted to gRPC. */
 export interface GrpcHttpRoutes {
   readonly http: readonly HttpRoute[];
-  /** Descriptions of the conditions that gRPC clients cannot evaluate, and of the outcome. */
-  readonly unsupported: readonly string[];
+  /** The conditions that gRPC clients cannot evaluate, with the outcome. */
+  readonly unsupported: readonly Omission[];
 }
 
 /** The result of adapting one match. */
@@ -17,9 +18,9 @@ type AdaptedMatch =
   | { readonly kind: "match"; readonly match: HttpMatch }
   /** No gRPC call can satisfy the match. */
   | { readonly kind: "never" }
-  | { readonly kind: "unsupported"; readonly what: string }
+  | { readonly kind: "unsupported"; readonly what: FieldOmission }
   /** Only a wider match can be evaluated. Calls that satisfy it must fail. */
-  | { readonly kind: "wider"; readonly match: HttpMatch; readonly what: string };
+  | { readonly kind: "wider"; readonly match: HttpMatch; readonly what: FieldOmission };
 
 /**
  * Removes matches that no gRPC call satisfies or that clients cannot evaluate. A route never
@@ -29,7 +30,7 @@ export function grpcHttpRoutes(
   http: readonly HttpRoute[],
   virtualService?: string,
 ): GrpcHttpRoutes {
-  const unsupported: string[] = [];
+  const unsupported: Omission[] = [];
   const routes = http.flatMap((route): HttpRoute[] => {
     if (route.matches.length === 0) return [route];
     const wider: HttpMatch[] = [];
@@ -42,7 +43,10 @@ export function grpcHttpRoutes(
         const outcome = adapted.kind === "wider"
           ? "calls fail if they might match"
           : "it is skipped";
-        unsupported.push(`${adapted.what}, in ${where}: ${outcome}`);
+        unsupported.push({
+          text: `${adapted.what.text}, in ${where}: ${outcome}`,
+          origin: routeOrigin(route, { virtualService }, "match", ...adapted.what.path),
+        });
       }
       if (adapted.kind === "wider") wider.push(adapted.match);
       return adapted.kind === "match" ? withoutHeaders(adapted.match, wanted.without ?? {}) : [];
@@ -64,27 +68,34 @@ function grpcMatch(wanted: HttpMatch): AdaptedMatch {
   if (queryParams !== undefined) return { kind: "never" };
   const adapted = adaptConditions({ ...wanted, headers });
   if (adapted.kind !== "match") return adapted;
-  const what = scheme === undefined ? unsupportedWithoutHeaders(without) : "scheme";
+  const what = scheme === undefined
+    ? unsupportedWithoutHeaders(without)
+    : { text: "scheme", path: ["scheme"] };
   return what === undefined ? adapted : { kind: "wider", match: adapted.match, what };
 }
 
 function adaptConditions({ path, anyCase, method, headers, port }: HttpMatch): AdaptedMatch {
-  let widened: string | undefined;
-  const accept = (field: string, text: ValueMatch): ValueMatch => {
+  let widened: FieldOmission | undefined;
+  const accept = (field: string, text: ValueMatch, ...keys: string[]): ValueMatch => {
     const accepted = grpcValueMatch(text);
     if (accepted !== undefined || text.kind === "present") return accepted ?? text;
-    widened ??= `${field} regex ${JSON.stringify(text.value)}, which is invalid RE2 or too large`;
+    widened ??= {
+      text: `${field} regex ${JSON.stringify(text.value)}, which is invalid RE2 or too large`,
+      path: [...keys, "regex"],
+    };
     return { kind: "regex", value: re2Pattern(widerPattern(text.value))! };
   };
-  if (method !== undefined && !isPost(accept("method", method))) return { kind: "never" };
+  if (method !== undefined && !isPost(accept("method", method, "method"))) return { kind: "never" };
   const wanted: [string, ValueMatch][] = [];
   for (const [name, text] of Object.entries(headers)) {
     const what = unsupportedHeader(name, text);
-    if (what !== undefined) return { kind: "unsupported", what };
-    wanted.push([name, accept(`header ${name}`, text)]);
+    if (what !== undefined) {
+      return { kind: "unsupported", what: { text: what, path: headerPath(name) } };
+    }
+    wanted.push([name, accept(`header ${name}`, text, ...headerPath(name))]);
   }
   const match = {
-    ...(path === undefined ? {} : { path: accept("path", path) }),
+    ...(path === undefined ? {} : { path: accept("path", path, "uri") }),
     ...(anyCase === undefined ? {} : { anyCase }),
     headers: Object.fromEntries(wanted),
     ...(port === undefined ? {} : { port }),
@@ -98,13 +109,15 @@ const MAX_WITHOUT_HEADERS = 3;
 /** Describes the first `withoutHeaders` condition that clients cannot evaluate, if any. */
 function unsupportedWithoutHeaders(
   without: Readonly<Record<string, ValueMatch>>,
-): string | undefined {
+): FieldOmission | undefined {
   const texts = Object.entries(without);
-  if (texts.length > MAX_WITHOUT_HEADERS) return `more than ${MAX_WITHOUT_HEADERS} withoutHeaders`;
+  if (texts.length > MAX_WITHOUT_HEADERS) {
+    return { text: `more than ${MAX_WITHOUT_HEADERS} withoutHeaders`, path: ["withoutHeaders"] };
+  }
   for (const [name, text] of texts) {
     const what = unsupportedHeader(name, text) ??
       (grpcValueMatch(text) === undefined ? `withoutHeaders ${name}` : undefined);
-    if (what !== undefined) return what;
+    if (what !== undefined) return { text: what, path: ["withoutHeaders", name] };
   }
   return undefined;
 }

@@ -1,12 +1,13 @@
 /** Translates retry policies for gRPC clients (gRFC A44). */
 import type { HTTPRetry, Partially, RetryPolicy } from "../../../base/wire/messages.ts";
 import { clampedDuration } from "../shared/durations.ts";
+import type { FieldOmission } from "../rules/omission.ts";
 
 export interface GrpcRetries {
   /** Undefined if calls are not retried. */
   readonly policy: Partially<RetryPolicy> | undefined;
-  /** Descriptions of the unsupported retry settings. */
-  readonly unserved: readonly string[];
+  /** The unsupported retry settings. */
+  readonly unserved: readonly FieldOmission[];
 }
 
 /** The `retryOn` conditions that every gRPC library supports. */
@@ -38,13 +39,12 @@ export function grpcRetries(retries: HTTPRetry, hasFailover = false): GrpcRetrie
   const unsupported = parts.filter((part) =>
     !SUPPORTED_CONDITIONS.has(part) && !CONNECTION_CONDITIONS.has(part)
   );
-  const unserved = [
-    ...(unsupported.length === 0 ? [] : [`retryOn ${unsupported.join(", ")}`]),
-    ...(perTryTimeout === undefined ? [] : ["perTryTimeout"]),
-    ...(retries.retryRemoteLocalities?.value === true && !hasFailover
-      ? ["retryRemoteLocalities"]
-      : []),
-  ];
+  const unserved: FieldOmission[] = [];
+  const omit = (field: keyof HTTPRetry, what: string = field) =>
+    unserved.push({ text: `the retry setting ${what}`, path: ["retries", field] });
+  if (unsupported.length > 0) omit("retryOn", `retryOn ${unsupported.join(", ")}`);
+  if (perTryTimeout !== undefined) omit("perTryTimeout");
+  if (retries.retryRemoteLocalities?.value === true && !hasFailover) omit("retryRemoteLocalities");
   if (conditions.length === 0) return { policy: undefined, unserved };
   const baseInterval = clampedDuration(backoff);
   const policy: Partially<RetryPolicy> = {

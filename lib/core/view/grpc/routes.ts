@@ -18,16 +18,22 @@ import { clusterName, mayCarryHttp } from "../shared/names.ts";
 import { durationOf } from "../../../base/wire/duration.ts";
 import { type PortRoute, type PortRoutes, portRoutes } from "../shared/routes.ts";
 import { streamTargets } from "../shared/streams.ts";
-import { type ClusterShare, clusterShares, type RoutedService } from "../shared/targets.ts";
+import {
+  type ClusterShare,
+  clusterShares,
+  type MissingTarget,
+  type RoutedService,
+} from "../shared/targets.ts";
 import { grpcHttpRoutes } from "./matches.ts";
+import type { Omission } from "../rules/omission.ts";
 
 /** The routes of a port and the problems found while building them. */
 export interface GrpcRoutes {
   readonly message: Partially<RouteConfiguration>;
   /** Destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
-  /** Descriptions of the conditions that gRPC clients cannot evaluate. */
-  readonly unsupported: readonly string[];
+  readonly missing: readonly MissingTarget[];
+  /** The conditions that gRPC clients cannot evaluate. */
+  readonly unsupported: readonly Omission[];
 }
 
 /** Returns the RouteConfiguration name for a port: `HOST:PORT`, using the service's first host. */
@@ -64,7 +70,7 @@ export function grpcRoutes(routed: RoutedService, port: ServicePort): GrpcRoutes
 function httpRoutes(
   routed: RoutedService,
   port: ServicePort,
-): PortRoutes & { readonly unsupported: readonly string[] } {
+): PortRoutes & { readonly unsupported: readonly Omission[] } {
   const { traffic } = routed;
   const { http, unsupported } = grpcHttpRoutes(
     traffic.http.map(withoutTargetHeaders),

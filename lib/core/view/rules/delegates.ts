@@ -6,6 +6,7 @@
 import { isVisibleTo } from "../../../base/model/audience.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import type { HTTPRoute, VirtualService } from "../../../base/wire/messages.ts";
+import type { FieldOmission } from "./omission.ts";
 
 type Match = HTTPRoute["match"][number];
 type StringMatch = NonNullable<Match["uri"]>;
@@ -15,12 +16,13 @@ export interface ExpandedRoute {
   readonly route: HTTPRoute;
   /** Identifies the route in findings, for example `http route 1`. */
   readonly of: string;
+  /** The index of the route, or of the one that delegates to it. */
+  readonly index: number;
 }
 
 export interface ExpandedRoutes {
   readonly routes: readonly ExpandedRoute[];
-  /** Descriptions of the routes that are skipped. */
-  readonly skipped: readonly string[];
+  readonly skipped: readonly FieldOmission[];
   /** `namespace/name` of every delegate, whether or not it exists. */
   readonly uses: readonly string[];
 }
@@ -38,12 +40,13 @@ export function expandDelegates(
   find: (name: string) => VirtualService | undefined,
 ): ExpandedRoutes {
   const routes: ExpandedRoute[] = [];
-  const skipped: string[] = [];
+  const skipped: FieldOmission[] = [];
   const uses = new Set<string>();
   let room = MAX_DELEGATED_MATCHES;
   http.forEach((root, index) => {
     const of = `http route ${index + 1}`;
-    if (root.delegate === undefined) return void routes.push({ route: root, of });
+    if (root.delegate === undefined) return void routes.push({ route: root, of, index });
+    const skip = (text: string) => void skipped.push({ text, path: ["http", index, "delegate"] });
     const name = `${root.delegate.namespace || namespace}/${root.delegate.name}`;
     uses.add(name);
     const delegate = room < 0 ? undefined : find(name);
@@ -51,12 +54,13 @@ export function expandDelegates(
     const problem = room < 0
       ? `would exceed the limit of ${MAX_DELEGATED_MATCHES} delegated matches`
       : problemOf(delegate, namespaceOf(name), namespace);
-    if (problem !== undefined) return void skipped.push(`${of}: its delegate ${name} ${problem}`);
+    if (problem !== undefined) return skip(`${of}: its delegate ${name} ${problem}`);
     delegate!.http.forEach((leaf, at) => {
       const label = `${of} (route ${at + 1} of delegate ${name})`;
       const match = mergedMatches(root.match, leaf.match);
-      if (match !== undefined) routes.push({ route: inherit(root, { ...leaf, match }), of: label });
-      else skipped.push(`${label}: its match is not within that of the delegating route`);
+      if (match === undefined) {
+        skip(`${label}: its match is not within that of the delegating route`);
+      } else routes.push({ route: inherit(root, { ...leaf, match }), of: label, index });
     });
   });
   return { routes, skipped, uses: [...uses] };

@@ -12,6 +12,7 @@ import type {
   HTTPRewrite,
   HTTPRoute,
 } from "../../../base/wire/messages.ts";
+import type { RoutePlace } from "./omission.ts";
 
 /** A route destination. */
 export interface RouteTarget {
@@ -27,6 +28,8 @@ export interface RouteTarget {
 export interface RouteFeatures {
   /** Identifies the route in findings, for example `http route 1`. */
   readonly of: string;
+  /** Only Envoy's view sets it, because its routes lose the other fields of an `HttpRoute`. */
+  readonly place?: RoutePlace;
   /** Replaces the destinations. */
   readonly redirect?: HTTPRedirect;
   /** Replaces the destinations. */

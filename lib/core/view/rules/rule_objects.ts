@@ -17,6 +17,7 @@ import { expandDelegates } from "./delegates.ts";
 import type { HostRule } from "./host_rule_index.ts";
 import type { ViewContext } from "../served_service.ts";
 import { routesOf, type VirtualRoutes } from "./virtual_routes.ts";
+import type { FieldOmission } from "./omission.ts";
 
 /** The content of a DestinationRule. */
 export interface DestinationRuleContent {
@@ -24,8 +25,8 @@ export interface DestinationRuleContent {
   readonly trafficPolicy?: TrafficPolicy;
   /** Whether the rule has a workload selector. */
   readonly selective: boolean;
-  /** Descriptions of the parts that these clients do not get. */
-  readonly unserved: readonly string[];
+  /** The parts that these clients do not get. */
+  readonly unserved: readonly FieldOmission[];
 }
 
 /**
@@ -101,8 +102,8 @@ function destinationOf(
   const labels = workloadSelector?.matchLabels ?? {};
   const selective = Object.keys(labels).length > 0;
   if (selective && client === undefined) {
-    const what = "a rule restricted by workloadSelector";
-    return { subsets: [], selective, unserved: [what] };
+    const text = "a rule restricted by workloadSelector";
+    return { subsets: [], selective, unserved: [{ text, path: ["workloadSelector"] }] };
   }
   const selectsClient = client !== undefined && client.namespace === namespace &&
     hasLabels(client, labels);

@@ -36,6 +36,7 @@ import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
 import { covers, type VirtualRoutes } from "./virtual_routes.ts";
 import { streamTargets } from "../shared/streams.ts";
+import type { FieldOmission, Omission, RuleOrigin } from "./omission.ts";
 
 /** The traffic of a service that has no rules. */
 export const PLAIN_TRAFFIC: Traffic = { subsets: new Map(), http: [], streams: [], unserved: [] };
@@ -180,9 +181,7 @@ export class TrafficRules {
       ...(policies === undefined ? {} : { policies }),
       unserved: [
         ...unserved,
-        ...destinations.flatMap(({ name, content }) =>
-          content.unserved.map((what) => `${what} (DestinationRule ${name})`)
-        ),
+        ...destinations.flatMap((rule) => omissionsOf("DestinationRule", rule)),
       ],
       ...(overruled.length === 0 ? {} : { overruled }),
     };
@@ -193,15 +192,15 @@ export class TrafficRules {
     const [first] = all;
     if (first === undefined) return PLAIN_TRAFFIC;
     const { http, streams, followed, overridden } = this.#combine(all, service);
-    const overruled = all.flatMap((one) => {
+    const overruled = all.flatMap((one): Omission[] => {
       const by = overridden.get(one) ?? (followed.has(one) ? undefined : first);
-      return by !== undefined && conflictsWith(one, first, service)
-        ? [`VirtualService ${one.name} is overridden by ${by.name}`]
-        : [];
+      if (by === undefined || !conflictsWith(one, first, service)) return [];
+      return [{
+        text: `VirtualService ${one.name} is overridden by ${by.name}`,
+        origin: { kind: "VirtualService", name: one.name, path: ["hosts"] },
+      }];
     });
-    const unserved = [...followed].flatMap(({ name, content }) =>
-      content.unserved.map((what) => `${what} (VirtualService ${name})`)
-    );
+    const unserved = [...followed].flatMap((rule) => omissionsOf("VirtualService", rule));
     const named = { virtualService: first.name, ruleKey: first.hosts };
     return { ...PLAIN_TRAFFIC, http, streams, ...named, unserved, overruled };
   }
@@ -222,6 +221,17 @@ export class TrafficRules {
     return client !== undefined &&
       namespaceDistance(rule, { client, service: namespace }) === OTHER_NAMESPACE;
   }
+}
+
+/** Returns the parts of a rule that no client gets, and names the rule in each. */
+function omissionsOf(
+  kind: RuleOrigin["kind"],
+  { name, content }: HostRule<{ readonly unserved: readonly FieldOmission[] }>,
+): Omission[] {
+  return content.unserved.map(({ text, path }) => ({
+    text: `${text} (${kind} ${name})`,
+    origin: { kind, name, path },
+  }));
 }
 
 /** The distance of a DestinationRule outside the client's, service's and root namespaces. */
@@ -268,7 +278,7 @@ function conflictsWith(
 function subsetsOf(destinations: readonly HostRule<DestinationRuleContent>[]) {
   const found = new Map<string, { labels: Readonly<Record<string, string>>; of: string }>();
   const policies = new Map<string, TrafficPolicy>();
-  const lost: string[] = [];
+  const lost: Omission[] = [];
   for (const { name: of, content } of destinations) {
     for (const { name, labels, trafficPolicy } of content.subsets) {
       const first = found.get(name);
@@ -276,9 +286,10 @@ function subsetsOf(destinations: readonly HostRule<DestinationRuleContent>[]) {
         found.set(name, { labels, of });
         if (trafficPolicy !== undefined) policies.set(name, trafficPolicy);
       } else if (!isDeepStrictEqual(first.labels, labels)) {
-        lost.push(
-          `subset ${name} of DestinationRule ${of} is overridden by ${first.of}`,
-        );
+        lost.push({
+          text: `subset ${name} of DestinationRule ${of} is overridden by ${first.of}`,
+          origin: { kind: "DestinationRule", name: of, subset: name, path: [] },
+        });
       }
     }
   }
@@ -291,7 +302,7 @@ function policiesOf(
   { hosts }: Pick<Service, "hosts">,
   destinations: readonly HostRule<DestinationRuleContent>[],
   subsets: ReadonlyMap<string, TrafficPolicy>,
-): { readonly policies?: ReadonlyMap<string, HostPolicies>; readonly lost: readonly string[] } {
+): { readonly policies?: ReadonlyMap<string, HostPolicies>; readonly lost: readonly Omission[] } {
   const withPolicy = destinations.filter(({ content }) => content.trafficPolicy !== undefined);
   if (withPolicy.length === 0 && subsets.size === 0) return { lost: [] };
   const policies = new Map<string, HostPolicies>();
@@ -312,9 +323,11 @@ function policiesOf(
       ...(whole === undefined ? {} : { whole }),
     });
   }
-  const lost = [...before].filter(([name]) => !followed.has(name)).map(([name, first]) =>
-    `the trafficPolicy of DestinationRule ${name} is overridden by ${first}`
-  );
+  const ignored = [...before].filter(([name]) => !followed.has(name));
+  const lost = ignored.map(([name, first]): Omission => ({
+    text: `the trafficPolicy of DestinationRule ${name} is overridden by ${first}`,
+    origin: { kind: "DestinationRule", name, path: ["trafficPolicy"] },
+  }));
   return { policies, lost };
 }
 

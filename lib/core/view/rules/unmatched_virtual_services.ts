@@ -14,6 +14,7 @@ import { wildcardsOf } from "./host_rule_index.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import { detectsProtocol, mayCarryHttp } from "../shared/names.ts";
 import type { TrafficRules } from "./traffic_rules.ts";
+import { type Omission, virtualServiceOrigin } from "./omission.ts";
 
 /** A VirtualService with hosts that no service has. */
 export interface UnmatchedVirtualService {
@@ -149,18 +150,24 @@ function unmatchedServiceOf(
     traffic.http.some((route) => appliesToPort(route, port.number))
   );
   const where = hosts.join(", ");
-  const unservedHttp = traffic.http.length > 0 && wanted.length === 0
-    ? [
-      `requests for ${where}, which no service declares: such hosts are served on port 80, ` +
-      `but no service uses HTTP on that port (VirtualService ${name})`,
-    ]
-    : [];
-  const streams = traffic.streams.length > 0
-    ? [
-      `connections for ${where}, which no service declares: only the http routes of ` +
-      `VirtualService ${name} are served`,
-    ]
-    : [];
+  const missing = hosts.map((host) => ({ host }));
+  const unserved: Omission[] = [...traffic.unserved];
+  if (traffic.http.length > 0 && wanted.length === 0) {
+    unserved.push({
+      text: `requests for ${where}, which no service declares: such hosts are served on port 80, ` +
+        `but no service uses HTTP on that port (VirtualService ${name})`,
+      origin: virtualServiceOrigin({ virtualService: name }, "hosts"),
+      missing,
+    });
+  }
+  if (traffic.streams.length > 0) {
+    unserved.push({
+      text: `connections for ${where}, which no service declares: only the http routes of ` +
+        `VirtualService ${name} are served`,
+      origin: virtualServiceOrigin({ virtualService: name }, traffic.streams[0]!.kind),
+      missing,
+    });
+  }
   return {
     service: {
       ...EMPTY_SERVICE,
@@ -169,12 +176,7 @@ function unmatchedServiceOf(
       hosts,
       ports,
     },
-    traffic: {
-      ...traffic,
-      streams: [],
-      subsets: new Map(),
-      unserved: [...traffic.unserved, ...unservedHttp, ...streams],
-    },
+    traffic: { ...traffic, streams: [], subsets: new Map(), unserved },
   };
 }
 

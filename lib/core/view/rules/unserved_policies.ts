@@ -2,6 +2,7 @@
 import { FAILOVER_LABEL } from "../../../base/model/generated_names.ts";
 import type { TrafficPolicy } from "../../../base/wire/messages.ts";
 import type { Traffic } from "../served_service.ts";
+import { distinctOmissions, type Omission } from "./omission.ts";
 
 /**
  * Describes the unsupported policy settings, for use in findings. `serves` returns whether the
@@ -10,17 +11,23 @@ import type { Traffic } from "../served_service.ts";
 export function unservedPolicies(
   { policies }: Traffic,
   serves: (setting: string) => boolean,
-): string[] {
-  const descriptions = new Set<string>();
+): Omission[] {
+  const omissions: Omission[] = [];
   for (const { of, whole, subsets } of policies?.values() ?? []) {
-    const add = (policy: TrafficPolicy | undefined, what: string) => {
-      const names = new Set(settingsOf(policy).filter((name) => !serves(name)));
-      if (names.size > 0) descriptions.add(`${what} (${[...names].join(", ")})`);
+    // The DestinationRule that defines a subset is not recorded, so its policy has no `name`.
+    const add = (policy: TrafficPolicy | undefined, what: string, name?: string) => {
+      const settings = [...new Set(settingsOf(policy).filter((setting) => !serves(setting)))];
+      if (settings.length === 0) return;
+      const path = ["trafficPolicy", ...settings[0]!.split(".")];
+      omissions.push({
+        text: `${what} (${settings.join(", ")})`,
+        origin: name === undefined ? undefined : { kind: "DestinationRule", name, path },
+      });
     };
-    add(whole, `the trafficPolicy of DestinationRule ${of}`);
+    add(whole, `the trafficPolicy of DestinationRule ${of}`, of);
     for (const [subset, policy] of subsets) add(policy, `the trafficPolicy of subset ${subset}`);
   }
-  return [...descriptions];
+  return distinctOmissions(omissions);
 }
 
 /** Whether the policy was generated from a `failover` setting, possibly by another instance. */

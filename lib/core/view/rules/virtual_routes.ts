@@ -11,7 +11,7 @@ import type {
 } from "../../../base/wire/messages.ts";
 import { MAX_DURATION_MS, millisecondsOf } from "../shared/durations.ts";
 import { type ClientWorkload, hasLabels } from "../client_workload.ts";
-import { expandDelegates, type ExpandedRoutes } from "./delegates.ts";
+import { expandDelegates, type ExpandedRoute, type ExpandedRoutes } from "./delegates.ts";
 import { featuresOf, type RouteTarget } from "./route_features.ts";
 import type {
   HttpMatch,
@@ -21,9 +21,12 @@ import type {
   ValueMatch,
   WeightedTarget,
 } from "../served_service.ts";
+import { type FieldOmission, routePath } from "./omission.ts";
 
 /** The routes of a VirtualService. */
-export type VirtualRoutes = Pick<Traffic, "http" | "streams" | "unserved">;
+export interface VirtualRoutes extends Pick<Traffic, "http" | "streams"> {
+  readonly unserved: readonly FieldOmission[];
+}
 
 type IstioRoute = VirtualService["http"][number];
 type IstioMatch = IstioRoute["match"][number];
@@ -48,7 +51,7 @@ export function routesOf(
   const reader = new RouteReader(fullHost, client);
   const hosts = object.hosts.map(fullHost);
   const applies = (match: AnyMatch) => appliesToMesh(match) && matchesSource(match, client);
-  const http = expanded.routes.flatMap(({ route, of }) => reader.http(route, of));
+  const http = expanded.routes.flatMap((route) => reader.http(route));
   const streams = [
     ...object.tcp.flatMap(({ match, route }, index) => {
       const matches = match.filter(applies).map((one) => ({
@@ -57,7 +60,7 @@ export function routesOf(
       }));
       return match.length > 0 && matches.length === 0
         ? []
-        : reader.stream("tcp", matches, route, `tcp route ${index + 1}`);
+        : reader.stream("tcp", matches, route, index);
     }),
     ...object.tls.flatMap(({ match, route }, index) => {
       const matches = match.filter((one) => applies(one) && overlapsHosts(one, hosts, fullHost))
@@ -68,7 +71,7 @@ export function routesOf(
         }));
       return match.length > 0 && matches.length === 0
         ? []
-        : reader.stream("tls", matches, route, `tls route ${index + 1}`);
+        : reader.stream("tls", matches, route, index);
     }),
   ];
   return { http, streams, unserved: [...expanded.skipped, ...reader.unserved] };
@@ -90,7 +93,7 @@ interface StreamMatch {
 
 /** Converts routes and collects their unsupported features. */
 class RouteReader {
-  readonly unserved: string[] = [];
+  readonly unserved: FieldOmission[] = [];
   readonly #fullHost: (host: string) => string;
   readonly #client: ClientWorkload;
 
@@ -99,7 +102,7 @@ class RouteReader {
     this.#client = client;
   }
 
-  http(route: IstioRoute, what: string): HttpRoute[] {
+  http({ route, of: what, index }: ExpandedRoute): HttpRoute[] {
     // Istio does not check the source of an HTTP match that names gateways.
     const specs = route.match.filter((one) =>
       one.gateways.length > 0 ? appliesToMesh(one) : matchesSource(one, this.#client)
@@ -107,7 +110,8 @@ class RouteReader {
     if (specs.length === 0 && route.match.length > 0) return [];
     const { redirect, directResponse, delegate } = route;
     if (delegate !== undefined) {
-      this.unserved.push(`the nested delegate of ${what}: matching requests fail`);
+      const text = `the nested delegate of ${what}: matching requests fail`;
+      this.unserved.push({ text, path: routePath(index) });
     }
     const forwards = redirect === undefined && directResponse === undefined &&
       delegate === undefined;
@@ -115,9 +119,10 @@ class RouteReader {
     const features = delegate === undefined
       ? featuresOf(route, what, (destination) => this.#target(destination))
       : undefined;
-    const timeout = this.#timeout(route.timeout, what);
+    const timeout = this.#timeout(route.timeout, what, index);
     return [{
       of: what,
+      index,
       matches: specs.map(matchOf),
       to,
       ...(timeout === undefined ? {} : { timeout }),
@@ -129,7 +134,7 @@ class RouteReader {
     kind: StreamRoute["kind"],
     matches: readonly StreamMatch[],
     route: readonly IstioTarget[],
-    what: string,
+    index: number,
   ): StreamRoute[] {
     const to = this.#targets(route);
     if (matches.length === 0) return [{ kind, to }];
@@ -141,10 +146,11 @@ class RouteReader {
     });
     const odd = matches.filter((one) => one.odd !== undefined);
     for (const { odd: by } of odd) {
-      this.unserved.push(
-        `the ${by} match of ${what}: connections to its port (any port if unset) fail ` +
-          "unless an earlier route matches them",
-      );
+      this.unserved.push({
+        text: `the ${by} match of ${kind} route ${index + 1}: connections to its port ` +
+          "(any port if unset) fail unless an earlier route matches them",
+        path: [kind, index, by!],
+      });
     }
     return [
       ...matches.filter((one) => one.odd === undefined).map((one) => build(to, one)),
@@ -153,12 +159,13 @@ class RouteReader {
   }
 
   /** Returns the timeout in milliseconds, at least 1, or undefined if there is none. */
-  #timeout(specs: Duration | undefined, what: string): number | undefined {
+  #timeout(specs: Duration | undefined, what: string, index: number): number | undefined {
     if (specs === undefined) return undefined;
     const ms = millisecondsOf(specs);
     if (!(ms > 0)) return undefined;
     if (ms > MAX_DURATION_MS) {
-      this.unserved.push(`a timeout above 24 hours: the timeout of ${what} is capped at 24 hours`);
+      const text = `a timeout above 24 hours: the timeout of ${what} is capped at 24 hours`;
+      this.unserved.push({ text, path: routePath(index, "timeout") });
     }
     // Envoy treats less than a millisecond as no timeout.
     return Math.min(Math.max(ms, 1), MAX_DURATION_MS);

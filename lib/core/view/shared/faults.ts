@@ -7,6 +7,7 @@ import type {
 } from "../../../base/wire/messages.ts";
 import { clampedDuration } from "./durations.ts";
 import { isHttpStatus } from "../../convert/envoy_limits/values.ts";
+import type { OnOmission } from "../rules/omission.ts";
 
 export const FAULT_FILTER = "envoy.filters.http.fault";
 
@@ -30,7 +31,7 @@ const GRPC_STATUS: ReadonlyMap<string, number> = new Map(
 /** Returns the fault filter's config, or undefined if neither the delay nor the abort is usable. */
 export function faultOf(
   { delay, abort }: HTTPFaultInjection,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): Partially<HTTPFault> | undefined {
   const fault = {
     delay: delay && delayOf(delay, onUnsupported),
@@ -41,11 +42,16 @@ export function faultOf(
 
 function delayOf(
   { fixedDelay, percentage, percent }: NonNullable<HTTPFaultInjection["delay"]>,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): Partially<HTTPFault>["delay"] {
   const time = clampedDuration(fixedDelay);
   if (time === undefined) {
-    onUnsupported("the fault delay, which needs a positive fixedDelay");
+    onUnsupported(
+      "the fault delay, which needs a positive fixedDelay",
+      "fault",
+      "delay",
+      "fixedDelay",
+    );
     return undefined;
   }
   return { fixedDelay: time, percentage: fractionOf(percentage?.value ?? percent) };
@@ -53,7 +59,7 @@ function delayOf(
 
 function abortOf(
   { httpStatus, grpcStatus, percentage }: NonNullable<HTTPFaultInjection["abort"]>,
-  onUnsupported: (what: string) => void,
+  onUnsupported: OnOmission,
 ): Partially<HTTPFault>["abort"] {
   const share = fractionOf(percentage?.value ?? 0);
   if (httpStatus !== undefined && isHttpStatus(httpStatus)) {
@@ -61,7 +67,7 @@ function abortOf(
   }
   const code = grpcStatus === undefined ? undefined : GRPC_STATUS.get(grpcStatus.toUpperCase());
   if (code !== undefined) return { grpcStatus: code, percentage: share };
-  onUnsupported("the fault abort, which needs a valid HTTP or gRPC status");
+  onUnsupported("the fault abort, which needs a valid HTTP or gRPC status", "fault", "abort");
   return undefined;
 }
 

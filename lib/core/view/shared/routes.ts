@@ -14,6 +14,7 @@ import {
   type ClusterShare,
   clusterShares,
   defaultShare,
+  type MissingTarget,
   type RoutedService,
 } from "./targets.ts";
 
@@ -39,16 +40,16 @@ export interface PortRoutes {
   /** Never empty. The first match wins. */
   readonly routes: readonly PortRoute[];
   /** Destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingTarget[];
   /** Mirror hosts, ports and subsets that do not exist. */
-  readonly missingMirrors: readonly string[];
+  readonly missingMirrors: readonly MissingTarget[];
 }
 
 /** Returns the routes for a port. If none applies to it, all requests go to the service. */
 export function portRoutes(directed: RoutedService, port: ServicePort): PortRoutes {
   const routes: PortRoute[] = [];
-  const missing: string[] = [];
-  const missingMirrors: string[] = [];
+  const missing: MissingTarget[] = [];
+  const missingMirrors: MissingTarget[] = [];
   for (const { matches, to, timeout, features } of directed.traffic.http) {
     const here = matches.filter((match) => match.port === undefined || match.port === port.number);
     if (here.length === 0 && matches.length > 0) continue;
@@ -72,7 +73,7 @@ export function portRoutes(directed: RoutedService, port: ServicePort): PortRout
 
 function mirrorsOf(directed: RoutedService, port: ServicePort, mirrors: readonly MirrorTarget[]) {
   const clusters: MirrorCluster[] = [];
-  const missing: string[] = [];
+  const missing: MissingTarget[] = [];
   for (const { to, percent } of mirrors) {
     const found = clusterOf(directed, port, to);
     if ("missing" in found) missing.push(found.missing);

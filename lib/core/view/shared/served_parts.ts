@@ -1,7 +1,8 @@
 /** Helpers that decide which parts of a service are served, and report the rules that are not. */
 import type { Endpoint, Service } from "../../../base/model/service.ts";
-import type { ViewFinding } from "../translator.ts";
+import type { ViewFinding, ViewIssue } from "../translator.ts";
 import type { ServedService } from "../served_service.ts";
+import { distinctOmissions, type Omission } from "../rules/omission.ts";
 
 /** Whether the service is exported to no namespace. */
 export function isHidden({ exportTo }: Service): boolean {
@@ -69,25 +70,26 @@ export function endpointsWith(
 export function unservedFindings(
   { key, traffic }: ServedService,
   clientName = "",
-  own: readonly string[] = [],
+  own: readonly Omission[] = [],
 ): ViewFinding[] {
   const { unserved, overruled = [] } = traffic;
   if (unserved.length + own.length + overruled.length === 0) return [];
-  const find = (clients: string) => (what: string) => ({
-    key,
-    rule: "view/unserved-traffic",
-    message: `${clients} do not get ${what}`,
-  });
   const findings = [
-    ...unserved.map(find("xDS clients")),
-    ...[...new Set(own)].map(find(clientName)),
+    ...unserved.map((one) => ({ key, ...omissionFinding("xDS clients", one) })),
+    ...distinctOmissions(own).map((one) => ({ key, ...omissionFinding(clientName, one) })),
   ];
   if (overruled.length === 0) return findings;
-  const shown = overruled.slice(0, MAX_LISTED_RULES);
+  const shown = overruled.slice(0, MAX_LISTED_RULES).map(({ text }) => text);
   const more = overruled.length - shown.length;
   if (more > 0) shown.push(`and ${more} more`);
   const message = `several rules apply to its hosts, and some are ignored: ${shown.join("; ")}`;
-  return [...findings, { key, rule: "view/other-rules", message }];
+  return [...findings, { key, rule: "view/other-rules", message, origin: overruled[0]!.origin }];
+}
+
+/** Reports that `clients` do not get a part of a traffic rule. */
+export function omissionFinding(clients: string, { text, ...rest }: Omission): ViewIssue {
+  const message = `${clients} do not get ${text}`;
+  return { rule: "view/unserved-traffic", message, omitted: text, ...rest };
 }
 
 /** The maximum number of rules listed in one finding. */

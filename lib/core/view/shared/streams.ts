@@ -3,6 +3,7 @@ import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
 import { covers } from "../rules/virtual_routes.ts";
 import { detectsProtocol, protocolClass } from "./names.ts";
+import { type Omission, virtualServiceOrigin } from "../rules/omission.ts";
 
 /** The SNI names of a TLS port, grouped by destination. */
 export interface GroupedNames {
@@ -57,12 +58,14 @@ export function nameGroups(
 }
 
 /** Describes the TCP routes that a client loses by treating a port without a protocol as HTTP. */
-export function skippedTcpRoutes({ ports }: Pick<Service, "ports">, traffic: Traffic): string[] {
+export function skippedTcpRoutes({ ports }: Pick<Service, "ports">, traffic: Traffic): Omission[] {
   return ports.filter((port) => detectsProtocol(port) && routesOfPort(traffic, port).length > 0)
-    .map(({ number }) =>
-      `the tcp routes of VirtualService ${traffic.virtualService} on port ${number}, which has ` +
-      "no protocol and is treated as HTTP; use http routes, or set the protocol to TCP"
-    );
+    .map(({ number }) => ({
+      text: `the tcp routes of VirtualService ${traffic.virtualService} on port ${number}, which ` +
+        "has no protocol and is treated as HTTP; use http routes, or set the protocol to TCP",
+      origin: virtualServiceOrigin(traffic, "tcp", "port"),
+      hasRemedy: true,
+    }));
 }
 
 function routesOfPort({ streams }: Traffic, port: ServicePort): readonly StreamRoute[] {

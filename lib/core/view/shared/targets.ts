@@ -7,6 +7,7 @@ import type { Traffic, WeightedTarget } from "../served_service.ts";
 import { type ClusterPolicy, policyFor } from "../rules/traffic_policies.ts";
 import { clusterName } from "./names.ts";
 import { isHidden } from "./served_parts.ts";
+import { distinctOmissions } from "../rules/omission.ts";
 
 /** A cluster and its share of a route's traffic. */
 export interface ClusterShare {
@@ -19,12 +20,17 @@ export interface ClusterShare {
   readonly policy?: ClusterPolicy;
 }
 
+/** A destination that does not exist. Its host does if it has a `port` or `subset`, which does not. */
+export interface MissingTarget extends RouteTarget {
+  /** Names it in a finding. */
+  readonly text: string;
+}
+
 /** The resolved destinations of a route. */
 export interface Shares {
   /** Each cluster appears once, unless its targets change headers. Empty if no target exists. */
   readonly shares: readonly ClusterShare[];
-  /** Descriptions of the destination hosts, ports and subsets that do not exist. */
-  readonly missing: readonly string[];
+  readonly missing: readonly MissingTarget[];
 }
 
 /** A service with its traffic rules. */
@@ -97,7 +103,7 @@ export function clusterShares(
   port: ServicePort,
   targets: readonly WeightedTarget[],
 ): Shares {
-  const missing: string[] = [];
+  const missing: MissingTarget[] = [];
   const found = new Map<string, ClusterShare>();
   targets.forEach((target, index) => {
     const place = clusterOf(routed, port, target);
@@ -127,10 +133,10 @@ export function defaultShare({ service, traffic }: RoutedService, port: ServiceP
   return { cluster, weight: 1, ...(policy === undefined ? {} : { policy }) };
 }
 
-/** A resolved cluster, or a description of the missing host, port or subset. */
+/** A resolved cluster, or the missing host, port or subset. */
 export type ClusterLookup =
   | { readonly cluster: string; readonly policy?: ClusterPolicy }
-  | { readonly missing: string };
+  | { readonly missing: MissingTarget };
 
 /** Resolves one target of a route on the called port. */
 export function clusterOf(
@@ -144,15 +150,18 @@ export function clusterOf(
     ? ownDestination(service, traffic)
     : others?.get(host);
   if (destination === undefined || destination.services.every(({ ports }) => ports.length === 0)) {
-    return { missing: `host ${host}` };
+    return { missing: { host, text: `host ${host}` } };
   }
-  const missing = (what: string) => ({ missing: own ? `its ${what}` : `${what} of ${host}` });
+  const missing = (key: "port" | "subset", value: number | string): ClusterLookup => {
+    const text = own ? `its ${key} ${value}` : `${key} ${value} of ${host}`;
+    return { missing: { host, [key]: value, text } };
+  };
   const number = port ?? destination.defaultPort ?? called.number;
   const owner = destination.services.find(({ ports }) =>
     ports.some((one) => one.number === number)
   );
-  if (owner === undefined) return missing(`port ${number}`);
-  if (subset !== undefined && !destination.subsets.has(subset)) return missing(`subset ${subset}`);
+  if (owner === undefined) return missing("port", number);
+  if (subset !== undefined && !destination.subsets.has(subset)) return missing("subset", subset);
   const policy = policyFor(destination.policies?.get(host), number, subset);
   return {
     cluster: clusterName(owner.hosts[0]!, number, subset),
@@ -163,25 +172,19 @@ export function clusterOf(
 /** Returns findings for route destinations and mirror destinations that do not exist. */
 export function missingTargets(
   key: string,
-  missing: readonly string[],
-  mirrors: readonly string[] = [],
+  missing: readonly MissingTarget[],
+  mirrors: readonly MissingTarget[] = [],
 ): ViewFinding[] {
-  const rule = "view/missing-target";
-  if (missing.length + mirrors.length === 0) return [];
-  const [targets, mirrored] = [missing, mirrors].map((texts) => [...new Set(texts)]);
-  const absent = (names: readonly string[]) =>
-    `${names.join(", ")}, which ${names.length === 1 ? "does" : "do"} not exist`;
-  return [
-    ...(targets!.length === 0 ? [] : [{
-      key,
-      rule,
-      message: `traffic is routed to ${absent(targets!)}; ` +
-        "it goes to the remaining destinations, or fails if there are none",
-    }]),
-    ...(mirrored!.length === 0 ? [] : [{
-      key,
-      rule,
-      message: `requests are mirrored to ${absent(mirrored!)}; those mirrors are skipped`,
-    }]),
-  ];
+  const findings: ViewFinding[] = [];
+  const report = (all: readonly MissingTarget[], action: string, outcome: string): void => {
+    if (all.length === 0) return;
+    const names = distinctOmissions(all).map(({ text }) => text);
+    const absent = `${names.join(", ")}, which ${names.length === 1 ? "does" : "do"} not exist`;
+    const message = `${action} to ${absent}; ${outcome}`;
+    findings.push({ key, rule: "view/missing-target", message, missing: all });
+  };
+  const outcome = "it goes to the remaining destinations, or fails if there are none";
+  report(missing, "traffic is routed", outcome);
+  report(mirrors, "requests are mirrored", "those mirrors are skipped");
+  return findings;
 }

@@ -178,3 +178,18 @@ Deno.test("validate: notes appear in every format, and are neither errors nor wa
   assertEquals(JSON.parse(sarif.stdout).runs[0].results[0].level, "note");
   assertMatch(named.stderr, /: 0 errors, 2 warnings$/m);
 });
+
+Deno.test("client findings: point at the field in the route that has it", async () => {
+  const to = `route: [{destination: {host: ${HOST}}}]`;
+  const cases = [
+    ["grpc", "view/unserved-traffic", `mirror: {host: ${HOST}}`],
+    ["grpc", "view/unserved-traffic", "retries: {attempts: 2, perTryTimeout: 1s}", "perTryTimeout"],
+    ["grpc", "view/grpc-match", "match: [{headers: {a-bin: {exact: b}}}]", "a-bin"],
+    ["dubbo", "view/dubbo-timeout", "timeout: 1s"],
+  ] as const;
+  for (const [kind, rule, field, key = field] of cases) {
+    const found = await check(routes(`    - ${to}\n      ${field}`), "", [kind]);
+    const { at, path } = found.find((one) => one.rule === rule)!;
+    assertEquals([at.startsWith(key), path!.slice(0, 3)], [true, ["spec", "http", 1]], at);
+  }
+});

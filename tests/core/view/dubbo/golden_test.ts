@@ -11,6 +11,7 @@ import { createViewBuilder, type XdsView } from "../../../../lib/core/view/view_
 import { anyJson } from "../../../../lib/base/wire/proto_json.ts";
 import { addressesOf, catalogueOf, readWorld } from "../world.ts";
 import { callsOf } from "./client_model.ts";
+import { printedFindings } from "../printed_findings.ts";
 
 const CASES = new URL("../../../testdata/views/dubbo/", import.meta.url);
 const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";
@@ -41,7 +42,7 @@ function toGolden(view: XdsView): unknown {
     calls: callsOf(view),
     ...Object.fromEntries(messages),
     lookUps: [...lookUps].sort(),
-    findings,
+    findings: printedFindings(findings),
   };
 }
 

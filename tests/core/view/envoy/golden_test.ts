@@ -8,6 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { dump } from "js-yaml";
 import type { JsonObject } from "../../../../lib/base/wire/proto_json.ts";
 import { caseFolder, readCases, resourcesOf } from "./envoy_world.ts";
+import { printedFindings } from "../printed_findings.ts";
 
 const UPDATE = Deno.env.get("UPDATE_GOLDEN") === "1";
 
@@ -19,7 +20,7 @@ for (const { name, view } of cases) {
   Deno.test(`envoy view: golden case ${name}`, () => {
     const resources = Object.entries(resourcesOf(view))
       .filter(([, of]) => Object.keys(of).length > 0);
-    const shown = { ...Object.fromEntries(resources), findings: view.findings };
+    const shown = { ...Object.fromEntries(resources), findings: printedFindings(view.findings) };
     const text = dump(JSON.parse(JSON.stringify(shown, shorten)), { lineWidth: 100, noRefs: true });
     const out = new URL("out.yaml", caseFolder(name));
     if (UPDATE) Deno.writeTextFileSync(out, text);

@@ -113,7 +113,9 @@ Deno.test("envoy translator: reports a TCP port shared with HTTP or TLS and name
 });
 
 Deno.test("envoy translator: reports unserved traffic rules", () => {
-  assertEquals(rules(served("a/b", {}, { unserved: ["a redirect"] })), ["view/unserved-traffic"]);
+  assertEquals(rules(served("a/b", {}, { unserved: [{ text: "a redirect" }] })), [
+    "view/unserved-traffic",
+  ]);
 });
 
 Deno.test("envoy translator: reports a finding once for several ports", () => {

@@ -34,6 +34,7 @@ export interface GrpcView {
 }
 
 export { readWorld } from "../world.ts";
+import { printedFindings } from "../printed_findings.ts";
 
 /** Returns the decoded gRPC view of a world. */
 export function viewOfWorld(world: GrpcWorld): GrpcView {
@@ -79,7 +80,7 @@ export function decodeView({ collections, lookUps, findings }: XdsView): GrpcVie
       ({ clusterName }) => clusterName,
     ),
     lookUps: [...lookUps].sort(),
-    findings,
+    findings: printedFindings(findings),
   };
 }
 

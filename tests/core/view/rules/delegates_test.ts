@@ -55,7 +55,11 @@ Deno.test("delegates: a route inherits the conditions and settings that it leave
       retries: { attempts: 2 },
     }],
   });
-  assertEquals(routes, [{ route: http[0]!, of: "http route 1 (route 1 of delegate t/d)" }]);
+  assertEquals(routes, [{
+    route: http[0]!,
+    of: "http route 1 (route 1 of delegate t/d)",
+    index: 0,
+  }]);
 });
 
 Deno.test("delegates: a match must be within the delegating match", () => {
@@ -90,6 +94,6 @@ Deno.test("delegates: a route whose delegate cannot be used is skipped and repor
   for (const [delegate, problem] of cases) {
     const { routes, skipped, uses } = expand({ match }, delegate);
     assertEquals([routes, uses], [[], ["t/d"]]);
-    assertStringIncludes(skipped[0]!, `http route 1: its delegate t/d ${problem}`);
+    assertStringIncludes(skipped[0]!.text, `http route 1: its delegate t/d ${problem}`);
   }
 });

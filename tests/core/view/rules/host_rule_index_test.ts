@@ -96,7 +96,7 @@ Deno.test("host rules: prefers exact hosts, then narrower exports, and reports o
   };
   const traffic = trafficIn({ virtual });
   assertEquals(traffic.http[0]?.to[0]?.host, "own.a");
-  assertEquals(traffic.overruled, [
+  assertEquals(traffic.overruled?.map(({ text }) => text), [
     "VirtualService lab/a is overridden by shop/orders",
     "VirtualService shop/zz is overridden by shop/orders",
   ]);
@@ -185,7 +185,7 @@ Deno.test("host rules: prefers subsets from the service's namespace", () => {
     ["v2", { version: "2" }],
     ["v3", { version: "3" }],
   ]);
-  assertEquals(overruled, [
+  assertEquals(overruled?.map(({ text }) => text), [
     "subset v1 of DestinationRule lab/x is overridden by shop/orders",
   ]);
 });
@@ -211,7 +211,7 @@ Deno.test("host rules: reports unsupported policies, except those generated for 
     trafficIn({ rules }),
     (setting) => setting.endsWith("maxRetries"),
   );
-  assertEquals(unserved, [
+  assertEquals(unserved.map(({ text }) => text), [
     "the trafficPolicy of DestinationRule lab/x (connectionPool.tcp.maxConnections, " +
     "loadBalancer.simple, outlierDetection, tls)",
     "the trafficPolicy of subset v1 (tls)",

@@ -36,6 +36,7 @@ Deno.test("virtual routes: follows Istio's match semantics and skips a missing d
   assertEquals(http, [
     {
       of: "http route 1",
+      index: 0,
       matches: [
         path("/b"),
         {
@@ -51,12 +52,13 @@ Deno.test("virtual routes: follows Istio's match semantics and skips a missing d
     },
     {
       of: "http route 2",
+      index: 1,
       matches: [{ headers: {}, without: { x: present }, queryParams: { q: present } }],
       to: [],
     },
-    { of: "http route 4", matches: [], to: TO },
+    { of: "http route 4", index: 3, matches: [], to: TO },
   ]);
-  assertEquals(unserved, ["http route 3: its delegate s/d does not exist"]);
+  assertEquals(unserved.map(({ text }) => text), ["http route 3: its delegate s/d does not exist"]);
 });
 
 Deno.test("virtual routes: applies source matches only to clients that report that source", () => {
@@ -182,7 +184,7 @@ Deno.test("virtual routes: keeps route features and drops empty ones", () => {
     { to: { host: "e.f", subset: "v1" }, percent: 100 },
   ]);
   assertEquals(withFeatures!.to[0]!.headers?.request?.remove, ["x"]);
-  assertEquals(withoutFeatures, { of: "http route 2", matches: [], to: TO });
+  assertEquals(withoutFeatures, { of: "http route 2", index: 1, matches: [], to: TO });
 });
 
 Deno.test("virtual routes: clamps timeouts to the range that clients accept", () => {

@@ -102,7 +102,7 @@ Deno.test("routes: reports and omits targets with a missing subset or port", () 
     ],
   });
   assertEquals(made[0]!.shares, [{ cluster: "outbound|80|v1|b.example", weight: 1 }]);
-  assertEquals(missing, ["its subset v3", "its port 81"]);
+  assertEquals(missing.map(({ text }) => text), ["its subset v3", "its port 81"]);
   const [finding] = missingTargets("a/b", [...missing, ...missing]);
   assertStringIncludes(finding!.message, "its subset v3, its port 81, which do not exist");
   assertEquals(missingTargets("a/b", []), []);
@@ -125,7 +125,7 @@ Deno.test("routes: targets another service only if it has the port and subset", 
     ],
   });
   assertEquals(made[0]!.shares, [{ cluster: "outbound|82|v7|first.example", weight: 1 }]);
-  assertEquals(missing, [
+  assertEquals(missing.map(({ text }) => text), [
     "port 80 of other.example",
     "subset v9 of other.example",
     "host bare.example",
