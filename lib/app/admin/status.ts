@@ -1,5 +1,5 @@
 /** Builds the response of `/api/v1/status`. */
-import { type Finding, isProblem } from "../../base/model/finding.ts";
+import { type Finding, flattenFinding, isProblem } from "../../base/model/finding.ts";
 import type { ClientKind } from "../../base/model/settings.ts";
 import { timestampOf } from "../../base/util/monotonic_time.ts";
 import type { SubscriptionStatus } from "../../core/protocol/stream.ts";
@@ -206,10 +206,10 @@ function describeReload({ reload, findings }: StatusSources): Pick<Status, "relo
 
 function describeFindings({ reload, findings }: StatusSources): Status["findings"] {
   const loaded = new Set(reload && (reload.findings ?? findings));
-  return findings.filter(isProblem).map((finding) => {
-    const { position, path: _, ...rest } = finding;
-    return { ...rest, ...position, ...(!loaded.has(finding) && { runtime: true }) };
-  });
+  return findings.filter(isProblem).map((finding) => ({
+    ...flattenFinding(finding),
+    ...(!loaded.has(finding) && { runtime: true }),
+  }));
 }
 
 function describePeer(one: StatusPeer, now: number): Status["peers"][number] {

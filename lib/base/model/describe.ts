@@ -1,6 +1,7 @@
 /** Formats YAML values, paths, counts and suggestions for use in messages. */
 import { nearest } from "../util/nearest.ts";
 import { keyRemedy } from "./wire_phrases.ts";
+import type { Quotes } from "./finding.ts";
 
 /** Describes a value: `the number 5`, `"text"`, `a list`. */
 export function describe(value: unknown): string {
@@ -9,6 +10,13 @@ export function describe(value: unknown): string {
   if (typeof value === "object") return "a mapping";
   if (typeof value === "string") return JSON.stringify(shorten(value));
   return typeof value === "number" ? `the number ${value}` : String(value);
+}
+
+/** Returns the quotes of a message that has the {@link nameOf} a path, and describes its value. */
+export function quotesOf(path: readonly (string | number)[], value: unknown): Quotes | undefined {
+  if (typeof value === "string") return { value };
+  const key = path.at(-1);
+  return value === null && typeof key === "string" ? { strayKey: key } : undefined;
 }
 
 /** Truncates a string that is longer than `maxLength` and appends an ellipsis. */

@@ -30,6 +30,29 @@ export interface Finding {
   readonly subject?: string;
   /** Path within the document, such as `["services", 3, "ports", 0]`. Used to find the position. */
   readonly path?: readonly (string | number)[];
+  readonly quotes?: Quotes | undefined;
+  /** Tells apart the cases of one rule, for the code that treats them differently. */
+  readonly variant?: string;
+}
+
+/** The text from a file that a message repeats. An edge masks it in what it sends to others. */
+export interface Quotes {
+  readonly value?: string;
+  /**
+   * The last key of the path, if it may be the end of a secret. In `{ password: a,b }`, YAML reads
+   * `b` as a key without a value.
+   */
+  readonly strayKey?: string;
+}
+
+/** The fields of a finding that JSON output has, with those of its position. */
+export type FlatFinding<Found extends Finding> =
+  & Omit<Found, "position" | "path" | "quotes" | "variant">
+  & Partial<Position>;
+
+export function flattenFinding<Found extends Finding>(finding: Found): FlatFinding<Found> {
+  const { position, path: _path, quotes: _quotes, variant: _variant, ...rest } = finding;
+  return { ...rest, ...position };
 }
 
 /** Whether the finding is an error or a warning. */

@@ -3,7 +3,7 @@
  * messages are prefixed with the name of the key, so they must read like "must be…".
  */
 import type { z } from "zod";
-import { describe, didYouMean, nameOf } from "../../base/model/describe.ts";
+import { describe, didYouMean, nameOf, quotesOf } from "../../base/model/describe.ts";
 import { isMapping } from "../../base/util/is_mapping.ts";
 import { listAll } from "../../base/util/text.ts";
 import type { Path } from "../../base/util/value_path.ts";
@@ -47,28 +47,29 @@ export function checkInput<T>(schema: z.ZodType<unknown, T>, value: unknown): Ch
 function parse<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
   const result = schema.safeParse(input);
   if (result.success) return { ok: true, value: result.data };
-  const problems = result.error.issues.flatMap((issue) => explain(issue, input, []));
-  return { ok: false, problems: problems.map((found) => withAdvice(found, schema, input)) };
+  const issues = result.error.issues.flatMap((issue) => explain(issue, input, []));
+  return { ok: false, problems: issues.map((issue) => withBestHint(issue, schema, input)) };
+}
+
+/** A problem whose hint is not final. `plainHint` applies if its schema has no better advice. */
+interface Draft extends Problem {
+  readonly plainHint?: ((isRequired: boolean) => string) | undefined;
 }
 
 /** Replaces the hint about a rejected value if its schema tells what to write instead. */
-function withAdvice(found: Problem, root: Schema, input: unknown): Problem {
+function withBestHint({ plainHint, ...found }: Draft, root: Schema, input: unknown): Problem {
   if (found.rule !== "config/type" && found.rule !== "config/value") return found;
   const value = valueAt(input, found.path);
-  const hasOwnHint = found.rule === "config/type" && ![undefined, QUOTE_HINT].includes(found.hint);
+  const hasOwnHint = found.rule === "config/type" && found.hint !== undefined;
   if (hasOwnHint && value !== null) return found;
-  const hint = adviceFor(value, schemasAt(root, found.path), found.path);
-  if (hint !== undefined) return { ...found, hint };
-  if (!found.hint?.endsWith(OR_REMOVE) || !isRequired(root, found.path)) return found;
-  return { ...found, hint: found.hint.slice(0, -OR_REMOVE.length) };
+  const hint = adviceFor(value, schemasAt(root, found.path), found.path) ?? found.hint ??
+    plainHint?.(isRequired(root, found.path));
+  return hint === undefined ? found : { ...found, hint };
 }
-
-const QUOTE_HINT = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
-const OR_REMOVE = ", or remove the key";
 
 type Issue = z.core.$ZodIssue;
 
-function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
+function explain(issue: Issue, root: unknown, prefix: Path): Draft[] {
   const path = [...prefix, ...issue.path.map((part) => typeof part === "symbol" ? "" : part)];
   const value = valueAt(root, path);
   const name = subjectOf(path);
@@ -87,9 +88,12 @@ function explain(issue: Issue, root: unknown, prefix: Path): Problem[] {
         problem("config/value", path, `key ${name} ${inner.message}`)
       );
     case "custom": {
-      const { rule, hint } = (issue.params ?? {}) as IssueDetail;
+      const { rule, hint, quotes } = (issue.params ?? {}) as IssueDetail;
       const message = rule === undefined ? `${name} ${issue.message}` : issue.message;
-      return [problem(rule ?? "config/value", path, message, hint)];
+      return [{
+        ...problem(rule ?? "config/value", path, message, hint),
+        ...(quotes && { quotes }),
+      }];
     }
     default:
       return [problem("config/value", path, `${name} ${issue.message}`)];
@@ -101,7 +105,7 @@ function explainUnion(
   issue: z.core.$ZodIssueInvalidUnion,
   root: unknown,
   path: Path,
-): Problem[] {
+): Draft[] {
   const isType = (inner: Issue) =>
     inner.path.length === 0 && (inner.code === "invalid_type" || inner.code === "invalid_value");
   const isWrongKey = (inner: Issue) =>
@@ -124,6 +128,8 @@ function explainUnion(
   return [wrongType(path, valueAt(root, path), [...new Set(expected)])];
 }
 
+const QUOTE_HINT = "quote the value; otherwise YAML converts it (1.10 becomes 1.1)";
+
 const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: "a string",
   number: "a number",
@@ -134,40 +140,41 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   array: "a list",
 };
 
-function wrongType(path: Path, value: unknown, expected: readonly string[]): Problem {
+function wrongType(path: Path, value: unknown, expected: readonly string[]): Draft {
   const name = subjectOf(path);
   const expectedNames = listAll(expected.map((type) => TYPE_NAMES[type] ?? type), "or");
   if (value === undefined) {
     return problem("config/missing", path.slice(0, -1), `${name} is required`);
   }
+  const quotes = quotesOf(path, value);
   if (value === null) {
-    const hint = path.length === 1 && path[0] === "services"
-      ? TRUNCATION_REMEDIES.services
-      : `set it to ${expectedNames}${
-        typeof path.at(-1) === "string" ? OR_REMOVE : ", or remove it"
-      }`;
-    return problem("config/type", path, `${name} is empty`, hint);
+    const plainHint = (isRequired: boolean) => emptyHint(path, expectedNames, isRequired);
+    return { ...problem("config/type", path, `${name} is empty`), quotes, plainHint };
   }
   // A header value may be a secret, even if it is a number.
-  const shown = path.includes("headers") ? `a ${typeof value}` : describe(value);
+  const isHeader = path.includes("headers");
+  const shown = isHeader ? `a ${typeof value}` : describe(value);
   // If other types are accepted too, a boolean was probably not meant as a string.
   const quotable = typeof value === "number" ||
     (typeof value === "boolean" && expected.length === 1);
-  const hint = expected.includes("string") && quotable ? QUOTE_HINT : undefined;
-  return problem("config/type", path, `${name} must be ${expectedNames}, not ${shown}`, hint);
+  const plainHint = expected.includes("string") && quotable ? () => QUOTE_HINT : undefined;
+  const message = `${name} must be ${expectedNames}, not ${shown}`;
+  return { ...problem("config/type", path, message), ...(!isHeader && { quotes }), plainHint };
 }
 
-function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]): Problem {
+function emptyHint(path: Path, expected: string, isRequired: boolean): string {
+  if (path.length === 1 && path[0] === "services") return TRUNCATION_REMEDIES.services;
+  if (typeof path.at(-1) !== "string") return `set it to ${expected}, or remove it`;
+  return isRequired ? `set it to ${expected}` : `set it to ${expected}, or remove the key`;
+}
+
+function wrongEnumValue(path: Path, value: unknown, choices: readonly string[]): Draft {
   const name = subjectOf(path);
   if (value === undefined || value === null) return wrongType(path, value, [choices.join(", ")]);
-  return problem(
-    "config/value",
-    path,
-    `${name} must be ${choices.length > 1 ? "one of " : ""}${choices.join(", ")}, not ${
-      describe(value)
-    }`,
-    typeof value === "string" ? didYouMean(value, choices) : undefined,
-  );
+  const allowed = `${choices.length > 1 ? "one of " : ""}${choices.join(", ")}`;
+  const message = `${name} must be ${allowed}, not ${describe(value)}`;
+  const hint = typeof value === "string" ? didYouMean(value, choices) : undefined;
+  return { ...problem("config/value", path, message, hint), quotes: quotesOf(path, value) };
 }
 
 /** Names the value at `path`. An invalid root is a list item, because files are checked earlier. */

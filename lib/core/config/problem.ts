@@ -1,7 +1,7 @@
 /** Problems found in a document, before they are tied to a file and position. */
 import type { Path } from "../../base/util/value_path.ts";
 import { plural } from "../../base/util/text.ts";
-import type { Finding, Severity } from "../../base/model/finding.ts";
+import { type Finding, type Quotes, type Severity } from "../../base/model/finding.ts";
 
 /** A finding without a file. `path` is relative to the validated value. */
 export interface Problem {
@@ -10,6 +10,7 @@ export interface Problem {
   readonly message: string;
   readonly hint?: string;
   readonly path: Path;
+  readonly quotes?: Quotes | undefined;
 }
 
 /** Creates a problem with severity `error`. */
@@ -38,6 +39,7 @@ export function toFinding(
     position: { file },
     ...(about === undefined ? {} : { subject: about }),
     path: [...prefix, ...(found.path ?? [])],
+    ...(found.quotes && { quotes: found.quotes }),
   };
 }
 
@@ -46,8 +48,6 @@ export interface WithPath<T> {
   readonly path: Path;
   readonly value: T;
 }
-
-/** Returns a problem that does not prevent its file from being used. */
 
 /** A problem with one service or object of a file. */
 export interface ItemProblem {

@@ -49,16 +49,16 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
       for (const host of hosts) aliases.claimIfTaken(host.toLowerCase(), index);
     });
   }
-  const describeClaimants = (indexes: readonly number[]) => {
-    const noun = indexes.some((index) => "kind" in claimants[index]!) ? "objects" : "services";
-    return `${indexes.length} ${noun}`;
-  };
+  const hasManifest = (indexes: readonly number[]) =>
+    indexes.some((index) => "kind" in claimants[index]!);
+  const describeClaimants = (indexes: readonly number[]) =>
+    `${indexes.length} ${hasManifest(indexes) ? "objects" : "services"}`;
   return [
     ...displacedTls(claimants),
     ...objects.shared().map(([key, indexes]): Conflict => {
       const [kind, what] = key.split(" ");
       const subjects = describeClaimants(indexes);
-      const named = kind === "ServiceEntry" && subjects.endsWith("services");
+      const named = kind === "ServiceEntry" && !hasManifest(indexes);
       const message = named
         ? `${subjects} are named ${what}`
         : `${subjects} produce a ${kind} named ${what}`;

@@ -1,7 +1,7 @@
 /** The remedies of reported problems. Operators follow them, so a site can only choose among these. */
 import { type SiteContact, type SiteProblem, TUNNEL_DOWN } from "../../base/model/fleet.ts";
 import { isLoopbackProblem } from "./loopback.ts";
-import { withoutOddKey } from "./redact.ts";
+import { maskUnknownKey } from "./redact.ts";
 import {
   FILTERED_REMEDY,
   NAME_REMEDY,
@@ -61,7 +61,7 @@ function withOwnRemedy(problem: SiteProblem): SiteProblem {
   return {
     ...problem,
     // An edge of 0.3.0 quotes every unknown key.
-    message: withoutOddKey(message).replace(COMMAND, "…"),
+    message: maskUnknownKey(message).replace(COMMAND, "…"),
     ...(!isKnown && { remedy: own }),
     isReported: true,
   };

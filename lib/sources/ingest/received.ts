@@ -45,6 +45,8 @@ export interface RefusedResource {
   /** As it was sent. It is never served. */
   readonly resource: Resource;
   readonly cause: BlockCause;
+  /** The validation rule that it breaks, if that is the cause. */
+  readonly rule?: string;
   readonly hasRefusedEndpoints: boolean;
 }
 

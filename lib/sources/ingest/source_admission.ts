@@ -56,8 +56,8 @@ export function* prepareAdmission(
 
 /** Validation knows the allowed namespaces, but not the command or setting that extends them. */
 function withNamespaceGrant(one: RefusedResource, grants: SourceGrants): RefusedResource {
-  const { cause, resource: { name } } = one;
-  if (!cause.reason.endsWith("[receive/namespace]")) return one;
+  const { cause, rule, resource: { name } } = one;
+  if (rule !== "receive/namespace") return one;
   const { remedy } = refusalFor({ reason: "", grant: ["namespaces", namespaceOf(name)] }, grants);
   return { ...one, cause: { ...cause, remedy } };
 }

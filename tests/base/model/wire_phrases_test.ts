@@ -57,8 +57,8 @@ Deno.test("wire phrases: the remedies of a report", () => {
     // Read since 0.4.0.
     noTunnel: "set `receive.tunnel` on every replica of the receiver, upgrading it if need be, " +
       "and connect with a client certificate; or remove `tunnel` from the sink",
-    // Read since 0.5.0.
     localAddress: "register another address, or set `tunnel: { allowLocal: true }` on the sink",
+    // Read since 0.5.0.
     loopback: "list this machine's address, or turn on the tunnel: `tunnel: true` on the edge's " +
       "sink, no `tunnel: false` on the service, and `receive.tunnel` on the receiver",
   });

@@ -6,9 +6,10 @@ import {
   findSite,
   type FleetFilter,
 } from "../../../lib/sites/fleet/query.ts";
-import { classifyFailure, redact } from "../../../lib/sites/fleet/redact.ts";
+import { redact } from "../../../lib/sites/fleet/redact.ts";
 import { boundReport, MAX_REPORT_BYTES, parseReport } from "../../../lib/sites/fleet/report.ts";
 import { reportWith } from "./reports.ts";
+import { classifyFailure } from "../../../lib/sites/fleet/failure_class.ts";
 
 const NOW = Date.UTC(2030, 0);
 const HOUR = 3_600_000;

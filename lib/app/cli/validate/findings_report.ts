@@ -1,7 +1,7 @@
 /** Output of `pinnace validate --format json`. It generates docs/api/validate.schema.json. */
 import * as z from "zod";
 import { findingSchema } from "../../admin/status_schema.ts";
-import type { Finding, Position } from "../../../base/model/finding.ts";
+import { type Finding, type FlatFinding, flattenFinding } from "../../../base/model/finding.ts";
 import type { ViewKind } from "../../../core/view/client_views.ts";
 import { ruleLink } from "./rule_docs.ts";
 
@@ -56,7 +56,7 @@ export function findingsReport(
 
 /** Flattens a finding's position and adds the link to its rule. */
 export function findingJson<Found extends ReportedFinding>(
-  { position, path: _, ...rest }: Found,
-): Omit<Found, "position" | "path"> & Partial<Position> & { readonly docs: string } {
-  return { ...rest, ...position, docs: ruleLink(rest.rule) };
+  finding: Found,
+): FlatFinding<Found> & { readonly docs: string } {
+  return { ...flattenFinding(finding), docs: ruleLink(finding.rule) };
 }

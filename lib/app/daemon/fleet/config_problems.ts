@@ -1,10 +1,10 @@
 /** Describes configuration errors for readers outside the edge: a receiver, or a webhook. */
 import { basename, isAbsolute, relative } from "node:path";
-import { redact, withoutExcerpts, withoutStrayKeys } from "../../../sites/fleet/redact.ts";
+import { maskExcerpts, maskQuotes, redact } from "../../../sites/fleet/redact.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import type { ReportAudience, SiteProblem } from "../../../base/model/fleet.ts";
 import { FILE_REMEDIES, REMEDIES } from "../../../sites/fleet/remedies.ts";
-import { FILTERED_REMEDY } from "../../../base/model/wire_phrases.ts";
+import { FILTERED_REMEDY, NAME_REMEDY } from "../../../base/model/wire_phrases.ts";
 
 /** Errors in these sections may name other sinks, servers and clients. */
 const PRIVATE_SECTIONS: readonly unknown[] = [
@@ -63,7 +63,7 @@ export class ConfigProblems {
     const { rule, subject, position, hint = "" } = finding;
     const variables = Deno.env.toObject();
     // Other hints repeat the value in a corrected form.
-    const isSuggestion = NAMES_ONLY.includes(rule) && /^(?:did you mean|set) /.test(hint);
+    const isSuggestion = NAMES_ONLY.includes(rule) && NAME_REMEDY.test(hint);
     return {
       kind: "config",
       severity: "error",
@@ -84,8 +84,8 @@ export class ConfigProblems {
 
 function messageOf(finding: Finding): string {
   const { rule, message, path } = finding;
-  if (rule === "config/syntax") return withoutExcerpts(message);
+  if (rule === "config/syntax") return maskExcerpts(message);
   const section = path?.[0];
   const isPrivate = PRIVATE_SECTIONS.includes(section) && !NAMES_ONLY.includes(rule);
-  return isPrivate ? `a setting under \`${section}\` is invalid` : withoutStrayKeys(finding);
+  return isPrivate ? `a setting under \`${section}\` is invalid` : maskQuotes(finding);
 }

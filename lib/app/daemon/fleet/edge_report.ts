@@ -7,7 +7,7 @@ import type { StatusCertificate } from "../../admin/status.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural } from "../../../base/util/text.ts";
 import { VERSION } from "../../../base/util/version.ts";
-import { classifyFailure, redact } from "../../../sites/fleet/redact.ts";
+import { redact } from "../../../sites/fleet/redact.ts";
 import { boundReport } from "../../../sites/fleet/report.ts";
 import { type Alert, type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
 import { Blocks } from "../../../base/model/blocks.ts";
@@ -22,6 +22,7 @@ import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
 import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
+import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
 
 /** An entry of `include` whose server is unreachable. */
 export interface Outage {

@@ -6,6 +6,7 @@ import { isMapping } from "../../util/is_mapping.ts";
 import type { ParseContext, Reader } from "./problems.ts";
 import { enumReader, keyReader, scalarReader } from "./scalars.ts";
 import { type JsonTypes, type ReaderOf, wellKnownReader } from "./well_known.ts";
+import { nearest } from "../../util/nearest.ts";
 
 /** Creates and caches a reader for each message type. */
 export class MessageReaders {
@@ -84,7 +85,8 @@ class FieldsReader {
 
   #unknown(key: string, context: ParseContext): void {
     const message = () => `${this.type.name} has no field \`${key}\``;
-    context.unknownField(key, message, () => unknownHint(key, this.type));
+    const quotes = () => nearest(key, this.#names()) === undefined ? { strayKey: key } : undefined;
+    context.unknownField(key, message, () => unknownHint(key, this.type), quotes);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Tracks the parser's current path and collects problems. */
-import { describe, nameOf } from "../../model/describe.ts";
+import { describe, nameOf, quotesOf } from "../../model/describe.ts";
+import type { Quotes } from "../../model/finding.ts";
 
 /** Keys and indices from the root of the value, as they were written. */
 export type JsonPath = readonly (string | number)[];
@@ -16,6 +17,7 @@ export interface JsonProblem {
   readonly message: string;
   /** A suggested fix. */
   readonly hint?: string;
+  readonly quotes?: Quotes;
 }
 
 /** Maximum number of problems reported for one value. */
@@ -77,7 +79,8 @@ export class ParseContext {
    * problem is recorded.
    */
   mustBe(expected: string, value: unknown, hint?: () => string | undefined): undefined {
-    return this.reject(`must be ${expected}, not ${describe(value)}`, hint);
+    const message = () => `${nameOf(this.#path)} must be ${expected}, not ${describe(value)}`;
+    this.#add("value", this.#path, message, hint, () => quotesOf(this.#path, value));
   }
 
   /** Rejects the current value. The message is the value's name followed by `what`. */
@@ -86,8 +89,13 @@ export class ParseContext {
   }
 
   /** Reports an unknown key in the current mapping. */
-  unknownField(key: string, message: () => string, hint: () => string | undefined): void {
-    this.#add("unknown-field", [...this.#path, key], message, hint);
+  unknownField(
+    key: string,
+    message: () => string,
+    hint: () => string | undefined,
+    quotes?: () => Quotes | undefined,
+  ): void {
+    this.#add("unknown-field", [...this.#path, key], message, hint, quotes);
   }
 
   /** Reports a key in the current mapping that Istio drops because another key excludes it. */
@@ -100,6 +108,7 @@ export class ParseContext {
     path: JsonPath,
     message: () => string,
     hint?: () => string | undefined,
+    quotes?: () => Quotes | undefined,
   ): void {
     if (kind !== "conflict") this.#rejected = true;
     const isMoreSevere = SEVERITY[kind] > this.#maxSeverity;
@@ -109,11 +118,13 @@ export class ParseContext {
       this.problems.pop(); // Make room so that lesser problems cannot hide a more severe one.
     }
     const hintText = hint?.();
+    const quoted = quotes?.();
     this.problems.push({
       kind,
       path: [...path],
       message: message(),
       ...(hintText === undefined ? {} : { hint: hintText }),
+      ...(quoted && { quotes: quoted }),
     });
   }
 }

@@ -20,8 +20,6 @@ type Devices = Map<string, number>;
 
 export const FILE_MOUNT_RULE = "config/file-mount";
 
-const REPLACED = "mounted as a single file and since replaced, so the old content is in use";
-
 /**
  * Returns the warning about a file that was replaced under its mount, if there is one. The `main`
  * file is examined at once, because the `findings` of the last load may predate the replacement.
@@ -29,9 +27,7 @@ const REPLACED = "mounted as a single file and since replaced, so the old conten
 export function findStaleMount(main: string, findings: readonly Finding[]): Finding | undefined {
   return mountState(main, new Map()) === "replaced"
     ? warning("replaced", [{ path: main, name: main }])
-    : findings.find(({ rule, message }) =>
-      rule === FILE_MOUNT_RULE && message.startsWith(REPLACED)
-    );
+    : findings.find(({ rule, variant }) => rule === FILE_MOUNT_RULE && variant === "replaced");
 }
 
 export class FileMounts {
@@ -74,9 +70,10 @@ function warning(
   return {
     severity: "warning",
     rule: FILE_MOUNT_RULE,
+    variant: state,
     message: state === "mounted"
       ? `mounted as a single file, so edits that replace the file are not seen: ${names}`
-      : `${REPLACED}: ${names}`,
+      : `mounted as a single file and since replaced, so the old content is in use: ${names}`,
     hint: "mount the folder instead (in Kubernetes, remove subPath), and restart",
     position: { file: files[0]!.path },
   };

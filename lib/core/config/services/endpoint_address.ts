@@ -34,8 +34,9 @@ export function readAddress(endpoint: Endpoint, context: AddressContext): Endpoi
   const address = expandAddress(written, context);
   if (typeof address !== "string") return address;
   const read = splitAddress({ ...endpoint, address: withBrackets(address, written) }, context);
-  if (!("rule" in read) || address === written) return read;
-  return { ...read, message: `${read.message} (from ${describe(written)})` };
+  if (!("rule" in read)) return read;
+  const origin = address === written ? "" : ` (from ${describe(written)})`;
+  return { ...read, message: read.message + origin, quotes: { value: written } };
 }
 
 function expandAddress(written: string, { path, environment }: AddressContext): string | Problem {

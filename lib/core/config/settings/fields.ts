@@ -18,6 +18,7 @@ import {
   sizeAdvice,
 } from "./units.ts";
 import { keyRemedy } from "../../../base/model/wire_phrases.ts";
+import type { Quotes } from "../../../base/model/finding.ts";
 
 /** The rule and hint of a custom issue. */
 export interface IssueDetail {
@@ -25,6 +26,7 @@ export interface IssueDetail {
   readonly hint?: string;
   /** Set for an unknown key that resembles a valid one. */
   readonly isTypo?: boolean;
+  readonly quotes?: Quotes;
 }
 
 /** Hints for keys that a mapping rejects. */
@@ -71,13 +73,13 @@ function unknownKey(
     };
   }
   const closest = nearest(key, known);
-  // Reports mask such a key, which may be the end of an unquoted secret with a comma.
   const isStray = value === null && closest === undefined;
   return {
     message: `unknown key \`${key}\`${isStray ? ", which has no value" : ""}`,
     params: {
       rule: "config/unknown-key",
       isTypo: closest !== undefined,
+      ...(isStray && { quotes: { strayKey: key } }),
       hint: closest !== undefined ? keyRemedy(`\`${closest}\``) : hintOfNeighbour(key, options) ??
         `valid keys: ${known.join(", ")}${options.otherwise ?? ""}`,
     },

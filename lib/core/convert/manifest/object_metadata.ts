@@ -1,5 +1,5 @@
 /** Parses and validates the metadata of a manifest. */
-import { describe, didYouMean, nameOf } from "../../../base/model/describe.ts";
+import { describe, didYouMean, nameOf, quotesOf } from "../../../base/model/describe.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { parseGoTime } from "../../../base/wire/istio_json/go_time.ts";
 import type { StringMap, Timestamp } from "../../../base/wire/messages.ts";
@@ -7,6 +7,7 @@ import { isLabelValue, isQualifiedName, quote, suggestLabelValue } from "../rule
 import type { Path } from "../../../base/util/value_path.ts";
 import type { RuleViolation } from "../rules/rule.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
+import type { Quotes } from "../../../base/model/finding.ts";
 
 /** The parsed metadata, with the creation time if the manifest specifies one. */
 export interface ParsedMetadata {
@@ -65,8 +66,8 @@ type Fields = Readonly<Record<string, unknown>>;
 class MetadataReader {
   readonly problems: RuleViolation[] = [];
 
-  report(path: Path, message: string, hint?: string): void {
-    this.problems.push({ path, message, ...(hint === undefined ? {} : { hint }) });
+  report(path: Path, message: string, hint?: string, quotes?: Quotes): void {
+    this.problems.push({ path, message, ...(hint === undefined ? {} : { hint }), quotes });
   }
 
   keys(fields: Fields): void {
@@ -79,7 +80,7 @@ class MetadataReader {
         continue;
       }
       const hint = didYouMean(key, KEYS) ?? `valid keys: ${KEYS.join(", ")}`;
-      this.report([key], `unknown \`metadata\` key ${quote(key)}`, hint);
+      this.report([key], `unknown \`metadata\` key ${quote(key)}`, hint, { value: key });
     }
   }
 
@@ -159,7 +160,8 @@ class MetadataReader {
     const hint = quotable
       ? "quote the value, or YAML reads it as another type (1.10 becomes 1.1)"
       : undefined;
-    this.report(path, `${nameOf(path)} must be a string, not ${describe(value)}`, hint);
+    const message = `${nameOf(path)} must be a string, not ${describe(value)}`;
+    this.report(path, message, hint, quotesOf(path, value));
   }
 }
 

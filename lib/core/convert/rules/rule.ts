@@ -1,6 +1,6 @@
 /** Validation rule types, and functions that run rules and turn their problems into findings. */
 import type { Path } from "../../../base/util/value_path.ts";
-import type { Finding, Severity } from "../../../base/model/finding.ts";
+import { type Finding, type Quotes, type Severity } from "../../../base/model/finding.ts";
 import type { Metadata } from "../../../base/wire/encode_resource.ts";
 
 /** A rule violation: its location, a description and an optional remedy. */
@@ -9,6 +9,7 @@ export interface RuleViolation {
   readonly path: Path;
   readonly message: string;
   readonly hint?: string;
+  readonly quotes?: Quotes | undefined;
 }
 
 /** Callback through which a rule reports a problem. */
@@ -96,10 +97,10 @@ export function toFinding(
   root: Path,
   problem: RuleViolation,
 ): Finding {
-  const { path, message, hint } = problem;
+  const { path, message, hint, quotes } = problem;
   const at = root.length === 0 ? path : [...root, ...path];
   const finding = { severity: rule.severity, rule: rule.id, message, subject, path: at };
-  return hint === undefined ? finding : { ...finding, hint };
+  return { ...finding, ...(hint !== undefined && { hint }), ...(quotes && { quotes }) };
 }
 
 /** Converts problems to findings, up to the limit. One extra finding counts the rest. */

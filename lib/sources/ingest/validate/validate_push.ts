@@ -127,6 +127,7 @@ function refuseAlone(
       reason: truncate(reason, MAX_PART),
       remedy: truncate(hint, MAX_PART),
     },
+    rule,
     hasRefusedEndpoints: errors.some(({ path }) => path?.[0] === "endpoints"),
   };
 }

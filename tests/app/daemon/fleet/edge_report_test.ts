@@ -5,6 +5,7 @@ import { buildReport, type EdgeState } from "../../../../lib/app/daemon/fleet/ed
 import { WebhookAlerts } from "../../../../lib/app/daemon/fleet/webhook_alerts.ts";
 import type { SiteReport } from "../../../../lib/base/model/fleet.ts";
 import { TempFolder } from "../../../core/net/tls/certificates.ts";
+import type { Finding } from "../../../../lib/base/model/finding.ts";
 
 const configProblems = new ConfigProblems("/etc/pinnace/pinnace.yaml", "/etc/pinnace");
 
@@ -23,6 +24,42 @@ function reportOf(state: Partial<EdgeState>): SiteReport {
     { sink: "hub", isFiltered: false, services: 0, has: () => false, blocks: undefined },
   );
 }
+
+/** Removes the words and the quotation marks that the patterns of the masking look for. */
+function reworded(finding: Finding): Finding {
+  const message = finding.message
+    .replace(/is empty|has no value|not nothing|null|has no field|unknown (key|field)/g, "is odd");
+  return {
+    ...finding,
+    message: finding.quotes ? message.replace(/(?<!\w)["`]|["`](?!\w)/g, "") : message,
+  };
+}
+
+Deno.test("edge report: masks what a finding quotes, whatever its wording", async () => {
+  await using folder = await TempFolder.create();
+  const service = (fields: string) => `services: [{ name: a, ports: [80/HTTP], ${fields} }]`;
+  const rule = (metadata: string, spec: string) =>
+    "{ apiVersion: networking.istio.io/v1, kind: DestinationRule, " +
+    `metadata: { name: a, ${metadata} }, spec: { host: a.example, ${spec} } }`;
+  const cases = [
+    [
+      service("resolution: hunter"),
+      "resolution must be one of NONE, STATIC, DNS, DNS_ROUND_ROBIN, DYNAMIC_DNS, not …",
+    ],
+    [service("labels: { pass: a,hunter }"), "… is odd"],
+    [service("hunter"), "is odd …, which is odd"],
+    [service("prots"), "is odd `prots`"],
+    [rule("annotations: { pass: a,hunter }", ""), "… must be a string, is odd"],
+    [rule("", "hunter"), "DestinationRule is odd …"],
+    [rule("", "subset: []"), "DestinationRule is odd `subset`"],
+    [rule("", `subsets: ${"hunter ".repeat(20)}`), "subsets must be a list, not …"],
+  ];
+  for (const [text, expected] of cases) {
+    const { findings } = readConfig(await folder.write("pinnace.yaml", `${text}\n`));
+    const [problem] = reportOf({ findings: findings.map(reworded) }).problems;
+    assertEquals(problem!.message.replace(/ \[.*/, ""), expected, text);
+  }
+});
 
 Deno.test("edge report: errors in real files reveal no secret and no other sink", async () => {
   await using folder = await TempFolder.create();
@@ -66,7 +103,8 @@ Deno.test("edge report: errors in real files reveal no secret and no other sink"
   try {
     for (const text of files) {
       const { findings } = readConfig(await folder.write("pinnace.yaml", `${text}\n`));
-      const { problems } = reportOf({ findings });
+      const problems = [findings, findings.map(reworded)]
+        .flatMap((findings) => reportOf({ findings }).problems);
       assertEquals(problems[0]?.file, "pinnace.yaml", text);
       leaks.push(
         ...problems.map((one) => JSON.stringify(one)).filter((one) => /hunter/i.test(one)),

@@ -52,8 +52,7 @@ function parseValue(configPatch: ConfigPatch): ParsedValue | undefined {
 function reportProblems(configPatch: ConfigPatch, kind: JsonProblem["kind"], report: Report): void {
   for (const problem of parseValue(configPatch)?.problems ?? []) {
     if (problem.kind !== kind) continue;
-    const { path, message, hint } = problem;
-    report({ path: [...VALUE_PATH, ...path], message, ...(hint === undefined ? {} : { hint }) });
+    report({ ...problem, path: [...VALUE_PATH, ...problem.path] });
   }
 }
 

@@ -1,0 +1,19 @@
+/**
+ * An edge's report names the cause of a failed health check or registry call in fixed words, because
+ * the error may quote a token, or differ with each attempt.
+ */
+
+const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
+  [/ECONNREFUSED|connection (?:was )?refused|refused the connection/i, "connection refused"],
+  [/ENOTFOUND|resolve|lookup/i, "the name does not resolve"],
+  [/timed? ?out|no (?:answer|response)/i, "no answer"],
+  [/certificate|\bTLS\b/i, "TLS failure"],
+  [/denied|unauthori[sz]ed|unauthenticated|forbidden/i, "access denied"],
+  [/reset|closed/i, "connection closed"],
+];
+
+/** Returns undefined for an unknown cause. */
+export function classifyFailure(error: string): string | undefined {
+  const status = /\b(?:HTTP|status|answered|returned) ([1-5]\d\d)\b/i.exec(error)?.[1];
+  return status ? `HTTP status ${status}` : CAUSES.find(([pattern]) => pattern.test(error))?.[1];
+}
