@@ -102,6 +102,14 @@ export interface SiteContact {
   readonly tunnel?: TunnelStatus | undefined;
 }
 
+/**
+ * Returns NAME for a source `spiffe://DOMAIN/edge/NAME`, as `pinnace invite` names a site. The
+ * result is safe to put into a command.
+ */
+export function invitedSiteOf(source: string | undefined): string | undefined {
+  return /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/.exec(source ?? "")?.[1];
+}
+
 /** Precedes the name of an HA site in the name of the source that its members stand for. */
 export const SITE_SCHEME = "site://";
 

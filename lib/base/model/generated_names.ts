@@ -1,27 +1,10 @@
 /** The names of the Istio objects generated from a service, for code that must find them. */
-import type { Service } from "./service.ts";
+import { type NamingInput, type Service, TRAFFIC_KEYS } from "./service.ts";
 
 /** The kinds that are generated from services. */
 export const GENERATED_KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
 
 export type GeneratedKind = (typeof GENERATED_KINDS)[number];
-
-/** The fields of a service that determine the names of its objects. */
-export type NamingInput = Pick<
-  Service,
-  | "name"
-  | "hosts"
-  | "subsets"
-  | "split"
-  | "failover"
-  | "tls"
-  | "timeout"
-  | "retries"
-  | "coveredHosts"
->;
-
-/** The keys that generate a VirtualService or a DestinationRule. */
-export const TRAFFIC_KEYS = ["subsets", "split", "failover", "tls", "timeout", "retries"] as const;
 
 /** A generated VirtualService. */
 export interface RoutedHosts {

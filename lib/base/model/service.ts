@@ -105,23 +105,19 @@ export interface Service {
   readonly healthCheck?: HealthCheck;
 }
 
-/** The fields of a service or a ServiceEntry manifest that can conflict with other services. */
-export type ServiceOutline = Pick<
+/** The keys that generate a VirtualService or a DestinationRule. */
+export const TRAFFIC_KEYS = ["subsets", "split", "failover", "tls", "timeout", "retries"] as const;
+
+/** The fields of a service that determine the names of its objects. */
+export type NamingInput = Pick<
   Service,
-  | "name"
-  | "namespace"
-  | "hosts"
-  | "addresses"
-  | "ports"
-  | "exportTo"
-  | "aliases"
-  | "split"
-  | "failover"
-  | "tls"
-  | "timeout"
-  | "retries"
-  | "coveredHosts"
+  "name" | "hosts" | "coveredHosts" | (typeof TRAFFIC_KEYS)[number]
 >;
+
+/** The fields of a service or a ServiceEntry manifest that can conflict with other services. */
+export type ServiceOutline =
+  & NamingInput
+  & Pick<Service, "namespace" | "addresses" | "ports" | "exportTo" | "aliases">;
 
 /** A service and its file. The snapshot stores it as JSON. */
 export interface ServiceRecord {

@@ -9,9 +9,8 @@ import {
   GENERATED_KINDS,
   generatedNames,
   hasTrafficKeys,
-  type NamingInput,
 } from "../../base/model/generated_names.ts";
-import type { Service } from "../../base/model/service.ts";
+import { type NamingInput, type Service } from "../../base/model/service.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 
 export const CONFLICT_RULES = [

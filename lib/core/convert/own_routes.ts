@@ -14,8 +14,8 @@ import type { Destination, VirtualService } from "../../base/wire/istio.ts";
 import { mcpResourceCodec, virtualServiceCodec } from "../../base/wire/messages.ts";
 import { toRouteLimits } from "./calls.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
-import { isSubsetOf } from "./rules/virtual_service/virtual_hosts.ts";
 import { groupPortsByRouteType, scaledWeights } from "./traffic.ts";
+import { covers } from "../../base/model/wildcard.ts";
 
 export const KEYS_LOST_RULE: RuleInfo = { id: "pinnace/route-keys-lost", severity: "warning" };
 
@@ -111,12 +111,12 @@ function findCovering(
     const reached = routes.map((route) => targetOf(route, written));
     for (const service of new Set([...named, ...reached])) {
       if (service === undefined) continue;
-      const covers = (pattern: string, host: string): boolean =>
-        pattern === host || (reached.includes(service) && isSubsetOf(host, pattern));
+      const isRouted = (pattern: string, host: string): boolean =>
+        pattern === host || (reached.includes(service) && covers(pattern, host));
       const rules = found.get(service) ?? new Map<string, Written[]>();
       found.set(service, rules);
       for (const host of service.hosts) {
-        if (!patterns.some((pattern) => covers(pattern, host.toLowerCase()))) continue;
+        if (!patterns.some((pattern) => isRouted(pattern, host.toLowerCase()))) continue;
         rules.set(host, [...rules.get(host) ?? [], written]);
       }
     }

@@ -10,7 +10,7 @@ import type {
   VirtualService,
 } from "../../base/wire/istio.ts";
 import type { RuleInfo, RuleViolation } from "./rules/rule.ts";
-import { isSubsetOf } from "./rules/virtual_service/virtual_hosts.ts";
+import { covers } from "../../base/model/wildcard.ts";
 
 export const SHORT_SNI_RULE: RuleInfo = { id: "pinnace/short-sni-host", severity: "warning" };
 
@@ -90,8 +90,8 @@ function completeHosts(
   const short = hosts.filter(isShortHost);
   if (short.length === 0) return hosts;
   const sniHosts = tls.flatMap(({ match }) => match.flatMap((one) => one.sniHosts));
-  const needed = short.filter((host) => sniHosts.some((name) => isSubsetOf(name, host)));
+  const needed = short.filter((host) => sniHosts.some((name) => covers(host, name)));
   const all = [...new Set([...hosts.map(complete), ...needed])];
   const wildcards = all.filter((host) => host.startsWith("*"));
-  return all.filter((host) => !wildcards.some((one) => one !== host && isSubsetOf(host, one)));
+  return all.filter((host) => !wildcards.some((one) => one !== host && covers(one, host)));
 }

@@ -14,6 +14,7 @@ import type {
 import { toRouteLimits, withOrigination } from "./calls.ts";
 import { failoverPolicy } from "./failover.ts";
 import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
+import { covers } from "../../base/model/wildcard.ts";
 
 /** A rule and its name without the namespace. */
 export interface NamedRule<Message> {
@@ -118,12 +119,10 @@ function toDestinations(
 /** Removes hosts that a wildcard in the list covers, because Istio rejects duplicate hosts. */
 function distinctHosts(hosts: readonly string[]): readonly string[] {
   return hosts.filter((host) =>
-    !hosts.some((other) => other !== host && other.startsWith("*") && covers(other, host))
+    !hosts.some((other) =>
+      other !== host && other.startsWith("*") && covers(other.toLowerCase(), host.toLowerCase())
+    )
   );
-}
-
-function covers(wildcard: string, host: string): boolean {
-  return host.toLowerCase().endsWith(wildcard.slice(1).toLowerCase());
 }
 
 /**

@@ -1,11 +1,13 @@
 /** The remedies for a site that needs a new invitation. */
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
+import { invitedSiteOf } from "../../base/model/fleet.ts";
 
-/** The source is a peer's text, and goes into a command that operators paste. */
-const INVITED_SITE = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]{0,62})$/;
+/** No invited site has a longer name. */
+const MAX_NAME = 63;
 
 export function inviteAgain(source: string | undefined): string {
-  const site = INVITED_SITE.exec(source ?? "")?.[1] ?? "SITE";
+  const name = invitedSiteOf(source);
+  const site = name !== undefined && name.length <= MAX_NAME ? name : "SITE";
   return `${REFUSAL_PHRASES.newToken} with \`pinnace invite ${site} --namespace NAME\` ` +
     "for `pinnace join --force TOKEN`";
 }

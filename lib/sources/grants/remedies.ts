@@ -4,6 +4,7 @@ import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
 import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
 import { leadsToCaller, LOOPBACK_REMEDY } from "../../base/model/loopback_endpoint.ts";
+import { invitedSiteOf } from "../../base/model/fleet.ts";
 
 /** The flags of `pinnace grant`, by the key in `receive.from`. */
 const FLAGS: Readonly<Record<GrantKey, string>> = {
@@ -19,9 +20,6 @@ const FLAGS: Readonly<Record<GrantKey, string>> = {
   objects: "--max-objects",
   endpoints: "--max-endpoints",
 };
-
-/** The rule of an invited site has its exact name. `pinnace grant` cannot change any other rule. */
-const INVITED_SITE = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/;
 
 /** The characters of the items in one remedy, which must fit into a problem of the fleet. */
 const MAX_ITEMS_LENGTH = 230;
@@ -42,7 +40,8 @@ export function refusalFor(
     ([key, some]) => `\`${settingFor(key, some.map(([, item]) => item), grants)}\``,
   );
   const setting = `${settings.join(" and ")} in the source's entry of receive.from`;
-  const site = INVITED_SITE.exec(grants.source ?? "")?.[1];
+  // The rule of an invited site has its exact name. `pinnace grant` cannot change any other rule.
+  const site = invitedSiteOf(grants.source);
   const command = `\`pinnace grant ${site} ${needed.map(flagFor).join(" ")}\``;
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {

@@ -17,6 +17,7 @@ import {
 import type { AdmissionReport } from "../../../core/server/services/admission.ts";
 import { hasRemoteSources, mayWrite } from "./diagnose_dry_run.ts";
 import { servingSchema } from "./diagnose_serving.ts";
+import { invitedSiteOf } from "../../../base/model/fleet.ts";
 
 const reportSchema: z.ZodType<AdmissionReport> = z.object({
   receiver: z.string(),
@@ -38,9 +39,6 @@ const NAMED_BY: ReadonlyMap<string, string> = new Map([
   ["instance", "by its `instance`, without authentication"],
   ["address", "by its address, without authentication"],
 ]);
-
-/** An invited site has such a name, but so may a source with a certificate from elsewhere. */
-const SITE_NAME = /^spiffe:\/\/[\w.-]+\/edge\/(\w[\w.-]*)$/;
 
 /** The namespaces that a message lists. The rest are counted. */
 const MAX_LISTED = 10;
@@ -130,7 +128,7 @@ function permissionsStep(
 
 /** Returns the start of a remedy. It is empty for a source that cannot have been invited. */
 function grantOrElse(source: string, flag: string, items: readonly string[]): string {
-  const site = SITE_NAME.exec(source)?.[1];
+  const site = invitedSiteOf(source);
   if (site === undefined) return "";
   const flags = items.slice(0, MAX_LISTED).flatMap((item) => [flag, item]);
   return `run \`${

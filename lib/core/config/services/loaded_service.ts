@@ -10,7 +10,7 @@ import { recordResource } from "./records.ts";
 /** The fields that checks across services read. */
 export type ServiceSummary =
   & ServiceOutline
-  & Pick<Service, "labels" | "resolution" | "subsets" | "workloadSelector" | "healthCheck">
+  & Pick<Service, "labels" | "resolution" | "workloadSelector" | "healthCheck">
   & {
     /** The file says `tunnel: true`. That is the default, so the record does not keep it. */
     readonly expectsTunnel?: true;

@@ -1,7 +1,6 @@
 /** Checks whether a service's traffic settings can be expressed in Istio. */
 import type { Finding } from "../../../base/model/finding.ts";
-import { TRAFFIC_KEYS } from "../../../base/model/generated_names.ts";
-import type { Service } from "../../../base/model/service.ts";
+import { type Service, TRAFFIC_KEYS } from "../../../base/model/service.ts";
 import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
 import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";

@@ -12,7 +12,8 @@ import { checkPortNumber } from "../ports.ts";
 import type { Path } from "../../../../base/util/value_path.ts";
 import type { Report, Rule } from "../rule.ts";
 import { isSplit, SPLIT_HINT } from "./split_routes.ts";
-import { isGatewayHost, isSubsetOf } from "./virtual_hosts.ts";
+import { isGatewayHost } from "./virtual_hosts.ts";
+import { covers } from "../../../../base/model/wildcard.ts";
 
 const tcp: Rule<VirtualService> = {
   id: "istio/tcp-route",
@@ -62,7 +63,7 @@ const sniHosts: Rule<VirtualService> = {
       if (!isHost(host)) {
         if (isAddress(host)) continue;
         report({ path, message: `invalid SNI host ${quote(host)}` });
-      } else if (!spec.hosts.some((item) => isSubsetOf(host, item))) {
+      } else if (!spec.hosts.some((item) => covers(item, host))) {
         report({
           path,
           message: `SNI host ${quote(host)} is not covered by the hosts of the VirtualService`,

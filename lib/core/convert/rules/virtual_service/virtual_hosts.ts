@@ -1,4 +1,4 @@
-/** Validates and compares VirtualService hosts, which may be wildcards. */
+/** Validates VirtualService hosts, which may be wildcards. */
 import { utf8Length } from "../../../../base/wire/utf8.ts";
 import { isWildcardDomain } from "../names.ts";
 
@@ -11,17 +11,4 @@ export function isGatewayHost(host: string, { sni }: { readonly sni: boolean }):
   if (utf8Length(host) > 255) return false;
   const parts = host.split("_");
   return parts.length >= 4 && /[0-9]/.test(parts[1]!) && /[a-zA-Z]/.test(parts[3]!);
-}
-
-/** Whether some host matches both patterns. */
-export function overlap(one: string, other: string): boolean {
-  return isSubsetOf(one, other) || isSubsetOf(other, one);
-}
-
-/** Whether every host that matches `one` also matches `other`. */
-export function isSubsetOf(one: string, other: string): boolean {
-  if (!other.startsWith("*")) return one === other;
-  const suffix = other.slice(1);
-  if (!one.startsWith("*")) return one.endsWith(suffix);
-  return one.length >= other.length && one.slice(1).endsWith(suffix);
 }

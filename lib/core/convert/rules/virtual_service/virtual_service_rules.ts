@@ -17,8 +17,9 @@ import { ROUTE_DESTINATION_RULES } from "./route_destination_rules.ts";
 import { isFromGatewayApi } from "./route_semantics.ts";
 import type { Rule } from "../rule.ts";
 import { UNREACHABLE_RULES } from "./unreachable_rules.ts";
-import { isGatewayHost, overlap } from "./virtual_hosts.ts";
+import { isGatewayHost } from "./virtual_hosts.ts";
 import { envoyRule } from "../envoy_rule.ts";
+import { overlap } from "../../../../base/model/wildcard.ts";
 
 const hosts: Rule<VirtualService> = {
   id: "istio/virtual-service-hosts",
