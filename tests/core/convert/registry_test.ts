@@ -1,8 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
-import { RULES } from "../../../lib/core/convert/registry.ts";
+import { RECEIVE_RULES, RULES } from "./all_rules.ts";
 import { docAnchor } from "../../../lib/core/convert/rules/rule.ts";
 import { CONFLICT_RULES } from "../../../lib/sources/merge/conflict_findings.ts";
-import { RECEIVE_RULES } from "../../../lib/sources/ingest/validate/validate_push.ts";
 import { KUBERNETES_RULES } from "../../../lib/kubernetes/sink/findings.ts";
 import { sources } from "../../source_files.ts";
 

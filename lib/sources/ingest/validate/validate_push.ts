@@ -1,5 +1,4 @@
 /** Validates a push from a source. MCP rejects a push as a whole, unless both ends agree otherwise. */
-import type { RuleInfo } from "../../../core/convert/rules/rule.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import { isTrigger } from "../../../base/model/kind.ts";
 import { WireError } from "../../../base/wire/wire_error.ts";
@@ -17,20 +16,6 @@ import { mcpResourceCodec } from "../../../base/wire/messages.ts";
 import { truncate } from "../../../base/util/text.ts";
 import { PushSizeError } from "./push_size.ts";
 import { describeExcess, type SizeLimits } from "../../../base/wire/decoded_size.ts";
-
-/** Rules for received resources. `istio/*` errors also reject a push; `pinnace/*` rules warn. */
-export const RECEIVE_RULES: readonly RuleInfo[] = [
-  { id: "receive/body", severity: "error" },
-  { id: "receive/duplicate", severity: "error" },
-  { id: "receive/kind", severity: "error" },
-  { id: "receive/label", severity: "warning" },
-  { id: "receive/name", severity: "error" },
-  { id: "receive/namespace", severity: "error" },
-  { id: "receive/resource", severity: "error" },
-  { id: "receive/service-range", severity: "warning" },
-  { id: "receive/size", severity: "error" },
-  { id: "receive/unknown-health", severity: "warning" },
-];
 
 /**
  * Decodes and validates a push, and re-encodes its resources. Does not retain or modify `bytes`;
