@@ -2,50 +2,28 @@
  * A host can have only one VirtualService. If a file has both a service with `split`, `timeout` or
  * `retries` and a VirtualService for it, that one takes over the keys, and none is generated.
  */
-import { audienceOf, isVisibleTo } from "../../base/model/audience.ts";
+import { isVisibleTo } from "../../base/model/audience.ts";
 import type { OwnRoutes, ServiceFinding } from "../../base/model/conversion.ts";
 import { hasRouteKeys } from "../../base/model/generated_names.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import type { ServiceOutline, ServicePort } from "../../base/model/service.ts";
-import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import type { ServiceOutline } from "../../base/model/service.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
-import type { Destination, VirtualService } from "../../base/wire/istio.ts";
 import { mcpResourceCodec, virtualServiceCodec } from "../../base/wire/messages.ts";
 import { toRouteLimits } from "./calls.ts";
-import { type RuleInfo, toFinding } from "./rules/rule.ts";
-import { groupPortsByRouteType, scaledWeights } from "./traffic.ts";
+import { scaledWeights } from "./traffic.ts";
 import { covers } from "../../base/model/wildcard.ts";
-
-export const KEYS_LOST_RULE: RuleInfo = { id: "pinnace/route-keys-lost", severity: "warning" };
-
-const ROUTE_TYPES = ["http", "tls", "tcp"] as const;
-
-type RouteType = (typeof ROUTE_TYPES)[number];
-
-/** The fields that all three types of route have. */
-interface Route {
-  readonly match: readonly { readonly port: number; readonly gateways: readonly string[] }[];
-  readonly route: readonly { readonly destination?: Destination }[];
-  readonly delegate?: unknown;
-}
-
-/** A VirtualService of the file, as written. */
-interface Written {
-  /** `namespace/name`. */
-  readonly name: string;
-  readonly namespace: string;
-  readonly spec: VirtualService;
-}
-
-/** Returns the service that is the single destination of a route. */
-type TargetFinder = (route: Route, from: Written) => ServiceOutline | undefined;
-
-const writtenOf = cachedByIdentity(({ name, bytes }: Resource): Written => ({
-  name,
-  namespace: name.slice(0, name.indexOf("/")),
-  spec: virtualServiceCodec.decode(mcpResourceCodec.decode(bytes).body!.value),
-}));
+import { lostKeyWarning } from "./lost_route_keys.ts";
+import {
+  isForMesh,
+  type Route,
+  ROUTE_TYPES,
+  routesOf,
+  type RouteType,
+  type TargetFinder,
+  type Written,
+  writtenOf,
+} from "./written_routes.ts";
 
 /** Applies the keys of a file's services to its valid VirtualServices. */
 export function ownRoutes(
@@ -64,7 +42,7 @@ export function ownRoutes(
   const findings: ServiceFinding[] = [];
   const coveredHosts = services.map((service, index) => {
     const rules = hasRouteKeys(service) ? covering.get(service) : undefined;
-    const [lost] = [...rules ?? []].flatMap(([host, all]) => lossOf(service, host, all, targetOf));
+    const lost = rules && lostKeyWarning(service, rules, targetOf);
     if (lost !== undefined) findings.push({ service: index, finding: lost });
     return service.hosts.filter((host) => rules?.has(host));
   });
@@ -84,14 +62,6 @@ function choose(
     isVisibleTo(service, namespace) || !isForMesh(spec)
   );
   return visible.length === 1 ? visible[0] : undefined;
-}
-
-function isForMesh({ gateways }: { readonly gateways: readonly string[] }): boolean {
-  return gateways.length === 0 || gateways.includes("mesh");
-}
-
-function routesOf({ spec }: Written, type: RouteType): readonly Route[] {
-  return spec[type];
 }
 
 /**
@@ -159,55 +129,4 @@ function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
   return encodeResource({ name, namespace, labels, annotations }, body, createTime, {
     timeCounts: true,
   });
-}
-
-/** Returns a warning if the `rules` for a host leave out what the generated one would have done. */
-function lossOf(
-  service: ServiceOutline,
-  host: string,
-  rules: readonly Written[],
-  targetOf: TargetFinder,
-): ServiceFinding["finding"][] {
-  const keys = (["split", "timeout", "retries"] as const).filter((key) => key in service);
-  const warn = (key: string, where: string, hint: string): ServiceFinding["finding"][] => {
-    const message = `\`${key}\` does not apply ${where}, because VirtualService ` +
-      `${rules[0]!.name} replaces the generated one for ${host}`;
-    const subject = `${service.namespace}/${service.name}`;
-    return [toFinding(KEYS_LOST_RULE, subject, [], { path: [key], message, hint })];
-  };
-  const ports = groupPortsByRouteType(service.ports);
-  for (const key of keys) {
-    const follows = (route: Route, from: Written): boolean =>
-      route.delegate !== undefined || (targetOf(route, from) === service &&
-        (key !== "split" || route.route[0]!.destination!.subset === ""));
-    for (const type of key === "split" ? ROUTE_TYPES : ["http"] as const) {
-      const port = ports[type].find((one) =>
-        !rules.some((from) =>
-          routesOf(from, type).some((route) => appliesTo(route, one) && follows(route, from))
-        )
-      );
-      if (port === undefined) continue;
-      const hint = `add a route under \`${type}\` for that port, with ` +
-        `\`route: [{ destination: { host: ${host} } }]\`, or remove \`${key}\``;
-      return warn(key, `to port ${port.number}`, hint);
-    }
-  }
-  const missed = missedNamespace(service, rules);
-  const hint = "give that VirtualService the service's `exportTo`";
-  return missed === undefined ? [] : warn(keys[0]!, `in ${missed}`, hint);
-}
-
-function appliesTo({ match }: Route, { number }: ServicePort): boolean {
-  return match.length === 0 ||
-    match.some((one) => isForMesh(one) && (one.port === 0 || one.port === number));
-}
-
-/** Describes the namespaces that see the service, but none of the rules. */
-function missedNamespace(service: ServiceOutline, rules: readonly Written[]): string | undefined {
-  const exports = rules.map(({ namespace, spec }) => ({ namespace, exportTo: spec.exportTo }));
-  if (exports.some((one) => audienceOf(one) === "*")) return undefined;
-  const audience = audienceOf(service);
-  if (audience === "*") return "other namespaces";
-  const missed = audience.find((viewer) => !exports.some((one) => isVisibleTo(one, viewer)));
-  return missed === undefined ? undefined : `namespace ${missed}`;
 }

@@ -11,7 +11,7 @@ import { ALIAS_RULE } from "../../../lib/core/convert/aliases.ts";
 import { DRAIN_RULE } from "../../../lib/core/convert/drain.ts";
 import { TRAFFIC_RULES } from "../../../lib/core/convert/rules/traffic_rules.ts";
 import { TCP_PORT_RULE } from "../../../lib/core/convert/cross_service.ts";
-import { KEYS_LOST_RULE } from "../../../lib/core/convert/own_routes.ts";
+import { KEYS_LOST_RULE } from "../../../lib/core/convert/lost_route_keys.ts";
 import { SHARED_HOST_RULE } from "../../../lib/core/convert/shared_hosts.ts";
 import { WILDCARD_RULE } from "../../../lib/core/convert/wildcards.ts";
 
