@@ -292,7 +292,8 @@ function entryOf(
   const names: string[] = [];
   for (const { fields, file } of files) {
     const list = fields[`${type}s`];
-    for (const item of Array.isArray(list) ? list.filter(isMapping) : []) {
+    if (!Array.isArray(list)) continue;
+    for (const item of list.filter(isMapping)) {
       if (String(item["name"]) === name) {
         return { file, fields: isMapping(item[type]) ? item[type] : {} };
       }

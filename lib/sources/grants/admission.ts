@@ -79,7 +79,9 @@ function judgeAll(
     const { served, wanted, isBlocked } = candidate;
     if (wanted === undefined) {
       const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
-      for (const host of isKept ? served.hosts : []) declared.add(host, served!);
+      if (isKept) {
+        for (const host of served.hosts) declared.add(host, served);
+      }
       continue;
     }
     const { gained, kept } = endpoints.judge(candidate);

@@ -19,10 +19,12 @@ export class Holders {
   /** Adds, replaces or removes the holder with this key. */
   set(key: string, holder: Holder | undefined): void {
     const before = this.#byName.get(key);
-    for (const one of before ? keysOfHolder(before) : []) this.#index.delete(one, before!);
-    for (const one of holder ? keysOfHolder(holder) : []) this.#index.add(one, holder!);
-    if (holder === undefined) this.#byName.delete(key);
-    else this.#byName.set(key, holder);
+    if (before !== undefined) {
+      for (const one of keysOfHolder(before)) this.#index.delete(one, before);
+    }
+    if (holder === undefined) return void this.#byName.delete(key);
+    this.#byName.set(key, holder);
+    for (const one of keysOfHolder(holder)) this.#index.add(one, holder);
   }
 
   get(key: string): Holder | undefined {

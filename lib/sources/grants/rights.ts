@@ -151,10 +151,12 @@ export class Rights {
         grant: ["gateways", gateway],
       };
     }
-    for (const key of confined || metadata ? claims.metadataKeys : []) {
-      if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
-      if (matchesAny(metadata ?? [], key)) continue;
-      yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
+    if (confined || metadata) {
+      for (const key of claims.metadataKeys) {
+        if (PLAIN_KEY.test(key) || DESCRIPTIVE_KEY.test(key)) continue;
+        if (matchesAny(metadata ?? [], key)) continue;
+        yield { reason: `it sets the label or annotation ${key}`, grant: ["metadata", key] };
+      }
     }
     if (confined) yield* this.#checkConfined(claims, declared);
     if (confined) yield* this.#checkSharedPorts(claims);
@@ -163,7 +165,8 @@ export class Rights {
 
   /** Finds a host of a confined source's served object whose grant has been withdrawn. */
   findWithdrawal(claims: Claims): Violation | undefined {
-    for (const host of this.#grants.confined ? claims.hosts : []) {
+    if (!this.#grants.confined) return undefined;
+    for (const host of claims.hosts) {
       for (const one of this.#checkHost(host, claims, true)) if (one.isHostWithdrawn) return one;
     }
     return undefined;

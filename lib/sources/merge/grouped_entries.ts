@@ -112,8 +112,10 @@ export class GroupedEntries {
     }
 
     // 2. Find the entries whose rules have changed. Without DNS entries, no rule is decoded.
-    for (const key of this.#byName.size > 0 ? this.#rules.follow(rules) : []) {
-      for (const entry of this.#byRuleKey.get(key)) this.#stale.add(entry);
+    if (this.#byName.size > 0) {
+      for (const key of this.#rules.follow(rules)) {
+        for (const entry of this.#byRuleKey.get(key)) this.#stale.add(entry);
+      }
     }
 
     // 3. Decide each stale entry together with the others for its hosts.

@@ -73,9 +73,13 @@ export class MemberRules {
   /** Judges the rules of a source again, and returns those that may be served. */
   update(source: MergeSource, lostSubsets: readonly LostSubset[]): Collection {
     const sent = this.#sent.get(source) ?? EMPTY;
+    if (!this.#owners.isMember(source) && lostSubsets.length === 0) {
+      this.#blocked.delete(source);
+      return sent;
+    }
     const aside: string[] = [];
     const blocked: BlockedRule[] = [];
-    for (const resource of this.#owners.isMember(source) || lostSubsets.length > 0 ? sent : []) {
+    for (const resource of sent) {
       const verdict = this.judge({ source, resource });
       const lost = verdict.is === "own"
         ? lostSubsets.find((one) => this.#routesTo(resource, one))

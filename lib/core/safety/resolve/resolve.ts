@@ -96,18 +96,22 @@ class Resolution<Own extends Change> {
         for (const change of wait) waiting.set(change, cause);
         for (const change of retain) retaining.push([change, need.labels]);
       }
-      for (const need of this.#at.writesSingly ? this.#unmetNeeds(host, kept, "served") : []) {
+      if (!this.#at.writesSingly) continue;
+      for (const need of this.#unmetNeeds(host, kept, "served")) {
         const entries = host.changes.map(({ change }) => change).filter(mayRetain(need));
         for (const change of entries) retaining.push([change, need.labels]);
       }
     }
     for (const [change, cause] of waiting) this.#causes.set(change, cause);
-    // A route that now waits has other needs.
-    if (waiting.size > 0) this.#needed.clear();
-    for (const [change, labels] of waiting.size > 0 ? [] : retaining) {
+    if (waiting.size > 0) {
+      // A route that now waits has other needs.
+      this.#needed.clear();
+      return true;
+    }
+    for (const [change, labels] of retaining) {
       this.#needed.set(change, [...this.#needed.get(change) ?? [], labels]);
     }
-    return waiting.size + retaining.length > 0;
+    return retaining.length > 0;
   }
 
   /** Steps 3 and 4 for canaries. Returns false if there is nothing left to do. */

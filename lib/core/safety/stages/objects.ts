@@ -99,9 +99,8 @@ export function* groupsOf(
           if (found[side].has(key)) continue;
           found[side].set(key, object);
           // The labels of a workload would lead to every other workload with the same version.
-          for (const next of object.kind === WORKLOAD_ENTRY ? [key] : hostsOf(object)) {
-            connected.add(next);
-          }
+          if (object.kind === WORKLOAD_ENTRY) connected.add(key);
+          else for (const next of hostsOf(object)) connected.add(next);
         }
       }
     }

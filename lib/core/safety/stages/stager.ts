@@ -128,7 +128,8 @@ export class Stager {
       // Proxies may still have a route that has just been replaced without any stage.
       const last = lingeringBeside(targetsOf(edit.wanted), lingering, routed, options)
         .filter(({ target }) => known.length > 0 || edit.wanted.hosts.has(target.host));
-      for (const host of last.length > 0 ? group.hosts : []) {
+      if (last.length === 0) return undefined;
+      for (const host of group.hosts) {
         this.#ended.delete(host);
         this.#ended.set(host, last);
       }

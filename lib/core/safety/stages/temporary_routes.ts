@@ -54,9 +54,11 @@ export function pin(
     const labels = isMarkable ? { [name]: "true" } : labelsOfAll(members, layout, other, known);
     if (rule === undefined || labels === undefined || members.length === 0) return undefined;
     const endpoints = new Map(pinned.endpoints);
-    for (const id of isMarkable ? members : []) {
-      const endpoint = endpoints.get(id)!;
-      endpoints.set(id, { ...endpoint, labels: { ...endpoint.labels, ...labels } });
+    if (isMarkable) {
+      for (const id of members) {
+        const endpoint = endpoints.get(id)!;
+        endpoints.set(id, { ...endpoint, labels: { ...endpoint.labels, ...labels } });
+      }
     }
     const subset = { rule, host: target.host, spec: { ...target.subset?.spec, name, labels } };
     pinned = {

@@ -57,8 +57,8 @@ export class Follower {
     if (this.isCurrent) return;
     const { cluster: { clock }, directory, onProblems } = this.#context;
     const misplaced = new Map<string, LiveObject[]>();
-    for (const { tunnel } of this.#areAllOutdated ? tunnelledObjects(this.#context) : []) {
-      this.#outdated.add(tunnel!.source);
+    if (this.#areAllOutdated) {
+      for (const { tunnel } of tunnelledObjects(this.#context)) this.#outdated.add(tunnel!.source);
     }
     for (const source of this.#outdated) {
       const all = [...tunnelledObjectsOf(this.#context, source)];

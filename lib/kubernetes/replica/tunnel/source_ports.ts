@@ -136,7 +136,8 @@ export class SourcePorts<State extends DeliveryState> {
     const groups = new Map<{ readonly key: string }, readonly TunnelTarget[]>();
     for (const [key, { kind, resource, endpoints }] of objects) {
       const isServed = cluster.objects.get(kind, resource.name) !== undefined;
-      for (const targets of isServed ? endpoints : [endpoints.flat()]) groups.set({ key }, targets);
+      const parts = isServed ? endpoints : [endpoints.flat()];
+      for (const targets of parts) groups.set({ key }, targets);
     }
     const { portOf, refused } = await ports.assign(source, groups, rules, signal);
     return { portOf, refused: new Map(Array.from(refused, ([{ key }, cause]) => [key, cause])) };

@@ -35,7 +35,8 @@ export function findPreparations(
     for (const host of hostsGivenUp(step)) leaving.add(placeOf(step, host), step);
   }
   const preparations = new Map<WriteStep, WriteStep | undefined>();
-  for (const step of leaving.size === 0 ? [] : entries) {
+  if (leaving.size === 0) return preparations;
+  for (const step of entries) {
     const source = sourceOf?.(step);
     const oldHalves = hostsTaken(step).flatMap((host) => [...leaving.get(placeOf(step, host))])
       .filter((old) => source === undefined || (sourceOf?.(old) ?? source) === source);

@@ -26,7 +26,8 @@ export function findSwaps(
 ): Map<WriteStep, WriteStep | undefined> {
   const updates = steps.filter(({ kind, verb }) => verb === "update" && HOST_KINDS.includes(kind));
   const preparations = new Map<WriteStep, WriteStep | undefined>();
-  for (const circle of updates.length < 2 ? [] : circlesAmong(updates)) {
+  if (updates.length < 2) return preparations;
+  for (const circle of circlesAmong(updates)) {
     const copies = circle.map((step) => copyOf(step, objects, retries));
     if (copies.every((copy) => copy === undefined)) continue;
     for (const [at, step] of circle.entries()) preparations.set(step, copies[at]);
@@ -40,11 +41,12 @@ function circlesAmong(updates: readonly WriteStep[]): WriteStep[][] {
   for (const step of updates) {
     for (const host of removed(withReferences(step), "identities")) givers.add(host, step);
   }
+  if (givers.size === 0) return [];
   const giversOf = (step: WriteStep): WriteStep[] =>
     added(withReferences(step), "identities").flatMap((host) => [...givers.get(host)]);
   const circles: WriteStep[][] = [];
   const known = new Set<WriteStep>();
-  for (const step of givers.size === 0 ? [] : updates) {
+  for (const step of updates) {
     if (known.has(step)) continue;
     const reached = new Set(giversOf(step));
     for (const one of reached) for (const next of giversOf(one)) reached.add(next);

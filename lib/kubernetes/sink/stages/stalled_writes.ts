@@ -86,7 +86,8 @@ export class StalledWrites {
       const own = keyOf(step);
       const routes = groups.filter(({ free }) => free.has(own))
         .flatMap(({ free }) => [...free.values()].filter(({ kind }) => kind === ROUTE).map(keyOf));
-      for (const key of wanted.has(own) ? [own] : routes.filter((one) => wanted.has(one))) {
+      const blocked = wanted.has(own) ? [own] : routes.filter((one) => wanted.has(one));
+      for (const key of blocked) {
         const goal = wanted.get(key)!.resource?.version;
         if (goal !== step.target) {
           this.#byKey.set(key, { goal, probe: { ...step, isDryRun: true } });

@@ -85,7 +85,8 @@ export class PolicyStore {
     if (Number(version) <= Number(this.get(name)?.version)) return;
     this.#delete(name);
     this.#byName.set(name, policy);
-    for (const port of isOfSite ? ports : []) this.#byPort.add(`${port}`, name);
+    if (!isOfSite) return;
+    for (const port of ports) this.#byPort.add(`${port}`, name);
   }
 
   #delete(name: string): void {
