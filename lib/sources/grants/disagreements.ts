@@ -66,8 +66,8 @@ export class Disagreements {
         reason: `it would break other proxies: it and another object for ${host} ${
           PROBLEMS[topic]
         }`,
-        value,
         grant: ["fields", field],
+        variant: `${topic} ${host} ${value}`,
       }));
   }
 

@@ -42,12 +42,12 @@ export type GrantKey =
   | keyof Quota;
 
 export interface Violation extends Pick<BlockCause, "isHostLost"> {
-  /** Identifies it. It never names another source. */
+  /** The text for the user. It never names another source. */
   readonly reason: string;
-  /** Tells apart violations with one reason. It is not shown. */
-  readonly value?: string;
   /** The key and the item that would allow it. */
   readonly grant: readonly [key: GrantKey, item: string];
+  /** Tells apart the violations of an object that need the same grant. It is not shown. */
+  readonly variant?: string;
   /** Set if it can arise without a change of the object or the grants. */
   readonly isOwnership?: boolean;
   /** Set for a host that the source can have got only by a grant. */
@@ -186,20 +186,21 @@ export class Rights {
     );
     if (namespace !== undefined && !this.#mayWrite(namespace) && !mayNameServices) {
       const reason = `its host ${host} names Services outside the source's namespaces`;
-      yield { reason, grant, isHostWithdrawn: true };
+      yield { reason, grant, variant: "otherNamespace", isHostWithdrawn: true };
     } else if (
       (confined || hosts) && !isGranted &&
       !isDefaultHost(host, namespace ?? claims.namespace, domain)
     ) {
       const allowed = allowedHosts(this.#grants, claims.namespace, domain);
-      yield { reason: `its host ${host} needs a grant: ${allowed}`, grant, isHostWithdrawn: true };
+      const reason = `its host ${host} needs a grant: ${allowed}`;
+      yield { reason, grant, variant: "ungranted", isHostWithdrawn: true };
     } else if (confined && !isGranted && isDottedServiceHost(host)) {
       // 0.3.0 served such a host without a grant.
       const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
         canonicalHost(one, domain)
       );
       const reason = `its host ${host} has more than one label before its namespace`;
-      yield { reason, grant, isHostWithdrawn: matchesAny(withdrawn, host) };
+      yield { reason, grant, variant: "dotted", isHostWithdrawn: matchesAny(withdrawn, host) };
     }
     if (!isLimited(this.#grants) && hosts === undefined) return;
     const isEntry = claims.kind === SERVICE_ENTRY;
@@ -212,12 +213,14 @@ export class Rights {
       yield {
         reason: `its host ${host} belongs to ${whose}`,
         grant,
+        variant: rival.isService ? "ofService" : "ofOtherOwner",
         isOwnership,
         isHostLost: isEntry,
         isHostWithdrawn: rival.hosts.includes(host) && this.#existing.ownerOf(rival) === "source",
       };
     } else if (confined && !isEntry && !isDeclared && !mayNameServices) {
-      yield { reason: `the source serves no entry for its host ${host}`, grant, isOwnership: true };
+      const reason = `the source serves no entry for its host ${host}`;
+      yield { reason, grant, variant: "undeclared", isOwnership: true };
     }
   }
 
@@ -263,15 +266,18 @@ export class Rights {
     const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
     if (!isGranted && (confined || addresses)) {
       const allowed = allowedAddresses(this.#grants);
-      yield { reason: `it chooses the address ${text}, but ${allowed}`, grant };
+      const reason = `it chooses the address ${text}, but ${allowed}`;
+      yield { reason, grant, variant: "ungranted" };
     } else if (!isGranted && isWide && isLimited(this.#grants)) {
-      yield { reason: `its address ${text} can cover those of other services`, grant };
+      const reason = `its address ${text} can cover those of other services`;
+      yield { reason, grant, variant: "wide" };
     } else if (
       holders.ofRange(range).some((one) =>
         ownerOf(one) !== "self" && this.#isForeign(one) && !isJoined(one)
       )
     ) {
-      yield { reason: `its address ${text} overlaps that of another owner's service`, grant };
+      const reason = `its address ${text} overlaps that of another owner's service`;
+      yield { reason, grant, variant: "overlapping" };
     }
   }
 
@@ -291,7 +297,8 @@ export class Rights {
     const mayCapture = this.#ranges.some((one) => containsRange(one, ALL_ADDRESSES));
     if ((sharedListener === "tcp" || routesAll) && !mayCapture) {
       const reason = "it would capture a TCP port on all addresses";
-      yield { reason, grant: ["addresses", ALL_ADDRESSES.text], isOwnership: routesAll };
+      const grant = ["addresses", ALL_ADDRESSES.text] as const;
+      yield { reason, grant, variant: "capturing", isOwnership: routesAll };
     }
   }
 
@@ -303,7 +310,7 @@ export class Rights {
       if (!isTaken || matchesAny(this.#grants.fields ?? [], field)) continue;
       const reason = `its port ${port} could stall another owner's TCP service, ` +
         "which has that port and no address";
-      yield { reason, grant: ["fields", field] };
+      yield { reason, grant: ["fields", field], variant: `stalling ${port}` };
     }
   }
 
@@ -318,7 +325,7 @@ export class Rights {
       if (matchesAny(this.#grants.fields ?? [], field)) continue;
       if (reference?.to === "host" && mayRoute(reference.name)) continue;
       if (reference?.to === "delegate" && delegates.has(reference.name)) continue;
-      yield { reason, value: identity, grant: ["fields", field] };
+      yield { reason, grant: ["fields", field], variant: identity };
     }
   }
 

@@ -25,6 +25,6 @@ export function findWidening(
   return now.find((one) => !known.has(identityOf(one))) ?? (isWithin ? undefined : now[0]);
 }
 
-function identityOf({ reason, value = "" }: Violation): string {
-  return `${reason} ${value}`;
+function identityOf({ grant, variant = "" }: Violation): string {
+  return JSON.stringify([grant, variant]);
 }

@@ -301,3 +301,12 @@ Deno.test("fields: a malformed body is left to validation", () => {
     assertEquals(object(kind, {}, { extra: [0x0a, 9] }).restricted, undefined);
   }
 });
+
+Deno.test("fields: a served value may keep its objection, but not exchange it for another", () => {
+  const set = Object.fromEntries(Array.from({ length: 1001 }, (_, at) => [`x-${at}`, "1"]));
+  const crowded = (side, timeout) =>
+    http({ route: [{ destination: { host: TILL }, headers: { [side]: { set } } }], timeout });
+  const served = crowded("request", "1s");
+  assertEquals(refusalOf(crowded("request", "2s"), CONFINED, served), undefined);
+  assertEquals(refusalOf(crowded("response", "1s"), CONFINED, served)?.code, "rejected");
+});

@@ -35,7 +35,7 @@ export function checkDestinationRule(spec: DestinationRule, reject: Reject): voi
   spec.subsets.forEach(({ name, trafficPolicy }, at) => {
     if (names.has(name.toLowerCase())) {
       const what = "two subsets with one name, whatever its case, in an east-west gateway";
-      reject(["subsets", at, "name"], what, "rename one");
+      reject(["subsets", at, "name"], what, "rename one", "duplicate");
     }
     names.add(name.toLowerCase());
     if (spec.host.length + name.length > MAX_HOST_AND_SUBSET) {

@@ -20,8 +20,8 @@ const CHECKS: { readonly [K in KindName]?: (spec: SpecByKind[K], reject: Reject)
 /** Takes a decoded spec. Values that Istio's own validation rejects may be left out. */
 export function rejectedByEnvoy<K extends KindName>(kind: K, spec: SpecByKind[K]): RejectedValue[] {
   const found: RejectedValue[] = [];
-  CHECKS[kind]?.(spec, (path, what, hint) => {
-    found.push({ path, message: `Envoy rejects ${what}`, hint });
+  CHECKS[kind]?.(spec, (path, what, hint, variant) => {
+    found.push({ path, message: `Envoy rejects ${what}`, hint, ...(variant && { variant }) });
   });
   return found;
 }

@@ -33,7 +33,7 @@ function checkHosts({ hosts }: ServiceEntry, reject: Reject): void {
   const spellings = new Map(hosts.toReversed().map((host) => [host.toLowerCase(), host]));
   hosts.forEach((host, index) => {
     if (spellings.get(host.toLowerCase()) === host) return;
-    reject(["hosts", index], "two hosts that differ only in case", "remove one");
+    reject(["hosts", index], "two hosts that differ only in case", "remove one", "duplicate");
   });
 }
 

@@ -12,10 +12,12 @@ export interface RejectedValue {
   readonly path: Path;
   readonly message: string;
   readonly hint: string;
+  /** Set by a check that also reads other values, where a second check can reject the same one. */
+  readonly variant?: string;
 }
 
 /** `what` completes the sentence "Envoy rejects …". */
-export type Reject = (path: Path, what: string, hint: string) => void;
+export type Reject = (path: Path, what: string, hint: string, variant?: string) => void;
 
 /** Of a header's name or value. */
 export const MAX_HEADER_BYTES = 16_384;
@@ -38,7 +40,7 @@ const MAX_SECONDS = 9_223_372_035;
 
 /** Returns a callback that takes paths relative to `root`. */
 export function within(root: Path, reject: Reject): Reject {
-  return (path, what, hint) => reject([...root, ...path], what, hint);
+  return (path, ...rest) => reject([...root, ...path], ...rest);
 }
 
 /** Whether Envoy can respond with this HTTP status. */

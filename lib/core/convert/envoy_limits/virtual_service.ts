@@ -101,7 +101,7 @@ function checkHeaderCount({ headers, route }: HTTPRoute, limit: number, reject: 
       Object.keys(one?.[side]?.set ?? {}).length + Object.keys(one?.[side]?.add ?? {}).length;
     const most = route.reduce((max, to) => Math.max(max, count(to.headers)), 0);
     if (count(headers) + most <= limit) continue;
-    reject(["headers"], `so many ${side} headers in a route`, `set at most ${limit}`);
+    reject(["headers"], `so many ${side} headers in a route`, `set at most ${limit}`, side);
   }
 }
 

@@ -45,19 +45,21 @@ export function restrictedValues(
 ): RestrictedValue[] {
   if (!isInTable(kind) || spec === NO_SPEC) return [];
   const values: RestrictedValue[] = [];
-  for (const { path, message } of rejectedByEnvoy(kind, spec as SpecByKind[TableKind])) {
-    values.push(restricted(valueAt(kind, spec, path), `would break other proxies: ${message}`));
+  for (const { path, message, variant } of rejectedByEnvoy(kind, spec as SpecByKind[TableKind])) {
+    const objection = `would break other proxies: ${message}`;
+    values.push(restricted(valueAt(kind, spec, path), ["envoy", variant], objection));
   }
   walkSpec(kind, spec, (verdict, found) => {
     if (verdict.is === "limited") {
       const objection = verdict.objection(found.value as never);
-      if (objection !== undefined) values.push(restricted(found, objection));
+      if (objection !== undefined) values.push(restricted(found, [verdict.is], objection));
     } else if (verdict.is === "reference") {
       const target = targetOf(verdict.to, found.value, namespaceOf(name), domain);
       if (verdict.to === "host" && hosts.includes(target)) return;
       const objection = `names ${target}, which the source does not serve`;
       const reference = { to: verdict.to, name: target };
-      values.push({ ...restricted({ ...found, value: target }, objection), reference });
+      const value = restricted({ ...found, value: target }, [verdict.is], objection);
+      values.push({ ...value, reference });
     }
   });
   return values;
@@ -104,7 +106,12 @@ function targetOf(
   return `${delegate.namespace || namespace}/${delegate.name}`;
 }
 
-function restricted({ field, value, key, parent }: FieldValue, objection: string): RestrictedValue {
+/** `check` tells apart the objections to one value. */
+function restricted(
+  { field, value, key, parent }: FieldValue,
+  check: readonly unknown[],
+  objection: string,
+): RestrictedValue {
   // These decide what a Secret and a destination do.
   const { mode, port } = parent;
   // An objection to a whole list, such as the sum of its weights, must not freeze its items.
@@ -112,6 +119,6 @@ function restricted({ field, value, key, parent }: FieldValue, objection: string
   return {
     field,
     reason: `its ${field.slice(field.indexOf(".") + 1)} ${truncate(objection, MAX_OBJECTION)}`,
-    identity: canonicalJson([key, item, mode, port]),
+    identity: canonicalJson([check, key, item, mode, port]),
   };
 }
