@@ -8,7 +8,6 @@ import {
 import type { Resource } from "../../../base/model/resource.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../../sink/live/objects.ts";
 import { mappings, SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
-import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 
@@ -23,11 +22,6 @@ export const definitionOf = cachedByIdentity((resource: Resource): Definition =>
   const usesEndpoints = resolution === "STATIC" || resolution === "DNS";
   if (usesEndpoints && !hasSocket && !invalid && !problem) return definition;
   return { ...definition, unshareable: "its endpoints cannot be WorkloadEntries" };
-});
-
-/** Returns a tunnelled entry with the resolution that it has in its site's file. */
-export const withDnsResolution = cachedByIdentity((tunnelled: Resource): Resource => {
-  return editEntry(tunnelled, decodeEntry(tunnelled)!, { resolution: "DNS" });
 });
 
 /** Returns the ID that an entry with endpoint names has when it comes through a tunnel. */

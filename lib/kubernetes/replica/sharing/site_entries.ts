@@ -25,13 +25,8 @@ import type { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { isOfRegistry, isOutOfService, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { definitionMark, emptyMark, leaveMark, moveMark } from "../lease_offers.ts";
 import { marksOfSent } from "./copies.ts";
-import {
-  definitionOf,
-  isShareable,
-  sharedIdOf,
-  tunnelledIdOf,
-  withDnsResolution,
-} from "./definition.ts";
+import { definitionOf, isShareable, sharedIdOf, tunnelledIdOf } from "./definition.ts";
+import { withDnsResolution } from "../../sink/judge/grouped_entries.ts";
 import {
   awaitsHandover,
   awaitsOtherSites,

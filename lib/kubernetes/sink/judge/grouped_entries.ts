@@ -133,7 +133,7 @@ class DnsEntries {
     if (!hasDnsForm && !isDns(sent) && !this.#joinsOldHalf(sent)) return undefined;
     if (!merges && !grantsFor(sent, this.#options).confined) return undefined;
     if (!this.#known.has(sent)) {
-      const resource = hasDnsForm && !isDns(sent) ? asDns(sent) : sent;
+      const resource = hasDnsForm && !isDns(sent) ? withDnsResolution(sent) : sent;
       this.#known.set(sent, { sent, resource, hosts: summarizeDesired(sent).hosts });
     }
     return this.#known.get(sent);
@@ -203,7 +203,8 @@ class ServedEndpoints {
 
 const isDns = cachedByIdentity(({ bytes }: Resource): boolean => isResolvedByDns(bytes));
 
-const asDns = cachedByIdentity((tunnelled: Resource): Resource => {
+/** Returns a tunnelled entry with the resolution that it has in its site's file. */
+export const withDnsResolution = cachedByIdentity((tunnelled: Resource): Resource => {
   return editEntry(tunnelled, decodeEntry(tunnelled)!, { resolution: "DNS" });
 });
 

@@ -9,7 +9,7 @@ import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
 import type { Departure } from "../plan/departure.ts";
 import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
 import type { Change } from "../write/retries.ts";
-import { type DnsEndpoint, placementOf } from "../../../core/safety/dns_placement.ts";
+import { isPlaced } from "../../../core/safety/dns_placement.ts";
 
 export interface PhasedStep extends Change, ClusterChange {
   /** Set if the write is only tested, because other writes must not precede its rejection. */
@@ -75,7 +75,6 @@ function withoutRelabelling<Step extends PhasedStep>(steps: readonly Step[]): re
 /** An endpoint gives up its locality first, because istiod may crash on DNS endpoints in several. */
 export function losesPlacement({ kind, live, resource }: PhasedStep): boolean {
   if (live === undefined || resource === undefined) return false;
-  const isPlaced = (endpoint: DnsEndpoint): boolean => placementOf(endpoint).length > 0;
   return isPlaced(JSON.parse(live.spec)) && !isPlaced(decodeObject(kind, resource).spec);
 }
 
