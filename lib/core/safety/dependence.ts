@@ -1,5 +1,6 @@
 /**
- * Defines, for every route, which changes must wait for a blocked one. A change waits if it:
+ * When one change is blocked, applying the others could break a route or open access. This defines
+ * which changes must wait with it, for every kind of destination. A change waits if it:
  *
  * 1. gives up a name, host or selector that the blocked change takes over (the old half of a rename);
  * 2. takes over a name or host that the blocked change gives up (the new half);
@@ -142,7 +143,9 @@ export class Dependences<Change extends ObjectChange> {
     return !this.#find(change, keys).next().done || !this.#successorsOf(change).next().done;
   }
 
-  /** They would act on the service that has the host now. */
+  /**
+   * Returns the rules for an entry's new hosts, which would act on the service that has them now.
+   */
   #rulesForNewHosts(change: Change, visited?: Set<string>): Iterable<Change> {
     if (change.kind !== "ServiceEntry" || change.before === undefined) return [];
     return this.#find(change, added(change, "needs").map((one) => `writes ${one}`), visited);

@@ -1,4 +1,7 @@
-/** Applies the rules of loss to collections of resources. */
+/**
+ * The guard holds a change that loses too many resources. This lists the losses between two sets,
+ * by `loss_rules.ts`, and computes the set to serve while they are held.
+ */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";

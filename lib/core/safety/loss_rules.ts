@@ -1,4 +1,8 @@
-/** Defines, for every route, what a set of changes loses and which of them a guard holds. No I/O. */
+/**
+ * The guard holds a change that loses too much, and a service is also lost if it loses all its
+ * hosts or endpoints. This defines such losses, and the changes to hold, for snapshots and clusters
+ * alike.
+ */
 import { LabelledItems } from "../../base/util/indexes/label_indexes.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
 import { keyOf, type ObjectName } from "../../base/model/blocks.ts";

@@ -1,4 +1,7 @@
-/** Finds and removes the `failoverPriority` of a DestinationRule, as a decoded message or as JSON. */
+/**
+ * For the workaround in `dns_placement.ts`: finds or removes the `failoverPriority` of a
+ * DestinationRule, as a decoded message or as JSON.
+ */
 import { isMapping } from "../../base/util/is_mapping.ts";
 
 const FIELD = "failoverPriority";

@@ -1,4 +1,7 @@
-/** Lists what an Istio object provides and what it needs, as strings that can be indexed. */
+/**
+ * A change must wait if it needs something that a blocked change adds, as a route needs a subset.
+ * For that comparison, this lists what an Istio object provides and needs, as strings.
+ */
 import type { StringMap } from "../../base/wire/messages.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";

@@ -1,7 +1,7 @@
 /**
- * Removes the placement from the DNS endpoints of disconnected sites, where a rule for their shared
- * host has or awaits `failoverPriority`. A connected site's own plan does the same. Without this, a
- * site that is switched off would keep the owner's rule waiting.
+ * A new `failoverPriority` waits until the DNS endpoints of its host have no localities, on which
+ * istiod could crash. A connected site's own plan removes those. This removes them for the
+ * disconnected sites of a shared host, which would otherwise keep the rule waiting.
  */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import type { Finding } from "../../base/model/finding.ts";

@@ -1,4 +1,8 @@
-/** The back end of a replica. It outlives each connection to the cluster, and loads no client. */
+/**
+ * A receiver that runs as a replica writes each edge's objects to a cluster, and publishes none
+ * itself. This is its `ReceiverBackend`, which passes streams to the current connection to the
+ * cluster, and turns them away while there is none. It loads no Kubernetes client.
+ */
 import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";

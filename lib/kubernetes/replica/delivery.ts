@@ -1,4 +1,8 @@
-/** The parts that the active and the standby delivery of a replica share. */
+/**
+ * A delivery handles one edge's stream on a replica: it writes the objects to the cluster, or
+ * stands by for the other edge of an HA pair. These are the types and constants that both kinds
+ * share.
+ */
 import { errorMessage } from "../../base/util/error_message.ts";
 import type { Logger } from "../../base/log/log.ts";
 import type { Settings } from "../../base/model/settings.ts";

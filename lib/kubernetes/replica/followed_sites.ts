@@ -1,4 +1,7 @@
-/** Gives plans the records of other sites, and tells when one of those returns or changes its offers. */
+/**
+ * The plan for one site may depend on another site's Lease. This records the Leases that a plan
+ * reads, and has it repeated when such a site reconnects or changes what it waits for.
+ */
 import type { LeaseDirectory } from "./directory.ts";
 import { leaseName } from "./lease_rules.ts";
 import type { SiteFacts } from "./sharing/offers.ts";

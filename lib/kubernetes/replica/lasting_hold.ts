@@ -1,8 +1,7 @@
 /**
- * Carries a hold from one stream of a source to the next. Does no I/O.
- *
- * A loss may be held only because it adds to earlier ones. Those are gone from the cluster, so the
- * next stream's guard would let it pass.
+ * The guard may hold a deletion only because it adds to earlier ones. Those are gone from the
+ * cluster, so after a reconnect a new guard would let it pass. This keeps the hold in the source's
+ * Lease. No I/O.
  */
 import { isExcessive } from "../../core/safety/guard.ts";
 import type { ClusterHold } from "../sink/guard/deletion_guard.ts";

@@ -1,4 +1,7 @@
-/** Takes, renews, verifies and releases the Lease of one owner. */
+/**
+ * Only the replica that holds a source's Kubernetes Lease may write that source's objects. This
+ * takes, renews and releases the Lease, and verifies it before writes.
+ */
 import type { Clock } from "../../base/util/clock.ts";
 import { Semaphore } from "../../base/util/semaphore.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";

@@ -1,6 +1,8 @@
 /**
- * What a source has sent and the cluster does not hold as its own: copies of other sources' objects,
- * hosts and names that it has lost, and votes. Its Lease lists these offers as short hashes. No I/O.
+ * The cluster shows only what is served, so other replicas cannot see a source's copies of others'
+ * objects, the names and hosts that it waits for, or its votes on a shared host. Its Lease
+ * therefore lists these offers as short hashes, called marks. This defines each mark, and the
+ * annotation. No I/O.
  */
 import { contentHash } from "../../base/wire/hash.ts";
 

@@ -1,4 +1,7 @@
-/** Gives the admin routes of a replica the objects that it has delivered. It publishes none. */
+/**
+ * A replica publishes no snapshot of its sources' objects, but its admin API must list them. This
+ * merges the delivered objects for that purpose.
+ */
 import type { Merger } from "../../core/publish/source_states.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { MergeController } from "../../sources/merge/merge_controller.ts";

@@ -1,4 +1,7 @@
-/** Implements `kubernetes.liveness`, and cleans up the Leases that no stream will release. */
+/**
+ * With `kubernetes.liveness: replica`, a replica renews one Lease of its own in place of one for
+ * each source. This chooses the duration of the sources' Leases, and cleans up after dead replicas.
+ */
 import { forEachConcurrently } from "../../base/util/semaphore.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
 import type { LeaseDirectory } from "./directory.ts";

@@ -1,6 +1,6 @@
 /**
- * The stream of a site's member, active or not. The site's Lease names only the active member, so
- * each member has a Lease of its own for its report and its last contact.
+ * Of the edges of an HA pair (its members), only the active one is named in the pair's Lease. This
+ * wraps the stream of each, and keeps a Lease of its own for its report and its last contact.
  */
 import { formatTolerated } from "../../sites/fleet/tolerated.ts";
 import type { SiteReport } from "../../base/model/fleet.ts";

@@ -1,4 +1,7 @@
-/** Shares a replica's refusals through one Lease, so that writes do not grow with the dials or sites. */
+/**
+ * When a replica refuses an edge's connection, the fleet's status on every replica must show it.
+ * This collects such refusals in one Lease, so that writes do not grow with the attempts or sites.
+ */
 import { addRefusal, formatRefusals, type RefusedDial } from "../../sites/fleet/refusals.ts";
 import type { SiteRefusal } from "../../base/model/fleet.ts";
 import { MANAGED_BY } from "../sink/live/objects.ts";

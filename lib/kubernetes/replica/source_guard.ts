@@ -1,4 +1,8 @@
-/** Applies the guard to one stream of a source. Its Lease carries the state to the next stream. */
+/**
+ * The guard holds a change that would delete much of a source's objects. This runs it for one
+ * stream on a replica, and keeps its state in the source's Lease, so that a hold survives a
+ * failover.
+ */
 import { EmptyStart } from "../../core/publish/empty_start.ts";
 import type { Hold } from "../../core/publish/types.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";

@@ -1,6 +1,7 @@
 /**
- * The stream of a site's inactive member. It writes nothing. To take over, it ends, because only
- * data that is requested after the Lease is taken is known to be current.
+ * Only one edge of an HA pair is served, and this handles the stream of another, which writes
+ * nothing. To take over, the stream ends, because only data that is requested after the Lease is
+ * taken is known to be current.
  */
 import type { DeliveryReport, DeliveryState } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";

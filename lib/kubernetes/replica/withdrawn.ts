@@ -1,4 +1,7 @@
-/** Finds the objects in the namespaces and of the kinds that a source may no longer write. */
+/**
+ * When a source loses its grant for a namespace or a kind, its objects there must leave the
+ * cluster. This identifies them.
+ */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";

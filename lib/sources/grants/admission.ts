@@ -1,4 +1,8 @@
-/** Decides which objects of a source a destination takes, in the same way on every route. */
+/**
+ * A source may declare only what its grants allow. This is the entry point of that check, for
+ * single receivers and clusters: it says which objects are refused, which served ones may stay
+ * although they exceed the grants, and which must go.
+ */
 import { type Candidate, EndpointChanges } from "./endpoint_changes.ts";
 import type { Claims } from "./claims.ts";
 import { type ExistingHosts, Rights, type SourceGrants, type Violation } from "./rights.ts";
@@ -27,7 +31,7 @@ export interface Admission {
   readonly limitsOf: KeptEntries["limitsOf"];
 }
 
-/** `candidates` has every object of the source. */
+/** Judges all objects of a source, which are the `candidates`, by its grants. */
 export function admit(
   candidates: readonly Candidate[],
   grants: SourceGrants,

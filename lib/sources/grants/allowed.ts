@@ -9,7 +9,7 @@ type Granted = Partial<SourceRule>;
 /** A report has room for 400 characters of a reason. */
 const MAX_NAMED = 3;
 
-/** `namespace` is that of the object, and `domain` the mesh's suffix for Services. */
+/** Words the hosts allowed in `namespace`. `domain` is the mesh's suffix for Services. */
 export function allowedHosts(grants: Granted, namespace: string, domain: string): string {
   const named = grants.namespaces?.filter((one) => !one.includes("*")) ?? [];
   // Under any other domain, only the object's own namespace counts.

@@ -1,4 +1,7 @@
-/** Lists everything by which an object can affect traffic or controllers beyond its own. */
+/**
+ * Grants limit how a source can affect others. This reads what they apply to from an Istio object
+ * (its claims): hosts, addresses, ports, Gateways, labels and endpoints.
+ */
 import { compact } from "../../base/util/compact.ts";
 import { type BackendAddress, backendsOf, targetPortOf } from "../../core/snapshot/backends.ts";
 import { parseRange, type Range } from "./ranges.ts";

@@ -1,4 +1,8 @@
-/** Decides which DNS endpoints lose their placement. `core/safety/dns_placement.ts` says why. */
+/**
+ * DNS endpoints in several localities or networks can crash istiod
+ * (`core/safety/dns_placement.ts`). This decides which are served without those: all if a rule has
+ * `failoverPriority`, and otherwise the new ones of a confined source that lacks the grant.
+ */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";

@@ -1,4 +1,7 @@
-/** Tells a source and the operator what `dns_groups.ts` has decided. */
+/**
+ * DNS endpoints may be served without their localities, or a rule without `failoverPriority`, to
+ * keep istiod from crashing. These are the messages that tell the source and the operator so.
+ */
 import { listFirst, plural, truncate } from "../../base/util/text.ts";
 import type { AlteredObject, BlockedObject } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";

@@ -1,7 +1,7 @@
 /**
- * Remembers grants of hosts with several labels before their namespace. Nothing else tells such a
- * host whose grant was withdrawn from one that 0.3.0 has served without a grant, and that keeps
- * getting endpoints.
+ * A host such as `a.b.shop.svc.cluster.local` needs a grant, but 0.3.0 served it without one, and
+ * such a host keeps getting endpoints. One whose grant was withdrawn must not. To tell the two
+ * apart, this remembers the grants that a source has had.
  */
 import type { SourceGrants } from "./rights.ts";
 

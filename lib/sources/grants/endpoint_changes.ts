@@ -1,6 +1,6 @@
 /**
- * Judges where a change would send requests. A served object keeps its endpoints, but gains no
- * refused one, and none at all while it serves a host whose grant was withdrawn.
+ * A served object may have endpoints that its source's grants no longer allow. It keeps those, but
+ * this refuses a change that adds another, or that redirects a host whose grant was withdrawn.
  */
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type BackendAddress, isAmong } from "../../core/snapshot/backends.ts";

@@ -1,4 +1,8 @@
-/** An index of the hosts and addresses that ServiceEntries and Kubernetes Services have. */
+/**
+ * A source must not take a host, an address or a TCP port from someone else. This indexes the
+ * ServiceEntries and Kubernetes Services that have them (their holders), also by wildcard and
+ * range.
+ */
 import type { Claims } from "./claims.ts";
 import { blocksOf, containsRange, isSingleAddress, type Range } from "./ranges.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";

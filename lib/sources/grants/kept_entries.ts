@@ -1,6 +1,6 @@
 /**
- * Applies a source's grants to an entry that stays served while its change waits. The entry is judged
- * as it would be served, with its old hosts and ports and its new endpoints.
+ * While the edit of a ServiceEntry is blocked, its previous version still gets new endpoints. This
+ * checks that combination of old hosts and ports with new endpoints against the source's grants.
  */
 import { keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** The addresses and names that lead into the mesh or to a caller's own machine. */
+/**
+ * The endpoints of a confined source must not lead back into the cluster, or to the caller's own
+ * machine. This lists the address ranges and DNS names that do.
+ */
 import {
   AUTO_RANGE,
   AUTO_RANGE_V6,

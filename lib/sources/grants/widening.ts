@@ -1,8 +1,11 @@
-/** Tells a change that exceeds the grants further from one that only keeps what is served. */
+/**
+ * A served object may exceed its source's grants, as after they were narrowed. It can still be
+ * edited, but this finds the edits that would exceed them further.
+ */
 import type { Claims } from "./claims.ts";
 import type { Violation } from "./rights.ts";
 
-/** A served object keeps its violations, unless it adds one or reaches further. */
+/** Returns the violation for which an edit is refused: a new one, or any if it reaches further. */
 export function findWidening(
   served: Claims | undefined,
   wanted: Claims,

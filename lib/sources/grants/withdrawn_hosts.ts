@@ -1,4 +1,8 @@
-/** Finds the objects of a confined source that decide where a host with a withdrawn grant leads. */
+/**
+ * When a source loses the grant for a host, its objects stay served, but it must not redirect that
+ * host's traffic. This finds the objects that could: those for the host, and those that its routes
+ * lead to.
+ */
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Claims } from "./claims.ts";
 import type { Rights, Violation } from "./rights.ts";

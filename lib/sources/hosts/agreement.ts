@@ -1,4 +1,7 @@
-/** Keeps the owner of a shared entry from dropping the other sites by changing it alone. */
+/**
+ * If the owner of a shared host changed its hosts, ports or namespace alone, the other sites would
+ * drop out. This counts the sites that have made the same change, which waits for a majority.
+ */
 import { namespaceOf } from "../../base/model/resource.ts";
 import {
   accepts,
@@ -83,7 +86,7 @@ function needsNameElsewhere(offer: Offer, { entry, definition }: HostState): boo
     !hostsOf(offer).some((host) => definition.hosts.includes(host));
 }
 
-/** An offer that serves another entry is another service of its site, and no change of this one. */
+/** Whether an offer serves another entry, and so is another service of its site. */
 function servesOther(offer: Offer, state: HostState, current: readonly HostState[]): boolean {
   return current.some((other) =>
     other !== state && servesIn(other, offer.site) && accepts(offer, other.definition)
@@ -100,7 +103,7 @@ function isInNamespaceOf(state: HostState, { entry, namespace }: Offer): boolean
   return (namespace ?? namespaceOf(entry)) === namespaceOf(state.entry);
 }
 
-/** A member without endpoints loses nothing by the change, so it has no vote. */
+/** Returns the sites that vote. A member without endpoints loses nothing, so it does not. */
 function votersOf(state: HostState, bySite: OffersBySite<Offer>, policy: Policy): SiteName[] {
   const offersOf = (site: SiteName): readonly Offer[] => bySite.get(site) ?? [];
   const withdrawn = findWithdrawn([state.owner, ...state.members].flatMap(offersOf));

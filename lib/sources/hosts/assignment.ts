@@ -1,4 +1,7 @@
-/** Chooses owners and members such that the next decision on the same offers changes nothing. */
+/**
+ * Several sites want the same hosts or names. This ranks their ServiceEntries and chooses owners
+ * and members, and repeats that until the result is stable.
+ */
 import { assignMembers, type Memberships } from "./membership.ts";
 import type { HostPolicy, HostState, Offer } from "./offer.ts";
 import { chooseOwners } from "./ownership.ts";
@@ -6,14 +9,14 @@ import { type Candidate, rankOffers } from "./ranking.ts";
 import { stateOf } from "./verdict.ts";
 
 /**
- * The result of every round is valid. Sites that want each other's names can displace each other in
- * turn, and an even number then ends with the same owners in every decision.
+ * Bounds the rounds, each of which has a valid result. Sites that want each other's names can
+ * displace each other in turn, and an even number then ends with the same owners in every decision.
  */
 const MAX_ROUNDS = 4;
 
 /**
- * An offer that loses its host holds its name until the round ends. What it has kept out gets
- * another round, because no change may follow that would have it decided again.
+ * Returns the owners with their members, and the conflicts. An offer that loses its host holds its
+ * name until the round ends, so the offers that this has kept out get another round.
  */
 export function assignHosts<O extends Offer>(
   current: readonly HostState[],

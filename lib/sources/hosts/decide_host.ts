@@ -1,6 +1,7 @@
 /**
- * Decides who owns a host and who serves it, for both kinds of receiver. It has no I/O, clock or
- * memory: a back end reads the offers, and carries out the verdicts.
+ * Several sites may send a ServiceEntry for one host. This decides whose entry is served, which
+ * sites add their endpoints to it, and which are blocked. Single receivers and replicas both call
+ * it, and carry out the verdicts. It has no clock or memory. `README.md` defines the words.
  */
 import { findMinorities } from "./agreement.ts";
 import { assignHosts } from "./assignment.ts";

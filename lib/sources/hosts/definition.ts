@@ -1,4 +1,7 @@
-/** The part of a ServiceEntry on which the sites that serve it must agree. */
+/**
+ * Sites can share a host only if their ServiceEntries have the same hosts, ports, resolution and
+ * location. This reduces an entry to that definition, and says how two of them differ.
+ */
 import { intern } from "../../base/util/intern.ts";
 import { formatNames } from "../../core/convert/rules/names.ts";
 import { contentHash } from "../../base/wire/hash.ts";

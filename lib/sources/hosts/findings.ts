@@ -10,7 +10,10 @@ export const SUSPENDED_RULE = "receive/withdrawal-suspended";
 
 const MAX_NAMED = 5;
 
-/** `removeCommand` is the command that removes a site from this kind of receiver. */
+/**
+ * Words the block of an owner's change. `howToRemove` is the command that removes a site from this
+ * kind of receiver.
+ */
 export function describeMinority(
   { agreeing, sites }: Minority,
   howToRemove: string,

@@ -1,4 +1,8 @@
-/** Keeps the owner of a host with several entries from removing a port that other sites serve. */
+/**
+ * A shared host may have one ServiceEntry for each port, and its owner may remove only one of them.
+ * So that the port stays served, this finds the members that have all the entries and can take
+ * over.
+ */
 import { replacementsOf } from "./agreement.ts";
 import { portNumbersOf } from "./definition.ts";
 import { accepts, type HostPolicy, hostsOf, type HostState, type Offer } from "./offer.ts";

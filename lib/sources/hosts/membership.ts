@@ -1,4 +1,7 @@
-/** Adds the offers that own nothing to the owner that has their definition. */
+/**
+ * Once each host has an owner, the other sites that want it can only add their endpoints. This
+ * makes each of them a member of the matching ServiceEntry, or says why it cannot be one.
+ */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import { type Definition, describeDifference } from "./definition.ts";

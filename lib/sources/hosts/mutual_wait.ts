@@ -1,6 +1,7 @@
 /**
- * Ends the wait of two sites that want the same entry, while one has its hosts and the other a name
- * that it needs. The second has left the hosts of its kept version, so that version goes.
+ * Site A moves its ServiceEntry to a host that site B owns, while B waits for a name that A's old
+ * version still has. Each would block the other for ever. This detects the case, in which A's old
+ * version must go.
  */
 import type { SiteName } from "./offer.ts";
 
@@ -14,7 +15,7 @@ export interface Move {
   servingSites(): Iterable<SiteName>;
   /** Whether such a site is connected, and has made the same edit. */
   isFollowedBy(site: SiteName): boolean;
-  /** An entry that Pinnace does not manage has no site. */
+  /** Returns the sites that own a host. Undefined stands for an entry that is not Pinnace's. */
   ownersOf(host: string): Iterable<SiteName | undefined>;
   /**
    * Whether a site is connected, has sent an entry that the edited one equals or can join, and waits

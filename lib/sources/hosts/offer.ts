@@ -1,6 +1,7 @@
 /**
- * The input of a decision. A host's owner is the site whose entry is served. Its members are the
- * other sites whose endpoints that entry has.
+ * The input of `decideHost`: the ServiceEntry that each site wants (its offer), the entries that
+ * are served now, and the receiver's settings. A host's owner is the site whose entry is served,
+ * and its members are the other sites whose endpoints that entry has.
  */
 import { type Definition, isSameDefinition } from "./definition.ts";
 

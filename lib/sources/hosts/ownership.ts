@@ -1,4 +1,7 @@
-/** Gives each host and each name to one site. The entries of one site never conflict. */
+/**
+ * Only one site can own a host, or the name of a ServiceEntry. This gives each to the best-ranked
+ * site that wants it. The entries of one site never conflict.
+ */
 import { type HostPolicy, hostsOf, type Offer } from "./offer.ts";
 import type { Ranked } from "./ranking.ts";
 

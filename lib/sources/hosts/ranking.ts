@@ -1,4 +1,8 @@
-/** Orders the offers for a host by their right to own it. */
+/**
+ * Several sites may want the same host. This orders their ServiceEntries by their right to own it:
+ * by role, such as present owner or newcomer, then by being connected and healthy, then by
+ * seniority.
+ */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import { findHeirs } from "./heirs.ts";
@@ -42,7 +46,7 @@ export interface Ranked<O extends Offer> extends Candidate<O> {
 
 type MayWrite = HostPolicy["mayWrite"];
 
-/** Returns the strongest first. */
+/** Returns the offers in the order of their right to a host, the strongest first. */
 export function rankOffers<O extends Offer>(
   current: readonly HostState[],
   candidates: readonly Candidate<O>[],
@@ -78,7 +82,7 @@ function compareRank<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
   return (isSuccession ? compareLiveness(a, b) : 0) || compareSeniority(a, b);
 }
 
-/** A replica cannot see a member without endpoints, so such a member comes last everywhere. */
+/** Prefers connected and healthy sites. Members without endpoints, unseen by replicas, are last. */
 function compareLiveness<O extends Offer>(a: Ranked<O>, b: Ranked<O>): number {
   const byPresence = PRESENCES.indexOf(a.presence) - PRESENCES.indexOf(b.presence);
   // An identical entry stays as long as any site has it.

@@ -1,4 +1,8 @@
-/** Lets the owner of a host decide its DestinationRules and VirtualServices. */
+/**
+ * Only the DestinationRules and VirtualServices of a host's owner are served. This judges another
+ * site's rule for that host, which is left out if the owner has an equal one, and blocked
+ * otherwise.
+ */
 import type { Offer } from "./offer.ts";
 import { entryOf, type SiteVerdict } from "./verdict.ts";
 

@@ -1,4 +1,7 @@
-/** The result of a decision. `O` is the back end's kind of offer. */
+/**
+ * The result of `decideHost`: the ServiceEntries to serve, and for each site's entry whether it is
+ * served, withdrawn or blocked, and why.
+ */
 import type { Definition } from "./definition.ts";
 import type { HostState, MergeBounds, Offer, SiteName } from "./offer.ts";
 

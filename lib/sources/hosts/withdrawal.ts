@@ -1,4 +1,7 @@
-/** Finds the sites whose endpoints are left out of a shared host. */
+/**
+ * A site of a shared host may be disconnected for long, or fail all its health checks. This decides
+ * whose endpoints are then left out, without leaving the host with none.
+ */
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { Offer, SiteName } from "./offer.ts";
 import type { WithdrawalReason } from "./verdict.ts";
@@ -37,7 +40,7 @@ export function findAbsences(sites: readonly SitePresence[], now: number, after:
   return { absent, spared };
 }
 
-/** `offers` are those of one entry. At least one site with endpoints always remains. */
+/** Returns the sites to withdraw from one entry. At least one with endpoints always remains. */
 export function findWithdrawn(
   offers: readonly Pick<Offer, "site" | "endpoints" | "presence">[],
 ): ReadonlyMap<SiteName, WithdrawalReason> {

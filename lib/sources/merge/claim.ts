@@ -1,4 +1,7 @@
-/** Sources, the resources that they claim a name for, and the interface that settles their claims. */
+/**
+ * Several sources may send an object with the same name or host. These are the types for one
+ * source's object (a claim), for a claim that has lost, and for the tables that choose the winner.
+ */
 import type { MergeObstacle, Minority } from "../hosts/verdict.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";

@@ -1,4 +1,7 @@
-/** Indexes ServiceEntries by their hosts and names, to find those that must be decided together. */
+/**
+ * ServiceEntries of different sources compete if they have a host or a name in common. This indexes
+ * them by both, so that a change decides only the entries that it concerns.
+ */
 import { nameKey } from "../hosts/ranking.ts";
 import type { MergeSource } from "./claim.ts";
 import { type EntryClaim, keysOfClaim } from "./entry_claim.ts";

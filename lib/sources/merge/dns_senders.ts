@@ -1,4 +1,8 @@
-/** Remembers which remote sources have sent an entry that is resolved by DNS. */
+/**
+ * Only a ServiceEntry that is resolved by DNS can lose its localities (`grouped_entries.ts`). This
+ * remembers which sources have sent one, so that the pushes of others need not wait for that
+ * decision.
+ */
 import { isResolvedByDns } from "../../base/wire/entry_head.ts";
 import { changesOf } from "../../core/snapshot/changes_of.ts";
 import type { Collection, Collections } from "../../core/snapshot/collection.ts";

@@ -1,4 +1,7 @@
-/** Reads the offer that a source makes with a ServiceEntry. */
+/**
+ * `sources/hosts/` decides conflicts without reading ServiceEntries. This decodes a source's entry
+ * into the offer that it needs: the hosts, the ports and the health of the endpoints.
+ */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { define, type Definition, isSameDefinition } from "../hosts/definition.ts";
 import type { EndpointCondition, HostState, Offer, Presence } from "../hosts/offer.ts";
@@ -34,7 +37,7 @@ const UNDECODABLE: Definition = {
   unshareable: "one of them cannot be decoded",
 };
 
-/** Only entries that compete with another source's are read this far. */
+/** Decodes an entry's definitions and health. Only contested entries need that. */
 const summarize = cachedByIdentity((resource: Resource): Summary => {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) return { wanted: [UNDECODABLE], endpoints: "none" };

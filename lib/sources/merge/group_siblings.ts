@@ -1,4 +1,8 @@
-/** Applies `grants/dns_groups.ts` to the union's DNS entries that have hosts in common. */
+/**
+ * istiod joins the DNS endpoints of all ServiceEntries with one host, and may crash if their
+ * localities differ (`core/safety/dns_placement.ts`). This takes one set of such entries, and
+ * returns each without the unsafe localities, with notes for its sources.
+ */
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -32,7 +36,7 @@ export interface SiblingsContext {
   readonly servedBefore: () => readonly Resource[];
 }
 
-/** The result is empty if no endpoint has a placement, or one trusted source has all entries. */
+/** Returns each entry as served. Empty without placements, or if one trusted source has all. */
 export function groupSiblings(
   siblings: readonly DnsEntry[],
   { grantsOf, hasPriorities, servedBefore }: SiblingsContext,
@@ -75,7 +79,7 @@ interface Part {
   readonly endpoints: readonly WorkloadEntry[];
 }
 
-/** In a shared entry with a confined source, the union has overwritten any label that was sent. */
+/** Groups endpoints by their source label, which the merge overwrites if a source is confined. */
 function splitBySource(entry: DnsEntry, all: readonly WorkloadEntry[]): Part[] {
   const [owner] = entry.names.keys();
   const byLabel = new Map(entry.names.keys().map((source) => [sourceLabel(source), source]));

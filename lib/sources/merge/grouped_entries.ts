@@ -1,6 +1,7 @@
 /**
- * Makes the union's DNS entries safe for istiod, after whatever was kept or merged. The sets of the
- * sources stay as they were sent. An update visits only the entries that a change concerns.
+ * DNS endpoints in several localities can crash istiod (`core/safety/dns_placement.ts`), and
+ * merging sources can bring them together. This last step of the merge removes the unsafe
+ * localities from what is served. An update visits only the entries that a change concerns.
  */
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";

@@ -1,4 +1,7 @@
-/** Explains to a source why a resource is not served. It must not learn the names of other sources. */
+/**
+ * An object that loses a conflict is hidden by the winner's. This words the reason and the remedy
+ * for its source, which must not learn the names of other sources.
+ */
 import { describeMinority } from "../hosts/findings.ts";
 import type { Minority } from "../hosts/verdict.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";

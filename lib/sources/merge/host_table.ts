@@ -1,6 +1,7 @@
 /**
- * Settles the claims of ServiceEntries: it reads their offers, has `decideHost` decide those
- * that a change concerns, and keeps the result.
+ * A single receiver has the ServiceEntries of all sources, and some may have the same host or name.
+ * This table passes those that a change concerns to `decideHost`, and keeps the result. It also
+ * predicts the verdict on an entry that a source has just sent.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { type HostPolicy, type HostState, type Presence, type SiteName } from "../hosts/offer.ts";

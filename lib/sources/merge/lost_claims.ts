@@ -1,4 +1,7 @@
-/** Keeps the lost claims of one kind, so that reading those of a source costs what it has. */
+/**
+ * An object is not served while another source has its name or host. This keeps those losers for
+ * one kind, indexed so that the report for one source need not read those of all others.
+ */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { isCopy, type LostClaim, type MergeClaim, type MergeSource } from "./claim.ts";
 
@@ -36,7 +39,7 @@ export class LostClaims {
     return withCopies ? this.#byName : this.#differingByName;
   }
 
-  /** Undefined means that the claim is served, or gone. */
+  /** Records why a claim has lost. Undefined means that it is served, or gone. */
   set(claim: MergeClaim, lost: LostClaim | undefined): void {
     const before = this.#byClaim.get(claim);
     const hasNewRival = this.#followsRivals && before?.rival !== lost?.rival;

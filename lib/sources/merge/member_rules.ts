@@ -1,4 +1,7 @@
-/** Sets aside the traffic rules that sources have for hosts that they have joined or lost. */
+/**
+ * Only the owner of a host decides its DestinationRules and VirtualServices. This removes the other
+ * sources' rules for that host before the merge, and records as blocked those that differ.
+ */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { judgeRule, type RuleVerdict } from "../hosts/rules.ts";

@@ -17,7 +17,7 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 /** The endpoints of each source, the owner's first. They refer to the owner's ports. */
 export type EndpointsBySource = ReadonlyMap<MergeSource, readonly WorkloadEntry[]>;
 
-/** The entries must have one definition. */
+/** Groups the endpoints of entries by source. The entries must have one definition. */
 export function collectEndpoints(
   first: MergeClaim,
   others: readonly MergeClaim[],
@@ -82,7 +82,7 @@ function withinWeightSum(endpoints: readonly WorkloadEntry[]): readonly Workload
   return endpoints.map((one) => ({ ...one, weight: Math.floor(one.weight / divisor) || 1 }));
 }
 
-/** Only an exact copy of an endpoint is left out, so that no source can displace another's. */
+/** Joins the endpoints of all sources. Only exact copies go, so no source displaces another's. */
 function isolated(owner: MergeSource, bySource: EndpointsBySource): WorkloadEntry[] {
   const labels = new Map(bySource.keys().map((source) => [source, sourceLabel(source.name)]));
   const otherLabels = new Set(labels.values());

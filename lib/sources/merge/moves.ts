@@ -1,4 +1,7 @@
-/** Reads from the union what {@link mustYield} needs to know of an edit that has lost a host. */
+/**
+ * A source may move its ServiceEntry to another source's host, while that source waits for the old
+ * version's name. This collects the facts from which `mustYield` decides that the old version goes.
+ */
 import { mustYield } from "../hosts/mutual_wait.ts";
 import type { Presence, SiteName } from "../hosts/offer.ts";
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";

@@ -1,7 +1,7 @@
 /**
- * Settles the claims to names, for the kinds that have no hosts. The local configuration wins.
- * Otherwise a source keeps a name until it removes it. The next in order then takes over, and a
- * source with an identical object comes first.
+ * Several sources may send an object with the same name, and this chooses the one to serve, for all
+ * kinds but ServiceEntry. The local configuration wins. Otherwise a source keeps a name until it
+ * removes it. A source with an identical object then takes over, or else the next in order.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { Resource } from "../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** Finds the rules and endpoints that are served for a host, but come from other sources. */
+/**
+ * A source's route may rely on subsets or endpoints that other sources supply. This looks those up
+ * by host in the merged set, for the check that a block breaks no route.
+ */
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
@@ -14,7 +17,7 @@ export class OtherObjects {
     this.#union = union;
   }
 
-  /** The results have names that no object of `source` can have, so that none replaces them. */
+  /** Returns the other sources' objects for a host, under names that `source` cannot have. */
   find(source: string, kind: string, host: string): TrafficObject[] {
     const union = this.#union;
     if (!this.#indexes.has(kind)) this.#indexes.set(kind, new HostIndex(kind));

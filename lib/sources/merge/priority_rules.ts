@@ -1,4 +1,7 @@
-/** Keeps an index of the union's DestinationRules that have `failoverPriority`. */
+/**
+ * `failoverPriority` can crash istiod if it applies to DNS endpoints in several localities. This
+ * indexes the merged DestinationRules that have that field, to tell which hosts they cover.
+ */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { coveringHosts } from "../../core/convert/analysis/visibility_index.ts";
 import { bareHost, isShortHost } from "../../base/model/full_host.ts";

@@ -1,4 +1,7 @@
-/** Tracks the hosts for which a source's traffic rules give way to those of the host's owner. */
+/**
+ * A source that has joined or lost a host does not decide its traffic rules. This records who does
+ * for each such source and host, so that a change by either has the other's rules judged again.
+ */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { MergeSource } from "./claim.ts";
 import type { EntryClaim } from "./entry_claim.ts";

@@ -1,4 +1,7 @@
-/** Keeps an index of the union's ServiceEntries, from its first use. */
+/**
+ * The check of a source's grants must know who else has a host or an address. This keeps that index
+ * for the ServiceEntries that a single receiver serves, from its first use.
+ */
 import { type Holder, Holders, keysOfHolder } from "../grants/holders.ts";
 import { Collection, type Collections } from "../../core/snapshot/collection.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";

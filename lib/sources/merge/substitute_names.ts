@@ -1,6 +1,6 @@
 /**
- * A member may share its entry's name with another source's service. When it takes over a host, the
- * entry needs another name, or the host would be lost with its owner. Does no I/O.
+ * A member may take over a shared host while another source's service has the name of its
+ * ServiceEntry. So that the host stays served, this gives the entry the name `NAME-shared-HASH`.
  */
 import { decideHost } from "../hosts/decide_host.ts";
 import { accepts, type HostPolicy, hostsOf, type HostState, type Offer } from "../hosts/offer.ts";
@@ -40,7 +40,7 @@ export function decideWithSubstitutes<O extends Offer>(
   return decideHost(result.entries.map(stateOf), withSubstitutes(needed), policy);
 }
 
-/** It stays in the site's namespace, where its rules apply. */
+/** Returns the substitute name. It is in the site's namespace, where its rules apply. */
 function substituteNameOf({ site, entry }: Pick<Offer, "site" | "entry">): string {
   const prefix = entry.slice(0, MAX_PREFIX_LENGTH).replaceAll(".", "-");
   return `${prefix}-shared-${contentHash([site, entry])}`;
@@ -81,7 +81,7 @@ export function renamesOwnEntry(offer: Offer, current: readonly HostState[]): bo
   );
 }
 
-/** `entry` must be decodable, unless it has that name. */
+/** Returns an entry under a name. It must be decodable, unless it has that name already. */
 export function withName(entry: Resource, name: string): Resource {
   return entry.name === name ? entry : editEntry({ ...entry, name }, decodeEntry(entry)!, {});
 }

@@ -51,7 +51,7 @@ export interface Overlap {
   readonly different: number;
 }
 
-/** They bound the cost of a change, which rebuilds the entry from all its members. */
+/** These limits bound the cost of a change, which rebuilds the entry from all its members. */
 const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);

@@ -1,6 +1,7 @@
 /**
- * Leaves withdrawn sites out of shared entries. Like a failed health check, a withdrawal edits what
- * each wave is served and is in no snapshot, so no guard, wave or pin delays it.
+ * A site of a shared host may be disconnected for longer than `receive.withdrawAfter`, or
+ * unhealthy. This watches for that on a single receiver, and filters its endpoints out of what
+ * peers get. The filter is in no snapshot, so no guard, wave or pin delays it.
  */
 import type { Clock } from "../../base/util/clock.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";

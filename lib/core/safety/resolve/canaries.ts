@@ -28,7 +28,7 @@ export interface EarlyEndpoints<Own> {
 /** Returns the version of a change that will be served. */
 type ResultOf<Own> = (change: DecodedChange<Own>) => TrafficObject | undefined;
 
-/** Finds the canaries that a host does not serve yet. It has the wanted entries as they were sent. */
+/** Finds the canaries that a host does not serve yet. The wanted entries must be as sent. */
 export function findEarlyEndpoints<Own>(
   { host, changes, unchanged }: HostChanges<Own>,
   resultOf: ResultOf<Own>,

@@ -1,4 +1,7 @@
-/** The inputs of `resolve`: the changes that a destination lacks, and what it has besides. */
+/**
+ * The inputs of `resolve`, which decides what is served while changes are blocked: the changes, and
+ * the interface through which it reads a snapshot or a cluster (the destination).
+ */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";

@@ -1,4 +1,7 @@
-/** Reads the objects that lead the requests for one host, before and after a set of changes. */
+/**
+ * `resolve` checks, host by host, that blocked changes break no route. This collects a host's
+ * routes, rules, entries and workloads for that, each in its served and its wanted version.
+ */
 import { LabelledItems } from "../../../base/util/indexes/label_indexes.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../base/model/blocks.ts";

@@ -1,4 +1,8 @@
-/** Gives the newest endpoints of a service to the version of it that stays served. */
+/**
+ * While the edit of a ServiceEntry is blocked, its previous version stays served, but its backends
+ * still come and go. This gives that version the newest endpoints that fit it and are allowed, and
+ * retains a removed one only if it is still needed.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import type { Resource } from "../../../base/model/resource.ts";

@@ -1,4 +1,8 @@
-/** Step 2 of `resolve`, for one entry. A cluster also generates WorkloadEntries from its result. */
+/**
+ * While the edit of a ServiceEntry is blocked, its previous version still gets new endpoints. This
+ * finds the version to take them from, also after a rename, and sets the limits. It is step 2 of
+ * `resolve`.
+ */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Change, EndpointLimits } from "./destination.ts";
 import { keepEndpoints, type KeepOptions } from "./kept_endpoints.ts";

@@ -1,4 +1,7 @@
-/** In a file, labels are configuration, by which the subsets of a blocked service still select. */
+/**
+ * A blocked edit may also relabel endpoints, while the served subsets still select by the old
+ * labels. This puts the old labels back on the endpoints that the blocked service gets.
+ */
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
 import { labelPair, labelPairsOf } from "../references.ts";
 import type { Labelled } from "./needs.ts";

@@ -1,4 +1,7 @@
-/** Tells which endpoints of a served entry its source still lists. */
+/**
+ * A blocked ServiceEntry stays served in an old version, whose ports may differ from the newest.
+ * This compares the endpoints of both, to tell which served ones the source still lists.
+ */
 import type { Resource } from "../../../base/model/resource.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import type { ServiceEntry, WorkloadEntry as Endpoint } from "../../../base/wire/messages.ts";

@@ -1,4 +1,7 @@
-/** Chooses how to meet one need of a route, with the least delay for the other changes. */
+/**
+ * Blocking one change can leave a route with a subset that is undefined or empty. This chooses the
+ * repair that delays the least: a further change waits, or a removed endpoint stays.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";

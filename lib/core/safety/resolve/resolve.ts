@@ -1,5 +1,6 @@
 /**
- * Decides, for every route, what is served while some changes are blocked. It has no I/O or clock.
+ * When some changes are blocked, serving just the others could break a route. This decides what is
+ * served instead, for every kind of destination. It has no I/O or clock.
  *
  * 1. The changes that depend on a blocked one wait too.
  * 2. Each entry that waits gets the newest endpoints that fit it, as far as the destination allows.
@@ -54,7 +55,7 @@ class Resolution<Own extends Change> {
   readonly #at: Destination<Own>;
   readonly #dependences: Dependences<Own>;
   readonly #hosts: ChangesByHost<Own>;
-  /** It only grows. */
+  /** The changes that are blocked or must wait. It only grows. */
   readonly #causes = new Map<Own, BlockCause>();
   /** For each entry that waits, the labels of the subsets that it must give an endpoint. */
   readonly #needed = new Map<Own, readonly StringMap[]>();

@@ -1,4 +1,7 @@
-/** Applies `resolve` to a set of resources: that of a source, or the one that a peer has accepted. */
+/**
+ * Computes the resources to serve while some changes between two sets in memory are blocked. It
+ * applies `resolve` to the set of a source, or to the one that a peer has accepted.
+ */
 import {
   type BlockCause,
   type BlockedObject,

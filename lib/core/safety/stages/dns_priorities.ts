@@ -1,4 +1,8 @@
-/** Keeps stages from crashing istiod. `../dns_placement.ts` explains how they could. */
+/**
+ * During a staged edit, a host has its old and its new endpoints at once. If they are DNS endpoints
+ * in different localities, `failoverPriority` would crash istiod (`../dns_placement.ts`). This
+ * removes their localities for the stage, or reports that there can be no safe stage.
+ */
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
 import { hasPriorities } from "../priorities.ts";
 import { type Edit, entryHosts } from "./edit.ts";

@@ -1,4 +1,8 @@
-/** Reads the served and the wanted objects of a group as two layouts with common names. */
+/**
+ * To divide the edit of a route into stages, the served objects must be compared with the wanted
+ * ones, although the edit may rename them. This pairs the objects, and reads each side as a layout
+ * of routes, subsets and endpoints under the same names.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
@@ -55,7 +59,7 @@ export interface Surroundings {
   readonly others?: readonly Pick<LayoutEndpoint, "hosts" | "labels">[] | undefined;
 }
 
-/** Returns undefined if the served routes cannot be kept beside the wanted objects. */
+/** Reads an edit. Returns undefined if the served routes cannot stay beside the wanted objects. */
 export function readEdit(group: RelatedObjects, surroundings: Surroundings): Edit | undefined {
   const { mayRetain = () => true, ownerOf, others = [] } = surroundings;
   const isRule = ({ kind }: StagedObject) => kind === ROUTE || kind === RULE;

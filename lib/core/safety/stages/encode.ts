@@ -1,4 +1,7 @@
-/** Encodes the changed forms that objects have in a stage. */
+/**
+ * A stage of an edit serves objects with other routes, subsets or endpoints than their source sent.
+ * This encodes such an object, and returns the original if nothing differs.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { encodeResource } from "../../../base/wire/encode_resource.ts";

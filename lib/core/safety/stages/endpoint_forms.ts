@@ -1,4 +1,8 @@
-/** Chooses whether a stage has an endpoint, and with which labels. */
+/**
+ * During a staged edit, old routes must keep their endpoints while new routes already need theirs.
+ * This chooses which endpoints a stage has, and with which labels (their form). A target is the set
+ * of endpoints to which a route sends traffic.
+ */
 import { SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
 import {
   hasMember,

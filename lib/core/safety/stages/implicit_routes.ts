@@ -1,4 +1,8 @@
-/** Describes what Istio does for a host without a VirtualService: every endpoint gets traffic. */
+/**
+ * An edit may add a host's first VirtualService, or remove its last. Without one, Istio sends
+ * traffic to every endpoint. This describes that as a route, so that stages can treat it like any
+ * other.
+ */
 import { specCodec, type VirtualService } from "../../../base/wire/istio.ts";
 import type { LayoutRoute } from "./layout.ts";
 import { ROUTE, temporaryName } from "./objects.ts";

@@ -1,6 +1,7 @@
 /**
- * All hosts of an entry have the same endpoints. If an edit joins several services in one entry, what
- * a stage retains of one would get the requests for the others. So they stay apart until the end.
+ * An edit may join several services in one ServiceEntry, whose hosts all have the same endpoints.
+ * The old endpoints that a stage retains for one would then get the requests for the others. So
+ * this splits the entry by service until the stages end.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";

@@ -1,4 +1,8 @@
-/** The routes, subsets and endpoints of a group, apart from the objects that hold them. */
+/**
+ * The model on which the stages of an edit are decided. A layout has the routes, subsets and
+ * endpoints of some hosts, apart from their Istio objects. A target is a set of endpoints that gets
+ * traffic.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
 import type { Resource } from "../../../base/model/resource.ts";

@@ -61,8 +61,9 @@ export interface Stage {
 const EPSILON = 1e-9;
 
 /**
- * Returns undefined if the edit repairs a broken route, which must not wait. So it does if a wanted
- * route leads to a host that loses its entry, which a stage would have to keep for ever.
+ * Returns the stage to serve now. There is none if the edit repairs a broken route, which must not
+ * wait, or if a wanted route leads to a host that loses its entry, which a stage would have to keep
+ * for ever.
  */
 export function nextStage(
   served: TrafficLayout,

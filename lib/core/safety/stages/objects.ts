@@ -1,4 +1,7 @@
-/** Finds the objects that go through stages together, because routes connect them. */
+/**
+ * An edit that changes a route is applied in stages, together with the rules, entries and workloads
+ * that the route leads to. This finds those groups of objects, by their hosts, names and labels.
+ */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { contentHash } from "../../../base/wire/hash.ts";

@@ -1,4 +1,7 @@
-/** Separates the hosts of a group that only the names of their objects connect. */
+/**
+ * Unrelated hosts are staged as one group if an edit passes the name of an object from one to
+ * another. If one of them can have no stages, this takes it out, so that the others keep theirs.
+ */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { hostsOf, keyOfObject, type RelatedObjects, type StagedObject } from "./objects.ts";
 

@@ -1,4 +1,7 @@
-/** Gives ids to the served forms of an inline endpoint that exists twice, with different labels. */
+/**
+ * During a stage or a rename, an endpoint may be served twice, with its old and its new labels.
+ * This gives each such form an id of its own, so that the next stage can keep both.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";

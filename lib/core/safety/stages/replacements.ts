@@ -1,4 +1,7 @@
-/** Puts the objects of stages in place of the wanted ones. */
+/**
+ * While an edit is in stages, peers get intermediate versions of its objects. This puts those into
+ * the wanted collections, in steps that let other work run.
+ */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Collections } from "../../snapshot/collection.ts";

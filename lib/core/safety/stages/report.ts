@@ -1,4 +1,7 @@
-/** Lists the objects that a stage keeps from being as wanted. */
+/**
+ * Lists the objects that differ from their wanted version during a stage, to report them as
+ * `staged`.
+ */
 import { type BlockedObject, stagedCause } from "../../../base/model/blocks.ts";
 import type { StageName } from "./next_stage.ts";
 import { keyOfObject, type RelatedObjects } from "./objects.ts";

@@ -1,4 +1,7 @@
-/** Puts the routes, subsets and endpoints of a stage into the objects of an edit. */
+/**
+ * A stage of an edit is decided as a layout of routes, subsets and endpoints. This turns it back
+ * into Istio objects, unless istiod, Envoy or the API server might reject those.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
 import { exceedsTotalWeight, MAX_TOTAL_WEIGHT, totalWeightOf } from "../../snapshot/endpoints.ts";
@@ -19,7 +22,7 @@ import { keyOfObject, ROUTE, RULE, type StagedObject } from "./objects.ts";
 /** The limit of Istio's CRD for the endpoints of an entry. */
 const MAX_ENDPOINTS = 4096;
 
-/** Returns undefined if the objects cannot hold the stage. Unchanged ones keep their identity. */
+/** Returns the objects of a stage, unless it is impossible. Unchanged ones keep their identity. */
 export function objectsOf(stage: Stage, edit: Edit): StagedObject[] | undefined {
   const entries = entriesOf(stage, edit);
   const rules = rulesOf(stage, edit);

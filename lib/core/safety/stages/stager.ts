@@ -1,4 +1,8 @@
-/** Times the stages of edits. It remembers only what proxies may still have. No I/O or clock. */
+/**
+ * istiod may give a proxy a route before its subsets, so an edit that changes a route is served in
+ * stages, with pauses between them. This is the entry point: it returns the objects to serve now,
+ * and when to ask again. It remembers only what proxies may still have, and has no clock.
+ */
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import type { SubsetName } from "../resolve/needs.ts";
 import { inOneDnsGroup } from "./dns_priorities.ts";
@@ -184,7 +188,7 @@ function canStage(group: RelatedObjects, options: StageOptions): boolean {
   return stage !== undefined && safeObjectsOf(stage, edit!, group) !== undefined;
 }
 
-/** The wanted objects themselves are not altered, or the last stage would never end. */
+/** Returns a stage's objects, safe for istiod. Altering wanted ones would never end the stages. */
 function safeObjectsOf(
   stage: Stage,
   edit: Edit,
@@ -223,8 +227,9 @@ function lingeringBeside(
 }
 
 /**
- * The last endpoints of a needed target stay, because its requests would fail without them too. Those
- * that stages cannot retain may go at any time, so they do not count for a `routed` one.
+ * Removes endpoints from the served layout. The last ones of a needed target stay, because its
+ * requests would fail without them too. Those that stages cannot retain may go at any time, so they
+ * do not count for a `routed` one.
  */
 function withoutEndpoints(
   { served }: Edit,

@@ -1,6 +1,7 @@
 /**
- * Pins traffic to a set of endpoints with a temporary subset. Without a route every endpoint gets
- * traffic, so the canary of a first split can be added only behind such a pin.
+ * Without a route to subsets, every endpoint gets traffic, so the canary of a first split would get
+ * too much. This first pins traffic to the present endpoints with a temporary subset,
+ * `pinnace-old-…`, or to the final ones with `pinnace-new-…`.
  */
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { contentHash } from "../../../base/wire/hash.ts";

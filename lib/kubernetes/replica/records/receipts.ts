@@ -1,6 +1,7 @@
 /**
- * Each replica lists the revocations that it has applied in a Lease of its own. The Lease does not
- * expire, because a replica keeps its tunnels for as long as it is cut off from the API server.
+ * An operator who revokes a site must know when every replica has applied that. So each replica
+ * lists its revocations in a Lease of its own. The Lease does not expire, because a replica keeps
+ * its tunnels for as long as it is cut off from the API server.
  */
 import { Buffer } from "node:buffer";
 import * as z from "zod";

@@ -1,4 +1,8 @@
-/** A replica's connection to the site records, and what it writes beside them. */
+/**
+ * Replicas keep the records of invited sites in the cluster. This is one replica's connection to
+ * them. It also keeps their backup copies, the receiver's profile and its own list of revocations
+ * written.
+ */
 import { monotonicClock } from "../../../base/util/clock.ts";
 import type { Applied } from "../../../sites/enrol/applied.ts";
 import { withRemedy } from "../../../sites/enrol/error.ts";

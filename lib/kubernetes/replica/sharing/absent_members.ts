@@ -1,4 +1,8 @@
-/** Finds the rules that a disconnected member still has for its owner's hosts. Does no I/O. */
+/**
+ * Only the owner of a shared host may have traffic rules for it, but a rule can pass to a member
+ * while the host has no ServiceEntry. A disconnected member cannot delete it, so this finds such
+ * rules for the owner's replica to remove.
+ */
 import { rulesInHandover } from "../../sink/plan/departure.ts";
 import { ruleKey, splitKey } from "../../sink/live/index_keys.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
@@ -8,10 +12,7 @@ import { isWrittenRule } from "./lost_objects.ts";
 import { workloadsOf } from "./members.ts";
 import type { OtherSites } from "./other_sites.ts";
 
-/**
- * A rule can pass to such a site while its host has no entry, and only a connected member removes its
- * own. `owned` are the objects that the owner keeps.
- */
+/** Returns the rules of disconnected members for the entries in `owned`, which the owner keeps. */
 export function rulesOfAbsentMembers(
   owned: readonly LiveObject[],
   objects: ObjectIndex,

@@ -1,4 +1,8 @@
-/** Recognizes the objects of a cluster that another source has sent too. Does no I/O. */
+/**
+ * Several sites may send an identical object, which the cluster has only once. The other sites list
+ * a hash of it (a mark) in their Leases, so that it can pass to one of them later. This computes
+ * those marks, equally for sent objects and for those in the cluster.
+ */
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
@@ -20,7 +24,7 @@ interface WorkloadSpec {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** The mark does not depend on the owner, whose name goes into the selector of generated endpoints. */
+/** Returns the mark of an object in the cluster. It is the same whichever site owns the object. */
 export function markOfLive(live: LiveObject, objects: ObjectIndex): string {
   const endpoints = generatedEndpointsOf(live, objects);
   return endpoints ? inlineMark(live.name, JSON.parse(live.spec), endpoints) : plainMark(live);
@@ -46,7 +50,7 @@ export const marksOfSent = cachedByIdentity((resource: Resource): readonly strin
     .map((form) => objectMark(kind, resource.name, summarizeDesired(form).digest));
 });
 
-/** The same for an entry whose endpoints would be WorkloadEntries. */
+/** Like {@link marksOfSent}, for an entry whose endpoints would be WorkloadEntries. */
 export const marksOfGenerated = cachedByIdentity((generated: Generated): readonly string[] => {
   const { entry, workloads } = generated;
   const specs = Array.from(workloads.values(), ({ resource }) => renderResource(resource).spec);

@@ -1,4 +1,7 @@
-/** Passes an object that its owner gives up to a source with an identical one. Does no I/O. */
+/**
+ * A site removes an object, but another site has sent an identical one. This chooses the site (the
+ * heir) to which the object passes in place of being deleted.
+ */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -79,7 +82,7 @@ function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName
     .filter((site) => mayWrite?.(site, namespaceOf(rule.name)) !== false);
 }
 
-/** `site` must come from {@link OtherSites.sitesOffering}. */
+/** Returns a site with its marks. It must come from {@link OtherSites.sitesOffering}. */
 export function offeringOf(site: SiteName, sites: OtherSites): Offering {
   return { site, marks: sites.siteFacts(site)!.offers!.marks };
 }
@@ -102,7 +105,7 @@ function followsOwner(
     .some((entry) => isMember(entry) || rulesInHandover(entry).some(({ uid }) => uid === rule.uid));
 }
 
-/** An owner that renames its entry keeps the hosts. */
+/** Returns the site that gets an entry. There is none if its owner only renames it. */
 function heirOfEntry(entry: LiveObject, input: HeirInput): SiteName | undefined {
   if (entry.hosts.some((host) => input.keptHosts.has(host))) return undefined;
   const holders = holdersOf(entry, input);

@@ -1,4 +1,8 @@
-/** Reads the definitions of entries: those that a site has sent, and those in a cluster. */
+/**
+ * Sites can share a host only if their ServiceEntries agree on hosts, ports, resolution and
+ * location. This reads that definition from an entry that a site has sent, or from one in the
+ * cluster.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import {
   define,
@@ -11,7 +15,10 @@ import { mappings, SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 
-/** The ID is the value of the entry's selector, so an endpoint gets only what its site has asked for. */
+/**
+ * Returns the definition of a sent entry. Its ID is the value of the entry's selector, so an
+ * endpoint gets only what its site has asked for.
+ */
 export const definitionOf = cachedByIdentity((resource: Resource): Definition => {
   const { hosts, invalid, problem, hasSelector = false } = summarizeDesired(resource);
   const entry = decodeEntry(resource)?.entry;
@@ -44,7 +51,7 @@ export function isShareable(live: LiveObject): boolean {
   return sharedIdOf(live) !== undefined;
 }
 
-/** The entry must have a {@link sharedIdOf}. That counts, even if someone has edited the rest. */
+/** Returns the definition of an entry with a {@link sharedIdOf}. Edits by others keep that ID. */
 export const liveDefinitionOf = cachedByIdentity((entry: LiveObject): Definition => {
   const { ports, resolution = "NONE", location = "MESH_EXTERNAL" } = JSON.parse(entry.spec);
   const definition = define({

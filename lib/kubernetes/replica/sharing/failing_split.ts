@@ -1,4 +1,8 @@
-/** Finds the traffic splits that need the endpoints of a site that has left. Does no I/O. */
+/**
+ * When the owner of a shared host leaves, its VirtualService passes to the next owner, but its
+ * endpoints go. This detects a split that would then send traffic to an empty subset, and must be
+ * deleted.
+ */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { isWithdrawn } from "../../sink/live/index_keys.ts";
 import type { LiveObject } from "../../sink/live/objects.ts";

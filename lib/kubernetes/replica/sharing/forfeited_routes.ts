@@ -1,4 +1,8 @@
-/** Tells which routes of other sources end with a write. Does no I/O. */
+/**
+ * One site's write may win a host or the name of a DestinationRule, and so break the loser's
+ * VirtualService. The loser would delete that only after it has seen the write. This tells the
+ * writer that it may delete it first.
+ */
 import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
 import type { Write } from "../../sink/plan/plan.ts";
 import { claimMarksOf, marksOfSent } from "./copies.ts";

@@ -1,4 +1,8 @@
-/** Passes a shared entry and its rules to the next owner, in steps that can be resumed. No I/O. */
+/**
+ * The owner of a shared host removes its ServiceEntry while other sites still serve it. This
+ * chooses the next owner, and lists the entry and the rules to relabel. Each takes its own write,
+ * so it also finds the rules that an interrupted handover has left behind.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
@@ -80,7 +84,7 @@ export function ownRulesFor(entry: LiveObject, input: HandoverInput): LiveObject
   return [...input.objects.ownedBy(entry.owner!)].filter((one) => isRuleFor(entry, one, input));
 }
 
-/** A rule that also covers other hosts stays with its site. */
+/** Whether a rule is only for the entry's hosts. One that covers others stays with its site. */
 function isRuleFor(entry: LiveObject, live: LiveObject, { clusterDomain }: HandoverInput): boolean {
   if (!RULE_KINDS.includes(live.kind) || isGone(live)) return false;
   const { hosts } = liveClaims(live, clusterDomain);

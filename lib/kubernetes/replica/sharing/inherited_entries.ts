@@ -1,6 +1,7 @@
 /**
- * An entry that has passed to a site keeps its previous owner's name, and serves until the site has
- * written its own. Does no I/O.
+ * When a site takes over a shared host, it inherits the previous owner's ServiceEntry and rules
+ * under their old names. They serve until the site has written its own. These functions relate them
+ * to the site's own objects, and tell which of the rules stay meanwhile.
  */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";

@@ -3,7 +3,7 @@ import type { SharedHost } from "../../../base/model/fleet.ts";
 import { sharedHostOf } from "../../../sources/receiver/shared_host.ts";
 import type { SharedEntry } from "./withdrawal.ts";
 
-/** A cluster may have several receivers. `hasLease` tells the sites of this one. */
+/** Returns the hosts of this receiver, whose sites `hasLease` tells. A cluster may have several. */
 export function listSharedHosts(
   entries: readonly SharedEntry[],
   hasLease: (site: string) => boolean,

@@ -1,4 +1,8 @@
-/** Finds what follows for a source's rules from the names that it has lost. Does no I/O. */
+/**
+ * Two sites may send DestinationRules with one name, and only one is written. This finds the
+ * loser's VirtualServices that route to a subset which the winner's rule lacks, so that they are
+ * removed.
+ */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { ruleKey } from "../../sink/live/index_keys.ts";

@@ -1,4 +1,7 @@
-/** Finds the generated WorkloadEntries of shared entries, and the reverse. Does no I/O. */
+/**
+ * On replicas, each site of a shared host writes its endpoints as WorkloadEntries, which the
+ * owner's ServiceEntry selects. These lookups lead from an entry to them, and back.
+ */
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { WITHDRAWN } from "../../sink/live/index_keys.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";

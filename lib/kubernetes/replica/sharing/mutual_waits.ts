@@ -1,4 +1,8 @@
-/** Applies {@link mustYield} to a source's plan, and lists the marks that it reads. Does no I/O. */
+/**
+ * Site A moves its ServiceEntry to a host that site B owns, while B waits for a name that A's old
+ * version still has. This ends that deadlock on replicas: B lists what it waits for in its Lease,
+ * and A's plan then removes the old version.
+ */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { mustYield } from "../../../sources/hosts/mutual_wait.ts";
 import type { SiteName } from "../../../sources/hosts/offer.ts";

@@ -1,4 +1,7 @@
-/** Reads the offers of other sites from a cluster's objects. Does no I/O. */
+/**
+ * A replica cannot see what other sites have sent, but `decideHost` needs their ServiceEntries.
+ * This reconstructs those offers from the sites' WorkloadEntries and Leases in the cluster.
+ */
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import type { Definition } from "../../../sources/hosts/definition.ts";
 import type {
@@ -49,7 +52,7 @@ export const REPLICA_POLICY: HostPolicy<ClusterOffer> = {
   isIsolated: () => true,
 };
 
-/** Leaves out the members, which cannot change the verdict on another site that owns nothing. */
+/** Reads only an entry's owner. Members cannot change the verdict on a site that owns nothing. */
 export function readOwner(entry: LiveObject): EntryOffers {
   const site = ownerNameOf(entry)!;
   const definition = liveDefinitionOf(entry);
@@ -139,7 +142,7 @@ export function groupBySite(workloads: Iterable<LiveObject>): Map<SiteName, Live
   return Map.groupBy(workloads, (one) => ownerNameOf(one)!);
 }
 
-/** Without a Lease, a site's oldest endpoint and its withdrawal stand in. */
+/** Returns a site's seniority and state: from its Lease, or else from its WorkloadEntries. */
 function describeSite(
   workloads: readonly LiveObject[],
   facts: SiteFacts | undefined,

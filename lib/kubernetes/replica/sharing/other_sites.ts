@@ -1,4 +1,7 @@
-/** Reads the other sources from their Leases. Does no I/O. */
+/**
+ * A replica knows other sites from their Leases: whether each is connected, when it first was, and
+ * what it waits for (its marks). These are the queries that plans use for that.
+ */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import type { SiteFacts } from "./offers.ts";
 

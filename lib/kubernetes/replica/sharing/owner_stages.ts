@@ -1,6 +1,7 @@
 /**
- * A member that makes the owner's edit differs from the served rules until the owner's stages end.
- * The owner's Lease lists the rules that those lead to, so that this is reported as a stage. No I/O.
+ * Two sites share a host and make the same edit of its route. The owner applies it in stages, so
+ * the other site's rules differ from the cluster's for a while. This reports them as `staged`, not
+ * as `conflict`. For that, the owner's Lease lists hashes of the rules that its stages lead to.
  */
 import { type BlockedObject, keyOf, stagedCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";

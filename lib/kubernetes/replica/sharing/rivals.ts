@@ -1,5 +1,6 @@
 /**
- * Settles a source's plan with the other sources, whether or not endpoints are merged. No I/O.
+ * A replica plans the writes of one source at a time, but other sources may want the same names and
+ * hosts. This adjusts that plan by the following rules, whether or not endpoints are merged:
  *
  * - A source whose entry has lost a host has no rules of its own for it.
  * - One whose DestinationRule has lost its name has no route to a subset that the winner lacks.
@@ -188,7 +189,7 @@ export class SourceRivals implements Rivals {
     return { ...plan, refused: plan.refused.map(withCopy) };
   }
 
-  /** A connected source removes such rules itself. */
+  /** Returns the rules of disconnected sources for what they have lost. Others remove their own. */
   #rulesOfAbsentLosers(
     staying: readonly LiveObject[],
     removed: ReadonlySet<LiveObject>,

@@ -1,4 +1,8 @@
-/** Tells from a source's offers whether one of its rules may be in the cluster. Does no I/O. */
+/**
+ * A site that has lost a host may have no traffic rule for it, and one that has lost a
+ * DestinationRule no route to its subsets. This checks that for another site, from the marks in its
+ * Lease, before a rule passes to it or is removed for it.
+ */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";

@@ -1,4 +1,7 @@
-/** Keeps the shared entries of a cluster, and reads again only those that have changed. */
+/**
+ * Every replica checks the shared hosts of its cluster each second, for sites to withdraw. This
+ * caches what it has read of each, until the ServiceEntry or one of its WorkloadEntries changes.
+ */
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import type { LiveObject } from "../../sink/live/objects.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

@@ -1,5 +1,6 @@
 /**
- * Carries out the verdicts on one site's ServiceEntries when replicas merge endpoints. No I/O.
+ * When replicas merge endpoints, a site may own the host of a ServiceEntry, join it as a member, or
+ * be blocked. This turns that verdict into the writes for each of one site's entries.
  *
  * Each site writes its endpoints as WorkloadEntries of its own, so its Lease covers all that it
  * changes. The owner also writes the entry that selects them. It does so before a second site
@@ -133,7 +134,7 @@ export class SiteEntries {
     return { ...plan, standIn, steps, votes, inherited: foreignEntryOf(served) };
   }
 
-  /** Such an edit shares neither name nor host with the inherited entry, so nothing else keeps that. */
+  /** Whether an edit has no host of the inherited entry, which nothing else would then keep. */
   #leavesInheritedHosts({ name, inherited }: ServedEntryState): boolean {
     const { desired, refused } = this.#input;
     const refusal = refused?.get(keyOf({ kind: SERVICE_ENTRY, name }));
@@ -174,7 +175,7 @@ export class SiteEntries {
     return { action: AS_SENT, steps: this.#keep(served, refusal?.resource), ruleOwner: joined };
   }
 
-  /** A member whose change passes without the owner's is no longer one of that entry's sites. */
+  /** Whether a member's change passes without the owner's, so that it leaves the joined entry. */
   #leavesForOther({ verdict }: DecidedEntry, joined: LiveObject | undefined): boolean {
     const entry = entryOf(verdict);
     if (entry === undefined) return false;
@@ -182,7 +183,7 @@ export class SiteEntries {
     return live === undefined || (live !== joined && !this.#oldMemberships.has(live));
   }
 
-  /** A renamed entry has joined nothing yet, and votes for the entries of the site's old names. */
+  /** Returns a member's votes. A renamed entry votes on the entries of the site's old names. */
   #votesOf(forms: readonly Resource[], joined: LiveObject | undefined): string[] {
     if (joined === undefined && this.#oldMemberships.size === 0) return [];
     const { name } = forms[0]!;
@@ -209,7 +210,7 @@ export class SiteEntries {
     return { name, own, current: current ?? inherited, inherited, workloads };
   }
 
-  /** A tunnel's address also serves under the DNS resolution of the site's file. */
+  /** Returns the entry, and for a tunnelled one also its form with the file's `resolution: DNS`. */
   #formsOf(sent: Resource): Resource[] {
     const { resolvedAtSite, dnsForms } = this.#input;
     if (!resolvedAtSite?.has(sent.name)) return [sent];
@@ -271,7 +272,7 @@ export class SiteEntries {
     return { is: current === own ? "emptied" : "leaving" };
   }
 
-  /** An entry that only its owner serves is inline while its WorkloadEntries cannot be kept right. */
+  /** Plans an owner's entry. Without members, it is inline while its WorkloadEntries fail. */
   #own(served: ServedEntryState, wanted: Resource): EntryPlan {
     const { name, current, inherited } = served;
     // The inherited entry stays while it lists rules that have yet to pass, so the rename waits.
@@ -348,7 +349,7 @@ export class SiteEntries {
     return waiting.some(({ tunnel }) => !tunnel) ? named : undefined;
   }
 
-  /** A site that differs still writes the WorkloadEntries that it wants, so that the owner can count it. */
+  /** Blocks an entry that differs. Its WorkloadEntries are still written, as the site's vote. */
   #differ(served: ServedEntryState, forms: readonly Resource[], rival: LiveObject): EntryPlan {
     const action = { is: "blocked", refusal: differentDefinition(served.name, rival) } as const;
     const { current } = served;

@@ -1,4 +1,8 @@
-/** Plans the objects of one site when replicas merge endpoints. Does no I/O. */
+/**
+ * When replicas merge endpoints, a site's objects are not written as it sent them, because other
+ * sites may share its hosts. This makes the whole plan for one site: its ServiceEntries,
+ * WorkloadEntries and rules, and the objects that it hands over to others.
+ */
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
 import { type ClusterPlan, type Membership, plan, type PlanInput } from "../../sink/plan/plan.ts";
 import type { SharingInput, SitePlan, SitePlanner } from "../../sink/plan/site_planner.ts";
@@ -180,7 +184,7 @@ function withStandIns(planned: ClusterPlan, plans: readonly (EntryPlan & ObjectN
   return { refused, standIns };
 }
 
-/** A site keeps its rights to the rules for a host that it neither serves nor wants. */
+/** Maps each host that the site serves or wants to the entry whose owner decides its rules. */
 function ruleOwnersByHost(
   plans: readonly (EntryPlan & ObjectName)[],
   { desired, memberships, clusterDomain }: PlanInput,

@@ -1,4 +1,8 @@
-/** Applies the owners' rules for joined or lost hosts to those of one site. Does no I/O. */
+/**
+ * Only the owner of a host decides its DestinationRules and VirtualServices. This sorts another
+ * site's rules for such hosts: equal ones need no write, differing ones are blocked, and those that
+ * it wrote earlier are deleted.
+ */
 import { judgeRule } from "../../../sources/hosts/rules.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** Has one entry of a site decided, together with the shared entries that have its hosts. No I/O. */
+/**
+ * A site has sent a ServiceEntry whose hosts other sites may serve already. This reads those sites
+ * from the cluster, and asks `decideHost` whether the site is the owner, a member or blocked.
+ */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { findHeirs } from "../../../sources/hosts/heirs.ts";
 import { accepts, type EndpointCondition, hostsOf } from "../../../sources/hosts/offer.ts";

@@ -1,4 +1,7 @@
-/** Plans the generated WorkloadEntries of one site's entry. Does no I/O. */
+/**
+ * When replicas merge endpoints, each site writes its endpoints as WorkloadEntries of its own. This
+ * plans their writes and deletions for one ServiceEntry, also while a change of that entry waits.
+ */
 import { isWithdrawn } from "../../sink/live/index_keys.ts";
 import { configuredPorts, foldEntry } from "../../sink/live/live_resources.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";

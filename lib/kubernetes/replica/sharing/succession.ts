@@ -1,6 +1,7 @@
 /**
- * Decides which source gets an entry's name or host that has become free, as a single receiver does:
- * of the connected sources whose entry has lost it, the one that first connected. Does no I/O.
+ * A host, or the name of a ServiceEntry, becomes free while several sources wait for it. It must go
+ * to the connected one that first connected, as on a single receiver, and not to the fastest
+ * replica. This holds back the writes of the others.
  *
  * A source's Lease lists what it waits for until it has taken that, or cannot take it.
  */
@@ -85,7 +86,7 @@ function keysOf(
   return { free, taken };
 }
 
-/** An entry that stays blocked must hold nothing. A rename also depends on the source's rules. */
+/** Whether an entry can be written, and so may keep its turn. A rename also needs its rules. */
 function mayPass(
   write: Write,
   { writes, refused, owned }: ClusterPlan,
@@ -100,7 +101,7 @@ function mayPass(
   return !isRename || (refused.length === 0 && !writes.some(problemOf));
 }
 
-/** The rules for the hosts that those entries would gain wait with them. */
+/** Blocks the writes of these entries, and of the rules for the hosts that they would gain. */
 function without(yielding: ReadonlyMap<Write, SinkProblem>, plan: ClusterPlan): ClusterPlan {
   const owned = new Set(plan.owned.flatMap(({ hosts }) => hosts));
   const causes = new Map<Write, BlockCause>();

@@ -1,4 +1,7 @@
-/** Carries out the withdrawals from one shared entry. Does no I/O. */
+/**
+ * The endpoints of a disconnected or unhealthy site are withdrawn from a shared host, by changing
+ * the label that selects them. This finds the WorkloadEntries of one host to withdraw or restore.
+ */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import type { Offer, SiteName } from "../../../sources/hosts/offer.ts";
 import { findSameAddresses, type SameAddress } from "../../../sources/hosts/same_addresses.ts";
@@ -26,7 +29,7 @@ export interface WithdrawalInput {
   readonly mayStayWithdrawn: (site: SiteName, why: WithdrawalReason) => boolean;
 }
 
-/** Returns undefined if there is nothing to withdraw or restore. */
+/** Reads an entry's sites. Returns undefined if there is nothing to withdraw or restore. */
 export function readSharedEntry(objects: ObjectIndex, live: LiveObject): SharedEntry | undefined {
   const all = workloadsOf(objects, live).toArray();
   if (!all.some((one) => one.owner !== live.owner || isWithdrawn(one))) return undefined;

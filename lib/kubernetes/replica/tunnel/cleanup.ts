@@ -1,6 +1,7 @@
 /**
- * Does once what a surviving replica does for those that have stopped: releases their tunnels and
- * removes their endpoints. Objects and ports stay, so a later replica restores the endpoints.
+ * Surviving replicas clean up after one that stops, but the last replica has no survivor. This does
+ * that work once: it releases the tunnels of stopped replicas and removes their endpoints. Objects
+ * and ports stay, so a later replica restores the endpoints.
  */
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";

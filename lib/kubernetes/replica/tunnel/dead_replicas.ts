@@ -1,4 +1,7 @@
-/** Releases the tunnels of replicas that no longer renew their Lease. */
+/**
+ * A replica that dies leaves endpoints that lead to its address. This confirms that its Lease has
+ * expired, and not only through an outage of the API server, and then releases its tunnels.
+ */
 import { holderOf, instanceOf, replicaLeaseName } from "../lease_rules.ts";
 import type { TunnelContext } from "./context.ts";
 import { DIAL_BACKOFF } from "../../../base/util/backoff.ts";

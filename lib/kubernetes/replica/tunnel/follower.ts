@@ -1,7 +1,8 @@
 /**
- * Keeps tunnelled endpoints at the replica that holds their tunnel. That replica writes its own
- * address, and every replica removes the endpoints of a tunnel that none holds. Neither changes
- * what the owner has planned, so neither needs the owner's Lease or its stream.
+ * A tunnelled endpoint has the address of the replica that holds its site's tunnel, and tunnels
+ * move. Here the new holder writes its own address, and any replica removes the endpoints of a
+ * tunnel that none holds. Neither changes what the site has planned, so neither needs its Lease or
+ * its stream.
  */
 import { Writer } from "../../sink/write/writer.ts";
 import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";

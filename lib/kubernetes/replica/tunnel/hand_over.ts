@@ -1,4 +1,7 @@
-/** The steps in which a stopping replica gives up its traffic. */
+/**
+ * A replica that stops may still carry tunnelled connections. It waits for its tunnels to move,
+ * removes the remaining endpoints, and lets connections finish, all within a pod's grace period.
+ */
 import type { Clock } from "../../../base/util/clock.ts";
 
 /** In milliseconds from the start. The rest of the shutdown takes up to 5 s of a pod's 30. */

@@ -1,6 +1,7 @@
 /**
- * Listens on the ports of the sources whose tunnels reach this replica, and records that in their
- * Leases. It outlives the sink's connection to the cluster, so an outage leaves traffic alone.
+ * A site's tunnel ends at one replica, its holder. This opens the site's ports on that replica, and
+ * records the replica's address in the tunnel's Lease. It outlives the sink's connection to the
+ * cluster, so an outage leaves traffic alone.
  */
 import type { PortLease } from "../../../sites/tunnel/port_table.ts";
 import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";

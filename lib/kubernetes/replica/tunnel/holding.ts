@@ -1,4 +1,7 @@
-/** Decides when a replica writes the Lease of a tunnel. Has no I/O and no clock. */
+/**
+ * The replica that holds a site's tunnel records its state in a Lease. This decides when that needs
+ * a write: at once for a new holder or port, and rarely for errors and counters. No I/O or clock.
+ */
 import type { TunnelRecord } from "./records.ts";
 import type { TunnelStatus } from "../../../base/model/tunnel.ts";
 

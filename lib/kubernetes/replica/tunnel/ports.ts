@@ -1,4 +1,8 @@
-/** Gives out the tunnel ports of a cluster. Each write names the version of the port's Lease. */
+/**
+ * Each tunnelled endpoint gets a port, which is the same on all replicas and is reserved by a
+ * Lease. This gives out those ports. Each write names the Lease's version, so only one replica can
+ * win.
+ */
 import {
   type PortLease,
   type PortRules,

@@ -1,4 +1,8 @@
-/** Replaces the endpoints of one source's tunnelled objects with its ports. Does no I/O. */
+/**
+ * An edge marks the objects whose endpoints can be reached only through its tunnel. This replaces
+ * those private addresses with the assigned tunnel ports, and a placeholder for the replica's
+ * address. No I/O.
+ */
 import { isMarked, TUNNEL_KINDS } from "../../../sites/tunnel/marks.ts";
 import { isResolvedAtSite, rewrite } from "../../../sites/tunnel/rewrite.ts";
 import { type Use, usesOf } from "../../../sites/tunnel/roles.ts";

@@ -1,4 +1,7 @@
-/** Finds the box whose configuration a cluster has, and keeps a second box from replacing it. */
+/**
+ * Two machines (boxes) may connect under one site's name. This reads from the Leases which of them
+ * the cluster serves, and whether another one has the site's tunnel.
+ */
 import type { Box } from "../../../base/model/tunnel.ts";
 import { parseLabel } from "../../../core/server/session/duplicate_streams.ts";
 import type { LeaseRecord, LeaseRecords } from "../lease_records.ts";

@@ -1,4 +1,8 @@
-/** Gets the ports for each state of one source, before that state is written. */
+/**
+ * A source's tunnelled endpoints need ports before they can be written to the cluster. For each
+ * push, this assigns them, waits until the tunnel's replica listens, and passes on the rewritten
+ * objects.
+ */
 import type { Assignment, ClusterPorts } from "./ports.ts";
 import { refuseEndpointsAt, Rewriter, type WantedObjects } from "./rewriter.ts";
 import { cannotWatch, type TunnelContext } from "./context.ts";

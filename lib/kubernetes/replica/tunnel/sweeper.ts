@@ -1,4 +1,7 @@
-/** Releases the ports that no object has, and deletes the Leases that removed sources have left. */
+/**
+ * Tunnel ports stay reserved when their endpoints are removed. This regularly releases those that
+ * no object uses, and deletes the Leases that removed sources have left.
+ */
 import { type PortLease, QUARANTINE } from "../../../sites/tunnel/port_table.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { type TunnelContext, tunnelledObjects } from "./context.ts";

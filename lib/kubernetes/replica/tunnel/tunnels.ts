@@ -1,6 +1,7 @@
 /**
- * The tunnels of a replica, during one connection to the cluster. A replica that offers none runs
- * this too once it finds their Leases, to clean up after the others.
+ * Starts and connects the tasks that a replica runs for tunnels, during one connection to the
+ * cluster. A replica without tunnels runs them too once it finds their Leases, to clean up after
+ * others.
  */
 import { Relation } from "../../../base/util/indexes/relation.ts";
 import { Follower } from "./follower.ts";

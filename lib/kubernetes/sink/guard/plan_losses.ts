@@ -1,4 +1,7 @@
-/** Applies the rules of loss to a plan and the objects of its owner. Does no I/O. */
+/**
+ * The guard holds a change that loses too much. This finds what a plan would lose in the cluster,
+ * by `core/safety/loss_rules.ts`, and which of its changes must wait to prevent that. No I/O.
+ */
 import { LabelledItems, SelectorOwners } from "../../../base/util/indexes/label_indexes.ts";
 import type { Labels } from "../../../base/util/indexes/selector_index.ts";
 import { type BlockCause, keyOf, type ObjectName } from "../../../base/model/blocks.ts";

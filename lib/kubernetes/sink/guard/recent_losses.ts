@@ -1,5 +1,6 @@
 /**
- * Carries the guard's window from one stream of a source to the next. Does no I/O.
+ * The guard adds up the deletions of about a minute, during which a source may reconnect to another
+ * replica. This carries those recent losses in the source's Lease. No I/O.
  *
  * The guard's own baselines are too large for a Lease. These have only the size of each kind, and
  * hashes of the first losses. Beyond those, a loss counts only if it leaves the kind smaller.

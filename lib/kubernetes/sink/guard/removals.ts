@@ -1,4 +1,8 @@
-/** Decides which objects the sink of a single owner may delete. Does no I/O. */
+/**
+ * An edge's own Kubernetes sink may find objects with its owner label that it does not want. This
+ * decides which it may delete, as they may also come from an earlier run or another process.
+ * No I/O.
+ */
 import { listFirst } from "../../../base/util/text.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";
 import { problem, removalDeferred, RULES, type SinkProblem } from "../findings.ts";

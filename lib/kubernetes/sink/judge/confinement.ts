@@ -1,4 +1,7 @@
-/** Applies the grants of sources to the objects of one owner in a cluster. Does no I/O. */
+/**
+ * A source may write only what its grants allow. This passes one owner's wanted objects and those
+ * in the cluster to `sources/grants/`, and returns the ones to refuse or delete. No I/O.
+ */
 import { type Admission, admit, type Candidate } from "../../../sources/grants/admission.ts";
 import { type Claims, claimsOf, claimsOfResource } from "../../../sources/grants/claims.ts";
 import {

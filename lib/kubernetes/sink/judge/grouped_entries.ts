@@ -1,4 +1,8 @@
-/** Applies `grants/dns_groups.ts` to the entries of one owner in a cluster. Does no I/O. */
+/**
+ * DNS endpoints in several localities can crash istiod (`core/safety/dns_placement.ts`). This
+ * removes the unsafe localities from one owner's ServiceEntries before they are written to a
+ * cluster. No I/O.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";

@@ -1,4 +1,7 @@
-/** Compares an entry that is to be written with the other owners' entries for its hosts. No I/O. */
+/**
+ * A ServiceEntry that is to be written may have a host of another owner's entry in the cluster.
+ * This decides whether it is refused, or only gets a warning. No I/O.
+ */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { define } from "../../../sources/hosts/definition.ts";
 import type { HostPolicy, HostState, Offer } from "../../../sources/hosts/offer.ts";
@@ -43,8 +46,8 @@ export interface HostConflict {
 const UNMANAGED = "";
 
 /**
- * An entry that Pinnace does not manage holds its hosts only in its own namespace, where Istio would
- * merge the endpoints.
+ * Returns the conflict of a write, if any. An entry that Pinnace does not manage holds its hosts
+ * only in its own namespace, where Istio would merge the endpoints.
  */
 export function findHostConflict(write: Write, input: ConflictInput): HostConflict | undefined {
   const { owner, objects, mayWrite } = input;

@@ -1,4 +1,7 @@
-/** Finds the hosts for which another owner's entry has won, and keeps the loser's rules off them. No I/O. */
+/**
+ * If a ServiceEntry loses its host to another owner, its traffic rules would act on the winner's
+ * service. This finds such hosts in a plan, and blocks the loser's rules for them. No I/O.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { type BlockCause, type BlockCode, keyOf } from "../../../base/model/blocks.ts";
@@ -31,7 +34,7 @@ export function isLost({ live, cause }: RefusedWrite): boolean {
   return live === undefined && cause?.code === "conflict";
 }
 
-/** A new entry that is refused, or whose scope cannot be watched, would lose its hosts too. */
+/** Whether an object is new, and is refused or in a scope that cannot be watched. */
 export function isUnserved({ live, cause = UNWATCHED }: RefusedWrite): boolean {
   return live === undefined && UNSERVED_CODES.includes(cause.code);
 }
@@ -85,8 +88,8 @@ export function findLostHosts(
 }
 
 /**
- * For an owner without a receiver. Its rules that are in the cluster already stay, because no Lease
- * tells whether the winner has them too, and relies on them.
+ * Blocks the rules for lost hosts, for an owner without a receiver. Those in the cluster stay,
+ * because no Lease tells whether the winner has them too, and relies on them.
  */
 export function withoutLosersRules(plan: ClusterPlan, input: PlanInput): ClusterPlan {
   const lost = findLostHosts(plan, input, hasSpecOf);

@@ -1,4 +1,8 @@
-/** Finds the desired objects that decide how istiod groups DNS endpoints. Does no I/O. */
+/**
+ * The workaround for `failoverPriority` (`core/safety/dns_placement.ts`) concerns few objects. This
+ * indexes them: the wanted entries whose endpoints have localities, and the rules with that field.
+ * No I/O.
+ */
 import type { Resource } from "../../../base/model/resource.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { KeyIndex } from "../../../core/snapshot/key_index.ts";

@@ -1,4 +1,8 @@
-/** Keeps a plan from combining `failoverPriority` with DNS endpoints in several groups. No I/O. */
+/**
+ * istiod can crash if `failoverPriority` applies to DNS endpoints in several localities
+ * (`core/safety/dns_placement.ts`). Before a plan is made, this removes such localities, and delays
+ * the field until they are gone from the cluster. No I/O.
+ */
 import type { BlockedObject } from "../../../base/model/blocks.ts";
 import { leftOutFinding } from "../../../sources/grants/dns_notes.ts";
 import { groupEntries, type GroupingOptions } from "./grouped_entries.ts";

@@ -1,6 +1,7 @@
 /**
- * Keeps a new `failoverPriority` out of a cluster until the DNS endpoints of its host are in one
- * group. The rest of the rule is written at once. Does no I/O.
+ * A new `failoverPriority` could crash istiod while the cluster still has DNS endpoints in several
+ * localities for its host. This leaves the field out until those are gone, and lets the rest of the
+ * DestinationRule pass. No I/O.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
@@ -29,7 +30,7 @@ export interface WaitingPriorities extends Pick<PlanInput, "desired"> {
   readonly notes: readonly BlockedObject[];
 }
 
-/** Other sites' endpoints are read only while a rule's `failoverPriority` is new to its host. */
+/** Removes each unsafe `failoverPriority`. Only a new one has other sites' endpoints read. */
 export function delayPriorities(input: PlanInput, options: GroupingOptions): WaitingPriorities {
   const { desired, refused, objects, clusterDomain } = input;
   const rules = desired.get(RULE);

@@ -1,4 +1,8 @@
-/** Applies the rules of dependence to the objects of a cluster. Does no I/O. */
+/**
+ * To find the changes that wait for a blocked one, `Dependences` must know what each object
+ * provides and needs. This reads that from an object in the cluster and from its wanted version.
+ * No I/O.
+ */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { isGone, type LiveObject } from "./objects.ts";
 import type { Resource } from "../../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** Keeps an index of a cluster's Services and ServiceEntries, from its first use. */
+/**
+ * The check of a source's grants must know who else has a host or an address. This keeps that index
+ * for the Services and ServiceEntries of a cluster, from its first use.
+ */
 import { compact } from "../../../base/util/compact.ts";
 import { intern } from "../../../base/util/intern.ts";
 import { type Holder, Holders, keysOfHolder } from "../../../sources/grants/holders.ts";

@@ -1,4 +1,7 @@
-/** Reads the DNS endpoints that a cluster serves for a host, and the rules that rank them. No I/O. */
+/**
+ * For the workaround in `core/safety/dns_placement.ts`: reads the DNS endpoints that a cluster has
+ * for a host, and whether a rule with `failoverPriority` applies to them. No I/O.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";

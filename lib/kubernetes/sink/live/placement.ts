@@ -1,5 +1,7 @@
 /**
- * Separates a tunnelled object from the replica that holds its tunnel. Does no I/O.
+ * A tunnelled endpoint has the address of the replica that holds its tunnel, which can change at
+ * any time. This fills in that address when an object is written, and takes it out when it is read.
+ * No I/O.
  *
  * Plans see a stand-in for the address, in desired and in live objects. A tunnel that moves or is
  * down therefore changes no plan, and neither the guard nor a block can delay the new address.

@@ -1,4 +1,8 @@
-/** Presents one owner's plan and its cluster to `resolve`, and turns the result into writes. No I/O. */
+/**
+ * While some changes are blocked, `resolve` decides which others wait, and which endpoints a
+ * blocked service still gets. This gives it the objects of a cluster, and turns those endpoints
+ * into writes. No I/O.
+ */
 import { MAX_ENDPOINTS } from "../../../core/convert/crd/field_limits.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";

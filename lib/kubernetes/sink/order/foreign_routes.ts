@@ -1,4 +1,7 @@
-/** Warns of the routes of others that lead to an undefined subset of an owner's host. No I/O. */
+/**
+ * Someone else's VirtualService may route to an undefined subset of a host that Pinnace writes.
+ * Pinnace cannot repair that, so this reports it as a warning. No I/O.
+ */
 import { fullHost } from "../../../base/model/full_host.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";

@@ -1,4 +1,8 @@
-/** Tells what a request would take from the routes that a cluster has at this moment. No I/O. */
+/**
+ * Objects are written one at a time, so a write can leave a route in the cluster without its subset
+ * or endpoints. This tells whether given writes would do that, to the owner's routes or to others'.
+ * No I/O.
+ */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ROUTE, RULE, trafficObjectOf } from "../../../core/safety/resolve/host_changes.ts";

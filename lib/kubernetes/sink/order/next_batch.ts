@@ -1,5 +1,6 @@
 /**
- * Chooses the next requests of one owner so that they break no route in the cluster. Does no I/O.
+ * Writes in the wrong order can break a route for a moment. This chooses the requests (steps) that
+ * one owner can safely send next. No I/O.
  *
  * The phases give the order. A step that would break a route lets the later ones pass, up to those of
  * the routes. If none of them can, a rule first gets its new subsets beside the old ones. If that does

@@ -1,4 +1,8 @@
-/** Orders the requests of a plan. Does no I/O. */
+/**
+ * Kubernetes has no transactions, so the order of writes matters: a route must follow its subsets,
+ * for example. This assigns each write or deletion to a phase, and picks the earliest phase.
+ * No I/O.
+ */
 import { AUTHORIZATION_POLICY } from "../../../base/model/kind.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";

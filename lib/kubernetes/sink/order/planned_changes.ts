@@ -1,4 +1,8 @@
-/** Lists the changes of a plan, each with its next request and the cause of its own block. No I/O. */
+/**
+ * A planned write or deletion may be refused, held by the guard, delayed or failing. This lists
+ * each change of a plan with its next request or the cause of its block, as the input for
+ * `resolve`. No I/O.
+ */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
@@ -55,8 +59,9 @@ export function listChanges(input: StepsInput, queue: StepQueue): Planned[] {
 }
 
 /**
- * They are not made yet, but each may be the old half of a rename whose new half is blocked. A route
- * counts as blocked itself, because it needs its subsets and endpoints until it goes.
+ * Returns the removals that are not made yet. Each may be the old half of a rename whose new half
+ * is blocked. A route counts as blocked itself, because it needs its subsets and endpoints until it
+ * goes.
  */
 export function deferredRemovals({ plan, review }: StepsInput): Planned[] {
   const decided = new Set([...review.removable, ...review.withdrawn ?? []]);

@@ -1,4 +1,7 @@
-/** Passes the changes of a plan through `resolve`, and turns its decision into steps. No I/O. */
+/**
+ * If one change of a plan is blocked, those that depend on it must wait too. This asks `resolve`
+ * which they are, and returns the requests that can be sent, and the blocks to report. No I/O.
+ */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";

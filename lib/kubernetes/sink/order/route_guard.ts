@@ -1,4 +1,8 @@
-/** Keeps the writes of one owner from breaking a route that is in the cluster, whoever owns it. */
+/**
+ * One owner's write can break a route in the cluster, also one of another site. This chooses each
+ * batch of requests so that none does: it reorders them, lets a rule wait for the other site, or
+ * first deletes a route that has lost its host.
+ */
 import {
   type BlockedObject,
   keyOf,

@@ -1,4 +1,8 @@
-/** Times the changes of one owner's rules that wait for a change of another owner. No I/O or clock. */
+/**
+ * A DestinationRule may drop a subset to which another owner still routes, or another owner's write
+ * may just have deleted a route. The change of such a rule waits for that owner, and this times the
+ * wait. No I/O or clock.
+ */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { PAUSES } from "../../../core/safety/stages/stager.ts";
@@ -51,8 +55,9 @@ function ruleChangesOf({ writes, orphans, displaced }: ClusterPlan): WriteStep[]
 }
 
 /**
- * Only a source with offers can lose a host or a name to another. The owner of an identical route
- * passes it on, and deletes it only if the source is about to lose.
+ * Returns the routes that another site may delete. Only a source with offers can lose a host or a
+ * name to another. The owner of an identical route passes it on, and deletes it only if the source
+ * is about to lose.
  */
 function evictableIn({ offers, owned, copies, orphans, displaced }: ClusterPlan): Set<string> {
   if (!offers?.size) return new Set();

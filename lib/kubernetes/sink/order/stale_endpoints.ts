@@ -1,4 +1,7 @@
-/** Compares the endpoints that a cluster has for blocked entries with those of their source. No I/O. */
+/**
+ * A blocked ServiceEntry may keep endpoints in the cluster that its source has removed. This
+ * detects that, so that the block can be reported with `staleEndpoints`. No I/O.
+ */
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { Dependences, type ObjectChange } from "../../../core/safety/dependence.ts";

@@ -1,4 +1,7 @@
-/** The input from which `Steps` chooses the requests for one plan. */
+/**
+ * The input from which `Steps` chooses the next requests to the API server: a plan, the guard's
+ * decision on its deletions, and the results of earlier requests.
+ */
 import type { BlockCause, BlockedObject, ObjectName } from "../../../base/model/blocks.ts";
 import type { ClusterChange } from "../live/blocked_objects.ts";
 import type { ClusterView } from "./cluster_destination.ts";

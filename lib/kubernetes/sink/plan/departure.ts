@@ -1,4 +1,8 @@
-/** How a site leaves an object that other sites have too. */
+/**
+ * A site may remove an object that other sites still serve or have sent too. A departure then
+ * replaces the deletion: the object is relabelled for another site, or only this site's endpoints
+ * go.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel } from "../live/objects.ts";

@@ -1,4 +1,7 @@
-/** The planner's inputs for an owner that is one of a receiver's sources. */
+/**
+ * On a replica, the plan for one source must take the other sources into account. These are the
+ * interfaces through which the planner asks `replica/sharing/` for that.
+ */
 import type { BlockedObject } from "../../../base/model/blocks.ts";
 import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
 import type { ObjectIndex } from "../live/object_index.ts";

@@ -1,4 +1,8 @@
-/** Tells which objects of a plan change, and which of those changes cannot be made. No I/O. */
+/**
+ * An edit that changes a route is applied in stages, so that no request fails. These helpers read a
+ * plan of writes for that: which changes may need stages, which are blocked, and what a stage may
+ * delete. No I/O.
+ */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { type TrafficSpec, withTraffic } from "../../../core/safety/resolve/needs.ts";
@@ -94,7 +98,7 @@ export function reviewOfStage(
   return { ...review, removable: orphans.filter((live) => removable.has(keyOf(live))) };
 }
 
-/** A route must not pass to another source because a stage still has its subsets and endpoints. */
+/** Limits the objects that a stage passes to other sources to those that the goal passes too. */
 export function withHeirsOf(goal: OwnerPlan, stage: OwnerPlan): OwnerPlan {
   const passing = new Set(goal.plan.departures?.keys().map(keyOf));
   const departures = new Map(

@@ -1,6 +1,8 @@
 /**
- * Replaces the wanted objects of an edit that changes a route with those of its current stage. The
- * guard and the grants have judged the wanted objects by then. Does no I/O.
+ * istiod may get a route before its subsets, so an edit that changes a route is written to the
+ * cluster in stages. This finds the running stages of one owner, and puts their objects in place of
+ * the wanted ones, which the guard and the grants have judged by then. If the cluster refuses a
+ * stage, the edit continues without stages. No I/O.
  */
 import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import {

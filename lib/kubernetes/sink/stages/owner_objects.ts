@@ -1,4 +1,8 @@
-/** Presents the served and the wanted objects of one owner as groups for stages. Does no I/O. */
+/**
+ * To divide the edit of a route into stages, the objects in the cluster must be compared with the
+ * wanted ones. This indexes both versions of one owner's objects by host, and turns generated
+ * WorkloadEntries back into inline endpoints. No I/O.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
@@ -29,7 +33,7 @@ export interface ObjectVersions extends ObjectName {
   wanted?: Resource;
 }
 
-/** Entries are many, and their summaries spare decoding them. */
+/** Returns the index keys of an entry from its summary, because entries are too many to decode. */
 function connectionsOfEntry(
   name: string,
   { hosts, selector }: Pick<LiveObject, "hosts" | "selector">,
@@ -59,7 +63,7 @@ export class OwnerObjects {
     this.#objects = objects;
   }
 
-  /** Call it once, before any lookup. Yields after each object. */
+  /** Fills the index. Call it once, before any lookup. Yields after each object. */
   *read(owned: readonly LiveObject[], desired: Collections): Generator<void, void> {
     for (const live of owned) {
       if (isGone(live) || !STAGED_KINDS.includes(live.kind)) continue;

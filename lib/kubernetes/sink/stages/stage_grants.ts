@@ -1,4 +1,7 @@
-/** Makes room in a source's quota for a stage, which has the old and the new endpoints at once. */
+/**
+ * A route is edited in stages, and a stage has the old and the new endpoints at once. This raises
+ * the source's quota for the stage, so that an edit near the limit is not refused.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { CONFINED_QUOTA } from "../../../sources/grants/quota.ts";
 import type { SourceGrants } from "../../../sources/grants/rights.ts";
@@ -7,7 +10,7 @@ import type { Confinement, GrantsOf } from "../judge/confinement.ts";
 /** A source may be above a quota that was lowered, so twice a small one might not be enough. */
 const MIN_ROOM = 100;
 
-/** The wanted objects have passed the quota itself. All other grants apply to a stage unchanged. */
+/** Returns the grants with a larger quota. The wanted objects have passed the real one. */
 export function stageGrantsOf(grantsOf: GrantsOf): GrantsOf {
   return (object) => {
     const grants = grantsOf(object);

@@ -1,4 +1,8 @@
-/** Chooses the requests for one owner: those of its wanted state, or those of the current stages. */
+/**
+ * An edit that changes a route reaches the cluster in stages. This chooses an owner's next
+ * requests: those for the current stages if any are running, and otherwise those for its wanted
+ * state.
+ */
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { keyOfObject } from "../../../core/safety/stages/objects.ts";

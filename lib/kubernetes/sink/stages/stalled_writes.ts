@@ -1,7 +1,7 @@
 /**
- * Remembers the writes of stages that the cluster keeps failing. The wanted change of such an object
- * is blocked for that cause, so that its service still gets endpoints. A dry run of the write tells
- * when the stages can continue. Does no I/O.
+ * The cluster may keep failing a write that is part of a staged edit. This then blocks the object's
+ * wanted change for that cause, so that its service still gets endpoints. A dry run of the write
+ * tells when the stages can continue. No I/O.
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";

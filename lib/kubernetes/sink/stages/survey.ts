@@ -1,4 +1,8 @@
-/** Finds the groups of one plan, in which blocked objects count as unchanged. Does no I/O. */
+/**
+ * The objects that a route connects go through the stages of an edit together. This collects such a
+ * group from a plan, with the served and the wanted version of each. Blocked ones count as
+ * unchanged. No I/O.
+ */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Surroundings } from "../../../core/safety/stages/edit.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

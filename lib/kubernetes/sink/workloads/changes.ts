@@ -1,4 +1,7 @@
-/** Compares generated WorkloadEntries with the cluster. Does no I/O. */
+/**
+ * The sink may write the endpoints of a ServiceEntry as WorkloadEntries. This compares those with
+ * the cluster, and returns the writes and deletions, or the reason why they cannot be used. No I/O.
+ */
 import { resourceNameOf, SERVICE } from "../../api/resources.ts";
 import { nameConflict, type SinkProblem } from "../findings.ts";
 import { isCurrent, type PlanInput, type Write } from "../plan/plan.ts";

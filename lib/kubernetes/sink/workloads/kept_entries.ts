@@ -1,7 +1,8 @@
 /**
- * Finds the endpoints for an entry that selects generated WorkloadEntries, while it stays in force.
- * These are planned before it is known which changes wait, so the second step of `resolve` is taken
- * for them in advance. Its other steps later retain those that a route needs. Does no I/O.
+ * A ServiceEntry whose edit is blocked still gets new endpoints, which here are generated
+ * WorkloadEntries. They are planned before it is known which changes wait, so this takes the second
+ * step of `resolve` for them in advance. Its other steps later retain those that a route needs.
+ * No I/O.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { keyOf } from "../../../base/model/blocks.ts";

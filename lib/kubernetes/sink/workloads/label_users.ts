@@ -1,4 +1,7 @@
-/** Finds the objects that read the labels of a WorkloadEntry. */
+/**
+ * A generated WorkloadEntry keeps only the labels that are needed, and no other service may select
+ * it. This finds the labels that DestinationRules use, and the objects that would select it.
+ */
 import { type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { ObjectIndex } from "../live/object_index.ts";

@@ -1,4 +1,7 @@
-/** Schedules the requests for one plan, and describes what remains undone. Does no I/O. */
+/**
+ * Turns a plan into requests to the API server (steps), leaving out the changes that must wait. It
+ * also lists what remains blocked once those are done. No I/O.
+ */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";
 import { blockCauseOf, RULES, type SinkProblem } from "../findings.ts";

@@ -37,7 +37,7 @@ function isInTable(kind: string): kind is TableKind {
   return GENERATED_KINDS.some((one) => one === kind);
 }
 
-/** `spec` is a decoded message. */
+/** Returns the values of a decoded `spec` that may need a grant. */
 export function restrictedValues(
   { kind, name, hosts }: Subject,
   spec: object,

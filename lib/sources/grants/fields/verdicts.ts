@@ -1,4 +1,4 @@
-/** The verdicts that a field can have for a confined source. */
+/** The kinds of restriction that `table.ts` puts on the fields that a confined source writes. */
 import { formatCommands } from "../../../core/convert/envoy_limits/header_format.ts";
 import type { ServicePort } from "../../../base/wire/istio.ts";
 import type { Duration } from "../../../base/wire/messages.ts";

@@ -1,4 +1,7 @@
-/** Finds the values of a decoded spec on which the table has something to say. */
+/**
+ * A confined source may not use every field of an Istio object. This walks a decoded spec, and
+ * visits the values that `table.ts` restricts.
+ */
 import protobuf from "protobufjs/light.js";
 import { messageType } from "../../../base/wire/descriptor_root.ts";
 import { FIELD_TABLE, TABLE_PACKAGE } from "./table.ts";

@@ -1,6 +1,7 @@
 /**
- * Keeps the identity of the replicas among the `subjectAltNames` of each entry that leads to them.
- * ztunnel would otherwise expect an identity of the entry's own namespace.
+ * In ambient mode, a tunnelled endpoint answers with the replica's identity, but ztunnel expects
+ * one of the ServiceEntry's own namespace. This adds the replica's to the entry's
+ * `subjectAltNames`.
  *
  * The owner of a shared entry may be offline or have no tunnel, so every replica does this. All go
  * by the Leases of the tunnels, and so agree while only some of them are in the mesh.

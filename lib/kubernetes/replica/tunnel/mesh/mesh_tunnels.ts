@@ -1,4 +1,7 @@
-/** The tasks of a replica with `receive.tunnel.mesh`, during one connection to the cluster. */
+/**
+ * With `receive.tunnel.mesh`, Istio's ambient mode decides who may call the tunnel ports. This runs
+ * a replica's tasks for that: it checks its pod, writes the sites' policies and reports problems.
+ */
 import { canonicalJson } from "../../../../base/util/canonical_json.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { TunnelContext } from "../context.ts";

@@ -1,5 +1,6 @@
 /**
- * The AuthorizationPolicies of a receiver's pods. Does no I/O.
+ * In ambient mode, one AuthorizationPolicy for each site says which namespaces may call its tunnel
+ * ports. This builds that policy from the site's grants, and reads existing ones. No I/O.
  * https://istio.io/latest/docs/reference/config/security/authorization-policy/
  */
 import { AUTHORIZATION_POLICY } from "../../../../base/model/kind.ts";

@@ -1,4 +1,7 @@
-/** Follows and writes the policies of the receiver's namespace. It keeps them during an outage. */
+/**
+ * Watches and writes the AuthorizationPolicies that protect the tunnel ports, in the receiver's
+ * namespace. During an outage of the API server, it keeps what it has last read.
+ */
 import { AUTHORIZATION_POLICY } from "../../../../base/model/kind.ts";
 import { canonicalJson } from "../../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";

@@ -1,4 +1,7 @@
-/** Finds out whether the mesh protects this replica's pod. A fault of the API server changes nothing. */
+/**
+ * With `receive.tunnel.mesh`, a replica opens tunnel ports only while ztunnel captures its pod and
+ * an AuthorizationPolicy restricts it. This checks both. A fault of the API server changes nothing.
+ */
 import { errorMessage } from "../../../../base/util/error_message.ts";
 import { OBJECT } from "../../../api/reply_shapes.ts";
 import type { ApiObject } from "../../../api/resources.ts";

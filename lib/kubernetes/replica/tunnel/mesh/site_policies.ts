@@ -1,5 +1,6 @@
 /**
- * Keeps one AuthorizationPolicy for the ports of each source.
+ * In ambient mode, only granted namespaces may call a site's tunnel ports. This keeps one
+ * AuthorizationPolicy for each site up to date, and tells when a port is safe to open.
  *
  * The replica that holds a tunnel writes its callers. Others may have other settings, or no site
  * records yet. A source without a tunnel has no open port, so its callers can wait.
