@@ -7,7 +7,7 @@ import type { Staged } from "../../snapshot/cache.ts";
 import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
-import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, RECONNECT_PAUSES } from "./istiods.ts";
+import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, reconnectTime } from "./istiods.ts";
 import { missedChanges } from "./missed_changes.ts";
 import { StageRecorder, type WaveRecord } from "./stage_recorder.ts";
 import { decodeSubstitute, type StoredStages } from "./stored.ts";
@@ -234,7 +234,7 @@ export class IstiodStages implements Disposable {
 
   #missedUntil(number: number, wave: Wave, next: Snapshot, { now, pause }: StageInput): number {
     if (!this.#istiods.isInOutage(number, now)) {
-      return Math.min(wave.missedUntil, now + RECONNECT_PAUSES * pause);
+      return Math.min(wave.missedUntil, now + reconnectTime(pause));
     }
     const isUnchanged = sameContent(wave.snapshot, next) && !wave.stages?.isRunning;
     return isUnchanged ? wave.missedUntil : Infinity;

@@ -17,10 +17,18 @@ export const OUTAGE_TIMEOUT = 600_000;
  * `push.stagePause`. By default it equals Envoy's longest backoff, which is 30 s.
  * https://www.envoyproxy.io/docs/envoy/latest/api-v3/config/core/v3/grpc_service.proto
  */
-export const RECONNECT_PAUSES = 15;
+const RECONNECT_PAUSES = 15;
 
 /** A proxy doubles its backoff and waits for a random part of it, so a short outage keeps it short. */
 const BACKOFF_PER_OUTAGE = 4;
+
+/**
+ * Returns the time that proxies get to reconnect after an istiod was away for `outage`, or the
+ * longest such time. `pause` is `push.stagePause`. All are in milliseconds.
+ */
+export function reconnectTime(pause: number, outage = Infinity): number {
+  return Math.min(BACKOFF_PER_OUTAGE * outage, RECONNECT_PAUSES * pause);
+}
 
 /** The stream of an istiod. */
 export interface IstiodStream {
@@ -85,9 +93,7 @@ export class Istiods {
   mayLackProxies(wave: number, now: number, pause: number): boolean {
     if (!this.hasAny(wave)) return true;
     const outage = this.#outages.get(wave);
-    if (outage === undefined) return false;
-    const backoff = BACKOFF_PER_OUTAGE * (outage.to - outage.from);
-    return now < outage.to + Math.min(backoff, RECONNECT_PAUSES * pause);
+    return outage !== undefined && now < outage.to + reconnectTime(pause, outage.to - outage.from);
   }
 
   /** Whether every connected istiod has answered all that it was sent. */
