@@ -1,6 +1,8 @@
 /**
- * Remembers the waves that have served an istiod or Pilot, and lists the changes that wait while
- * none is connected. Unlike the stages, it never gives up on one.
+ * While no istiod or Pilot is connected, a change reaches no proxy. This remembers the waves that
+ * have served one, and lists the changes that wait for it, until it returns or the operator forgets
+ * it. The stages track istiods separately (`Istiods`), because they must count each one, ignore
+ * Pilot, and give up after a time.
  */
 import { type Alert, ISTIOD } from "../../base/model/alerts.ts";
 import {
@@ -11,6 +13,7 @@ import {
 } from "../../base/model/blocks.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { forgetArguments, type Suggest } from "../../base/util/shell.ts";
+import { ObjectsBySource } from "../../core/rollout/objects_by_source.ts";
 import { summarizeNames } from "../../core/rollout/rollout_status.ts";
 import {
   isIstiod,
@@ -70,7 +73,7 @@ export class IstiodWatch implements Disposable {
   readonly #streams = new Set<SessionInfo>();
   readonly #absences = new Map<number, Absence>();
   #snapshots: ReadonlyMap<number, Snapshot> = new Map();
-  #bySource: ReadonlyMap<string | undefined, readonly WaitingObject[]> = new Map();
+  readonly #bySource = new ObjectsBySource<WaitingObject>();
   /** The JSON of the file's list. */
   #saved = "[]";
   #isDisposed = false;
@@ -132,8 +135,7 @@ export class IstiodWatch implements Disposable {
 
   /** Edges of every release wait for a `staged` object, and keep its old tunnel targets. */
   blocksOf(source: string): BlockedObject[] {
-    const waiting = this.#bySource.get(source) ?? [];
-    return waiting.map(({ kind, name }) => ({ kind, name, ...ISTIOD_GONE }));
+    return this.#bySource.of(source).map(({ kind, name }) => ({ kind, name, ...ISTIOD_GONE }));
   }
 
   /** Returns the remote sources with a change that an alert is about. */
@@ -200,13 +202,9 @@ export class IstiodWatch implements Disposable {
   }
 
   #report(): void {
-    const before = this.#bySource;
     const waiting = this.#absences.values().flatMap((absence) => absence.waiting);
-    const after = this.#bySource = Map.groupBy(waiting, ({ source }) => source);
-    const changed = [...before.keys(), ...after.keys()]
-      .filter((source) => source !== undefined)
-      .filter((one) => JSON.stringify(before.get(one)) !== JSON.stringify(after.get(one)));
-    if (changed.length > 0) this.#options.onReport(new Set(changed));
+    const changed = this.#bySource.replace(Map.groupBy(waiting, ({ source }) => source));
+    if (changed.size > 0) this.#options.onReport(changed);
   }
 
   async #save(): Promise<void> {

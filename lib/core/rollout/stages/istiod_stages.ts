@@ -7,6 +7,7 @@ import type { Staged } from "../../snapshot/cache.ts";
 import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
+import { ObjectsBySource } from "../objects_by_source.ts";
 import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, reconnectTime } from "./istiods.ts";
 import { missedChanges } from "./missed_changes.ts";
 import { StageRecorder, type WaveRecord } from "./stage_recorder.ts";
@@ -58,7 +59,7 @@ export class IstiodStages implements Disposable {
   readonly #waves = new Map<number, Wave>();
   /** The stages of the previous run, until their wave has its first snapshot. */
   readonly #resumed = new Map<number, StoredStages>();
-  #bySource: ReadonlyMap<string, readonly BlockedObject[]> = new Map();
+  readonly #bySource = new ObjectsBySource(areSameBlocks);
   readonly #slices: Slices;
   readonly #recorder: StageRecorder;
   #isPolling = false;
@@ -121,7 +122,7 @@ export class IstiodStages implements Disposable {
   }
 
   blocksOf(source: string): readonly BlockedObject[] {
-    return this.#bySource.get(source) ?? [];
+    return this.#bySource.of(source);
   }
 
   /** Call it with each push to an istiod. */
@@ -295,7 +296,6 @@ export class IstiodStages implements Disposable {
   }
 
   #report(): void {
-    const before = this.#bySource;
     const bySource = new Map<string, BlockedObject[]>();
     for (const { stages } of this.#waves.values()) {
       for (const block of stages?.blocks ?? []) {
@@ -305,10 +305,8 @@ export class IstiodStages implements Disposable {
         bySource.get(source)!.push(block);
       }
     }
-    this.#bySource = bySource;
-    const sources = [...new Set([...before.keys(), ...bySource.keys()])]
-      .filter((one) => !areSameBlocks(before.get(one), bySource.get(one)));
-    if (sources.length > 0) this.#options.onReport(new Set(sources));
+    const changed = this.#bySource.replace(bySource);
+    if (changed.size > 0) this.#options.onReport(changed);
   }
 
   #needsPolling(): boolean {
@@ -351,10 +349,7 @@ export class IstiodStages implements Disposable {
   }
 }
 
-function areSameBlocks(
-  a: readonly BlockedObject[] = [],
-  b: readonly BlockedObject[] = [],
-): boolean {
+function areSameBlocks(a: readonly BlockedObject[], b: readonly BlockedObject[]): boolean {
   return a.length === b.length &&
     a.every(({ kind, name, reason }, at) =>
       kind === b[at]!.kind && name === b[at]!.name && reason === b[at]!.reason

@@ -5,6 +5,7 @@ import { conflictBlock } from "../../merge/hidden.ts";
 import type { MergeController } from "../../merge/merge_controller.ts";
 import { LOCAL_PART } from "../../../core/publish/source_states.ts";
 import type { MeshNetwork } from "../../grants/mesh_network.ts";
+import { ObjectsBySource } from "../../../core/rollout/objects_by_source.ts";
 import type { Sources } from "../../ingest/sources.ts";
 import { type Snapshot, sourceOf } from "../../../core/snapshot/snapshot.ts";
 
@@ -26,12 +27,10 @@ export interface UnionConflictsOptions {
 /** The key under which a judgement depends on the mesh's ranges. No host has a space. */
 const NETWORK_KEY = "mesh network";
 
-type BlocksBySource = ReadonlyMap<string | undefined, readonly BlockedObject[]>;
-
 export class UnionConflicts {
   readonly #options: UnionConflictsOptions;
   /** As of the last {@link takeChanges}. */
-  #inCluster: BlocksBySource = new Map();
+  readonly #inCluster = new ObjectsBySource<BlockedObject>();
   #network: MeshNetwork | undefined;
 
   constructor(options: UnionConflictsOptions) {
@@ -42,7 +41,7 @@ export class UnionConflicts {
     const { merge, sources, delayers, ranges } = this.#options;
     const delayed = delayers.flatMap((one) => one.blocksOf(source));
     return {
-      undelivered: [...this.#inCluster.get(source) ?? [], ...delayed],
+      undelivered: [...this.#inCluster.of(source), ...delayed],
       notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
@@ -77,17 +76,12 @@ export class UnionConflicts {
     return { keys, sources };
   }
 
-  #takeChangedInCluster(): string[] {
+  #takeChangedInCluster(): Set<string> {
     const { sinks, publisher } = this.#options;
     const origins = publisher.newest?.origins;
-    const before = this.#inCluster;
-    const now = Map.groupBy(
-      sinks.blockedObjects(),
-      ({ kind, name }) => sourceOf(origins, kind, name),
+    const blocked = sinks.blockedObjects();
+    return this.#inCluster.replace(
+      Map.groupBy(blocked, ({ kind, name }) => sourceOf(origins, kind, name)),
     );
-    this.#inCluster = now;
-    return [...new Set([...before.keys(), ...now.keys()])]
-      .filter((source) => source !== undefined)
-      .filter((source) => JSON.stringify(before.get(source)) !== JSON.stringify(now.get(source)));
   }
 }
