@@ -107,6 +107,11 @@ export function kindByTypeUrl(typeUrl: string): Kind | undefined {
   return byTypeUrl.get(typeUrl);
 }
 
+/** Looks up a kind by its MCP collection or any of its type URLs. */
+export function kindByType(type: string): Kind | undefined {
+  return kindByCollection(type) ?? kindByTypeUrl(type);
+}
+
 /**
  * Whether a type URL names Istio configuration: any `*.istio.io` group, or MeshConfig. Such a type
  * gets an empty response even if it is unknown, because istiod opens its own port only after every
@@ -118,5 +123,5 @@ export function isIstioTypeUrl(typeUrl: string): boolean {
 
 /** Returns the kind of an Istio collection or type URL, or the message name of any other type. */
 export function shortTypeName(type: string): string {
-  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind ?? type.replace(/^.*[/.]/s, "");
+  return kindByType(type)?.kind ?? type.replace(/^.*[/.]/s, "");
 }

@@ -1,5 +1,5 @@
 /** Tracks rejected pushes for the status of a source. */
-import { kindByCollection, kindByTypeUrl } from "../../base/model/kind.ts";
+import { kindByType } from "../../base/model/kind.ts";
 import type { SourceStatus } from "./source_events.ts";
 
 type Rejection = NonNullable<SourceStatus["refused"]>;
@@ -27,5 +27,5 @@ export class RejectedPushes<Stream> {
 
 /** Unknown types share one key, which bounds the number of entries. */
 function kindOf(type: string): string {
-  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind ?? "";
+  return kindByType(type)?.kind ?? "";
 }

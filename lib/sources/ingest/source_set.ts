@@ -1,5 +1,5 @@
 /** Pure functions that apply pushes to a source's resource set and inspect it. */
-import { kindByCollection, kindByTypeUrl, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
+import { kindByType, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import { shareClaims } from "../grants/claims.ts";
@@ -49,7 +49,7 @@ export function applyPush(
  * `collection` is an MCP collection or a type URL. The result is empty if it is unknown.
  */
 export function initialVersions(set: SourceSet, collection: string): Record<string, string> {
-  const kind = kindByCollection(collection) ?? kindByTypeUrl(collection);
+  const kind = kindByType(collection);
   return Object.fromEntries(set.upstreamVersions.get(kind?.kind ?? "") ?? []);
 }
 

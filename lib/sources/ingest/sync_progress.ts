@@ -1,5 +1,5 @@
 /** Decides when one stream of a source has delivered its complete state. */
-import { kindByCollection, kindByTypeUrl } from "../../base/model/kind.ts";
+import { kindByType } from "../../base/model/kind.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { Expiry } from "./expiry.ts";
 
@@ -28,7 +28,7 @@ export class SyncProgress implements Disposable {
 
   constructor(options: SyncProgressOptions) {
     this.#options = options;
-    this.#missing = new Map(options.types.map((type) => [kindOf(type), "unanswered"]));
+    this.#missing = new Map(options.types.map((type) => [kindByType(type)?.kind, "unanswered"]));
     const { clock, signal, isReceiving } = options;
     this.#silence = new Expiry(clock, signal, () => {
       if (isReceiving?.()) this.#silence.start(clock.now() + SYNC_SILENCE);
@@ -38,7 +38,7 @@ export class SyncProgress implements Disposable {
 
   /** Records an accepted push. */
   accepted(type: string): void {
-    if (this.#done || !this.#missing.delete(kindOf(type))) return;
+    if (this.#done || !this.#missing.delete(kindByType(type)?.kind)) return;
     if (this.#missing.size === 0) return this.#finish();
     const { answersAll, clock } = this.#options;
     // Silence never implies that the source has no services.
@@ -51,8 +51,8 @@ export class SyncProgress implements Disposable {
    * Records a rejected push. The source has resources of that kind, so silence cannot end the sync.
    */
   rejected(type: string): void {
-    if (!this.#missing.has(kindOf(type))) return;
-    this.#missing.set(kindOf(type), "rejected");
+    if (!this.#missing.has(kindByType(type)?.kind)) return;
+    this.#missing.set(kindByType(type)?.kind, "rejected");
     this.#silence.stop();
   }
 
@@ -65,8 +65,4 @@ export class SyncProgress implements Disposable {
     this[Symbol.dispose]();
     this.#options.onSynced();
   }
-}
-
-function kindOf(type: string): string | undefined {
-  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind;
 }

@@ -1,6 +1,6 @@
 /** Records in the event log which events each push carries and how the peer responded. */
 import { DEFAULT_EVENT_LIMIT, type EventLog, type PushOutcome } from "../../admin/events.ts";
-import { kindByCollection, kindByTypeUrl } from "../../../base/model/kind.ts";
+import { kindByType } from "../../../base/model/kind.ts";
 import type { SessionObserver } from "../../../core/server/session/session.ts";
 
 /** The pushes of one type to one peer. */
@@ -30,7 +30,7 @@ export function recordAnswers(
       const state = sessions.get(key)?.get(type);
       if (state === undefined) {
         const types = sessions.get(key) ?? new Map<string, SentState>();
-        sessions.set(key, types.set(type, { kind: kindOf(type), seq, waiting: NONE }));
+        sessions.set(key, types.set(type, { kind: kindByType(type)?.kind, seq, waiting: NONE }));
         return;
       }
       const later = change ? events.since(state.seq, state.kind) : NONE;
@@ -53,9 +53,4 @@ export function recordAnswers(
       sessions.delete(key);
     },
   };
-}
-
-/** Returns the kind of a collection or type URL, or undefined if it is built from several kinds. */
-function kindOf(type: string): string | undefined {
-  return (kindByCollection(type) ?? kindByTypeUrl(type))?.kind;
 }
