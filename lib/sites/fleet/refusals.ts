@@ -28,6 +28,7 @@ export const RIVAL_REFUSAL = {
   code: "UNAVAILABLE",
   message: `another running edge has the same identity, and stays served; ${RIVAL_REMEDY}`,
   isRival: true,
+  omitsName: true,
 } as const;
 
 /** Evicts the source that was refused longest ago, if there are too many. */

@@ -31,6 +31,8 @@ export interface ArrivingSource {
 export interface StreamRefusal extends EndStatus {
   /** Set if another process is connected under the same name. */
   readonly isRival?: true;
+  /** Set if the message does not name the source, so that the log must. */
+  readonly omitsName?: true;
 }
 
 /** The resources of one source. */

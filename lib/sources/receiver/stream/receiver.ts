@@ -301,11 +301,11 @@ export class Receiver implements AsyncDisposable {
   #refuseRival(
     stream: PushStream,
     { name, instance }: NamedSource,
-    { code, message }: StreamRefusal,
+    { code, message, omitsName }: StreamRefusal,
   ): void {
     const reason = `${instance === undefined ? "it" : `the instance ${instance}`} is turned away`;
     this.#record(stream, { source: name, cause: "rival", reason });
-    const named = message.includes(name) ? message : `source ${name}: ${message}`;
+    const named = omitsName ? `source ${name}: ${message}` : message;
     this.#options.observer.denied(addressOf(stream), named);
     stream.end({ code, message });
   }
