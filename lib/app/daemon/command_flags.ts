@@ -40,7 +40,7 @@ interface Verification {
   readonly serverName?: string;
 }
 
-/** Returns what a client needs to verify the listener at `address`, given the listener's files. */
+/** Returns the TLS options with which a client can verify the listener at `address`. */
 export function verificationOf(
   address: string,
   tls: TlsFiles,

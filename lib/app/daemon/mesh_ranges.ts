@@ -37,7 +37,7 @@ export class MeshRanges {
     this.#log = new FindingLog(log, { category: "source" });
   }
 
-  /** It is the same object while the ranges stay the same. */
+  /** The mesh's ranges. The object keeps its identity while they stay the same. */
   get network(): MeshNetwork {
     const current = this.#current;
     return current && current.settings === this.#settings() ? current.network : this.#update();

@@ -6,7 +6,7 @@ import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 
 export interface ReceivedObject extends LoopbackObject {
   readonly source: string;
-  /** Whether it also leaves this machine, and so has a finding already. */
+  /** Whether the object also leaves this machine, and so has a finding already. */
   readonly isLeaving: boolean;
 }
 

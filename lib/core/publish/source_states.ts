@@ -40,7 +40,10 @@ interface HeldUpdate extends HeldCandidate {
 }
 
 export interface OfferOptions extends GuardOptions {
-  /** Returns what limits the part of this change that is served while it is held. */
+  /**
+   * Returns the other sources' objects and the grants, which limit the part of a held change that
+   * is served.
+   */
   readonly surroundingsOf?: (before: Collections, after: Collections) => Surroundings;
 }
 

@@ -30,7 +30,7 @@ export interface Member {
   readonly refusal?: Nack | undefined;
   /** Set if the peer judges each object: those that it does not serve, as of `answered`. */
   readonly blocks?: Blocks | undefined;
-  /** Set if its holds are those of this process, which raise their own alert. */
+  /** Set if the member's holds are those of this process, which raise their own alert. */
   readonly hasOwnHolds?: true;
 }
 

@@ -66,7 +66,7 @@ export class Overlay {
   readonly #subscribers = new Set<() => void>();
   /** Keyed by wave. The key `-wave` holds its publication's variant. */
   #lanes = new Map<number, Lane>();
-  /** By wave, before their addresses are mapped. */
+  /** The istiods' snapshot of each wave that is in a stage, before its addresses are mapped. */
   #stages: ReadonlyMap<number, Staged> | undefined;
   #newest: Snapshot | undefined;
   /** The services of a refresh for which the editors were not ready. */

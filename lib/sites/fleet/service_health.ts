@@ -37,11 +37,13 @@ export interface JudgedEntry {
   readonly annotations?: Labels | undefined;
 }
 
-/** What an instance has found out about the backends of one of its own services. */
+/**
+ * The results of an instance's health checks and tunnels for the backends of one of its services.
+ */
 export interface OwnEvidence {
   readonly checks: readonly { readonly state: "healthy" | "unhealthy" | "unknown" }[];
   readonly isFailingOpen: boolean;
-  /** Those of its sinks' tunnels. */
+  /** The backends that the tunnels of the instance's sinks cannot reach. */
   readonly deadBackends: readonly DeadBackend[];
 }
 

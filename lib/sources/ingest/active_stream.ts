@@ -1,4 +1,8 @@
-/** The state of a source's current stream. */
+/**
+ * A source outlives its streams, but some facts hold for only one of them, such as its blocked
+ * changes and whether it has sent everything yet. This keeps those facts for the current stream,
+ * and reports when it connects, syncs and disconnects.
+ */
 import type { SourceStreamInfo } from "./source_connection.ts";
 import type { SourceContext } from "./source_context.ts";
 import { SyncProgress } from "./sync_progress.ts";

@@ -1,6 +1,8 @@
 /**
- * Keeps the changes that a source has sent but that cannot enter its set. They are not stored: the
- * set's versions differ from the source's, so it sends them again after a reconnect. Does no I/O.
+ * A source has sent changes that cannot be served, because they are invalid, exceed its grants or
+ * lose a conflict. This applies the rest of its pushes to its set, and keeps those changes to try
+ * them again with each later push or review. They are not stored: the set's versions differ from
+ * the source's, so it sends them again after a reconnect. There is no I/O here.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import type { AcceptedPush, ReceivedResource, RefusedObject, SourceSet } from "./received.ts";

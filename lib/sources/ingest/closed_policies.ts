@@ -1,9 +1,9 @@
 /**
- * A policy that has lost its name takes over when its rival goes, also while another of its source's
- * policies is blocked, because a workload without any `ALLOW` policy is open to everyone. If the
- * blocked one is a `DENY` policy, it would admit callers that its source denies. It then takes over
- * closed: without rules, so that it admits nobody. Does no I/O.
- * https://istio.io/latest/docs/concepts/security/#implicit-enablement
+ * Two sources send an `ALLOW` policy with the same name, and the loser's takes over when the
+ * winner's goes. It does so even while another policy of its source is blocked, because a workload
+ * without any `ALLOW` policy is open to everyone. But if the blocked one is a `DENY` policy, that
+ * would admit callers that the source denies. This then lets it take over _closed_: without rules,
+ * so that it admits nobody. https://istio.io/latest/docs/concepts/security/#implicit-enablement
  */
 import { keyOf } from "../../base/model/blocks.ts";
 import { AUTHORIZATION_POLICY } from "../../base/model/kind.ts";

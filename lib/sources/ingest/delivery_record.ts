@@ -1,4 +1,8 @@
-/** The objects of one source that its destination does not serve as sent, or only tolerates. */
+/**
+ * The merge of a single receiver, or the cluster of a replica, may not serve every object as its
+ * source sent it. This records which objects of one source are blocked, altered or only tolerated,
+ * and since when, for the status and for the answers to that source.
+ */
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
 import type { SourceSet } from "./received.ts";
 import type { Clock } from "../../base/util/clock.ts";
@@ -43,7 +47,7 @@ export class DeliveryRecord {
     this.#updateTolerated();
   }
 
-  /** Takes those that the union has found. */
+  /** Takes the tolerated and the altered objects that the merge has found. */
   setNotes(objects: readonly BlockedObject[]): void {
     this.#notes = objects;
     this.#updateTolerated();

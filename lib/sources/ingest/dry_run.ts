@@ -1,4 +1,7 @@
-/** Judges pushes as a source's stream would have them judged, and keeps nothing. */
+/**
+ * `pinnace check` asks a receiver what it would do with an edge's objects, before the edge pushes
+ * them. This judges them as a real push to a single receiver is judged, and keeps nothing.
+ */
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
 import { Guard } from "../../core/safety/guard.ts";
@@ -21,7 +24,7 @@ export interface DryRunInput {
   readonly others: OtherSources;
   /** The value of `push.guard`. */
   readonly guardLimit: number;
-  /** The blocks that only the caller knows. */
+  /** The objects that the caller has found blocked, such as those that would get no tunnel port. */
   readonly blocked: readonly BlockedObject[];
 }
 

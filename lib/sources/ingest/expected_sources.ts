@@ -1,4 +1,8 @@
-/** Derives from the configuration which sources warm-up waits for. */
+/**
+ * After a start without stored state, peers get no answer until the important sources have sent
+ * their objects (`warmup.ts`). This derives from the configuration which sources those are, and how
+ * long each is awaited.
+ */
 import { matchesSourcePattern, sourceRule } from "../../base/model/identity_pattern.ts";
 import {
   DEFAULT_WARMUP,

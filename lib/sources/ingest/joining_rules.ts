@@ -1,6 +1,7 @@
 /**
- * An entry waits for a blocked rule for a host that it gains. If it joins another source's entry
- * there, the owner's rules apply, so a rule that has lost its name must not keep it out. No I/O.
+ * A site adds a host to its ServiceEntry, with a traffic rule for it, and that rule loses a
+ * conflict. Normally the entry would wait for its rule. But if the entry joins another site's
+ * shared host, the owner's rules apply there, so it need not wait. This finds such rules.
  */
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";

@@ -1,4 +1,9 @@
-/** Decides which of the changes that a source has sent enter its set, and which wait. Does no I/O. */
+/**
+ * Some changes of a source lose a conflict or exceed its grants, and others depend on them, as a
+ * route does on its service. This decides which changes enter the source's set, which wait, and
+ * which previous versions stay served meanwhile. It does no I/O. `sources/hosts/README.md` defines
+ * the words for conflicts.
+ */
 import {
   type BlockCause,
   type BlockedObject,
@@ -30,7 +35,10 @@ export interface SentChange extends ObjectName {
 }
 
 export interface PredictedConflict extends BlockedObject {
-  /** The name of its previous version, if that is only a copy of the winner's, or blocks the winner. */
+  /**
+   * The name of the object's previous version, if that must go because it only copies the winner's
+   * or blocks the winner.
+   */
   readonly drops?: string;
   /** The hosts that the source gives up with that version. Its rules for them go too. */
   readonly yieldedHosts?: readonly string[] | undefined;
@@ -40,7 +48,7 @@ export interface PredictedConflict extends BlockedObject {
 
 /** The conflicts of one source with the others. */
 export interface Conflicts extends Pick<Surroundings, "othersFor"> {
-  /** The objects of its set that are not served. */
+  /** The objects of the source's set that have lost a conflict, and are not served. */
   readonly lost: readonly BlockedObject[];
   /**
    * Returns the conflict that a resource would lose. `isRemoved` tells which of the source's

@@ -1,4 +1,9 @@
-/** Records what one judgement of a source learns about the others. */
+/**
+ * Whether a source's change is blocked depends on the other sources, so it must be judged again
+ * when they change. Judging all sources after every change would be too slow. This records each
+ * question that one judgement asks about the others, so that `review_queue.ts` can tell when an
+ * answer has changed.
+ */
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { ExistingHosts } from "../grants/rights.ts";

@@ -1,4 +1,7 @@
-/** The alerts about sources that have more than their grants allow, or have lost to another. */
+/**
+ * A source may keep objects that its grants no longer allow, or may have lost a host to another
+ * source. This raises an alert for each of the two cases.
+ */
 import type { Alert } from "../../base/model/alerts.ts";
 import type { SourceStatus } from "./source_events.ts";
 import { isSite } from "./source_rules.ts";

@@ -1,8 +1,8 @@
 /**
- * A new object that loses a conflict enters its source's set, and is served as soon as its rival
- * goes. Some must not be served on their own, such as the new half of a rename. Such a _placeholder_
- * stays a blocked change, and only competes in the union while its stream lasts. If it wins, its
- * source is judged again before anything is published. Does no I/O.
+ * A new object that loses a conflict normally enters its source's set, and is served as soon as the
+ * winner goes. Some must not be served on their own, such as the new half of a rename. Such an
+ * object stays a blocked change, and competes in the merge only as a _placeholder_, while its
+ * stream lasts. If it wins, its source is judged again before anything is published.
  */
 import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
@@ -39,7 +39,7 @@ export function findPlaceholders(
   return losers.filter(isPlaceholder);
 }
 
-/** Returns what a source offers to the union. */
+/** Returns the objects that a source offers to the merge: its served set and its placeholders. */
 export function withPlaceholders(
   served: Collections,
   placeholders: readonly SentObject[],

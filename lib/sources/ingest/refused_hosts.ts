@@ -1,6 +1,7 @@
 /**
- * A source whose entry is refused loses that entry's new hosts to any other source, and so its rules
- * for them. These must stay out of its set, because the union does not know of the entry. No I/O.
+ * A source's ServiceEntry is refused, and another source declares the same host. The first source's
+ * traffic rules for that host must then not be served, but the merge cannot tell, because it never
+ * sees the refused entry. This finds those rules, so that they stay out of the source's set.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** Tracks rejected pushes for the status of a source. */
+/**
+ * A source whose push was rejected keeps its earlier objects, so the status must show that until it
+ * is corrected. This remembers the last rejection of each kind.
+ */
 import { kindByType } from "../../base/model/kind.ts";
 import type { SourceStatus } from "./source_events.ts";
 

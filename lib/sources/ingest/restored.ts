@@ -1,4 +1,8 @@
-/** The sets that sources take from the snapshot which a restart has restored. */
+/**
+ * After a restart, the stored snapshot is served before the sources' files are read, and the two
+ * may differ. This finds the objects that a source owned in that snapshot, so that no owner
+ * changes, and rebuilds a set whose file is lost.
+ */
 import { limitToNames } from "./limit_set.ts";
 import type { SourceSet } from "./received.ts";
 import type { KnownSource } from "./source.ts";

@@ -1,17 +1,21 @@
-/** Decides which sources are judged again after a change: those that have read something of it. */
+/**
+ * A change of one source can block or unblock the objects of others, as when it gives up a host
+ * that they want. Those sources then need a _review_, which judges their objects again. This finds
+ * them by what their last judgement has read, and reviews them together after a short delay.
+ */
 import type { Clock } from "../../base/util/clock.ts";
 import { Readers } from "../../base/util/indexes/readers.ts";
 import type { JudgementInputs } from "./judgement_inputs.ts";
 import type { SourceMerge } from "./source_context.ts";
 
-/** Milliseconds. Many changes share one review. */
+/** The delay of a review, in milliseconds, so that many changes share one. */
 const REVIEW_DELAY = 200;
 
 /** A review can make another placeholder win. This bounds the delay of a publication. */
 const MAX_ROUNDS = 8;
 
 export interface Reviewed {
-  /** Whether it has objects that are blocked or only tolerated. */
+  /** Whether the source has objects that are blocked or only tolerated. */
   readonly hasVerdicts: boolean;
   /** See `placeholders.ts`. */
   readonly hasPlaceholders: boolean;
@@ -41,7 +45,7 @@ export class ReviewQueue<Source extends Reviewed> {
     this.#options = options;
   }
 
-  /** Records what the last judgement of a source has read. */
+  /** Records the questions that the last judgement of a source has asked about the others. */
   judged(source: Source, inputs: JudgementInputs | undefined): void {
     this.#readers.set(source, inputs?.keys ?? new Set());
     if (inputs?.hasPredictions) this.#waiting.set(source, inputs);
@@ -53,7 +57,7 @@ export class ReviewQueue<Source extends Reviewed> {
     this.#due.delete(source);
   }
 
-  /** Soon reviews these sources, and all that the changes so far concern. */
+  /** Schedules a review of these sources, and of the others that the changes so far concern. */
   schedule(sources: Iterable<Source> = []): void {
     for (const source of sources) this.#due.add(source);
     if (this.#isScheduled) return;

@@ -1,5 +1,7 @@
 /**
- * Sites: groups of sources that replicate the same services, such as an HA pair.
+ * Several edges, such as an HA pair, can send the same services, and only one of them must be
+ * served. `receive.from[].site` makes them the members of a _site_, and this chooses its active
+ * member.
  *
  * Members are stored but not served. A site is a source of its own that copies the set of its
  * active member. A failover is therefore an ordinary update: the guard checks it, and the site

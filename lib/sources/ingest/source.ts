@@ -1,4 +1,9 @@
-/** The connection of one source: its stream, its grants, and the admission of its pushes. */
+/**
+ * A source may push objects that exceed its grants, or that conflict with another source's. This
+ * takes the pushes of one source, lets the permitted changes into its set, and records the others
+ * as blocked. It also tracks the source's stream, and expires a source that stays away. The base
+ * class guards, publishes and saves the set.
+ */
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
 import { ActiveStream } from "./active_stream.ts";

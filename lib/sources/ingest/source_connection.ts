@@ -1,4 +1,8 @@
-/** The interface between source streams, inbound or pulled, and the code that keeps their resources. */
+/**
+ * Objects arrive on an edge's stream, from a pulled server or from a registry, and all are kept in
+ * the table of sources (`sources.ts`). Each of them registers there and hands over its pushes
+ * through these interfaces.
+ */
 import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
 import type { SourceGrants } from "../grants/rights.ts";
@@ -35,7 +39,7 @@ export type TakeResult =
   /** The push could not be applied or saved. The source may send it again. */
   | { readonly ok: false; readonly message: string };
 
-/** A source's open stream, as the registry sees it. Dispose it when the stream ends. */
+/** A source's open stream, as the table of sources sees it. Dispose it when the stream ends. */
 export interface SourceConnection extends Disposable {
   readonly name: string;
   /** Patterns of the namespaces that the source may write to. Empty allows all. */
@@ -57,7 +61,7 @@ export interface SourceConnection extends Disposable {
   readonly refusedObjects: ReadonlyMap<string, RefusedObject>;
   /** Sets the listener for changes of `blocks` that no push of this source has caused. */
   onBlocks(listener: () => void): void;
-  /** Records what the cluster of a replica has made of a set. */
+  /** Records which objects of a set the cluster of a replica has blocked or tolerated. */
   setDelivered(
     collections: SourceSet["collections"],
     blocked: readonly BlockedObject[],
@@ -84,13 +88,13 @@ export interface SourceConnector {
   refusal?(source: SourceStreamInfo): string | undefined;
 }
 
-/** The registry as the host of the `include` entries sees it. */
+/** The table of sources, as the entries of `include` use it. */
 export interface PullConnector extends SourceConnector {
   connect(source: SourceStreamInfo): ManagedConnection | { readonly refused: string };
   has(name: string): boolean;
 }
 
-/** Whether the registry accepted the source. */
+/** Whether the table of sources has accepted the stream. */
 export function isConnection(
   result: ReturnType<SourceConnector["connect"]>,
 ): result is SourceConnection {

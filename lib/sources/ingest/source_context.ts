@@ -1,4 +1,7 @@
-/** The services that the table of sources provides to each source. */
+/**
+ * The table of sources (`sources.ts`) needs the publisher and the merge, and each source in it
+ * needs the table. These interfaces say what each may call.
+ */
 import type { Clock } from "../../base/util/clock.ts";
 import type { HoldEvent, OfferOptions } from "../../core/publish/types.ts";
 import type { StoredSource } from "./received.ts";
@@ -75,9 +78,12 @@ export interface SourceContext<Source> extends SourceServices {
   readonly expired: (source: Source) => void;
   /** Called when the set or connection of a source changes, so that its site can be updated. */
   readonly changed: (source: Source) => void;
-  /** Called with what a judgement of the source has read, or undefined if it needs none. */
+  /**
+   * Called with the questions that a judgement of the source has asked, or undefined if it needs
+   * none.
+   */
   readonly judged: (source: Source, inputs: JudgementInputs | undefined) => void;
-  /** Has a source judged again soon, with all that the changes so far concern. */
+  /** Schedules a review of the source, and of the others that the changes so far concern. */
   readonly outdated: (source: Source) => void;
   readonly siteOf: (member: Source) => Source | undefined;
   /** The maximum size of one source's set, in bytes. */

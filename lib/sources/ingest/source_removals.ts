@@ -1,4 +1,8 @@
-/** Removes sources from the table of sources, from what is served, and from the store. */
+/**
+ * A source goes when the operator forgets it, when it has been away too long, or when the
+ * configuration no longer allows it. This removes it from the table of sources, from the served
+ * objects and from the store. Only a removal by the configuration has to pass the guard.
+ */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import type { ActionOutcome } from "../../core/publish/types.ts";
 import { countByKind } from "./limit_set.ts";

@@ -1,4 +1,8 @@
-/** The resources of one source: its accepted and held sets, their offers and their persistence. */
+/**
+ * The guard may hold a source's newest set because it loses too much, and the last accepted set
+ * then stays served. This keeps both sets of one source, offers the right one to the publisher, and
+ * saves them. Publishing waits for the save, so that a restart does not serve less than before.
+ */
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { SourceSet, SourceState, StoredSource } from "./received.ts";
 import { HostCompletion } from "./host_completion.ts";
@@ -39,14 +43,14 @@ export abstract class SourceResources {
   #namedBy: string | undefined;
   #grantedHosts: readonly string[];
   #set: SourceSet;
-  /** Differs from `#set` during a hold. */
+  /** The last set that passed the guard. It differs from `#set` during a hold. */
   #accepted: SourceSet;
   #held: boolean;
   #leaving: boolean;
   #start: EmptyStart;
   /** Holds only the stream that `#start` follows, and lets it be collected once it has ended. */
   #followed = new WeakSet<ActiveStream>();
-  /** They are offered with the set, but not saved. */
+  /** Blocked objects that are offered with the set, but not saved. See `placeholders.ts`. */
   #placeholders: readonly SentObject[] = [];
   #retired = false;
   #site: string | undefined;
@@ -96,7 +100,7 @@ export abstract class SourceResources {
     return this.#guarded.held;
   }
 
-  /** Whether the hold is that of a box that started empty. */
+  /** Whether the guard holds the set because the source's edge has started without its objects. */
   get holdsEmptyStart(): boolean {
     return this.#held && this.#start.holdsAnyLoss;
   }

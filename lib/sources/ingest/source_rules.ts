@@ -1,4 +1,8 @@
-/** Looks up the configured policy of an inbound source, a pulled source or a site. */
+/**
+ * A source's namespaces and grants come from `receive.from` if it connects to this instance, and
+ * from `include` if it is pulled. This tells the kinds of source apart by their names, and looks up
+ * the settings of each.
+ */
 import { SITE_SCHEME } from "../../base/model/fleet.ts";
 import { sourceRule } from "../../base/model/identity_pattern.ts";
 import type { ReceiveSettings, SourceRule, SourceSettings } from "../../base/model/settings.ts";

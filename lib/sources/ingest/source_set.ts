@@ -1,4 +1,7 @@
-/** Pure functions that apply pushes to a source's resource set and inspect it. */
+/**
+ * A source's _set_ has all its objects by kind, with the versions that the source gave them. These
+ * pure functions apply a push to a set, and inspect the result.
+ */
 import { kindByType, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { Collection } from "../../core/snapshot/collection.ts";

@@ -1,7 +1,8 @@
 /**
- * Tracks each source's permissions, resources and connection. Resources
- * survive disconnections and restarts. A source that is dropped from the configuration is removed,
- * subject to the guard.
+ * A source is an edge that pushes to this instance, a registry or a pulled server. All its objects
+ * together are its _set_, which stays served across disconnections and restarts. This is the table
+ * of all sources: it restores their sets, applies their permissions and registers their streams. A
+ * source that is dropped from the configuration is removed, subject to the guard.
  */
 import type { Suggest } from "../../base/util/shell.ts";
 import type { ActionOutcome, Hold } from "../../core/publish/types.ts";
@@ -204,15 +205,18 @@ export class Sources implements PullConnector, AsyncDisposable {
   }
 
   /**
-   * Soon judges again the sources that the union's changes concern. `names` are judged in any
-   * case, with the members of a site.
+   * Schedules a review of the sources that the merge's changes concern. `names` are reviewed in any
+   * case, and a site with its members.
    */
   review(names: Iterable<string> = []): void {
     if (this.#sources.size === 0) return;
     this.#reviews.schedule([...names].flatMap((name) => this.#servedAs(name)));
   }
 
-  /** Call it before each publication. See {@link ReviewQueue.reviewWinners}. */
+  /**
+   * Reviews at once the sources that must not be published as they are. Call it before each
+   * publication. See {@link ReviewQueue.reviewWinners}.
+   */
   reviewWinners(): void {
     this.#reviews.reviewWinners();
   }

@@ -1,4 +1,8 @@
-/** Detects disconnected sources whose resources are served in place of a connected source's. */
+/**
+ * A disconnected source's objects stay served. If it has been replaced by a source with another
+ * name, they hide the new one's objects. This raises an alert for that, and for an HA pair whose
+ * only connected member has not synced.
+ */
 import { forgetArguments, plainCommand, type Suggest } from "../../base/util/shell.ts";
 import { quote } from "../../core/convert/rules/names.ts";
 import type { SourceStatus } from "./source_events.ts";

@@ -1,6 +1,8 @@
 /**
- * Recognizes an `include` entry whose address or name was edited, which gives it a new source name.
- * An `xds` entry is exempt, because the next server need not answer for every kind.
+ * An entry of `include` gets a new source name when its address or name is edited, which would look
+ * like the loss of all its services. This finds the entry that continues the old one, so that it
+ * takes over the objects. An `xds` entry is exempt, because the next server need not answer for
+ * every kind.
  */
 import type { SourceSettings } from "../../base/model/settings.ts";
 import { coversNames } from "./limit_set.ts";

@@ -1,4 +1,9 @@
-/** Decides when one stream of a source has delivered its complete state. */
+/**
+ * Warm-up and the failover of an HA pair must wait until a source has sent all its objects, but no
+ * protocol marks that moment. This counts a stream as synced once it has answered for every
+ * requested kind. Some servers ignore the kinds that they lack, so silence after the ServiceEntries
+ * can also end the wait.
+ */
 import { kindByType } from "../../base/model/kind.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import { Expiry } from "./expiry.ts";

@@ -1,4 +1,8 @@
-/** Keeps the addresses of tunnelled objects out of what is served, whether or not tunnels are on. */
+/**
+ * An edge marks the objects that are reached through its tunnel, and their endpoints are addresses
+ * of its private network. Those must never be served, even while tunnels are off. This passes each
+ * marked object to the receiver's tunnels for conversion, and refuses it if that is not possible.
+ */
 import type { BlockCause } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { hasStandIn, isMarked, TUNNEL_KINDS, TUNNELS_OFF } from "../../sites/tunnel/marks.ts";
@@ -79,7 +83,10 @@ export function* screenPush(
   return { ...push, resources, ...(refused.length > 0 && { refused }) };
 }
 
-/** Gives objects with stand-ins no version, so that the source names their hosts again. */
+/**
+ * Returns the versions for a stream that resumes. Objects with stand-in addresses get none, so that
+ * the source sends their real addresses again.
+ */
 export function versionsForTunnel(set: SourceSet, collection: string): Record<string, string> {
   const versions = initialVersions(set, collection);
   const kind = kindByCollection(collection)?.kind ?? "";

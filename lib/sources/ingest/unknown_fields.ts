@@ -1,4 +1,8 @@
-/** Judges the fields that the protos lack, before the receiver encodes an object again. */
+/**
+ * A confined source needs a grant for fields that this release's protos lack. The receiver encodes
+ * a tunnelled object again, which drops such fields, so this checks them on the object as it was
+ * sent.
+ */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";

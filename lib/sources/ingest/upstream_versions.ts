@@ -1,4 +1,8 @@
-/** An immutable, structurally shared map from resource name to the version a source assigned. */
+/**
+ * A source that reconnects is told the version that it gave each object, so that it sends only
+ * changes. This immutable map keeps those versions by name, and a small push does not have to copy
+ * it.
+ */
 
 /** Changes are merged into the base once they exceed both this count and 1/64 of the base. */
 const MIN_OVERLAY_SIZE = 64;

@@ -1,4 +1,7 @@
-/** Gives the TCP services of confined sources their virtual IPs. */
+/**
+ * A TCP service without a virtual IP captures its port for every destination, which a confined
+ * source must not do. This gives such a ServiceEntry an address of its own.
+ */
 import { Buffer } from "node:buffer";
 import { isIPv6 } from "node:net";
 import {

@@ -1,6 +1,7 @@
 /**
- * Warm-up: after a start without stored state, withholds discovery responses until the expected
- * sources have synced or their time limit has passed.
+ * After a start without stored state, this instance lacks the objects of its sources, and a peer
+ * that was answered would delete them. _Warm-up_ withholds discovery responses until the expected
+ * sources have synced, or their time limit has passed.
  */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import { formatNames } from "../../core/convert/rules/names.ts";

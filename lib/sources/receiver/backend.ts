@@ -1,6 +1,7 @@
 /**
- * The interface between a receiver and the place where its sources' resources go. A single receiver
- * merges them into its snapshots. A replica has only some sources, so it writes each to its cluster.
+ * A receiver runs alone, or as one of several replicas. A single receiver merges its sources'
+ * objects into its own snapshots. A replica has only some sources, so it writes the objects of each
+ * to its cluster. The streams and the daemon use either through the interfaces in this file.
  */
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
 import type { StreamLabel } from "../../core/server/session/duplicate_streams.ts";
@@ -45,7 +46,7 @@ export interface DeliveryState {
   readonly resolvedAtSite?: ReadonlySet<string> | undefined;
 }
 
-/** The objects that the destination does not have as one call of {@link Delivery.update} asked. */
+/** The objects of one call of {@link Delivery.update} that the cluster has not taken as sent. */
 export type DeliveryReport = readonly BlockedObject[];
 
 /** `tolerated` has the objects that stay although they exceed the source's grants. */
@@ -99,7 +100,7 @@ export interface Admission {
 }
 
 export interface ReceiverBackend extends Admission {
-  /** For the status and the metrics. */
+  /** The name of the back end in the status and the metrics. */
   readonly name: "single" | "replica";
   /** False if a source that has left this process may be connected to another. */
   readonly hasAllSources: boolean;
@@ -107,10 +108,12 @@ export interface ReceiverBackend extends Admission {
   readonly publishesSources: boolean;
   /** Replaces these settings of `receive`. */
   readonly overrides: Pick<ReceiveSettings, "keep" | "warmup">;
-  /** Why edges should not be sent to this process now. */
+  /** The reason why edges should not be sent to this process now, if there is one. */
   readonly whyNotReady: string | undefined;
 
-  /** Returns what runs in place of a configured sink, if the back end delivers through it. */
+  /**
+   * Returns the sink that runs in place of a configured one, if the back end delivers through it.
+   */
   sinkFor(config: SinkSettings): Sink | undefined;
 
   /** Judges objects without writing them. Absent if the merge of this process judges them. */

@@ -41,7 +41,7 @@ export interface Delivered {
   readonly readers?: Readers;
 }
 
-/** Those who get a service from an instance. */
+/** The sinks and clients that get a service from an instance. */
 export interface Readers {
   readonly sinks: readonly string[];
   /** Whether an istiod or Pilot has connected to the instance for it. */

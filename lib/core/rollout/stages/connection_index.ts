@@ -1,6 +1,7 @@
 /**
- * Finds the objects that a host, name or workload label connects into one group. An update takes
- * time only for what has changed.
+ * Objects that share a host, a name or a workload label go through their stages as one group.
+ * Reading every object to find that group would make each edit slow, so this indexes the objects by
+ * those keys. An update takes time only for what has changed.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../base/model/blocks.ts";

@@ -1,4 +1,9 @@
-/** Runs the stages of each wave that has an istiod as a peer. Other waves cost nothing. */
+/**
+ * An edit of a route together with its subsets and endpoints can fail requests, because proxies get
+ * the parts at different times. istiods are therefore served such an edit in stages, each of which
+ * ends with their ACKs and a pause. This runs the stages of each wave that has an istiod: it polls
+ * the ACKs, saves the progress, and reports the objects that wait. Other waves cost nothing.
+ */
 import type { Clock } from "../../../base/util/clock.ts";
 import { type SlicedTask, type Slices, systemSlices } from "../../../base/util/slices.ts";
 import { type BlockedObject, Blocks, keyOf } from "../../../base/model/blocks.ts";
@@ -30,7 +35,7 @@ export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly onReport: (sources: ReadonlySet<string>) => void;
 }
 
-/** The parts that save what a wave is served after a restart. */
+/** The two parts that save a snapshot with which a wave may start after a restart. */
 type Saving = "publisher" | "rollout";
 
 const NO_OBJECTS: readonly BlockedObject[] = [];
@@ -71,7 +76,7 @@ export class IstiodStages implements Disposable {
     this.#recorder = new StageRecorder({ file, slices, waves: () => this.#records() });
   }
 
-  /** Await it before the first publication. */
+  /** Reads the stages of the previous run. Await it before the first publication. */
   async restore(): Promise<void> {
     const { clock } = this.#options;
     for (const stored of await this.#recorder.load()) {
@@ -125,7 +130,7 @@ export class IstiodStages implements Disposable {
     return this.#bySource.of(source);
   }
 
-  /** Call it with each push to an istiod. */
+  /** Registers an istiod's stream. Call it with each push to an istiod. */
   serves(stream: IstiodStream): void {
     if (this.#istiods.has(stream)) return;
     const isFirst = !this.#istiods.hasAny(stream.wave);
@@ -143,7 +148,10 @@ export class IstiodStages implements Disposable {
     else this.#settle();
   }
 
-  /** Takes the snapshot of each wave, and returns what differs for the istiods. */
+  /**
+   * Takes the snapshot of each wave. Returns the istiods' snapshot for each wave that is in a
+   * stage.
+   */
   follow(snapshots: ReadonlyMap<number, Snapshot>): ReadonlyMap<number, Staged> {
     for (const [number, { planning }] of this.#waves) {
       if (snapshots.has(number)) continue;
@@ -172,7 +180,7 @@ export class IstiodStages implements Disposable {
     await this.#recorder.save();
   }
 
-  /** Leaves the file as it is, although the streams then close. */
+  /** Stops the stages. `stages.state` stays as it is, although the streams then close. */
   [Symbol.dispose](): void {
     this.#end.abort();
     for (const { planning } of this.#waves.values()) planning?.stop();
@@ -208,7 +216,10 @@ export class IstiodStages implements Disposable {
     return wave;
   }
 
-  /** If one time slice is not enough, the istiods keep what they have until the plan is made. */
+  /**
+   * Plans the next stage. If that takes more than one time slice, the istiods keep their objects
+   * meanwhile.
+   */
   #plan(wave: Wave, snapshot: Snapshot, input: StageInput): void {
     const { clock, refresh } = this.#options;
     const { stages } = wave;
@@ -248,7 +259,10 @@ export class IstiodStages implements Disposable {
     return stages;
   }
 
-  /** Waits until the wave's istiods have their objects, which the indexing would delay. */
+  /**
+   * Builds the index of a wave, but only once its istiods have their objects, which that would
+   * delay.
+   */
   async #prepare(wave: number, stages: WaveStages): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#end;

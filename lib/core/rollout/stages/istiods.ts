@@ -1,4 +1,8 @@
-/** Knows which istiods a wave has, or expects back. It has no I/O or clock. */
+/**
+ * A stage may end only when every istiod of its wave has it, including one that has just
+ * disconnected and may be restarting. This tracks the connected istiods of each wave, how long an
+ * absent one is awaited, and how long its proxies then get to reconnect. It has no I/O or clock.
+ */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Collection } from "../../snapshot/collection.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";

@@ -1,4 +1,7 @@
-/** Lists the changes that are made while no istiod is connected. Does no I/O. */
+/**
+ * While no istiod is connected, proxies keep their old routes and endpoints. This lists the objects
+ * that change meanwhile as `staged`, so that `status --wait` does not call them delivered.
+ */
 import type { BlockCause, BlockedObject } from "../../../base/model/blocks.ts";
 import { changesOf } from "../../snapshot/changes_of.ts";
 import { STAGED_KINDS } from "../../safety/stages/objects.ts";

@@ -1,4 +1,8 @@
-/** Keeps `stages.state` current. It encodes the file in time slices, one version at a time. */
+/**
+ * A restart in the middle of an edit must continue its stages, or istiod would get the final
+ * objects at once. This saves the current stage of each wave in `stages.state`. It encodes the file
+ * in time slices, one version at a time, and only if its content has changed.
+ */
 import type { Slices } from "../../../base/util/slices.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import type { StateFile } from "../../store/state_file.ts";
@@ -22,7 +26,7 @@ export interface StageRecorderOptions {
 
 export class StageRecorder {
   readonly #options: StageRecorderOptions;
-  /** Identifies the content of the file. Undefined for that of another process. */
+  /** Identifies the content of the file. Undefined while it is that of an earlier process. */
   #saved: string | undefined = "";
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;

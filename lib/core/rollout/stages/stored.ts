@@ -1,9 +1,12 @@
-/** The content of `stages.state`, with which a restart continues the stages of each wave. */
+/**
+ * During a stage, istiod is served some objects in another form than its wave's snapshot has. A
+ * restart needs those objects to continue, and this defines their form in `stages.state`.
+ */
 import { Buffer } from "node:buffer";
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Replacement } from "../../safety/stages/replacements.ts";
 
-/** An object that istiod is served in another form than its wave's snapshot has. */
+/** The form in which istiod is served an object during a stage. */
 export interface Substitute extends Replacement {
   /** The remote source that had the object before the change. */
   readonly source: string | undefined;

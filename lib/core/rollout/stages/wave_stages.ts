@@ -1,6 +1,9 @@
 /**
- * Takes what one wave's istiods are served to each new snapshot, in stages where a route changes.
- * It has no I/O or clock. Its generators yield after each group or object, for time slices.
+ * A wave has a new snapshot, but its istiods must not get a changed route in one step. This
+ * computes the snapshot that they are served instead, with each group of related hosts in its
+ * current stage, and moves a group on when its pause is over. `core/safety/stages/` decides what
+ * each stage contains. There is no I/O or clock here, and the generators yield after each group or
+ * object, for time slices.
  */
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { sourceLabel } from "../../convert/source_label.ts";
@@ -41,7 +44,10 @@ export interface StageInput {
 
 /** A stage's pause counts only from the time at which every istiod has it. */
 interface Timing {
-  /** The end of the pause for the stager, whose time stops before it until the pause is over. */
+  /**
+   * The end of the pause, as the stager has computed it. The stager is given an earlier time until
+   * the pause is really over.
+   */
   readonly due: number;
   readonly length: number;
   servedAt: number;
@@ -57,9 +63,9 @@ interface Run {
   readonly timing: Timing;
 }
 
-/** What the istiods are served. */
+/** The snapshot that a wave's istiods keep while its next stage is being planned. */
 interface Serving {
-  /** The snapshot that the wave has. */
+  /** The wave's newest snapshot. */
   readonly wanted: Snapshot;
   readonly served: Snapshot;
   readonly blocks: readonly BlockedObject[];
@@ -79,7 +85,7 @@ export class WaveStages {
   /** Set from {@link hold} until the end of the running {@link advance}. */
   #held: Serving | undefined;
 
-  /** `resumed` is what an earlier process served in place of the objects of `snapshot`. */
+  /** `resumed` has the objects that an earlier process served in place of those of `snapshot`. */
   constructor(snapshot: Snapshot, resumed: readonly Substitute[] = []) {
     this.#wanted = snapshot;
     this.#substitutes = new Map(resumed.map((one) => [keyOf(one), one]));
@@ -87,7 +93,7 @@ export class WaveStages {
     this.#isResumed = resumed.length > 0;
   }
 
-  /** Equal to the last snapshot unless a stage is running. */
+  /** The snapshot for the istiods. It is the wave's own, unless a stage is running. */
   get served(): Snapshot {
     return this.#held?.served ?? this.#served;
   }
@@ -113,7 +119,7 @@ export class WaveStages {
   }
 
   /**
-   * Takes the wave's snapshot, and moves on from each stage whose pause is over. What is served
+   * Takes the wave's snapshot, and moves on from each stage whose pause is over. {@link served}
    * changes only in the last step. Calls must not overlap.
    */
   *advance(wanted: Snapshot, input: StageInput): Generator<void, void> {

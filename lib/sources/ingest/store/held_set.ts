@@ -1,6 +1,7 @@
 /**
- * Packs a source's held set into its accepted set under prefixed kinds, so that one file and one
- * journal record update both atomically.
+ * While the guard holds a source's newest set, both that and the accepted set must be stored, and a
+ * crash must not separate them. This packs the held set into the accepted one under prefixed kinds,
+ * so that one file and one journal record update both.
  */
 import type { SourceSet, SourceState } from "../received.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Opens the store for the resource sets of sources. If the folder is not writable, falls back to
- * memory, seeded from whatever is still readable, until the folder becomes writable.
+ * The store's folder may be unwritable at startup, and sources must be served all the same. This
+ * opens their store on disk if it can. Otherwise it keeps their sets in memory, starting with those
+ * that are still readable, until the folder becomes writable.
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { Finding } from "../../../base/model/finding.ts";

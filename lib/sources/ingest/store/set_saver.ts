@@ -1,4 +1,8 @@
-/** Saves the state of one source, and bounds how long publishing and the ACK wait for that. */
+/**
+ * A source's push is saved before it is published and acknowledged, but a slow or failing disk must
+ * not stop either. This saves the state of one source, retries after a failure, and limits how long
+ * publishing and the ACK wait.
+ */
 import type { Backoff } from "../../../base/util/backoff.ts";
 import type { Clock } from "../../../base/util/clock.ts";
 import { Saver } from "../../../core/store/saver.ts";

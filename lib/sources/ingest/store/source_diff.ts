@@ -1,5 +1,6 @@
 /**
- * Computes the difference between two resource sets of a source, so that only changes are written.
+ * A source with many objects usually changes few of them. This computes the difference between two
+ * of its sets, so that only the changes are written.
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import type { Resource } from "../../../base/model/resource.ts";

@@ -1,4 +1,7 @@
-/** Writes a source file in full once, then appends changes to it. */
+/**
+ * Rewriting a source's file for every push would be slow for a large set. This writes the file in
+ * full once, and then appends each change as a record, until the records are too large.
+ */
 import type { FileSystem, WritableFile } from "../../../core/store/file_system.ts";
 import type { StoreFolder } from "../../../core/store/store_folder.ts";
 import type { StoredSource } from "../received.ts";

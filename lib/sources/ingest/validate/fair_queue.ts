@@ -1,6 +1,7 @@
 /**
- * A fair queue for work items of very different sizes. Large items do not delay small ones and are
- * not starved, and one producer's backlog does not delay the others.
+ * All sources share the validation workers, and their pushes differ greatly in size. In this queue,
+ * large items do not delay small ones and are not starved, and one producer's backlog does not
+ * delay the others.
  */
 
 interface QueueEntry<T> {

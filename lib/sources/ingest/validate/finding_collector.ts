@@ -1,4 +1,7 @@
-/** Collects a bounded list of a push's findings, and formats the rejection for the operator. */
+/**
+ * A push can have thousands of invalid objects, and its NACK has room for a few. This collects a
+ * bounded list of its findings, and formats the rejection for the source's operator.
+ */
 import type { Finding } from "../../../base/model/finding.ts";
 
 /** The maximum number of findings kept per push and severity. */

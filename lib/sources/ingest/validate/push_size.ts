@@ -1,4 +1,7 @@
-/** Limits the decoded size of a push and of each object in it, before any of it is decoded. */
+/**
+ * A push of a few megabytes can decode to enough objects to exhaust the memory. This measures a
+ * push and each object in it before any is decoded, and refuses those over the limits.
+ */
 import {
   type DecodedSize,
   describeExcess,

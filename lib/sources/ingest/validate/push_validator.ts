@@ -1,4 +1,7 @@
-/** Sends pushes from the main thread to a validation worker, replacing it if it fails or hangs. */
+/**
+ * Validating a large push would block the thread that serves peers. This sends pushes to a worker,
+ * and replaces a worker that fails or hangs. Small pushes are validated in place.
+ */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { WorkerClient, WorkerError } from "../../../base/util/worker_client.ts";
 import type * as validation from "./validate_push.ts";

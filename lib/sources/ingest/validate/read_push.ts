@@ -1,4 +1,7 @@
-/** Decodes MCP pushes, and delta and state-of-the-world xDS, into one form. */
+/**
+ * A source can push over MCP, delta xDS or state-of-the-world xDS. This decodes all three into one
+ * form, so that validation need not know the protocol.
+ */
 import { Buffer } from "node:buffer";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { quote } from "../../../core/convert/rules/names.ts";

@@ -1,4 +1,8 @@
-/** Validates a push from a source. MCP rejects a push as a whole, unless both ends agree otherwise. */
+/**
+ * A source may send objects that istiod would reject, or that lie outside its namespaces. This
+ * validates each object of a push. One invalid object rejects the whole push, as MCP demands,
+ * unless the source has agreed to verdicts on single objects.
+ */
 import type { Finding } from "../../../base/model/finding.ts";
 import { isTrigger } from "../../../base/model/kind.ts";
 import { WireError } from "../../../base/wire/wire_error.ts";

@@ -1,4 +1,8 @@
-/** The back end of a single receiver, and of every instance that is no receiver: its own snapshots. */
+/**
+ * A single receiver keeps all its sources in its own store, so it needs no Lease and asks no
+ * cluster. This is its back end, which reports the fleet, the shared hosts and the tunnels from the
+ * state of this process. An instance that is no receiver uses it too.
+ */
 import type { Sources } from "../../ingest/sources.ts";
 import type { SharedHost } from "../../../base/model/fleet.ts";
 import type { ReceiveSettings } from "../../../base/model/settings.ts";
@@ -99,7 +103,10 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
     return this.#options.receiver.tunnelling?.routes.endpoints.of(published) ?? published;
   }
 
-  /** The box in the last report stands in for one without a stream, also after a restart. */
+  /**
+   * Returns the edge whose tunnel is served: the one with the open stream, or else the one that has
+   * last reported, also before a restart.
+   */
   placementOf(source: string): TunnelPlacement {
     const connected = this.#options.receiver.listener.boxOf(source);
     return {

@@ -1,4 +1,8 @@
-/** Keeps the last contact and report of each source of a single receiver, also across restarts. */
+/**
+ * `pinnace fleet` shows when each site was last heard from, and what it last reported, even if it
+ * has since disconnected. This keeps both for each source of a single receiver, and saves them
+ * across restarts.
+ */
 import { type Clock, waitAtMost } from "../../../base/util/clock.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { monotonicTimeOf, timestampOf } from "../../../base/util/monotonic_time.ts";

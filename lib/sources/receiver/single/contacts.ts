@@ -1,4 +1,8 @@
-/** The sources of a single receiver, as its fleet shows them. */
+/**
+ * `pinnace fleet` lists every site of a receiver, including those that are away, refused, or
+ * expected but never seen. This builds that list for a single receiver, from its sources, its
+ * contact book and its tunnels.
+ */
 import { monotonicClock } from "../../../base/util/clock.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { timestampOf } from "../../../base/util/monotonic_time.ts";

@@ -1,8 +1,8 @@
 /**
- * A single receiver acknowledges a push before it publishes it, and so before a stage could be
- * reported. In between, it lists the changed rules as staged, or `status --wait` at the edge could
- * return before the first stage. While its istiod is away, it lists every changed object, because
- * proxies still use the old endpoints.
+ * A single receiver acknowledges a push before it publishes it, so `status --wait` at the edge
+ * could return before the first stage of a route's edit begins. This lists the changed rules as
+ * staged until the real stages are reported. While istiod is away, it lists every changed object,
+ * because proxies still use the old endpoints.
  */
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Clock } from "../../../base/util/clock.ts";

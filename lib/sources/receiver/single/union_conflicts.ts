@@ -1,4 +1,9 @@
-/** Tells the sources of a single receiver how their objects fare, and for which that has changed. */
+/**
+ * A single receiver merges the objects of all sources, and each source must learn which of its own
+ * are not served. This collects for one source the conflicts that it has lost, and the objects that
+ * wait or that a cluster has refused. It also reports which sources a change concerns, so that only
+ * those are judged again.
+ */
 import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
 import type { BlockedObject } from "../../../base/model/blocks.ts";
 import { conflictBlock } from "../../merge/hidden.ts";

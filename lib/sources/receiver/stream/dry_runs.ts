@@ -1,4 +1,8 @@
-/** Serves the dry runs of `pinnace check`. Each source gets about the resources of one stream. */
+/**
+ * `pinnace check` sends an edge's objects to ask what the receiver would do with them. This
+ * validates the objects and has them judged. It limits and paces the calls, so that a source can
+ * use about as much time and memory with them as with one stream.
+ */
 import type { Clock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { Semaphore } from "../../../base/util/semaphore.ts";
@@ -32,7 +36,7 @@ export interface DryRunsOptions {
   readonly clock: Clock;
 }
 
-/** The calls that run or wait. Each keeps its request in memory. */
+/** The limits on the calls that run or wait. Each keeps its request in memory. */
 const MAX_CALLS = { total: 16, perSource: 4 };
 
 /** A source's next call waits this long for each object of its last, in milliseconds. */
@@ -43,7 +47,7 @@ interface Queue {
   calls: number;
 }
 
-/** Disposing it ends the rests. */
+/** Serves the dry runs of all sources. Disposing it ends the waits between their calls. */
 export class DryRuns implements Disposable {
   readonly #options: DryRunsOptions;
   readonly #queues = new Map<string, Queue>();

@@ -1,6 +1,7 @@
 /**
- * The receiver's listener: a separate gRPC server and port that serves MCP's ResourceSink to
- * sources.
+ * Edges push to a port of their own, `receive.address`, which has other credentials than the
+ * discovery ports. This opens that port and its gRPC server with MCP's ResourceSink, and reopens or
+ * closes it to match the settings.
  */
 import { acceptsBearerTokens } from "../../../base/model/access.ts";
 import { boundsOf } from "../../../base/model/bounds.ts";
@@ -109,7 +110,7 @@ export class ReceiverListener implements AsyncDisposable {
     return nameTunnel(identity, this.#open.access.from);
   }
 
-  /** Returns the box that has the open stream of a source. */
+  /** Identifies the edge process that has the open stream of a source. */
   boxOf(source: string): Box | undefined {
     return this.#open?.receiver.boxOf(source);
   }

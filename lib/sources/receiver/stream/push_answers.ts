@@ -1,4 +1,9 @@
-/** Answers the accepted pushes of a stream. On a replica, that waits for the cluster. */
+/**
+ * A single receiver answers a push once it is saved, but a replica must wait for its cluster, which
+ * may block some objects. This sends the answers to the accepted pushes of one stream at the right
+ * time. An edge of 0.2.0 learns of blocked objects only from NACKs, so it is asked to push again
+ * when they change.
+ */
 import type { Status } from "../../../base/wire/messages.ts";
 import type { Delivery } from "../backend.ts";
 import type { SourceConnection } from "../../ingest/source_connection.ts";
@@ -32,7 +37,10 @@ const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
 export class PushAnswers {
   readonly #options: PushAnswersOptions;
-  /** Only the kinds that this stream has delivered. The stored ones may be outdated. */
+  /**
+   * The source's objects, of only the kinds that this stream has delivered. The stored ones may be
+   * outdated.
+   */
   #collections: Collections = new Map();
   /** The unanswered pushes in order of arrival, each with the number of its group. */
   #waiting: { readonly head: PushHead; readonly group: number }[] = [];

@@ -1,7 +1,7 @@
 /**
- * Admits the pushes of all sources to the store in batches. Publishing waits while any push is being
- * saved, so an unbroken series of saves would hold it up for good. A push that waits here has not
- * started to use up its time to be saved.
+ * Publishing waits while any push is being saved, so an unbroken series of saves from many sources
+ * would hold it up for good. This admits their pushes to the store in batches, between which a
+ * publication can happen. A push that waits here has not started to use up its time to be saved.
  */
 
 /** The pushes that are admitted before all of them must have finished. */

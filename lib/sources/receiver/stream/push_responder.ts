@@ -1,4 +1,7 @@
-/** Sends the ACKs and NACKs of one stream, and delays repeated NACKs. */
+/**
+ * Some sources send a rejected push again at once, which would loop as fast as both ends can. This
+ * sends the ACKs and NACKs of one stream, and delays repeated NACKs.
+ */
 import type { McpSinkMachine } from "../../../core/protocol/mcp/sink.ts";
 import type { PushHead } from "../../ingest/received.ts";
 import type { Clock } from "../../../base/util/clock.ts";

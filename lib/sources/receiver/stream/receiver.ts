@@ -1,4 +1,9 @@
-/** The MCP ResourceSink service. Identifies and authorizes each source, and tracks its streams. */
+/**
+ * An edge, or any other MCP source, dials this instance and opens a ResourceSink stream to push its
+ * objects. This names and authorizes the source, decides between two streams that have the same
+ * name, and runs a `ReceiverStream` for each one that it accepts. It also answers the calls of
+ * `pinnace check`.
+ */
 import { RESOURCE_SINK_PATH } from "../../../core/server/services/method_paths.ts";
 import {
   ADMISSION_PATH,
@@ -124,7 +129,7 @@ export class Receiver implements AsyncDisposable {
     return [...this.#live.values()];
   }
 
-  /** Returns the box that has the open stream of a source. */
+  /** Identifies the edge process that has the open stream of a source. */
   boxOf(source: string): Box | undefined {
     const stream = this.#bySource.get(source);
     const label = stream && labelOf(stream);

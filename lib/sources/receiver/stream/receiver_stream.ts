@@ -1,4 +1,8 @@
-/** Handles one inbound ResourceSink stream. Each push is validated and saved before its ACK. */
+/**
+ * A source takes an ACK to mean that its push is safe at the receiver. This runs one inbound
+ * ResourceSink stream: it requests the collections, and has each push validated and saved before it
+ * answers. Heartbeats and reports bypass the queue of pushes.
+ */
 import { hasFeature, RETAINS_HEADER, WITHHELD_HEADER } from "../../../base/model/stream_headers.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatHostPort, unmapAddress } from "../../../base/util/host_port.ts";

@@ -1,11 +1,15 @@
-/** Takes the reports of one stream. They bypass the queue of pushes, and get no answer. */
+/**
+ * Besides its objects, an edge sends reports on its own health over the same stream, for `pinnace
+ * fleet`. This takes those reports at a limited rate. They bypass the queue of pushes, and get no
+ * answer.
+ */
 import type { Clock } from "../../../base/util/clock.ts";
 import { TokenBucket } from "../../../base/util/token_bucket.ts";
 import { MAX_REPORT_BYTES, parseReport } from "../../../sites/fleet/report.ts";
 import { REPORT_COLLECTION, type SiteReport } from "../../../base/model/fleet.ts";
 import { readResourcesHead } from "../../../base/wire/resources_head.ts";
 
-/** Above the rate at which an edge sends. */
+/** The rate limit of reports, which is above the rate at which an edge sends them. */
 const RATE = { burst: 5, perSecond: 0.5 };
 const MAX_MESSAGE_BYTES = MAX_REPORT_BYTES + 256;
 

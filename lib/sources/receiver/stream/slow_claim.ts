@@ -1,8 +1,9 @@
 /**
- * Keeps an edge waiting while its claim is queued, as when a replica takes over from another. An
- * edge gives up on a silent stream after 5 s, but allows its heartbeat on top for a message that
- * has begun to arrive. A whole message would not do: an edge takes a receiver that has answered
- * and requested nothing for current, and would release the next wave.
+ * A replica must take a source's Lease before it answers the stream, which can be slow when it
+ * takes over from another. An edge gives up on a silent stream after 5 s, but adds its heartbeat
+ * interval once a message has begun to arrive, so this sends the beginning of one. A whole message
+ * would not do: an edge takes a receiver that has answered and requested nothing for current, and
+ * would release the next wave.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import type { PushStream } from "../../../core/net/grpc/push_stream.ts";

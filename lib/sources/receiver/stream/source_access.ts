@@ -1,4 +1,7 @@
-/** Authenticates and authorizes streams on the `receive` port. */
+/**
+ * The tokens and rules of `receive` can change while its port is open. This keeps the current ones,
+ * watches the token files, and authenticates and authorizes the streams on that port.
+ */
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { ListenersOptions } from "../../../core/net/listen/listeners.ts";
 import { expandAddress } from "../../../core/config/settings/expand_address.ts";

@@ -1,6 +1,7 @@
 /**
- * The state of an inbound source that is kept between its streams: unsupported collections,
- * takeovers and backoff.
+ * Some faults of a source show only across its streams: it closes them on a collection that it
+ * lacks, or two edges with one name keep replacing each other. This remembers the recent streams of
+ * one source, and decides which collections to skip and which edge stays.
  */
 import { DIAL_BACKOFF } from "../../../base/util/backoff.ts";
 import { RetryBackoff } from "../../../base/util/pace.ts";
@@ -14,7 +15,7 @@ const MAX_FAILED_STREAMS = 3;
  */
 const MAX_TAKEOVERS = 5;
 
-/** The number of boxes with one key that can be told apart. */
+/** The number of edge processes with one name that can be told apart. */
 const MAX_PROCESSES = 16;
 
 /** The period over which takeovers are counted, in milliseconds. */

@@ -1,6 +1,7 @@
 /**
- * Determines the name and permissions of an inbound source. The name comes from its certificate,
- * then its token, then its instance header or address if authentication is optional.
+ * A source's objects and permissions belong to its name, so no other client may claim that name.
+ * This takes the name from the source's certificate, then its token, then its instance header or
+ * address if authentication is optional. It then looks up the source's permissions.
  */
 import { isIP } from "node:net";
 import { bearerName, bearerToken } from "../../../base/model/access.ts";

@@ -1,6 +1,7 @@
 /**
- * Detects a dead source behind a gRPC proxy. The proxy answers our PINGs itself, so only the stream
- * shows whether the source is alive. A Pinnace source announces its heartbeat in a header.
+ * A gRPC proxy answers our PINGs itself, so a dead source behind it seems alive. A Pinnace source
+ * announces the interval of its heartbeat in a header, and this detects a stream that is silent for
+ * longer.
  */
 import { HEARTBEAT_HEADER } from "../../../base/model/stream_headers.ts";
 import type { Clock } from "../../../base/util/clock.ts";

@@ -1,7 +1,7 @@
 /**
- * Tells an edge that its push is still arriving. The edge's heartbeat is queued behind the push, so
- * the receiver answers it in advance. Unlike a PING or WINDOW_UPDATE, that answer crosses gRPC
- * proxies, and every Pinnace release accepts it.
+ * On a slow link, an edge's heartbeat is queued behind its large push, and the edge would take the
+ * receiver for dead. While the push arrives, this answers the heartbeat in advance. Unlike a PING
+ * or WINDOW_UPDATE, that answer crosses gRPC proxies, and every Pinnace release accepts it.
  */
 import { TRIGGER_COLLECTION } from "../../../base/model/kind.ts";
 import { requestResourcesCodec } from "../../../base/wire/messages.ts";

@@ -1,4 +1,8 @@
-/** The findings of a single receiver about its tunnelled objects. */
+/**
+ * A single receiver cannot serve tunnelled endpoints while tunnels are off or its port table is
+ * lost, and ambient mode keeps only one of those that share an address. This reports the three
+ * cases as findings.
+ */
 import { listFirst } from "../../../../base/util/text.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import { TABLE_LOST } from "./port_keeper.ts";

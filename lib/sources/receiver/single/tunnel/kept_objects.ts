@@ -1,4 +1,8 @@
-/** Chooses the earlier objects that a site's services keep while their new endpoints have no port. */
+/**
+ * A site replaces all endpoints of a service, and the new ones get no tunnel port, as when the
+ * range is used up. The service would then have no endpoint. This finds the earlier version of the
+ * object, which stays served until a new endpoint has its ports.
+ */
 import { keyOf } from "../../../../base/model/blocks.ts";
 import { WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 import { type SelectedLabels, servicesOfWorkload } from "../../../../sites/tunnel/roles.ts";

@@ -1,4 +1,9 @@
-/** Keeps the ports of a single receiver in step with what its sources send and its waves are served. */
+/**
+ * Each tunnelled backend needs a port of the receiver, from the time that its site sends it until
+ * no wave is served it any more. This keeps the ports of a single receiver in step with both. It
+ * finds the changes (`survey.ts`), has the ports opened and saved (`port_keeper.ts`), and then puts
+ * them into the served endpoints (`served_endpoints.ts`).
+ */
 import { type Clock, waitAtMost } from "../../../../base/util/clock.ts";
 import { systemSlices } from "../../../../base/util/slices.ts";
 import { plural } from "../../../../base/util/text.ts";
@@ -207,7 +212,7 @@ export class LocalRoutes implements AsyncDisposable {
     this.#setSite(source, { ...before, objects, kept });
   }
 
-  /** Returns whether they have changed. */
+  /** Updates the objects of a source that lack a port. Returns whether they have changed. */
   #updateBlocks(source: string): boolean {
     const site = this.#sites.get(source) ?? NO_SITE;
     const blocks = this.#refused.size === 0 ? [] : blocksIn(site, this.#refused);

@@ -1,4 +1,8 @@
-/** The leases and published ports of a single receiver, by site. */
+/**
+ * A change at one site must not visit the tunnel ports of all others. This indexes a single
+ * receiver's leases, which assign a port to a backend, and its published ports by site and by
+ * stand-in.
+ */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import { Readers } from "../../../../base/util/indexes/readers.ts";
 import { cachedByIdentity } from "../../../../base/util/cached_by_identity.ts";

@@ -1,4 +1,8 @@
-/** Keeps a single receiver's port table. A port is open and its role saved before it is published. */
+/**
+ * A proxy may use a tunnel port as soon as it is published, and after a restart the port must still
+ * lead to the same service. This assigns the ports of a single receiver, and opens and saves each
+ * one before it may be published. It closes a port only once proxies have had time to drop it.
+ */
 import type { Clock } from "../../../../base/util/clock.ts";
 import { formatHostPort } from "../../../../base/util/host_port.ts";
 import type { BlockCause } from "../../../../base/model/blocks.ts";
@@ -34,7 +38,7 @@ type Endpoint = readonly BackendId[];
 
 type Lookup = (id: BackendId) => TunnelledBackend | undefined;
 
-/** All that some sites need. The ports of other sites stay as they are. */
+/** The endpoints for which some sites need ports. The ports of other sites stay as they are. */
 export interface Demand {
   readonly sites: ReadonlySet<string>;
   /** The newest endpoints. */
@@ -85,7 +89,10 @@ const NOT_SAVED: BlockCause = {
 
 export class PortKeeper {
   readonly #options: PortKeeperOptions;
-  /** While the store fails, the saved ones may have other targets of the same roles. */
+  /**
+   * The current leases. While the store fails, the saved ones may have other targets of the same
+   * roles.
+   */
   readonly #book = new PortBook();
   readonly #unsettled = new Set<string>();
   readonly #unusedSince = new WeakMap<PortLease, number>();
@@ -206,7 +213,7 @@ export class PortKeeper {
     return await file.check();
   }
 
-  /** Tells the backends that may be published from the others. */
+  /** Returns which backends of a draft may be published, and which are closed or refused. */
   #portsOf({ table, refused, failures }: Draft, { sites, wanted, served, roles }: Demand): Ports {
     const before = this.#book.openOf(sites);
     const open = new Map<BackendId, number>();

@@ -1,4 +1,8 @@
-/** Counts the labels by which the rules and services of several changing sets select endpoints. */
+/**
+ * A tunnel port may pass from one backend to another only if both have the same _role_, which
+ * depends on the labels that subsets and workload selectors match. This counts those labels across
+ * several changing sets of objects, and reports the ones that become selected or cease to be.
+ */
 import type { Resource } from "../../../../base/model/resource.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
 import { SERVICE_ENTRY } from "../../../../core/snapshot/instances.ts";
@@ -56,7 +60,7 @@ export class SelectedLabelIndex implements SelectedLabels {
     yield* count(SERVICE_ENTRY, this.byServices, selectorOf);
   }
 
-  /** Keeps those of these labels that a subset has selected so far, until the next call. */
+  /** Until the next call, counts these labels as selected if a subset has selected them so far. */
   retain(labels: readonly string[]): void {
     const retained = labels.filter((label) => this.bySubsets.had(label));
     this.bySubsets.add(this.#retained, -1);

@@ -1,4 +1,8 @@
-/** The hosts behind the stand-ins of one stream. A new stream sends all tunnelled objects again. */
+/**
+ * A stand-in address is a hash, but opening its tunnel port needs the backend's real host. This
+ * remembers the hosts that one stream has sent. They are not stored, because a new stream sends all
+ * its tunnelled objects again.
+ */
 import type { Resource } from "../../../../base/model/resource.ts";
 import type { DeclaredEndpoints } from "../../../../sites/tunnel/targets.ts";
 import { standInFor, withStandIns } from "./stand_ins.ts";

@@ -1,4 +1,8 @@
-/** Replaces stand-ins by the receiver's address and ports, as the last step before delivery. */
+/**
+ * Snapshots have a stand-in address for each tunnelled endpoint, which no client can dial. As the
+ * last step before delivery, this replaces it by the receiver's address and the endpoint's port. An
+ * endpoint without a port is left out.
+ */
 import { runToCompletion } from "../../../../base/util/run_to_completion.ts";
 import type { Resource } from "../../../../base/model/resource.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";

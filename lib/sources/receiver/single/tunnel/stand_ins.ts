@@ -1,7 +1,9 @@
 /**
- * A single receiver keeps a tunnelled endpoint under a stand-in address, which identifies its site
- * and host. Sets and snapshots then have neither private addresses nor tunnel ports, so holds,
- * merges and pins need not know of tunnels, and an old snapshot cannot name a reused port.
+ * A tunnelled endpoint has a private address at its site, and is served as a port of the receiver
+ * that can change. A single receiver stores neither: it keeps the endpoint under a _stand-in_
+ * address, a hash of its site and host. Holds, merges and pins then need not know of tunnels, and
+ * an old snapshot cannot name a reused port. This creates the stand-ins, and reads the objects that
+ * have them.
  */
 import { formatHostPort } from "../../../../base/util/host_port.ts";
 import type { Resource } from "../../../../base/model/resource.ts";
@@ -31,9 +33,9 @@ export interface TunnelledObject extends DeclaredEndpoints {
   readonly resource: Resource;
   /** The backends of each endpoint that is a stand-in. */
   readonly backends: readonly (readonly BackendId[])[];
-  /** Their targets are the IDs of the backends. */
+  /** The uses of the backends by services. The target of each is a {@link BackendId}. */
   readonly uses: readonly Use[];
-  /** By stand-in. */
+  /** The parts of the object that lead to each host, by stand-in. */
   readonly hosts: ReadonlyMap<string, HostUse>;
 }
 

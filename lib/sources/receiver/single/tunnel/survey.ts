@@ -1,4 +1,8 @@
-/** Follows what the sources of a single receiver send and its waves are served. Does no I/O. */
+/**
+ * A single receiver needs ports for the tunnelled endpoints that its sources have sent, and for
+ * older ones that a wave is still served. This follows both, and finds the stand-ins whose ports
+ * may have to change, so that an update need not visit every site. It does no I/O.
+ */
 import { Readers } from "../../../../base/util/indexes/readers.ts";
 import { runToCompletion } from "../../../../base/util/run_to_completion.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
@@ -9,7 +13,7 @@ import { SelectedLabelIndex } from "./selected_labels.ts";
 import type { HostUse, TunnelledObject } from "./stand_ins.ts";
 import { changedStandIns, type ObjectChanges, TunnelledSet } from "./tunnelled_set.ts";
 
-/** A set, as far as it has been read. */
+/** The tunnelled objects of one source or wave, as of the last version that was read. */
 class Followed {
   readonly objects = new TunnelledSet();
   /** The version whose labels are counted. */
@@ -43,7 +47,10 @@ export class Survey {
     return [...new Set(found)];
   }
 
-  /** Returns whether its tunnelled objects have changed. Calls must not overlap. */
+  /**
+   * Reads a source's set. Returns whether its tunnelled objects have changed. Calls must not
+   * overlap.
+   */
   *followSource(source: string, collections: Collections | undefined): Generator<void, boolean> {
     const followed = this.#sources.get(source) ?? new Followed();
     this.#sources.set(source, followed);
@@ -56,7 +63,7 @@ export class Survey {
     return removed.length + added.length > 0;
   }
 
-  /** Returns whether the tunnelled objects have changed. */
+  /** Reads the snapshots of the waves. Returns whether their tunnelled objects have changed. */
   followServed([first, ...others]: readonly Collections[]): boolean {
     this.#served = first ? [first, ...others.map((one) => additionsTo(first, one))] : [];
     while (this.#waves.length < this.#served.length) this.#waves.push(new Followed());

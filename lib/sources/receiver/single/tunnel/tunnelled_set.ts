@@ -1,4 +1,8 @@
-/** Follows the tunnelled objects of a changing set. It reads only what differs from the last version. */
+/**
+ * Few objects of a large set may be tunnelled, and few change at a time. This follows the
+ * successive versions of a set, reads only the objects that differ, and indexes the tunnelled ones
+ * by their stand-in addresses.
+ */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../../base/model/blocks.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";
@@ -67,7 +71,7 @@ export class TunnelledSet {
   }
 }
 
-/** Omits the hosts that are used as before, such as the other sites' in a shared entry. */
+/** Returns the stand-ins whose use has changed. That omits the other sites' in a shared entry. */
 export function changedStandIns({ removed, added }: ObjectChanges): string[] {
   const describe = (objects: readonly TunnelledObject[]): Map<string, HostUse> =>
     new Map(objects.flatMap(({ hosts }) => Array.from(hosts.values(), (use) => [use.id, use])));
