@@ -10,7 +10,10 @@ import type { AcceptedPush, ReceivedResource, RefusedResource, SourceSet } from 
 import { applyPush, initialVersions } from "./source_set.ts";
 import { kindByCollection } from "../../base/model/kind.ts";
 import type { SourceGrants } from "../grants/rights.ts";
-import { refuseUnknownFields } from "./unknown_fields.ts";
+import { matchesAny } from "../../base/util/pattern.ts";
+import { decodeObject } from "../../core/snapshot/decode_object.ts";
+import { unknownValues } from "../grants/fields/restricted_values.ts";
+import { refusalFor } from "../grants/remedies.ts";
 
 /** The receiver's tunnels, as the table of sources sees them. */
 export interface SourceTunnels {
@@ -111,4 +114,21 @@ export function hasStandIns(collections: SourceSet["collections"]): boolean {
   return TUNNEL_KINDS.some((kind) =>
     Iterator.from(collections.get(kind) ?? []).some((one) => hasStandIn(kind, one))
   );
+}
+
+/**
+ * A confined source needs a grant for fields that the protos lack. Converting an object drops them,
+ * so they are checked on the object as it was sent.
+ */
+function refuseUnknownFields(
+  kind: string,
+  sent: Resource,
+  grants: SourceGrants,
+): BlockCause | undefined {
+  if (!grants.confined) return undefined;
+  const numbers = new Set<string>();
+  decodeObject(kind, sent, { onUnknown: (number) => numbers.add(String(number)) });
+  const [unknown] = unknownValues(kind, numbers);
+  if (unknown === undefined || matchesAny(grants.fields ?? [], unknown.field)) return undefined;
+  return refusalFor({ reason: unknown.reason, grant: ["fields", unknown.field] }, grants);
 }

@@ -13,8 +13,10 @@ import type { PublisherEvent } from "../../../core/publish/publisher.ts";
 import { resourceCount, type Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { formatCauses } from "../../../base/model/cause.ts";
 import { GRPC_DEFAULT_MAX_BYTES, LARGE_RESPONSE, largeKindsOf } from "../large_responses.ts";
-import { formatChange } from "./change_summary.ts";
 import type { HoldEvent } from "../../../core/publish/types.ts";
+
+/** Maximum number of resources to list by name. The rest are counted. */
+const MAX_LISTED = 3;
 
 /** Returns a function that warns once if a kind's full response nears the default message limit. */
 function sizeWarner(logger: Logger): (snapshot: Snapshot) => void {
@@ -109,4 +111,32 @@ function causeFields(causes: readonly Cause[]): Fields {
     sources: of(["source"]),
     why: of(["settings", "confirmed", "start", "more"]),
   };
+}
+
+/**
+ * Formats the counts of added, changed and removed resources with the first few names: `+1 ~0 -2:
+ * shop/a, shop/b, shop/c`. Names have a kind prefix, except for ServiceEntries. Returns an empty
+ * string if nothing changed.
+ */
+function formatChange(before: Snapshot, after: Snapshot): string {
+  const names: string[] = [];
+  let [added, changed, removed] = [0, 0, 0];
+  for (const [kind, collection] of after.collections) {
+    const old = before.collections.get(kind);
+    const diff = old && collection.diff(old);
+    const nameOf = (name: string) => kind === "ServiceEntry" ? name : `${kind}/${name}`;
+    for (const { name } of diff?.changed ?? collection) {
+      if (diff?.adds(name) ?? true) added++;
+      else changed++;
+      if (names.length < MAX_LISTED) names.push(nameOf(name));
+    }
+    removed += diff?.removed.length ?? 0;
+    for (const name of diff?.removed.slice(0, MAX_LISTED - names.length) ?? []) {
+      names.push(nameOf(name));
+    }
+  }
+  const all = added + changed + removed;
+  if (all === 0) return "";
+  const more = all > names.length ? ` and ${all - names.length} more` : "";
+  return `+${added} ~${changed} -${removed}: ${names.join(", ")}${more}`;
 }
