@@ -8,6 +8,7 @@ import {
 import { RESOURCE_SINK_PATH } from "../../../../lib/core/server/services/method_paths.ts";
 import { ANSWER_DEADLINE } from "../../../../lib/core/dialout/heartbeat.ts";
 import { requestResourcesCodec } from "../../../../lib/base/wire/messages.ts";
+import { RIVAL_REFUSAL } from "../../../../lib/sites/fleet/refusals.ts";
 import { FakeClock } from "../../../base/util/fake_clock.ts";
 import { HeldTimers } from "../../../held_timers.ts";
 import { now, until } from "../../../core/net/sockets.ts";
@@ -88,4 +89,12 @@ Deno.test("slow claim: a quick claim and a source that is no Pinnace get nothing
   announce("other", {});
   await clock.advance(SLOW_CLAIM);
   assertEquals(begun, ["slow"]);
+});
+
+Deno.test("slow claim: the log names a rival, also if the refusal has its name by chance", async () => {
+  await using bench = await replica();
+  using edge = await dialSlowly(bench);
+  bench.claims[0]!({ ...RIVAL_REFUSAL, message: "edge-12 stays served" });
+  await until(() => edge.stream.signal.aborted, "the stream ends");
+  assertEquals(bench.log, ["denied: source edge-1: edge-12 stays served"]);
 });
