@@ -14,7 +14,7 @@
 import protobuf from "protobufjs/light.js";
 import { errorMessage } from "../util/error_message.ts";
 import { messageType } from "./descriptor_root.ts";
-import { MessageWriter } from "./message_writer.ts";
+import { describeAfterPath, MessageWriter } from "./message_writer.ts";
 import { Shape } from "./shape.ts";
 import { WireError } from "./wire_error.ts";
 
@@ -36,9 +36,7 @@ export function encode(typeName: string, value: object, allocate = unshared): Ui
     if (writer.pos <= MAX_REUSED_BYTES) idleWriter = writer.reset();
     return bytes;
   } catch (cause) {
-    const reason = errorMessage(cause);
-    const colon = /^[\[.]/.test(reason) ? "" : ": ";
-    throw new WireError(`cannot encode ${typeName}${colon}${reason}`, { cause });
+    throw new WireError(`cannot encode ${typeName}${describeAfterPath(cause)}`, { cause });
   }
 }
 

@@ -1,5 +1,6 @@
 /** Validates and encodes plain objects in one pass, without an intermediate copy. */
 import protobuf from "protobufjs/light.js";
+import { errorMessage } from "../util/error_message.ts";
 import { enumConverter, mismatch, scalarConverter } from "./scalars.ts";
 import { WireError } from "./wire_error.ts";
 
@@ -17,6 +18,9 @@ interface FieldWriter {
   /** Writes the field with its tags, or nothing if proto3 omits the value. */
   readonly write: Write;
 }
+
+/** Its message starts with the path of the invalid field, such as `.ports[0].number`. */
+class FieldError extends WireError {}
 
 /** The deepest nesting that other implementations decode. It also ends a cyclic value. */
 const MAX_DEPTH = 100;
@@ -209,5 +213,10 @@ function tagOf(number: number, wireType: number): number {
 /** Prefixes the message of a {@link WireError} with one step of its field path. */
 function withPath(step: string, error: unknown): unknown {
   if (!(error instanceof WireError)) return error;
-  return new WireError(`${step}${/^[\[.]/.test(error.message) ? "" : ": "}${error.message}`);
+  return new FieldError(step + describeAfterPath(error));
+}
+
+/** Returns the text of an encoding error, to append to a type name or a field path. */
+export function describeAfterPath(error: unknown): string {
+  return error instanceof FieldError ? error.message : `: ${errorMessage(error)}`;
 }

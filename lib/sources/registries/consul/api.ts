@@ -48,10 +48,14 @@ export type Denials = readonly Resource[] | "no ACLs" | "unknown";
 export class ResponseError extends Error {
   override readonly name = "ResponseError";
 
-  constructor(message: string, readonly status: number) {
+  /** `serverText` is the explanation that Consul or a proxy gave, if any. */
+  constructor(message: string, readonly status: number, readonly serverText = "") {
     super(message);
   }
 }
+
+/** The headers of an answer show that its server has no contact with a Raft leader. */
+export class NoLeaderError extends ResponseError {}
 
 export interface ApiOptions {
   readonly datacenter: string | undefined;
@@ -110,7 +114,7 @@ export class ConsulApi implements Disposable {
         denied.push(...parseDenials(text));
       } catch (error) {
         if (!(error instanceof ResponseError) || isTransient(error.status)) throw error;
-        return error.message.includes("ACL support disabled") ? "no ACLs" : "unknown";
+        return error.serverText.includes("ACL support disabled") ? "no ACLs" : "unknown";
       }
     }
     return denied;
@@ -144,18 +148,20 @@ export class ConsulApi implements Disposable {
       if (response.status === 403) await this.loadToken();
       const isThrottled = response.status === 429;
       if (attempt > THROTTLED.retries || (!isThrottled && token === this.#token)) {
-        throw new ResponseError(this.#describe(response, token), response.status);
+        throw this.#errorOf(response, token);
       }
       if (isThrottled) await clock.sleep(backoffDelay(attempt, 0, THROTTLED), this.#closed.signal);
     }
   }
 
-  #describe(response: WholeResponse, token: string | undefined): string {
+  #errorOf(response: WholeResponse, token: string | undefined): ResponseError {
     const status = describeStatus("Consul", this.#target, response);
     const text = token === undefined ? response.text : response.text.replaceAll(token, "(token)");
     const [line = ""] = text.trim().split("\n", 1);
     const isPage = line === "" || line.startsWith("<");
-    return isPage ? status : `${status}: ${escapeControls(truncate(line, 200))}`;
+    if (isPage) return new ResponseError(status, response.status);
+    const serverText = escapeControls(truncate(line, 200));
+    return new ResponseError(`${status}: ${serverText}`, response.status, serverText);
   }
 }
 
@@ -169,10 +175,13 @@ function toAnswer<T>(query: Query<T>, { status, header, text }: WholeResponse): 
   if (!Number.isSafeInteger(index) || index < 0) {
     throw fail("the response has no X-Consul-Index header, so it is not from Consul's HTTP API");
   }
-  if (header("x-consul-knownleader") === "false") throw fail("Consul has no leader");
+  if (header("x-consul-knownleader") === "false") {
+    throw new NoLeaderError("Consul has no leader", status);
+  }
   const staleness = Number(header("x-consul-lastcontact"));
   if (staleness > MAX_STALENESS) {
-    throw fail(`the answer is from a follower that lost its leader ${staleness} ms ago`);
+    const message = `the answer is from a follower that lost its leader ${staleness} ms ago`;
+    throw new NoLeaderError(message, status);
   }
   const isFiltered = header("x-consul-results-filtered-by-acls") === "true";
   try {

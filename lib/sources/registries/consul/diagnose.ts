@@ -17,7 +17,7 @@ import {
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { serviceSteps, unmatchedSteps } from "../common/diagnose.ts";
-import { ConsulApi, ResponseError, TIMEOUT } from "./api.ts";
+import { ConsulApi, NoLeaderError, ResponseError, TIMEOUT } from "./api.ts";
 import type { ConsulConfig } from "./config.ts";
 import { Continuity } from "./continuity.ts";
 import { type CatalogChanges, CatalogMirror } from "./mirror.ts";
@@ -31,6 +31,7 @@ import { explainConnectError } from "../../../core/plugin/diagnosis/causes.ts";
 type Entry = ConsulConfig & SourceSettings;
 
 const CHECK_PORT = "check that this is the HTTP port of a Consul agent (8500, or 8501 with TLS)";
+const RESTORE_QUORUM = "restore the quorum of Consul's servers, and their link to this agent";
 
 /** The steps and remedies of errors that only the text of Consul or a proxy tells apart. */
 const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string])[] = [
@@ -44,7 +45,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, step: string, remedy: string]
     "protocol",
     "correct `datacenter`; `consul catalog datacenters` lists them",
   ],
-  [/leader/, "protocol", "restore the quorum of Consul's servers, and their link to this agent"],
+  [/leader/, "protocol", RESTORE_QUORUM],
 ];
 
 /** Tests each address, and reads the services through the first that works. */
@@ -136,8 +137,8 @@ function unreadableSteps(
   const [first] = unreadable;
   if (first === undefined) return [];
   const names = listFirst(unreadable.map(([{ names }]) => names.service!), 3);
-  const [cause, remedy = "check these services in Consul"] = first[1].split("; ");
-  const detail = `cannot read ${plural(unreadable.length, "service")} (${names}): ${cause}`;
+  const [, { reason, remedy = "check these services in Consul" }] = first;
+  const detail = `cannot read ${plural(unreadable.length, "service")} (${names}): ${reason}`;
   return [toStep("services", detail, remedy)];
 }
 
@@ -173,7 +174,9 @@ function explain(error: unknown): CheckStep {
       `put a valid token in \`tokenFile\`; it needs ${RIGHTS}`,
     );
   }
-  const known = CAUSES.find(([pattern]) => pattern.test(message));
+  if (error instanceof NoLeaderError) return failed("protocol", message, RESTORE_QUORUM);
+  const foreignText = error instanceof ResponseError ? error.serverText : message;
+  const known = CAUSES.find(([pattern]) => pattern.test(foreignText));
   if (known !== undefined) return failed(known[1], message, known[2]);
   if (status === 429) {
     return failed(

@@ -209,7 +209,9 @@ export class Follower {
     for (const [id, reading] of await read(surprises)) readings.set(id, reading);
     this.#over.signal.throwIfAborted();
     const changes = mirror.apply(readings, clock.now());
-    for (const [service, reason] of changes.unreadable) feed.unreadable(service, reason);
+    for (const [service, { reason, remedy }] of changes.unreadable) {
+      feed.unreadable(service, remedy === undefined ? reason : `${reason}; ${remedy}`);
+    }
     return changes;
   }
 }

@@ -3,7 +3,7 @@ import { backoffDelay } from "../../../base/util/backoff.ts";
 import type { RegistryService } from "../common/feed.ts";
 import { type Member, toMember } from "./instances.ts";
 import type { Registration } from "./queries.ts";
-import type { ServiceReading, Wanted } from "./reader.ts";
+import type { ServiceReading, Unreadable, Wanted } from "./reader.ts";
 import { selectNames, type Selector, selectsInstance } from "./selection.ts";
 import { CatalogVersions } from "./versions.ts";
 
@@ -23,7 +23,7 @@ export interface ReportedService {
 export interface CatalogChanges {
   readonly changed: RegistryService[];
   readonly removed: string[];
-  readonly unreadable: [service: Omit<RegistryService, "instances">, reason: string][];
+  readonly unreadable: [service: Omit<RegistryService, "instances">, reading: Unreadable][];
 }
 
 interface Tracked {
@@ -120,7 +120,7 @@ export class CatalogMirror {
         // Its old checks would disagree with every answer of a watch.
         this.versions.set(id, []);
         const names = this.#namesOf(id, []);
-        if (reason !== problem?.reason) changes.unreadable.push([{ id, names }, reason]);
+        if (reason !== problem?.reason) changes.unreadable.push([{ id, names }, reading]);
         continue;
       }
       const found = reading.kind === "found" ? reading.answer.value : [];

@@ -21,10 +21,17 @@ export interface Wanted {
   readonly unreadableFor: number;
 }
 
+/** The result of reading a service whose instances are unknown. */
+export interface Unreadable {
+  readonly kind: "unreadable";
+  readonly reason: string;
+  readonly remedy?: string;
+}
+
 export type ServiceReading =
   | { readonly kind: "found"; readonly answer: ConsulAnswer<readonly Registration[]> }
   | { readonly kind: "gone" }
-  | { readonly kind: "unreadable"; readonly reason: string };
+  | Unreadable;
 
 /** An agent may judge by an old policy for 30 s after the servers have a new one. Milliseconds. */
 const POLICY_CACHE = 45_000;
@@ -84,20 +91,24 @@ interface Evidence {
 
 function judge(doubt: Doubt, { listed, hasAcls, denied }: Evidence): ServiceReading {
   const { wanted, answer, lost } = doubt;
-  const unreadable = (reason: string) => ({ kind: "unreadable", reason }) as const;
+  const unreadable = (reason: string): Unreadable => ({
+    kind: "unreadable",
+    reason,
+    remedy: GRANT,
+  });
   const refused = resourcesOf(doubt).map(keyOf).find((key) => denied?.has(key));
-  if (refused !== undefined) return unreadable(`the token may not read ${refused}; ${GRANT}`);
+  if (refused !== undefined) return unreadable(`the token may not read ${refused}`);
   // A deregistration raises the index of its service, and a change of permissions does not. Nor
   // does an instance that takes another service's name, so known permissions count for more.
   const isCleared = !hasAcls || (denied !== undefined && wanted.unreadableFor >= POLICY_CACHE);
   if (lost.length > 0 && answer.index <= (wanted.index ?? 0) && !isCleared) {
-    return unreadable(`instances are missing, though none was deregistered; ${GRANT}`);
+    return unreadable("instances are missing, though none was deregistered");
   }
   if (answer.value.length > 0) return { kind: "found", answer };
   // A name goes with its last instance, so some instance is hidden if the name is listed.
   if (!listed.has(wanted.id) && !answer.isFiltered) return { kind: "gone" };
   if (lost.length > 0 && (denied !== undefined || !hasAcls)) return { kind: "found", answer };
-  return unreadable(`it is listed, but the token sees none of its nodes; ${GRANT}`);
+  return unreadable("it is listed, but the token sees none of its nodes");
 }
 
 function lostNodes({ served = [] }: Wanted, found: readonly Registration[]): string[] {
