@@ -63,12 +63,12 @@ export interface ServedType {
    */
   standIn?(name: string): Resource;
   /**
-   * Returns the resource to send when the type is opened for the `opening`th time. Called from the
-   * second opening on. If absent, the resource is sent unchanged.
+   * For a client that subscribes again: returns an equivalent resource whose bytes differ from those
+   * for the previous `subscriptionNumber`. If absent, the resource is sent unchanged.
    */
-  variant?(resource: Resource, opening: number): Resource;
-  /** Offset added to this stream's count of openings. Default: 0. */
-  readonly earlier?: number;
+  makeDistinct?(resource: Resource, subscriptionNumber: number): Resource;
+  /** The subscriptions that the client is assumed to have made on earlier streams. Default: 0. */
+  readonly earlierSubscriptions?: number;
 }
 
 /** The result of resolving a type URL or collection. */

@@ -72,8 +72,8 @@ export class Subscription {
   #responseDue = false;
   /** Whether the peer may have dropped an accepted resource since the last complete push. */
   #mayLackResources = false;
-  /** The number of times the peer has opened this type. */
-  #openings = 0;
+  /** The number of times the peer has subscribed to this type on this stream. */
+  #subscriptionCount = 0;
   #pending: PendingPush | undefined;
   #lastNonce: string | undefined;
   #sentVersion: string | undefined;
@@ -200,7 +200,7 @@ export class Subscription {
     this.#pending = undefined;
     this.#initialVersions = undefined;
     this.#stateUnknown = true;
-    this.#openings++;
+    this.#subscriptionCount++;
   }
 
   /** Records that the peer has no resources, so that the first push is a diff from empty. */
@@ -365,7 +365,12 @@ export class Subscription {
   /** Returns the subscribed resources of `all`, adapted to the client. */
   #select(all: Collection): Collection {
     const { subscribed, served } = this;
-    return adaptSelection(subscribed.select(all), served, subscribed.names, this.#openings);
+    return adaptSelection(
+      subscribed.select(all),
+      served,
+      subscribed.names,
+      this.#subscriptionCount,
+    );
   }
 
   #handleNack(error: Status, { nonce, proposal, sent, accepted }: PendingPush): Event {

@@ -123,7 +123,7 @@ export class DiscoveryListeners {
     });
     const { sessions, collections, state, watch } = this.#options;
     const { instance } = settings;
-    const typeUrls = xdsResolvers({ empty: emptyResource, variant: variantOf });
+    const typeUrls = xdsResolvers({ empty: emptyResource, makeDistinct: variantOf });
     const limits = streamLimitsOf(boundsOf(settings.limits));
     addServices(server, { limits, sessions, instance, typeUrls, collections });
     addXdsServices(server, { limits, sessions, instance, typeUrls });

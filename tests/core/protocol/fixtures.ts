@@ -78,7 +78,7 @@ export const ENVOY_TYPES: ReadonlyMap<string, string> = new Map(
  */
 export const DUBBO_ANSWERS: DubboWorkarounds = {
   empty: (_type, name) => resourceOf(name, "empty"),
-  variant: ({ name, version }, opening) => resourceOf(name, `${version}#${opening}`),
+  makeDistinct: ({ name, version }, opening) => resourceOf(name, `${version}#${opening}`),
 };
 
 /** Returns the type URL resolver for a kind of client. */

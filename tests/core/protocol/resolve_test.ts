@@ -73,7 +73,7 @@ Deno.test("resolver: varies Dubbo's routes between streams", () => {
   const { typeUrl } = xdsType("RouteConfiguration");
   const earlier = [1, 2, 3].map(() => {
     const resolution = resolvers(() => "dubbo").resolve(typeUrl);
-    return resolution.kind === "served" ? resolution.type.earlier : undefined;
+    return resolution.kind === "served" ? resolution.type.earlierSubscriptions : undefined;
   });
   assertEquals(earlier, [0, 3, 6]);
 });

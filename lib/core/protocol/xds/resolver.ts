@@ -24,10 +24,10 @@ export interface DubboWorkarounds {
   /** Returns an empty resource for an unknown name. Without one, Dubbo retries forever. */
   empty(type: XdsTypeName, name: string): Resource;
   /**
-   * Returns the route configuration to send for the `opening`th subscription (2 or more, counting
-   * earlier streams). It must differ from the previous response, or the client hangs.
+   * Returns the route configuration to send for a second or later subscription, counting earlier
+   * streams. It must differ from the previous response, or the client hangs.
    */
-  variant(routes: Resource, opening: number): Resource;
+  makeDistinct(routes: Resource, subscriptionNumber: number): Resource;
 }
 
 /** Creates the resolver for one stream. `kind` is called on the first request for each type. */
@@ -39,24 +39,24 @@ export function xdsResolvers(dubbo: DubboWorkarounds): XdsResolvers {
   const istio = typeUrlResolver();
   let streams = 0;
   return (kind) => {
-    const earlier = OPENINGS_PER_STREAM * streams++;
+    const earlierSubscriptions = SUBSCRIPTIONS_PER_STREAM * streams++;
     return {
       resolve(typeUrl) {
         const resolution = resolve(typeUrl, kind(), istio, byKind);
-        if (resolution.kind !== "served" || resolution.type.variant === undefined) {
+        if (resolution.kind !== "served" || resolution.type.makeDistinct === undefined) {
           return resolution;
         }
-        return { kind: "served", type: { ...resolution.type, earlier } };
+        return { kind: "served", type: { ...resolution.type, earlierSubscriptions } };
       },
     };
   };
 }
 
 /**
- * The number of openings reserved for each stream before its variants overlap the next stream's.
- * Variants must differ across streams because a client may reconnect between two responses.
+ * The subscription numbers reserved for each stream. Dubbo's routes must also differ across streams,
+ * because it may reconnect between two responses.
  */
-const OPENINGS_PER_STREAM = 3;
+const SUBSCRIPTIONS_PER_STREAM = 3;
 
 /** The served types of each client kind, by type URL. */
 type Tables = Readonly<Record<ViewKind, ReadonlyMap<string, ServedType>>>;
@@ -107,7 +107,7 @@ function served(
     ...(name === "Cluster" ? { renews: xdsType("ClusterLoadAssignment").typeUrl } : {}),
     ...(wildcard ? {} : kind === "dubbo" ? { fallback: emptyOf } : { standIn: emptyOf }),
     ...(kind === "dubbo" && name === "RouteConfiguration"
-      ? { variant: (routes: Resource, opening: number) => dubbo.variant(routes, opening) }
+      ? { makeDistinct: (routes: Resource, number: number) => dubbo.makeDistinct(routes, number) }
       : {}),
   };
 }

@@ -15,12 +15,12 @@ const VARIANT_COUNT = 8;
 const cache = new WeakMap<Resource, Map<number, Resource>>();
 
 /**
- * Returns the RouteConfiguration for the `opening`th new request for it, counting from 1. The first
- * is unchanged, and each one differs from the one before. The same resource and `opening` give the
- * same object, so that streams share it.
+ * Returns the RouteConfiguration for a client's subscription, counting from 1. The first is
+ * unchanged, and each one differs from the one before. The same resource and number give the same
+ * object, so that streams share it.
  */
-export function variantOf(routes: Resource, opening: number): Resource {
-  const index = (opening - 1) % VARIANT_COUNT;
+export function variantOf(routes: Resource, subscriptionNumber: number): Resource {
+  const index = (subscriptionNumber - 1) % VARIANT_COUNT;
   if (index === 0) return routes;
   let variants = cache.get(routes);
   if (variants === undefined) cache.set(routes, variants = new Map());

@@ -52,7 +52,7 @@ export class ViewServer implements AsyncDisposable {
     addServices(server, {
       sessions: this.sessions,
       instance: "edge-1",
-      typeUrls: xdsResolvers({ empty: emptyResource, variant: variantOf }),
+      typeUrls: xdsResolvers({ empty: emptyResource, makeDistinct: variantOf }),
       collections: () => collections,
     });
   }

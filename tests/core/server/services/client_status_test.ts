@@ -60,7 +60,7 @@ class Bench implements Disposable {
   });
   readonly #resolvers = xdsResolvers({
     empty: (_, name) => ({ name, version: "0", bytes: new Uint8Array(0) }),
-    variant: (routes) => routes,
+    makeDistinct: (routes) => routes,
   });
 
   /** Publishes resources of every xDS type, each given as `name@version`. */

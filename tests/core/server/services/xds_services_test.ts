@@ -53,7 +53,7 @@ class XdsServer implements AsyncDisposable {
       instance: "test",
       typeUrls: xdsResolvers({
         empty: (type, name) => ({ name, version: `no ${type}`, bytes: new Uint8Array(0) }),
-        variant: (routes) => routes,
+        makeDistinct: (routes) => routes,
       }),
     });
   }

@@ -32,7 +32,7 @@ class Bench implements Disposable {
   });
   readonly #resolvers = xdsResolvers({
     empty: (_, name) => ({ name, version: "0", bytes: new Uint8Array(0) }),
-    variant: (routes) => routes,
+    makeDistinct: (routes) => routes,
   });
 
   /** Publishes clusters with the given versions. Their endpoints keep the same version. */
