@@ -1,6 +1,11 @@
 /**
- * Works out which client namespaces and labels affect what a client sees. Clients that see the same
- * configuration map to the same identity, so that they share a view.
+ * Decides which xDS clients can share one view, that is, one translation of the Istio objects to
+ * xDS resources.
+ *
+ * An object can be restricted to some clients: by `exportTo`, by a DestinationRule's
+ * `workloadSelector`, or by `sourceNamespace` and `sourceLabels` in a route's match. Clients that
+ * no such restriction tells apart get the same resources. This module reduces the namespace and
+ * labels of those clients to the same values, which then identify their view.
  */
 import { isDeepStrictEqual } from "node:util";
 import { runToCompletion } from "../../base/util/run_to_completion.ts";
@@ -40,9 +45,9 @@ const KINDS: Readonly<Record<string, RestrictionParser>> = {
 /** Number of objects parsed between yields. */
 const YIELD_INTERVAL = 100;
 
-/** The part of the index that normalizes clients, as plain data. */
+/** What tells clients apart, as plain data. It is saved so that a restart need not parse objects. */
 export interface ClientClasses {
-  /** The entries of {@link NamespaceClasses.representatives}. */
+  /** Pairs of a namespace and the one that stands for all namespaces that see the same objects. */
   readonly representatives: readonly (readonly [string, string])[];
   /** The {@link labelsKey} of each selector. */
   readonly selectors: readonly string[];
@@ -53,6 +58,7 @@ export interface ClassesCache {
   findClasses(key: string): ClientClasses | undefined;
 }
 
+/** {@link ClientClasses} in the form that `normalize` reads. */
 interface ClassLookup {
   readonly representatives: ReadonlyMap<string, string>;
   readonly selectors: SelectorIndex<Labels>;
@@ -73,6 +79,7 @@ export class ClientRestrictions {
   );
   #domain = "";
   #collections: ReadonlyMap<string, Collection> = new Map();
+  /** The objects that the index reflects, except for the names in `#unread`. */
   #parsed: ReadonlyMap<string, Collection> = new Map();
   #classes = new NamespaceClasses("");
   /** From each object to the {@link labelsKey} of its selectors. */
@@ -80,9 +87,9 @@ export class ClientRestrictions {
   readonly #selectors = new SelectorIndex<Labels>();
   /** For each kind, the names in `#parsed` that the index does not reflect yet. */
   readonly #unread = new Map(Object.keys(KINDS).map((kind) => [kind, new Set<string>()]));
-  /** Unset once the index has been built, which then costs less to update. */
+  /** The classes of earlier runs. Dropped once the index is built, which is cheap to update. */
   #cache: ClassesCache | undefined;
-  /** Replaces the index while the objects are those of the earlier run. */
+  /** Used in place of the index while the objects are the same as in an earlier run. */
   #cached: CachedLookup | undefined;
   /** The result of `#key`, until the objects change. */
   #knownKey: string | undefined;
@@ -91,7 +98,7 @@ export class ClientRestrictions {
     this.#cache = cache;
   }
 
-  /** Whether the cache has spared the index so far, so that a change would have to build it. */
+  /** Whether only the cache has been used so far, so that the next change must parse all objects. */
   get isCold(): boolean {
     return this.#cached !== undefined;
   }
@@ -116,12 +123,10 @@ export class ClientRestrictions {
     const { selectors, representatives } = this.#fromCache() ?? this.#fromIndex();
     const matched = selectors.matching(labels);
     const relevantLabels = Object.assign({}, ...matched) as Labels;
-    // Once any object is restricted, the namespaces that no object names form a class of their own.
-    const place = namespace === undefined || representatives.size === 0
-      ? undefined
-      : representatives.get(namespace) ?? OTHER_NAMESPACES;
-    if (place === undefined && matched.length === 0) return undefined;
-    return { ...(place === undefined ? {} : { namespace: place }), labels: relevantLabels };
+    const namespaceMatters = namespace !== undefined && representatives.size > 0;
+    if (!namespaceMatters) return matched.length === 0 ? undefined : { labels: relevantLabels };
+    const representative = representatives.get(namespace) ?? OTHER_NAMESPACES;
+    return { namespace: representative, labels: relevantLabels };
   }
 
   /**
@@ -176,6 +181,7 @@ export class ClientRestrictions {
     return this.#parsed === this.#collections && this.#cached === undefined;
   }
 
+  /** Identifies the current objects in the cache. */
   #key(): string {
     return this.#knownKey ??= contentHash([
       this.#domain,
@@ -261,11 +267,12 @@ function destinationRuleRestriction({ name, bytes }: Resource, domain: string): 
     const { host, exportTo, workloadSelector } = bodyOf(destinationRuleCodec, bytes);
     const namespace = namespaceOf(name);
     const labels = workloadSelector?.matchLabels ?? {};
-    const selective = isNonEmpty(labels);
+    const hasSelector = isNonEmpty(labels);
     return {
-      audience: audienceOf({ namespace, exportTo: selective ? ["."] : exportTo }),
+      // As in Istio, a rule with a selector applies only in its own namespace.
+      audience: audienceOf({ namespace, exportTo: hasSelector ? ["."] : exportTo }),
       sources: [],
-      labels: selective ? [labels] : [],
+      labels: hasSelector ? [labels] : [],
       host: fullHost(host, namespace, domain),
     };
   });

@@ -158,8 +158,8 @@ export class CatalogMirror {
     );
     const served = { names: this.#namesOf(id, selected), members };
     this.#served.set(id, served);
-    const awaited = members.find(({ awaitedUntil = 0 }) => awaitedUntil > now);
-    this.#tracked.get(id)!.dueAt = awaited?.awaitedUntil;
+    const awaited = members.find(({ firstResultDeadline = 0 }) => firstResultDeadline > now);
+    this.#tracked.get(id)!.dueAt = awaited?.firstResultDeadline;
     const service = toService(id, served);
     const isSame = isReported && before !== undefined &&
       JSON.stringify(service) === JSON.stringify(toService(id, before));
