@@ -1,4 +1,7 @@
-/** Tests a pulled server with an ADS stream that sends no request, and so subscribes to nothing. */
+/**
+ * The steps of `pinnace check` for an `xds` source. They open an ADS stream to the server, but send
+ * no request, and so subscribe to nothing.
+ */
 import type { XdsSourceSettings } from "../../base/model/settings.ts";
 import { INSTANCE_HEADER } from "../../base/model/stream_headers.ts";
 import { DIAL_DEADLINE } from "../../core/net/dial/dial_timeout.ts";

@@ -1,6 +1,6 @@
 /**
- * A bounded queue of responses awaiting validation. A state-of-the-world response replaces any
- * queued response of the same type.
+ * A bounded queue of an xDS server's responses that await validation. A state-of-the-world response
+ * replaces any queued response of the same type.
  */
 import type { AdsVariant } from "../../core/protocol/xds/ads_client.ts";
 import type { DiscoveryHead } from "../../base/wire/discovery_head.ts";

@@ -1,4 +1,4 @@
-/** xDS pull: subscribes to the Istio resources of an MCP-over-xDS server. */
+/** The `xds` source, which subscribes to the Istio resources of an MCP-over-xDS server. */
 import type { XdsSourceSettings } from "../../base/model/settings.ts";
 import type { Source } from "../plugin/source.ts";
 

@@ -1,6 +1,8 @@
 /**
- * Chooses the form of `initial_resource_versions` on one delta stream. The client speaks first, so
- * it learns only from the response headers whether the server accepts a digest.
+ * Shortens the first request after a reconnect. A delta xDS client lists every resource that it has
+ * in `initial_resource_versions`, but a Pinnace server accepts a short digest in place of that
+ * list. The client speaks first, so it learns only from the response headers whether the server
+ * does.
  */
 import type { SourceConnection } from "../ingest/source_connection.ts";
 import {

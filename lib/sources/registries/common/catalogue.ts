@@ -1,4 +1,7 @@
-/** Assigns hosts to the services of a registry, and writes their entries. It has no I/O or clock. */
+/**
+ * Gives each service of a registry its host, and writes its ServiceEntries to the source's store.
+ * It enforces the limits on the number of services and endpoints, and has no I/O or clock.
+ */
 import { quote } from "../../../core/convert/rules/names.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { SourceService } from "../../plugin/source_service.ts";

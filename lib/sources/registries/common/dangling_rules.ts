@@ -1,6 +1,7 @@
 /**
- * Finds the local traffic rules that name a host, port or subset that a registry lacks. The loader
- * cannot, because it knows only the registries' host templates.
+ * Warns of a local VirtualService or DestinationRule that names a host, port or subset that a
+ * registry does not supply. The configuration's loader cannot, because it knows only the pattern of
+ * the registry's hosts.
  */
 import { editDistance } from "../../../base/util/nearest.ts";
 import { listFirst } from "../../../base/util/text.ts";

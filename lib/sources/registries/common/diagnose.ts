@@ -1,4 +1,4 @@
-/** The last steps of `pinnace check` for a registry: the services that the entry would serve. */
+/** The last steps of `pinnace check` for any registry: which services the source would serve. */
 import { nearest } from "../../../base/util/nearest.ts";
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst, plural } from "../../../base/util/text.ts";

@@ -1,4 +1,7 @@
-/** The syntax of the `host` key: a host name with variables such as `{service}`. */
+/**
+ * Validates a registry source's `host` key, which is a host name with variables such as
+ * `{service}`, and works out which hosts it can produce.
+ */
 import { nearest } from "../../../base/util/nearest.ts";
 
 export const VARIABLE = /\{([^{}]*)\}/g;

@@ -1,4 +1,7 @@
-/** Validates the address, port and weight of instances, and converts them to endpoints. */
+/**
+ * Validates the address, port and weight of a registry's instances, and converts them to the
+ * endpoints of a ServiceEntry.
+ */
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { isDomain, quote } from "../../../core/convert/rules/names.ts";
 import { endsInNumber, isIpv4 } from "../../../base/model/address_syntax.ts";

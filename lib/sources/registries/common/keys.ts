@@ -1,6 +1,6 @@
 /**
- * The keys that every registry's entry has. Each thread that reads a configuration loads this
- * file, so it must stay small.
+ * The configuration keys that Consul and Nacos sources have in common. Each thread that reads a
+ * configuration loads this file, so it must stay small.
  */
 import type * as z from "zod";
 import { matchesAny } from "../../../base/util/pattern.ts";

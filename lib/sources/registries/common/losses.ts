@@ -1,6 +1,7 @@
 /**
- * Mass-deletion protection for a registry, without I/O or clock. Unlike the guard of other sources,
- * it holds only the services that would be lost, so that all other changes flow.
+ * Protects against a registry that loses many services at once: their removal is held until an
+ * operator confirms it (`push.guard`). Other sources hold a whole change, but here all other
+ * changes still apply. It has no I/O or clock.
  */
 import { type GuardVerdict, isExcessive, MAX_NAMED } from "../../../core/safety/guard.ts";
 import { LOSS_WINDOW } from "../../../core/safety/loss.ts";

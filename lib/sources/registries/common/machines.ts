@@ -1,6 +1,7 @@
 /**
- * Combines the ports of each machine into endpoints. Istio sends every port of a ServiceEntry to
- * all its endpoints, including those that do not list that port.
+ * Builds the endpoints of a service that has several ports. A registry lists each port of a machine
+ * as an instance, but Istio sends every port of a ServiceEntry to all its endpoints. The instances
+ * on one address are therefore combined into one endpoint.
  */
 import { compare, type Instance, placeOf, servingInstances } from "./instances.ts";
 

@@ -1,4 +1,8 @@
-/** Drives the state machine of a registry source: its time, its saves and its reports. */
+/**
+ * Keeps a source's ServiceEntries in step with what a registry's client reports. `retention.ts`
+ * makes the decisions. This file gives it a clock and timers, saves the entries that it changes,
+ * and reports its findings and held removals.
+ */
 import { describeHold } from "../../../core/safety/guard.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { ServiceSet, SourceContext } from "../../plugin/source.ts";

@@ -1,4 +1,7 @@
-/** Warns of values in a registry's entry that load, but cannot do what they say. */
+/**
+ * Warns of values in a registry source's configuration that are valid but probably mistaken, such
+ * as a regular expression in `services`.
+ */
 import { matchesAny, matchesPattern } from "../../../base/util/pattern.ts";
 import type { RegistryKeys } from "./keys.ts";
 import type { Path } from "../../../base/util/value_path.ts";

@@ -1,4 +1,7 @@
-/** Derives a valid host from any names. Clients depend on the result, so it must never change. */
+/**
+ * Builds a valid host name from the `host` template and a service's names in the registry, which
+ * can be any text. Clients depend on the result, so it must never change.
+ */
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { RegistryService } from "./feed.ts";
 import { toHostText, VARIABLE } from "./host_template.ts";

@@ -1,4 +1,7 @@
-/** The settings that shape the entries of a source, and of each of its services. */
+/**
+ * Works out the settings for converting a registry's services to ServiceEntries, from the defaults,
+ * the source's keys and its `overrides` for single services.
+ */
 import { matchesAny, matchesPattern } from "../../../base/util/pattern.ts";
 import type { SourceSettings } from "../../../base/model/settings.ts";
 import type { SourceDefaults } from "../../plugin/source.ts";

@@ -1,4 +1,6 @@
-/** Collects the changes to a source's entries, and saves them one batch at a time. */
+/**
+ * Buffers the changes to a registry source's ServiceEntries, and saves them one batch at a time.
+ */
 import type { ServiceSet } from "../../plugin/source.ts";
 import type { SourceService } from "../../plugin/source_service.ts";
 import type { EntryStore } from "./catalogue.ts";

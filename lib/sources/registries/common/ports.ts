@@ -1,4 +1,7 @@
-/** Chooses the ports of a service. A port keeps its number as instances come and go. */
+/**
+ * Chooses the port numbers of a ServiceEntry, because a registry has ports only for instances. A
+ * port keeps its number as instances come and go.
+ */
 import { compare, type PortKeys } from "./instances.ts";
 import type { PortOrigin } from "./origin.ts";
 import type { ProtocolReading } from "./protocols.ts";

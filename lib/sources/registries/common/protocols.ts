@@ -1,4 +1,7 @@
-/** Decides the protocol of instances: from the config, a declaration, a check or the port. */
+/**
+ * Decides which protocol a registry's instances speak: from the configuration, their tags and
+ * metadata, the registry's health check or the port number.
+ */
 import { isOpaque } from "../../../base/model/opaque_protocol.ts";
 import type { Instance } from "./instances.ts";
 import { PROTOCOLS } from "./keys.ts";

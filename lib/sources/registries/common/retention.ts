@@ -1,8 +1,11 @@
 /**
- * Decides when the answers of a registry remove endpoints and services. It is a state machine
- * without I/O or clock. Its time, in milliseconds, must advance only while the registry is
- * connected, so that nothing expires during an outage. Its generators yield after each service, and
- * must finish before any other method is called.
+ * Decides when a service or endpoint that a registry no longer reports is removed. A registry that
+ * has restarted may be empty until its instances register again, so what is missing after a
+ * reconnect is kept for a grace period.
+ *
+ * This is a state machine without I/O or clock. Its time, in milliseconds, must advance only while
+ * the registry is connected, so that nothing expires during an outage. Its generators yield after
+ * each service, and must finish before any other method is called.
  */
 import type { Finding } from "../../../base/model/finding.ts";
 import { byClaim, type Catalogue, type Slot } from "./catalogue.ts";

@@ -1,4 +1,7 @@
-/** Tells apart the different things that are registered under one name, by their tags and ports. */
+/**
+ * One service name may cover instances with different purposes, such as an API and its metrics
+ * port. This groups them into roles, by their tags and ports, so that each role gets its own port.
+ */
 import { compare, type Instance } from "./instances.ts";
 
 /** Instances that serve the same purpose. */

@@ -1,4 +1,7 @@
-/** Runs a registry source. Import this file inside `run`, so that it costs nothing when unused. */
+/**
+ * Runs a registry source: connects to its servers in turn, and reconnects after a failure. Import
+ * this file only when the source starts, so that it costs nothing when unused.
+ */
 import { type Backoff, backoffDelay } from "../../../base/util/backoff.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { SourceSettings } from "../../../base/model/settings.ts";

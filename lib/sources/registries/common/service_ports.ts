@@ -1,4 +1,7 @@
-/** Sorts the instances of a service onto its ports. */
+/**
+ * Works out the ports of one service, and the instances behind each. It groups the instances by
+ * purpose (`roles.ts`) and protocol (`protocols.ts`), and gives each group a port (`ports.ts`).
+ */
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import type { SourceDefaults } from "../../plugin/source.ts";
 import type { RegistryService } from "./feed.ts";

@@ -1,4 +1,4 @@
-/** The keys of a `consul` entry, and the syntax of its addresses. */
+/** The configuration keys of a `consul` source, and the syntax of its addresses. */
 import { type Environment, expand, type Expansion } from "../../../core/config/settings/expand.ts";
 import type { RegistryKeys } from "../common/keys.ts";
 

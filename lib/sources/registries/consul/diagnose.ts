@@ -1,4 +1,4 @@
-/** The steps of `pinnace check` for a `consul` entry. They only read. */
+/** The steps of `pinnace check` for a `consul` source. They change nothing in Consul. */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { listFirst, plural } from "../../../base/util/text.ts";

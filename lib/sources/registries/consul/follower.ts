@@ -1,6 +1,10 @@
 /**
- * Follows a catalog of any size on four blocking queries. Their answers only hint at the changed
- * services. One loop reads the services, so that an older read never overtakes a newer one.
+ * Watches a Consul catalog for changes, and reports the changed services. It uses four blocking
+ * queries, however many services there are. Their answers only hint at which services changed, so
+ * those are then read. One loop does all reads, so that an older read never overtakes a newer one.
+ *
+ * If the list of services shows only that something changed, a survey finds out what: it compares
+ * the modification indexes of all instances with those that were last read.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";

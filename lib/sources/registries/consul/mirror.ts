@@ -1,4 +1,7 @@
-/** The selected services as one connection has read them. It decides what to read and to report. */
+/**
+ * Remembers the state of each Consul service that one connection follows. It decides which services
+ * to read next, and which results are changes to report.
+ */
 import { backoffDelay } from "../../../base/util/backoff.ts";
 import type { RegistryService } from "../common/feed.ts";
 import { type Member, toMember } from "./instances.ts";

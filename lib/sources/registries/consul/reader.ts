@@ -1,6 +1,6 @@
 /**
- * Reads services. Consul leaves out what a token may not read, without an error, so a missing
- * instance counts as removed only after the other explanations are excluded.
+ * Reads the instances of Consul services. Consul leaves out what an ACL token may not read, without
+ * an error, so a missing instance counts as removed only once ACLs and a restart are ruled out.
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";

@@ -1,4 +1,4 @@
-/** Connects a `consul` entry to the code that all registries share. */
+/** Runs a `consul` source, by passing its client to the code that all registries share. */
 import type { SourceSettings } from "../../../base/model/settings.ts";
 import type { RegistryClient } from "../common/feed.ts";
 import { readOrigin } from "../common/origin.ts";

@@ -1,4 +1,7 @@
-/** The services and instances that an entry takes. */
+/**
+ * Decides which Consul services and instances a source serves, by `services`, `tags` and
+ * `datacenter`.
+ */
 import type { RegistrySelection } from "../common/feed.ts";
 import { selectsService } from "../common/keys.ts";
 import type { ConsulConfig } from "./config.ts";

@@ -1,4 +1,4 @@
-/** Resolves the addresses, files and proxy of an entry. */
+/** Works out the URLs, TLS files, token file and proxy with which a source reaches Consul. */
 import type { HttpTarget } from "../../../core/net/http/json_call.ts";
 import { httpTarget } from "../../../core/net/http/target.ts";
 import { type ConsulConfig, parseAddress } from "./config.ts";

@@ -1,7 +1,10 @@
 /**
- * Remembers each service as it was last read, and finds those that disagree with a catalog-wide
- * answer. Two such answers are never compared with each other, because a service may have been read
- * in a state that neither shows. A needless read is harmless, so the answers may be old.
+ * Finds out which Consul services must be read again. It remembers the modification indexes and
+ * failing checks of each service at its last read, and compares them with an answer that covers the
+ * whole catalog.
+ *
+ * Two such answers are never compared with each other, because a service may have been read in a
+ * state that neither shows. A needless read is harmless, so the answers may be old.
  */
 import { type Check, fold, type Registration, stampOf } from "./queries.ts";
 

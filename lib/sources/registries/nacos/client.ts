@@ -1,4 +1,7 @@
-/** Feeds the state of one Nacos server to the code that all registries share. */
+/**
+ * Lists and follows the services of one Nacos server, and reports them to the code that all
+ * registries share.
+ */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { listFirst } from "../../../base/util/text.ts";

@@ -1,4 +1,7 @@
-/** Tests each server of an entry, and reads the services from the first that works. */
+/**
+ * The steps of `pinnace check` for a `nacos` source. They test each server, and read the services
+ * from the first that works.
+ */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { listFirst, plural } from "../../../base/util/text.ts";

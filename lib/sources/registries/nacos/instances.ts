@@ -1,4 +1,7 @@
-/** Converts Nacos's instances, with the metadata that Dubbo and Spring Cloud add. */
+/**
+ * Converts the instances of a Nacos service to the form that all registries share, including the
+ * metadata that Dubbo and Spring Cloud add.
+ */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { grpcPortOf, type RegistryInstance } from "../common/feed.ts";
 import type { Body } from "./payload.ts";

@@ -1,4 +1,4 @@
-/** The keys of a `nacos` entry, and the checks across them. */
+/** The configuration keys of a `nacos` source, and the checks of their combinations. */
 import type * as z from "zod";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { matchesAny } from "../../../base/util/pattern.ts";

@@ -1,4 +1,4 @@
-/** Logs in over HTTP and keeps the access token fresh. */
+/** Logs in to Nacos over HTTP, and renews the access token before it expires. */
 import type { Clock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";

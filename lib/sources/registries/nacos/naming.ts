@@ -1,4 +1,4 @@
-/** The requests of Nacos's naming API, in one namespace. */
+/** The requests of Nacos's service discovery ("naming") API: list, subscribe and query. */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { type Connection, FORBIDDEN, Refusal } from "./connection.ts";
 import type { Login } from "./login.ts";

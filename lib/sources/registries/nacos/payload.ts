@@ -1,4 +1,6 @@
-/** The one message of Nacos's gRPC API: a type name, headers and a JSON body. */
+/**
+ * Encodes and decodes the only message of Nacos's gRPC API: a type name, headers and a JSON body.
+ */
 import protobuf from "protobufjs/light.js";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { DELIMITED, fieldAt } from "../../../base/wire/field_reader.ts";

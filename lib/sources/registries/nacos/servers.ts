@@ -1,4 +1,6 @@
-/** Reads the server addresses of an entry, in the forms that Nacos's own clients accept. */
+/**
+ * Parses the server addresses of a `nacos` source, in the forms that Nacos's own clients accept.
+ */
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { parseHostPort } from "../../../core/config/settings/address.ts";
 import { type Environment, expand } from "../../../core/config/settings/expand.ts";

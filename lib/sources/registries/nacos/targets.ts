@@ -1,4 +1,7 @@
-/** Resolves an entry to the ports and credential files of each server. */
+/**
+ * Works out the gRPC and HTTP addresses, TLS settings and credentials with which a source reaches
+ * each Nacos server.
+ */
 import {
   expand,
   processEnvironment,

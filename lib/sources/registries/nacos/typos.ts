@@ -1,6 +1,7 @@
 /**
- * Explains an empty group for `pinnace check`. Nacos answers a mistyped name with an empty list, so
- * the existing names come from its admin API, where the user may read that.
+ * Suggests, for `pinnace check`, what a mistyped Nacos namespace or group should be. Nacos answers
+ * such a name with an empty list, so the existing names come from its admin API, if the user may
+ * read that.
  */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { nearest } from "../../../base/util/nearest.ts";

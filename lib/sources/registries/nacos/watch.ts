@@ -1,6 +1,6 @@
 /**
- * Follows the selected services of one namespace. A push does not name its namespace, so each
- * namespace needs a connection of its own.
+ * Subscribes to the selected services of one Nacos namespace, and reports their changes. A push
+ * does not name its namespace, so each namespace needs a connection of its own.
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
