@@ -1,10 +1,10 @@
 /** Parses a peer's JSON within limits. Three characters, `{},`, take twenty times that in memory. */
 
 /** An instance has about 100 values in Consul, and 20 in Nacos. */
-export const MAX_JSON_VALUES = 2_000_000;
+const MAX_JSON_VALUES = 2_000_000;
 
 /** Code that walks a value recursively stays within the stack at this depth. */
-export const MAX_JSON_DEPTH = 500;
+const MAX_JSON_DEPTH = 500;
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;

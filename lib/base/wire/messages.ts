@@ -28,13 +28,8 @@ export const resourcesCodec: MessageCodec<xds.Resources> = codecOf("istio.mcp.v1
 export const meshConfigRequestCodec: MessageCodec<xds.MeshConfigRequest> = codecOf(
   "istio.mcp.v1alpha1.MeshConfigRequest",
 );
-export const meshConfigResponseCodec: MessageCodec<xds.MeshConfigResponse> = codecOf(
-  "istio.mcp.v1alpha1.MeshConfigResponse",
-);
 export const incrementalMeshConfigRequestCodec: MessageCodec<xds.IncrementalMeshConfigRequest> =
   codecOf("istio.mcp.v1alpha1.IncrementalMeshConfigRequest");
-export const incrementalMeshConfigResponseCodec: MessageCodec<xds.IncrementalMeshConfigResponse> =
-  codecOf("istio.mcp.v1alpha1.IncrementalMeshConfigResponse");
 export const discoveryRequestCodec: MessageCodec<xds.DiscoveryRequest> = codecOf(
   "envoy.service.discovery.v3.DiscoveryRequest",
 );

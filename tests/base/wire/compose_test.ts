@@ -15,13 +15,15 @@ import {
 import {
   deltaDiscoveryResponseCodec,
   discoveryResponseCodec,
-  incrementalMeshConfigResponseCodec,
   mcpResourceCodec,
-  meshConfigResponseCodec,
   resourcesCodec,
 } from "../../../lib/base/wire/messages.ts";
 import { fullTest } from "../../scale.ts";
 import { assertLinearCost } from "../../cpu_time.ts";
+import {
+  incrementalMeshConfigResponseCodec,
+  meshConfigResponseCodec,
+} from "./mesh_config_codecs.ts";
 
 const ANY = mcpResourceCodec.typeUrl;
 

@@ -33,16 +33,18 @@ import {
   discoveryRequestCodec,
   discoveryResponseCodec,
   incrementalMeshConfigRequestCodec,
-  incrementalMeshConfigResponseCodec,
   mcpResourceCodec,
   meshConfigRequestCodec,
-  meshConfigResponseCodec,
   requestResourcesCodec,
   resourcesCodec,
 } from "../../../lib/base/wire/messages.ts";
 import { SETTINGS } from "../snapshot/snapshots.ts";
 import { FakeClock, FakeStream, settle } from "../net/fakes.ts";
 import { quietObserver } from "./quiet_observer.ts";
+import {
+  incrementalMeshConfigResponseCodec,
+  meshConfigResponseCodec,
+} from "../../base/wire/mesh_config_codecs.ts";
 
 const COLLECTION = "istio/networking/v1alpha3/serviceentries";
 const TYPE_URL = "networking.istio.io/v1/ServiceEntry";

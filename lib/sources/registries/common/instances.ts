@@ -94,7 +94,7 @@ export function placeOf({ address, port }: RegistryInstance): string {
   return `${address} ${port}`;
 }
 
-export function takesTraffic({ healthy, weight }: RegistryInstance): boolean {
+function takesTraffic({ healthy, weight }: RegistryInstance): boolean {
   return healthy && weight > 0;
 }
 

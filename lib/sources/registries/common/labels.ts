@@ -3,7 +3,7 @@ import { isLabelValue, isQualifiedName } from "../../../core/convert/rules/names
 
 export const MAX_LABELS = 32;
 /** The total length of an instance's keys and values. */
-export const MAX_LABEL_BYTES = 2048;
+const MAX_LABEL_BYTES = 2048;
 
 /**
  * Keys through which Istio, Kubernetes or Pinnace assign a network, cluster, locality, identity or

@@ -13,15 +13,17 @@ import { addServices } from "../../../../lib/core/server/services/services.ts";
 import { Sessions } from "../../../../lib/core/server/session/sessions.ts";
 import {
   incrementalMeshConfigRequestCodec,
-  incrementalMeshConfigResponseCodec,
   mcpResourceCodec,
   meshConfigRequestCodec,
-  meshConfigResponseCodec,
 } from "../../../../lib/base/wire/messages.ts";
 import { SETTINGS } from "../../snapshot/snapshots.ts";
 import { Caller } from "../serving.ts";
 import { now, until } from "../../net/sockets.ts";
 import { quietObserver } from "../quiet_observer.ts";
+import {
+  incrementalMeshConfigResponseCodec,
+  meshConfigResponseCodec,
+} from "../../../base/wire/mesh_config_codecs.ts";
 
 const SERVICE = "/istio.mcp.v1alpha1.AggregatedMeshConfigService";
 const TYPE = "type.googleapis.com/istio.networking.v1alpha3.ServiceEntry";
