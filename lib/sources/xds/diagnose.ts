@@ -4,6 +4,7 @@
  */
 import type { XdsSourceSettings } from "../../base/model/settings.ts";
 import { INSTANCE_HEADER } from "../../base/model/stream_headers.ts";
+import { lacksMethod } from "../../core/net/dial/dial_failure.ts";
 import { DIAL_DEADLINE } from "../../core/net/dial/dial_timeout.ts";
 import { connectionSteps, diagnoseDial } from "../../core/plugin/diagnosis/dial_steps.ts";
 import type { CheckedAddress } from "../../core/plugin/diagnosis/endpoint.ts";
@@ -36,7 +37,6 @@ const NO_ADS = failed(
 );
 
 async function testAddress(endpoint: CheckedAddress): Promise<readonly CheckStep[]> {
-  const lacksMethod = (failure = "") => /^UNIMPLEMENTED(?!.*HTTP status code)/.test(failure);
   let outcome = await endpoint.call(ADS_PATHS.delta);
   if (lacksMethod(outcome.failure)) outcome = await endpoint.call(ADS_PATHS.sotw);
   // Some servers return the end of the stream as an error.

@@ -24,7 +24,8 @@ import { type AdsClientCheck, detectLoop, pullNode } from "./node.ts";
 import { PullResume } from "./resume.ts";
 import { PullVersions } from "./versions.ts";
 import type { ServerCapabilities, StreamEnd } from "./server_capabilities.ts";
-import { type PushStream, STATUS_CODES, type StatusName } from "../../core/net/grpc/push_stream.ts";
+import { statusCodeOf } from "../../core/net/dial/dial_failure.ts";
+import { type PushStream, STATUS_CODES } from "../../core/net/grpc/push_stream.ts";
 import type { Attachment, Sender } from "../../core/net/grpc/sender.ts";
 import { VerdictReports } from "../ingest/verdict_reports.ts";
 import { PushGroups } from "../ingest/push_groups.ts";
@@ -373,7 +374,7 @@ export class PullStream {
 
   #endOf(failure: string | undefined): StreamEnd {
     const status = this.#machine.status();
-    const code = failure === undefined ? "OK" : codeOf(failure);
+    const code = failure === undefined ? "OK" : statusCodeOf(failure);
     const unanswered = status.filter((one) => one.asked && !one.answered).map((one) => one.type);
     // The answers to other types must not hide that the server rejects a long list of versions.
     const isResumeRejected = code === "RESOURCE_EXHAUSTED" &&
@@ -399,10 +400,4 @@ function messageOf(request: AdsRequest): Message {
     ? discoveryRequestCodec.encode(request.message)
     : deltaDiscoveryRequestCodec.encode(request.message);
   return { pieces: [bytes], length: bytes.length };
-}
-
-/** Returns the gRPC status code at the start of `failure`, if the server sent one. */
-function codeOf(failure: string | undefined): StatusName | undefined {
-  const code = /^([A-Z_]+)(?=: |$)/.exec(failure ?? "")?.[1];
-  return code !== undefined && Object.hasOwn(STATUS_CODES, code) ? code as StatusName : undefined;
 }

@@ -18,6 +18,7 @@ import { withServingSteps } from "./diagnose_serving.ts";
 import { isUnroutedFamily } from "../../../core/dialout/lag.ts";
 import { sinkHeaders } from "../../../core/dialout/link.ts";
 import { tunnelSteps } from "./diagnose_tunnel.ts";
+import { lacksMethod } from "../../../core/net/dial/dial_failure.ts";
 
 /** Implements `Sink.diagnose`. */
 export function diagnose(
@@ -38,8 +39,7 @@ async function testAddress(
 ): Promise<readonly CheckStep[]> {
   const outcome = await endpoint.call(ADMISSION_PATH, new Uint8Array());
   const { response, failure = "" } = outcome;
-  const lacksMethod = failure.startsWith("UNIMPLEMENTED") && !failure.includes("HTTP status code");
-  const steps = await connectionSteps(endpoint, outcome, lacksMethod);
+  const steps = await connectionSteps(endpoint, outcome, lacksMethod(failure));
   if (hasFailure(steps)) return steps;
   const report = response && parseAdmission(response);
   const admission = report

@@ -3,6 +3,7 @@ import * as grpc from "@grpc/grpc-js";
 import type { Violation } from "../http2/frame_rules.ts";
 import type { DrainNotice } from "../http2/frame_scanner.ts";
 import { sanitizeStatusMessage } from "../grpc/grpc_bytes.ts";
+import { STATUS_CODES, type StatusName } from "../grpc/push_stream.ts";
 import { ConnectError } from "../connect_error.ts";
 
 /** Describes a call's final status. Returns undefined for OK. */
@@ -16,6 +17,17 @@ export function failureOf({ code, details }: grpc.StatusObject): string | undefi
     ?.[1];
   if (unresolved !== undefined) return `the name ${unresolved} does not resolve`;
   return [grpc.status[code], details].filter(Boolean).join(": ");
+}
+
+/** Returns the gRPC status code in the result of {@link failureOf}, if the server sent one. */
+export function statusCodeOf(failure: string): StatusName | undefined {
+  const [code = ""] = failure.split(": ", 1);
+  return Object.hasOwn(STATUS_CODES, code) ? code as StatusName : undefined;
+}
+
+/** Whether a gRPC server lacks the method. grpc-js gives the same code for a proxy's HTTP 404. */
+export function lacksMethod(failure = ""): boolean {
+  return statusCodeOf(failure) === "UNIMPLEMENTED" && !failure.includes("HTTP status code");
 }
 
 /** Ends the message of {@link notGrpc}. A check replaces it with its own remedy. */

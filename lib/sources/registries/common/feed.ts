@@ -37,6 +37,12 @@ export function grpcPortOf(metadata: RegistryInstance["metadata"]): FurtherPort[
   return port > 0 ? [{ port, name: "grpc" }] : [];
 }
 
+/** Returns `region/zone/subzone`, up to the first level that is missing. */
+export function joinLocality(levels: readonly (string | undefined)[]): string | undefined {
+  const missing = levels.findIndex((level) => !level);
+  return (missing < 0 ? levels : levels.slice(0, missing)).join("/") || undefined;
+}
+
 export interface RegistryService {
   /** Unique and stable within the entry. Findings show it. */
   readonly id: string;

@@ -5,7 +5,7 @@
  * A Consul agent that restarts reports its checks as critical, with no output, until they have run.
  * An instance that was healthy stays healthy for a short time then, so that it keeps its traffic.
  */
-import { grpcPortOf, type RegistryInstance } from "../common/feed.ts";
+import { grpcPortOf, joinLocality, type RegistryInstance } from "../common/feed.ts";
 import { type Check, fold, type Registration } from "./queries.ts";
 
 /** A tag that is not `key=value` becomes the label `consul.tag/TAG: "true"`. */
@@ -79,8 +79,8 @@ function toInstance(
     isSecure: serviceLabels.secure === "true" || registration.isConnectNative,
     checkedWith: checkedWith(registration, previous?.instance),
     morePorts: morePorts.length === 0 ? undefined : morePorts,
-    locality: localityOf(registration.locality) ??
-      localityOf([metadata.region, metadata.zone, metadata.subzone]),
+    locality: joinLocality(registration.locality) ??
+      joinLocality([metadata.region, metadata.zone, metadata.subzone]),
     metadata,
   };
 }
@@ -100,10 +100,4 @@ function checkedWith(
 function toLabel(tag: string): [key: string, value: string] {
   const at = tag.indexOf("=");
   return at < 0 ? [TAG_PREFIX + tag, "true"] : [tag.slice(0, at), tag.slice(at + 1)];
-}
-
-/** Returns `region/zone/subzone`, up to the first part that is missing. */
-function localityOf(parts: readonly (string | undefined)[]): string | undefined {
-  const end = parts.findIndex((part) => !part);
-  return parts.slice(0, end < 0 ? undefined : end).join("/") || undefined;
 }

@@ -30,6 +30,7 @@ import { DEFAULT_PORT, GRPC_OFFSET } from "./servers.ts";
 import { type NacosTarget, targetsOf } from "./targets.ts";
 import { explainEmpty } from "./typos.ts";
 import { NamespaceWatch } from "./watch.ts";
+import { lacksMethod } from "../../../core/net/dial/dial_failure.ts";
 
 type Config = NacosConfig & SourceSettings;
 
@@ -110,7 +111,7 @@ async function grpcSteps(
 ): Promise<readonly CheckStep[]> {
   const request = encodePayload({ type: "ServerCheckRequest", body: {} });
   const outcome = await endpoint.call(REQUEST_PATH, request);
-  const isOtherService = /^UNIMPLEMENTED(?!.*HTTP status code)/.test(outcome.failure ?? "");
+  const isOtherService = lacksMethod(outcome.failure);
   const steps = await connectionSteps(endpoint, outcome, isOtherService);
   const last = steps.at(-1)!;
   if (last.step === "tcp" && last.status === "failed") {

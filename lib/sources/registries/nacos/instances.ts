@@ -3,7 +3,7 @@
  * metadata that Dubbo and Spring Cloud add.
  */
 import { isMapping } from "../../../base/util/is_mapping.ts";
-import { grpcPortOf, type RegistryInstance } from "../common/feed.ts";
+import { grpcPortOf, joinLocality, type RegistryInstance } from "../common/feed.ts";
 import type { Body } from "./payload.ts";
 import { parseJson } from "../../../base/util/bounded_json.ts";
 
@@ -100,6 +100,5 @@ function localityOf(metadata: Metadata): string | undefined {
   const label = metadata["istio-locality"];
   if (label) return label.includes("/") ? label : label.replaceAll(".", "/");
   const levels = LOCALITY_KEYS.map((keys) => keys.map((key) => metadata[key]).find(Boolean));
-  const missing = levels.indexOf(undefined);
-  return (missing < 0 ? levels : levels.slice(0, missing)).join("/") || undefined;
+  return joinLocality(levels);
 }
