@@ -6,7 +6,7 @@ import { MAX_RESOURCES, PushSize } from "../../../../lib/sources/ingest/validate
 import { readPush } from "../../../../lib/sources/ingest/validate/read_push.ts";
 import { validatePush } from "../../../../lib/sources/ingest/validate/validate_push.ts";
 import { LIMITS } from "../../../../lib/sources/registries/common/catalogue.ts";
-import { MAX_LABELS } from "../../../../lib/sources/registries/common/labels.ts";
+import { MAX_LABELS } from "../../../../lib/sources/registries/common/instances.ts";
 import { mcpResourceCodec, serviceEntryCodec } from "../../../../lib/base/wire/messages.ts";
 import { deltaPush, ENTRY, mcpPush, mcpResource, sotwPush } from "../pushes.ts";
 

@@ -5,8 +5,11 @@ import {
   portsOf as storedPorts,
   toEntries,
 } from "../../../../lib/sources/registries/common/entries.ts";
-import { MAX_WEIGHT_SUM } from "../../../../lib/sources/registries/common/instances.ts";
-import { labelsOf, localityOf } from "../../../../lib/sources/registries/common/labels.ts";
+import {
+  labelsOf,
+  localityOf,
+  MAX_WEIGHT_SUM,
+} from "../../../../lib/sources/registries/common/instances.ts";
 import { Outbox } from "../../../../lib/sources/registries/common/outbox.ts";
 import type { Port } from "../../../../lib/sources/registries/common/ports.ts";
 import fc from "../../../fast_check.ts";

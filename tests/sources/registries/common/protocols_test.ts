@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { AUTO_RANGE } from "../../../../lib/base/model/auto_address.ts";
 import { portsOf, toEntries } from "../../../../lib/sources/registries/common/entries.ts";
 import { entryOptions } from "../../../../lib/sources/registries/common/options.ts";
-import { checkTarget } from "../../../../lib/sources/registries/consul/check_target.ts";
+import { checkTarget } from "../../../../lib/sources/registries/consul/queries.ts";
 import { Bridge, CONFIG, DEFAULTS, GRACE, MemorySet, service } from "./fixture.ts";
 
 const WITH_ADDRESSES = { addresses: AUTO_RANGE };
