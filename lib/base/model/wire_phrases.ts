@@ -37,6 +37,9 @@ export const RECONNECT_PHRASES = {
   abortedPlural: "source have changed",
 } as const;
 
+/** The status of a second stream from one edge process. The ID of the first stream follows. */
+export const DUPLICATE_STREAM_PHRASE = "this source is already connected by stream";
+
 /** The answers to an enrolment request have no code. */
 export const ENROLMENT_PHRASES = {
   revoked: "is revoked",

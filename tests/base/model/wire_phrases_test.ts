@@ -35,6 +35,10 @@ Deno.test("wire phrases: requests to reconnect, read since 0.3.0", () => {
   });
 });
 
+Deno.test("wire phrases: a duplicate stream, read since 0.2.0", () => {
+  assertEquals(phrases.DUPLICATE_STREAM_PHRASE, "this source is already connected by stream");
+});
+
 Deno.test("wire phrases: enrolment", () => {
   assertEquals(phrases.ENROLMENT_PHRASES, {
     // Read since 0.2.0.

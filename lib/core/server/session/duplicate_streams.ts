@@ -3,6 +3,7 @@
  * a stream id. A receiver declines a second stream of that process and names the first. Only the
  * edge knows whether the first still works, so it either stands by or asks to replace it.
  */
+import { DUPLICATE_STREAM_PHRASE } from "../../../base/model/wire_phrases.ts";
 import type { EndStatus, PushStream } from "../../net/grpc/push_stream.ts";
 
 /** Holds `PROCESS STREAM`, optionally followed by the id of an abandoned stream. All are UUIDs. */
@@ -10,9 +11,7 @@ export const STREAM_HEADER = "x-pinnace-stream";
 
 const ID = "([0-9a-f-]{36})";
 const LABEL = new RegExp(`^${ID} ${ID}(?: ${ID})?$`);
-// Edges parse this message, including older releases. Do not change it.
-const DECLINED = "this source is already connected by stream";
-const DECLINED_FAILURE = new RegExp(`^ALREADY_EXISTS: ${DECLINED} ${ID}$`);
+const DECLINED_FAILURE = new RegExp(`^ALREADY_EXISTS: ${DUPLICATE_STREAM_PHRASE} ${ID}$`);
 
 /** The content of {@link STREAM_HEADER}. */
 export interface StreamLabel {
@@ -45,7 +44,7 @@ export function relationOfLabels(
   if (label.replaces === live.id) return { kind: "replacement" };
   return {
     kind: "duplicate",
-    status: { code: "ALREADY_EXISTS", message: `${DECLINED} ${live.id}` },
+    status: { code: "ALREADY_EXISTS", message: `${DUPLICATE_STREAM_PHRASE} ${live.id}` },
   };
 }
 
