@@ -28,6 +28,8 @@ Deno.test("Consul check: names the step that fails, and shows no token", async (
     [{ ...good, tokenFile: "missing" }, /failed files: /],
     [await replying({ status: 403, body: "bad hush-hush" }), /failed authorization: .*node_prefix/],
     [await replying({ status: 500, body: "No cluster leader" }), /failed protocol: .*quorum/],
+    [await replying({ body: "{}", headers: { "x-consul-knownleader": "false" } }), /quorum/],
+    [await replying({ body: "{}", headers: { "x-consul-lastcontact": "9000" } }), /quorum/],
     [await replying({ body: "{}", headers: { "x-consul-index": "" } }), /failed protocol: .*8500/],
     [await replying({ status: 404, body: "" }, "internal/"), /warning protocol: .*more slowly/],
     [await hiding("web", "db"), /warning services: found no services.*ACLs/],
