@@ -26,6 +26,12 @@ interface Place {
   readonly row?: string | undefined;
 }
 
+/** The cause and remedy of a blocked object, or a reference to the place that has them. */
+export interface BlockDetail {
+  readonly text: string;
+  readonly isReference?: true;
+}
+
 export class Mentions {
   readonly #status: Status;
   readonly #blocked: readonly BlockedItem[];
@@ -99,13 +105,17 @@ export class Mentions {
   }
 
   /** Returns the detail of each blocked object. `holdAlert` says where the alerts of holds are. */
-  blockDetails(holdAlert: string): string[] {
+  blockDetails(holdAlert: string): BlockDetail[] {
     const flags = receiverFlagsOf(this.#status);
     const completed = this.#blocked.map((block) =>
       block.source === undefined ? block : { ...block, remedy: completeRemedy(block.remedy, flags) }
     );
     return explainBlocks(completed)
-      .map((detail, at) => this.#hasAlert(this.#blocked[at]!) ? `see ${holdAlert}` : detail);
+      .map((detail, at) =>
+        this.#hasAlert(this.#blocked[at]!)
+          ? { text: `see ${holdAlert}`, isReference: true }
+          : detail
+      );
   }
 
   #record(text: string, place: Place): void {
@@ -124,18 +134,20 @@ export class Mentions {
 }
 
 /** Returns the cause and the remedy of each object, or a reference to another that has them. */
-export function explainBlocks(objects: readonly BlockedItem[]): string[] {
+export function explainBlocks(objects: readonly BlockedItem[]): BlockDetail[] {
   const causes = new Set(
     objects.filter(({ waitsFor }) => !waitsFor).map((one) => `${keyOf(one)} ${one.reason}`),
   );
   const first = new Map<string, BlockedItem>();
   return objects.map((block) => {
-    if (causes.has(`${block.waitsFor} ${block.reason}`)) return `waits for ${block.waitsFor}`;
+    if (causes.has(`${block.waitsFor} ${block.reason}`)) {
+      return { text: `waits for ${block.waitsFor}` };
+    }
     const detail = explainBlock(block);
     const same = first.get(detail);
-    if (same !== undefined) return `as for ${keyOf(same)}`;
+    if (same !== undefined) return { text: `as for ${keyOf(same)}`, isReference: true };
     first.set(detail, block);
-    return detail;
+    return { text: detail };
   });
 }
 

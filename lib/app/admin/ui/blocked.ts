@@ -33,7 +33,7 @@ export function blockedSection(
     placeOfBlock(one),
     one.code,
     age(one.since, now),
-    prose(details[at]),
+    prose(details[at]!.text),
   ]);
   return count > 0 && section(
     BLOCKED_TITLE,

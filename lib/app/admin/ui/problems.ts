@@ -12,7 +12,15 @@ import { locationOf } from "../finding_location.ts";
 import { checkFix } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
 import { adminCommand, configCommand, type PageInput } from "./page.ts";
-import { canForget, filesState, peerName, sourceState, States } from "./states.ts";
+import {
+  canForget,
+  type Condition,
+  type ConditionCode,
+  filesState,
+  peerName,
+  sourceState,
+  States,
+} from "./states.ts";
 import { type AlertKind, ALERTS, ISTIOD } from "../../../base/model/alerts.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
@@ -78,29 +86,30 @@ const RETRY = {
     "rejected content is not sent twice on a stream.",
 };
 
-const VERBS: Readonly<Record<string, string>> = {
-  Connecting: "has not connected",
-  Blocking: "does not serve some objects",
-  Rejecting: "rejected a push",
-  Rejected: "sent a push that was rejected",
-  "Tunnel down": "cannot reach this site: its tunnel is down",
-  Waiting: "has not synced",
+const VERBS: Readonly<Partial<Record<ConditionCode, string>>> = {
+  connecting: "has not connected",
+  blocking: "does not serve some objects",
+  rejecting: "rejected a push",
+  rejected: "sent a push that was rejected",
+  tunnelDown: "cannot reach this site: its tunnel is down",
+  waiting: "has not synced",
 };
 
-function verbOf(label: string): string {
-  return VERBS[label] ?? `is ${label.toLowerCase()}`;
+function verbOf({ code, label }: Condition): string {
+  return (code && VERBS[code]) ?? `is ${label.toLowerCase()}`;
 }
 
 function* sinkProblems(status: Status, states: States): Iterable<PageProblem> {
   for (const sink of status.sinks) {
-    const { tone, label, reason = "", since } = states.ofSink(sink);
+    const state = states.ofSink(sink);
+    const { tone, code, reason = "", since } = state;
     if (tone !== "bad" && tone !== "warn") continue;
     const { name } = sink;
     const action = {
       purpose: "Test the connection and permissions",
       command: configCommand(status, "check", "--sink", name),
     };
-    const [title, more] = [`Sink ${name} ${verbOf(label)}`, href("peers", { q: name })];
+    const [title, more] = [`Sink ${name} ${verbOf(state)}`, href("peers", { q: name })];
     yield {
       tone,
       title,
@@ -108,7 +117,7 @@ function* sinkProblems(status: Status, states: States): Iterable<PageProblem> {
       since,
       consumers: states.streamsOf(name),
       more,
-      ...(label === "Rejecting" ? RETRY : label !== "Blocking" && { action }),
+      ...(code === "rejecting" ? RETRY : code !== "blocking" && { action }),
     };
   }
 }
@@ -117,11 +126,11 @@ function* sinkProblems(status: Status, states: States): Iterable<PageProblem> {
 function* peerProblems({ peers }: Status, states: States): Iterable<PageProblem> {
   const inbound = peers.filter(({ sink }) => sink === undefined)
     .map((peer) => ({ name: peerName(peer), key: peer.key, ...states.ofPeer(peer) }));
-  for (const [label, [first, ...others]] of Map.groupBy(inbound, ({ label }) => label)) {
-    const { name, key, tone, reason = "", since } = first!;
+  for (const [first, ...others] of Map.groupBy(inbound, ({ label }) => label).values()) {
+    const { name, key, tone, code, reason = "", since } = first!;
     if (tone !== "bad" && tone !== "warn") continue;
     const more = others.length === 0 ? "" : `, like ${count(others.length, "other")}`;
-    const title = `Peer ${name} ${verbOf(label)}${more}`;
+    const title = `Peer ${name} ${verbOf(first!)}${more}`;
     const consumers = [states.streamOf(key) ?? []].flat();
     yield {
       tone,
@@ -130,7 +139,7 @@ function* peerProblems({ peers }: Status, states: States): Iterable<PageProblem>
       since,
       consumers,
       more: "peers",
-      ...(label === "Rejecting" && RETRY),
+      ...(code === "rejecting" && RETRY),
     };
   }
 }
@@ -178,16 +187,17 @@ function* sourceProblems(
 ): Iterable<PageProblem> {
   const alerted = new Set(alerts.map(({ subject }) => subject));
   for (const source of sources) {
-    const { tone, label, reason = "", since } = sourceState(source);
+    const state = sourceState(source);
+    const { tone, code, reason = "", since } = state;
     // The fleet reports absent sites, because it knows of revocations and of other replicas.
     if (replica && source.state !== "connected") continue;
-    if (label === "Rejected" && hasRefusedObjects(states.siteOf(source))) continue;
-    if (label === "Disconnected" && states.siteOf(source) && !source.lastError) continue;
+    if (code === "rejected" && hasRefusedObjects(states.siteOf(source))) continue;
+    if (code === "disconnected" && states.siteOf(source) && !source.lastError) continue;
     if (tone === "good" || tone === "idle" || (tone === "warn" && alerted.has(source.name))) {
       continue;
     }
     const more = href("peers", { q: source.name });
-    yield { tone, title: `Source ${source.name} ${verbOf(label)}`, reason, since, more };
+    yield { tone, title: `Source ${source.name} ${verbOf(state)}`, reason, since, more };
   }
 }
 

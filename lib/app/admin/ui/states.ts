@@ -15,14 +15,27 @@ export type Sink = Status["sinks"][number];
 export type Source = Status["sources"][number];
 export type Peer = Status["peers"][number];
 
+export type ConditionCode =
+  | "connecting"
+  | "tunnelDown"
+  | "rejecting"
+  | "blocking"
+  | "rejected"
+  | "disconnected"
+  | "waiting";
+
 /** A state with its cause. */
 export interface Condition extends State {
+  /** Set for the states that the overview treats differently from others of their tone. */
+  readonly code?: ConditionCode;
   readonly reason?: string | undefined;
   /** An RFC 3339 timestamp. */
   readonly since?: string | undefined;
 }
 
 const CURRENT: Condition = { tone: "good", label: "Current" };
+const REJECTING: Condition = { tone: "bad", code: "rejecting", label: "Rejecting" };
+const BLOCKING: Condition = { tone: "bad", code: "blocking", label: "Blocking" };
 
 /** Classifies the consumers of one rendering. */
 export class States {
@@ -66,16 +79,22 @@ export class States {
       const reason = unresolved ?? links.find(({ lastError }) => lastError)?.lastError;
       if (reason !== undefined) return { tone: "bad", label: "Down", reason, since };
       const tone = this.#isOverdue(since) ? "bad" : "idle";
-      return { tone, label: "Connecting", reason: behind?.reason, since };
+      return { tone, code: "connecting", label: "Connecting", reason: behind?.reason, since };
     }
     const down = tunnels?.find(({ state }) => state === "down");
     if (down && (down.lastError || this.#isOverdue(down.since))) {
-      return { tone: "bad", label: "Tunnel down", reason: whyDown(down), since: down.since };
+      return {
+        tone: "bad",
+        code: "tunnelDown",
+        label: "Tunnel down",
+        reason: whyDown(down),
+        since: down.since,
+      };
     }
     const rejection = streams.map((one) => one.member?.()?.refusal).find(Boolean);
-    if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message, since };
+    if (rejection) return { ...REJECTING, reason: rejection.message, since };
     const blocks = streams.find(({ blocks }) => blocks?.hasRefusal)?.blocks;
-    if (blocks) return { tone: "bad", label: "Blocking", reason: blocks.describe(), since };
+    if (blocks) return { ...BLOCKING, reason: blocks.describe(), since };
     if (behind === undefined) return stagesOf(streams) ?? this.#released(streams[0]);
     const isLate = this.#isOverdue(since) || links.some(({ state }) => state === "waiting");
     const state: State = isLate ? { tone: "warn", label: "Behind" } : SYNCING;
@@ -85,9 +104,9 @@ export class States {
   ofPeer({ key, oldestUnackedMs, subscriptions }: Peer): Condition {
     const stream = this.#byKey.get(key);
     const { refusal: rejection, answered = 0 } = stream?.member?.() ?? {};
-    if (rejection) return { tone: "bad", label: "Rejecting", reason: rejection.message };
+    if (rejection) return { ...REJECTING, reason: rejection.message };
     if (stream?.blocks?.hasFault) {
-      return { tone: "bad", label: "Blocking", reason: stream.blocks.describe() };
+      return { ...BLOCKING, reason: stream.blocks.describe() };
     }
     if (subscriptions.length === 0) return { tone: "idle", label: "Not subscribed" };
     if (oldestUnackedMs === undefined) {
@@ -129,7 +148,13 @@ export function sourceState(source: Source): Condition {
     return { tone: "idle", label: "Moved", reason: `connected to replica ${movedTo}`, since };
   }
   if (refused) {
-    return { tone: "bad", label: "Rejected", reason: refused.message, since: refused.at };
+    return {
+      tone: "bad",
+      code: "rejected",
+      label: "Rejected",
+      reason: refused.message,
+      since: refused.at,
+    };
   }
   if (held) return { tone: "warn", label: "Held", reason: held.message };
   if (state === "connected") {
@@ -138,13 +163,15 @@ export function sourceState(source: Source): Condition {
   }
   if (site !== undefined && state === "stale") {
     const reason = `no connection; see its site ${site} for the member in use`;
-    return { tone: "warn", label: "Disconnected", reason, since };
+    return { tone: "warn", code: "disconnected", label: "Disconnected", reason, since };
   }
   const reason = lastError ??
     (state === "stale"
       ? "no connection; its last resources are still served"
       : "it has not sent anything yet");
-  return { tone: "warn", label: state === "stale" ? "Disconnected" : "Waiting", reason, since };
+  return state === "stale"
+    ? { tone: "warn", code: "disconnected", label: "Disconnected", reason, since }
+    : { tone: "warn", code: "waiting", label: "Waiting", reason, since };
 }
 
 /** Returns the state of the configuration files. */

@@ -24,6 +24,8 @@ import * as needs from "./needs.ts";
 import { type Dialling, refuseDroppingReceiver, withKeysOfAddresses } from "./receivers.ts";
 import { runTool } from "./system.ts";
 import { unitFlag } from "./unit.ts";
+import { variableRemedy } from "../../../base/model/wire_phrases.ts";
+import { processEnvironment } from "../../../core/config/settings/expand.ts";
 
 export interface InstallPlan {
   /** The configuration that the installed one was copied from, now or earlier. */
@@ -104,11 +106,16 @@ function expectedListeners(
 
 /** Throws a {@link SetupError} with the first errors of the configuration, if it has any. */
 export function readValidConfig(config: string): ReadConfig {
-  const read = readConfig(config);
+  const absent: string[] = [];
+  const read = readConfig(config, (name) => {
+    const value = processEnvironment(name);
+    if (value === undefined) absent.push(name);
+    return value;
+  });
   const errors = read.findings.filter(({ severity }) => severity === "error");
   if (errors.length === 0) return read;
-  const unset = errors.flatMap(({ message }) =>
-    /variable (\w+) is not set/.exec(message)?.[1] ?? []
+  const unset = errors.flatMap(({ hint }) =>
+    absent.find((name) => hint === variableRemedy(name)) ?? []
   );
   throw new SetupError(`cannot install ${config}`, [
     ...describeFindings(errors.slice(0, 5)).trimEnd().split("\n"),

@@ -3,7 +3,7 @@ import { type Cell, cell, type Column } from "../output/text_table.ts";
 import { type BlockedList, blockedSchema } from "../../admin/blocked_schema.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { placeOfBlock } from "../../admin/blocked.ts";
-import { explainBlocks } from "../../admin/mentions.ts";
+import { type BlockDetail, explainBlocks } from "../../admin/mentions.ts";
 import { duration } from "../../../base/util/display.ts";
 import type { AdminOptions } from "../admin/locate.ts";
 import { requestOptional } from "../admin/client.ts";
@@ -20,9 +20,10 @@ export const BLOCKED_COLUMNS: readonly Column[] = [
 export function blockedRows(
   { count, objects }: BlockedList,
   now: number,
-  details: readonly string[] = explainBlocks(objects),
+  details: readonly BlockDetail[] = explainBlocks(objects),
 ): Cell[][] {
-  const detailOf = (text: string): Cell => /^(?:as for|see) /.test(text) ? cell(text, "dim") : text;
+  const detailOf = ({ text, isReference }: BlockDetail): Cell =>
+    isReference ? cell(text, "dim") : text;
   const rows = objects.map((one, at) => [
     keyOf(one),
     placeOfBlock(one),
