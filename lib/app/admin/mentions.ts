@@ -1,11 +1,16 @@
 /**
  * Lets one output explain each problem once. The status has the same cause in several fields, such
  * as an alert, a sink and a peer, so that each field of the JSON can be read alone.
+ *
+ * A cause is identified by its text, whatever that says. It can have no other ID, because it passes
+ * through the NACKs and reports of other processes, which keep only the text.
  */
 import { explainBlock, keyOf } from "../../base/model/blocks.ts";
 import type { BlockedItem } from "./blocked_schema.ts";
 import { completeRemedy, receiverFlagsOf } from "./receiver_commands.ts";
 import type { Status } from "./status_schema.ts";
+import { lagPrefix } from "../../base/model/wire_phrases.ts";
+import { listShortener } from "./block_lists.ts";
 
 /** A shorter cause is hardly longer than a reference, and may match other text by chance. */
 const MIN_CAUSE = 20;
@@ -14,8 +19,6 @@ const MAX_CAUSES = 400;
 
 /** The alerts that quote the remedy of an object which this receiver has judged. */
 const GRANT_ALERTS: readonly string[] = ["exceedsGrants", "hostContested"];
-
-const KEY = String.raw`\w+ [^\s,:;]+`;
 
 type AlertText = Pick<Status["alerts"][number], "kind" | "message">;
 type FindingText = Pick<Status["findings"][number], "subject" | "message" | "hint">;
@@ -38,15 +41,15 @@ export class Mentions {
   /** Longest first, because one cause may contain another. */
   readonly #causes: readonly string[];
   readonly #explained = new Map<string, Place>();
-  readonly #blockSection: string;
-  /** Matches a result of `Blocks.describe` in which every cause has become a reference. */
-  readonly #blockList: RegExp;
+  readonly #blockReference: string;
+  readonly #shortenLists: (message: string) => string;
 
   /** The output explains the `blocked` objects in `section`, wherever in it that is. */
   constructor(status: Status, blocked: readonly BlockedItem[], section: string) {
     this.#status = status;
     this.#blocked = blocked;
-    this.#blockSection = section;
+    this.#blockReference = referTo({ section }, section);
+    this.#shortenLists = listShortener(this.#blockReference);
     for (const block of blocked) {
       this.#explained.set(explainBlock(block), { section });
       this.#explained.set(`${block.reason}; ${block.remedy}`, { section });
@@ -55,12 +58,6 @@ export class Mentions {
     const distinct = new Set([...this.#explained.keys(), ...causesIn(status)]);
     this.#causes = [...distinct].filter(({ length }) => length >= MIN_CAUSE)
       .slice(0, MAX_CAUSES).sort((a, b) => b.length - a.length);
-    const part = `${KEY}(?:, ${KEY})*: (?:see ${RegExp.escape(section)}|waits for ${KEY})`;
-    this.#blockList = new RegExp(
-      String.raw`(\d+ objects? (?:blocked|staged))(?::|, among them) ${part}(?: \| ${part})*` +
-        String.raw`(?: \|[^|]*…$)?`,
-      "g",
-    );
   }
 
   /** Whether other parts of the output may refer to this message, which then must not be cut. */
@@ -80,7 +77,7 @@ export class Mentions {
       if (first !== undefined) text = replaceCause(text, cause, referTo(first, section));
     }
     this.#record(text, { section, row });
-    return text.replace(this.#blockList, (_, count) => `${count}, see ${this.#blockSection}`);
+    return this.#shortenLists(text);
   }
 
   /** Like {@link once}, for an alert. That of a hold stays whole, because its blocks refer to it. */
@@ -99,9 +96,7 @@ export class Mentions {
     const isExplained = this.#blocked.some(({ name, reason, remedy }) =>
       remedy === hint && (name === subject || message.includes(reason))
     );
-    return isExplained
-      ? { ...finding, message: `see ${this.#blockSection}`, hint: undefined }
-      : finding;
+    return isExplained ? { ...finding, message: this.#blockReference, hint: undefined } : finding;
   }
 
   /** Returns the detail of each blocked object. `holdAlert` says where the alerts of holds are. */
@@ -162,7 +157,7 @@ function* causesIn(status: Status): Iterable<string> {
     sinks.flatMap(({ unresolved, behind, links, tunnels = [] }) => [
       unresolved,
       behind?.reason,
-      ...links.map(({ address }) => behind?.reason.split(`${address}: `)[1]),
+      ...links.map(({ address }) => behind?.reason.split(lagPrefix(address))[1]),
       ...links.map(({ lastError }) => lastError),
       ...tunnels.map(({ lastError }) => lastError?.message),
     ]),

@@ -13,6 +13,7 @@ import { onRenewed, whyUnsaved } from "../../core/net/tls/renewed_files.ts";
 import { type LocalCertificate, tlsPaths } from "../../core/net/tls/tls_files.ts";
 import { BACKDATE, expiryWarning } from "../../base/model/certificate_expiry.ts";
 import { hasEnrolledCertificate } from "../../core/net/tls/enrolled.ts";
+import { expiryPrefix } from "../../base/model/wire_phrases.ts";
 
 /** One use of a client certificate, with the absolute paths of its files. */
 export interface ClientUse {
@@ -158,7 +159,7 @@ export class ClientCertificates implements Disposable {
 
   #validityProblem({ subject, notBefore, notAfter }: LocalCertificate): string | undefined {
     const now = this.#clock.now();
-    if (notAfter < now) return `the certificate ${subject} expired on ${formatCertDate(notAfter)}`;
+    if (notAfter < now) return expiryPrefix(subject, "expired") + formatCertDate(notAfter);
     if (notBefore <= now) return undefined;
     return `the certificate ${subject} is not valid before ${formatCertDate(notBefore)}`;
   }

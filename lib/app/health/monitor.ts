@@ -14,10 +14,11 @@ import type {
   TargetHealth,
 } from "./monitor_types.ts";
 import { networkProbe } from "./probe/probe.ts";
-import { blocked, CANNOT_CONNECT, type Probe, type ProbeResult } from "./probe/result.ts";
+import { blocked, type Probe, type ProbeResult } from "./probe/result.ts";
 import { type Job, Schedule } from "./schedule.ts";
 import { afterCheck, type CheckState, passesNeeded, UNKNOWN } from "./state.ts";
 import { addressOfKey, type CheckTarget, isSameRequest } from "./target.ts";
+import { CANNOT_CONNECT } from "../../base/model/wire_phrases.ts";
 
 /** Replacements for tests. */
 export interface MonitorParts {

@@ -3,7 +3,7 @@
  * object of an acknowledged push is delivered. Status, alerts and rollouts all read these records.
  */
 import { plural } from "../util/text.ts";
-import { ISTIOD_GONE_REASON } from "./wire_phrases.ts";
+import { BLOCK_LIST_PHRASES, ISTIOD_GONE_REASON, waitsForMessage } from "./wire_phrases.ts";
 
 /**
  * The causes of a block, most serious first. `wave` is the effect on a rollout: the change is parked,
@@ -194,13 +194,14 @@ export class Blocks {
       quoted,
       (block) =>
         quoted.some((other) => keyOf(other) === block.waitsFor)
-          ? `waits for ${block.waitsFor}`
+          ? waitsForMessage(block.waitsFor!)
           : explainBlock(block),
     );
     const parts = Array.from(byCause, ([cause, all]) => `${all.map(keyOf).join(", ")}: ${cause}`);
-    const lead = this.size > quoted.length ? ", among them " : ": ";
-    const state = this.isOnlyStaged ? "staged" : "blocked";
-    return `${plural(this.size, "object")} ${state}${lead}${parts.join(" | ")}`;
+    const { noun, blocked, staged, amongThem } = BLOCK_LIST_PHRASES;
+    const lead = this.size > quoted.length ? amongThem : ":";
+    const state = this.isOnlyStaged ? staged : blocked;
+    return `${plural(this.size, noun)} ${state}${lead} ${parts.join(" | ")}`;
   }
 }
 

@@ -117,6 +117,35 @@ export function stoppedReplicaIn(message: string): string | undefined {
   return /^the replica (.*) has stopped, or cannot reach/.exec(message)?.[1];
 }
 
+/** Starts the stored error of a health check that has made no connection. */
+export const CANNOT_CONNECT = "cannot connect: ";
+
+/** Returns the start of the reason that a tunnel reports for a dead backend. */
+export function deadBackendPrefix(target: string): string {
+  return `cannot connect to ${target}: `;
+}
+
+/** Returns the start of the reason that a sink is behind at one of its addresses. */
+export function lagPrefix(address: string): string {
+  return `${address}: `;
+}
+
+/** Returns the start of a certificate's problem that consists only in its end date. */
+export function expiryPrefix(subject: string, verb: "expired" | "expires"): string {
+  return `the certificate ${subject} ${verb} on `;
+}
+
+/**
+ * The parts of a list of blocks, as in `4 objects blocked, among them A, B: cause | C: cause`. Such
+ * lists are in NACKs and in the admin API, and the commands that print them shorten them.
+ */
+export const BLOCK_LIST_PHRASES = {
+  noun: "object",
+  blocked: "blocked",
+  staged: "staged",
+  amongThem: ", among them",
+} as const;
+
 /** A template tag for a regular expression in which the inserted phrases match literally. */
 export function phrasePattern(source: TemplateStringsArray, ...phrases: string[]): RegExp {
   return new RegExp(String.raw(source, ...phrases.map((phrase) => RegExp.escape(phrase))), "s");

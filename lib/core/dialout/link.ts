@@ -41,6 +41,7 @@ import { Blocks } from "../../base/model/blocks.ts";
 import { NOT_OFFERED, type SinkTunnelSettings } from "../../base/model/tunnel.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import type { MarkedView, TunnelHooks, TunnelLink } from "./tunnel_hooks.ts";
+import { lagPrefix } from "../../base/model/wire_phrases.ts";
 
 /** Milliseconds between redials of a standby address, which may by then lead to another replica. */
 const STANDBY_CHECK_INTERVAL = 30_000;
@@ -175,7 +176,7 @@ export class SinkLink implements AsyncDisposable {
     const lag = this.#carrier === undefined
       ? this.#lag.disconnected(this.#loop.lastError, now)
       : this.#lag.connected(this.#carrier.session, now);
-    return lag && { since: lag.since, reason: `${this.#address}: ${lag.reason}` };
+    return lag && { since: lag.since, reason: lagPrefix(this.#address) + lag.reason };
   }
 
   retryNow(): void {

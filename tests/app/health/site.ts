@@ -4,7 +4,7 @@ import { REGISTRY_ANNOTATION } from "../../../lib/base/model/registry_annotation
 import { convertService } from "../../../lib/core/convert/convert.ts";
 import { HealthChecks } from "../../../lib/app/health/health_checks.ts";
 import { HealthMonitor } from "../../../lib/app/health/monitor.ts";
-import { blocked, CANNOT_CONNECT, failed, PASSED } from "../../../lib/app/health/probe/result.ts";
+import { blocked, cannotConnect, PASSED } from "../../../lib/app/health/probe/result.ts";
 import { parseRecord } from "../../../lib/app/health/withdraw.ts";
 import { Log } from "../../../lib/base/log/log.ts";
 import type { HealthCheck } from "../../../lib/base/model/health_check.ts";
@@ -213,7 +213,7 @@ export class HealthSite implements AsyncDisposable {
           probe: ({ address }) => {
             const n = Number(address.split(".")[3]);
             if (this.uncheckable.has(n)) return Promise.resolve(blocked("too many open files"));
-            return Promise.resolve(this.dead.has(n) ? failed(`${CANNOT_CONNECT}refused`) : PASSED);
+            return Promise.resolve(this.dead.has(n) ? cannotConnect("refused", "refused") : PASSED);
           },
         }),
     });

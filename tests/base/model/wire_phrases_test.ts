@@ -109,6 +109,25 @@ Deno.test("wire phrases: the Lease of an abandoned tunnel, read since 0.3.0", ()
   assertEquals(phrases.stoppedReplicaIn(stored), "r-1");
 });
 
+Deno.test("wire phrases: the stored error of a health check, read since 0.2.0", () => {
+  assertEquals(phrases.CANNOT_CONNECT, "cannot connect: ");
+});
+
+Deno.test("wire phrases: what commands read in the admin API", () => {
+  // Read since 0.2.0.
+  assertEquals(phrases.lagPrefix("hub:1"), "hub:1: ");
+  // Read since 0.2.0.
+  assertEquals(phrases.expiryPrefix("CN=a", "expired"), "the certificate CN=a expired on ");
+  // Read since 0.5.0.
+  assertEquals(phrases.deadBackendPrefix("a:80"), "cannot connect to a:80: ");
+  assertEquals(phrases.BLOCK_LIST_PHRASES, {
+    noun: "object",
+    blocked: "blocked",
+    staged: "staged",
+    amongThem: ", among them",
+  });
+});
+
 Deno.test("phrasePattern: matches an inserted phrase literally", () => {
   const pattern = phrases.phrasePattern`^\w+ .*${"receive.from"}$`;
   assert(pattern.test("see the\nreceive.from"));

@@ -12,6 +12,7 @@ import { AdminError, requestAdmin } from "../admin/client.ts";
 import { describeMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
 import { isPipe } from "../input/paths.ts";
+import { deadBackendPrefix } from "../../../base/model/wire_phrases.ts";
 
 interface Found {
   readonly located: Located;
@@ -70,7 +71,7 @@ export class RunningEdge {
     const tunnels = (await this.#sinks)?.sinks.find((one) => one.name === name)?.tunnels ?? [];
     const dead = tunnels.flatMap(({ deadBackends = [] }) => deadBackends)
       .map(({ target, reason }) =>
-        `${target} (${withoutPrefix(reason, `cannot connect to ${target}: `)})`
+        `${target} (${withoutPrefix(reason, deadBackendPrefix(target))})`
       );
     if (dead.length === 0) return [];
     return [warning(

@@ -33,6 +33,7 @@ import { SUMMARY_COLUMNS, summaryRows } from "../fleet/shared_hosts.ts";
 import { siteLines } from "./sites.ts";
 import { describeDeadBackends, listTunnels } from "../../admin/tunnel_text.ts";
 import { formatSize } from "../../../core/config/settings/units.ts";
+import { expiryPrefix, lagPrefix } from "../../../base/model/wire_phrases.ts";
 
 export interface StatusLayout extends TableLayout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
@@ -203,8 +204,8 @@ function certificateLine(
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
     : cell(`expires in ${duration(left)}`, isDue ? "warn" : "plain");
-  const repeatsExpiry = ["expired", "expires"].some((verb) =>
-    problem?.startsWith(`the certificate ${subject} ${verb} on `)
+  const repeatsExpiry = (["expired", "expires"] as const).some((verb) =>
+    problem?.startsWith(expiryPrefix(subject, verb))
   );
   const why = problem === undefined || repeatsExpiry
     ? ["; to renew it, see `pinnace certs renew --help`"]
@@ -232,13 +233,13 @@ function sinkRows({ sinks }: Status, layout: StatusLayout): Cell[][] {
       rows.push([name, address, state, "", "", "", unresolved ?? ""]);
     }
     // The reason starts with the address that it is about, unless the sink has only one link.
-    const lagging = links.find((link) => behind?.reason.startsWith(`${link.address}: `)) ??
+    const lagging = links.find((link) => behind?.reason.startsWith(lagPrefix(link.address))) ??
       links.find(({ state }) => state === "up");
     for (const link of links) {
       // A sink without an `address` setting reports its name until it connects.
       const at = link.address === name && !/:\d+$/.test(name) ? "-" : link.address;
       if (behind !== undefined && link === lagging && link.state === "up") {
-        const reason = withoutPrefix(behind.reason, `${link.address}: `);
+        const reason = withoutPrefix(behind.reason, lagPrefix(link.address));
         rows.push([name, at, cell("behind", "warn"), age(behind.since, layout), "", "", reason]);
       } else rows.push([name, at, ...linkCells(link, layout)]);
     }

@@ -8,6 +8,7 @@ import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
 import { duration, escapeControls } from "../../../base/util/display.ts";
 import { errorText, safeJson, type Screens } from "../output/terminal.ts";
+import { withCausePerLine } from "../../admin/block_lists.ts";
 
 export interface WaitOptions extends AdminOptions {
   readonly format: "text" | "json";
@@ -28,10 +29,6 @@ const REQUEST_GRACE = 3000;
 
 /** A message up to this length is repeated, because a reference would save little. */
 const MAX_REPEATED = 100;
-
-/** Matches the separators in a result of `Blocks.describe` that has several causes. */
-const BEFORE_BLOCK =
-  /(?:(?<=objects (?:blocked|staged)(?::|, among them)) (?=.* \| )| \| )(?=\w+ \S+[:,] )/g;
 
 /** A signal ends the process, so nothing interrupts a pause. */
 const NEVER = new AbortController().signal;
@@ -133,7 +130,7 @@ function linesOf({ waitingFor }: Sync, lead: string, printed?: ReadonlySet<strin
       ? `${subject === undefined ? kind : `${kind} ${subject}`}: see above`
       : message;
   const lines = waitingFor.map((one) => escapeControls(textOf(one)));
-  return lines.map((line) => `${lead}${line.replace(BEFORE_BLOCK, "\n    ")}\n`).join("");
+  return lines.map((line) => `${lead}${withCausePerLine(line, "\n    ")}\n`).join("");
 }
 
 function warningLines({ warnings = [], moreWarnings }: Sync): string {

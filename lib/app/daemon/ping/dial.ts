@@ -2,11 +2,9 @@
 import type { Socket } from "node:net";
 import { duration } from "../../../base/util/display.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
-import { withoutPrefix } from "../../../base/util/text.ts";
 import { whenAborted } from "../../../base/util/until_aborted.ts";
 import { networkProbe } from "../../health/probe/probe.ts";
-import { statusIn } from "../../health/probe/request.ts";
-import { CANNOT_CONNECT, NO_SUCH_NAME, type Probe, REFUSED } from "../../health/probe/result.ts";
+import type { Probe } from "../../health/probe/result.ts";
 import type { CheckTarget } from "../../health/target.ts";
 import type { ClientTlsSettings } from "../../../base/model/settings.ts";
 import type { HealthCheck } from "../../../base/model/health_check.ts";
@@ -178,16 +176,16 @@ async function probeOnce(
   const result = await probe(target, { signal, reset: false });
   if (result.outcome === "passed") return accepted(start);
   if (result.outcome === "blocked") return notTested(result.error);
-  const httpStatus = statusIn(result.error);
+  const { error, httpStatus, unconnected } = result;
   if (httpStatus !== undefined) return responded(httpStatus, servicePort, start);
-  const reason = withoutPrefix(result.error, CANNOT_CONNECT);
-  if (reason === result.error) return failure("request", `it accepts connections, but ${reason}`);
-  if (reason === REFUSED) return failure("refused", "the address answers, but refuses this port");
-  if (reason === NO_SUCH_NAME) return failure("unresolved", "the name does not resolve");
+  if (unconnected === undefined) return failure("request", `it accepts connections, but ${error}`);
+  const { cause, reason } = unconnected;
+  if (cause === "refused") return failure(cause, "the address answers, but refuses this port");
+  if (cause === "unresolved") return failure(cause, "the name does not resolve");
   return failure("noRoute", `there is no route to it (${reason})`);
 }
 
-/** An HTTP check accepts no status, so that its result always names the one that it got. */
+/** An HTTP check accepts no status, so that its result always has the one that it got. */
 function checkOf(port: ServicePort, { path, timeout }: Attempt): HealthCheck {
   const once = {
     port: port.number,

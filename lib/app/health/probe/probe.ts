@@ -10,11 +10,10 @@ import { closedEarly, type Exchange, headersOf, type Request } from "./request.t
 import {
   type Attempt,
   blocked,
-  CANNOT_CONNECT,
+  cannotConnect,
   codeOf,
   connectFailure,
   failed,
-  NO_SUCH_NAME,
   PASSED,
   type Probe,
   type ProbeResult,
@@ -76,7 +75,7 @@ export function networkProbe(
       return blocked(`the DNS resolver does not work (${cause})`);
     }
     const first = Math.max(0, addresses.indexOf(preferred.get(target) ?? ""));
-    let worst = failed(CANNOT_CONNECT + NO_SUCH_NAME);
+    let worst: ProbeResult = cannotConnect("unresolved", "the name does not exist");
     for (let tried = 0; tried < addresses.length && !attempt.signal.aborted; tried++) {
       const address = addresses[(first + tried) % addresses.length]!;
       const result = await checkAddress(address, target, prepared, attempt);
@@ -107,7 +106,7 @@ export function networkProbe(
 /** Ranks the results of a name's addresses: an answer tells more than a closed port. */
 function informs(result: ProbeResult): number {
   if (result.outcome !== "failed") return 0;
-  return result.error.startsWith(CANNOT_CONNECT) ? 1 : 2;
+  return result.unconnected === undefined ? 2 : 1;
 }
 
 function checkAddress(
@@ -136,12 +135,9 @@ function checkAddress(
       resolve(decided ?? result);
     };
     const timedOut = () => {
-      const prefix = {
-        connect: CANNOT_CONNECT,
-        tls: "the TLS handshake ",
-        request: "the request ",
-      };
-      finish(failed(`${prefix[stage]}timed out after ${duration(check.timeout)}`));
+      const reason = `timed out after ${duration(check.timeout)}`;
+      if (stage === "connect") finish(cannotConnect("unreachable", reason));
+      else finish(failed(`the ${stage === "tls" ? "TLS handshake" : "request"} ${reason}`));
     };
     const exchange = async () => {
       stage = "tls";

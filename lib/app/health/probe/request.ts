@@ -61,12 +61,7 @@ export function resultOfStatus(
   if (status.some(([first, last]) => code >= first && code <= last)) return PASSED;
   const isRedirect = code >= 300 && code < 400;
   const remedy = isRedirect ? "; redirects are not followed, but `status` can accept them" : "";
-  return failed(`HTTP status ${code}${remedy}`);
-}
-
-/** Returns the status that {@link resultOfStatus} has named in an error, if it is such an error. */
-export function statusIn(error: string): number | undefined {
-  return Number(/^HTTP status (\d+)/.exec(error)?.[1]) || undefined;
+  return { ...failed(`HTTP status ${code}${remedy}`), httpStatus: code };
 }
 
 /** Describes a connection that closed before the response. */

@@ -1,12 +1,27 @@
 /** The contract of a probe, and the attribution of errors to the endpoint or to this process. */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { CheckTarget } from "../target.ts";
+import { CANNOT_CONNECT } from "../../../base/model/wire_phrases.ts";
 
 /** `blocked` says nothing about the endpoint: the check could not run. */
 export type ProbeResult =
   | { readonly outcome: "passed" }
-  | { readonly outcome: "failed"; readonly error: string }
+  | ProbeFailure
   | { readonly outcome: "blocked"; readonly error: string; readonly outOfFiles?: true };
+
+export interface ProbeFailure {
+  readonly outcome: "failed";
+  readonly error: string;
+  /** Set if the endpoint has answered with a status that the check does not accept. */
+  readonly httpStatus?: number;
+  /** Set if no connection was made, so that every kind of check of that address would fail. */
+  readonly unconnected?: Unconnected;
+}
+
+export interface Unconnected {
+  readonly cause: "refused" | "unresolved" | "unreachable";
+  readonly reason: string;
+}
 
 export interface Attempt {
   /** Aborted at the timeout. The probe must then close its socket and resolve at once. */
@@ -20,7 +35,7 @@ export type Probe = (target: CheckTarget, attempt: Attempt) => Promise<ProbeResu
 
 export const PASSED: ProbeResult = { outcome: "passed" };
 
-export function failed(error: string): ProbeResult {
+export function failed(error: string): ProbeFailure {
   return { outcome: "failed", error };
 }
 
@@ -28,11 +43,9 @@ export function blocked(error: string): ProbeResult {
   return { outcome: "blocked", error };
 }
 
-/** Starts the error of a failure that every kind of check of that address would share. */
-export const CANNOT_CONNECT = "cannot connect: ";
-
-export const REFUSED = "connection refused";
-export const NO_SUCH_NAME = "the name does not exist";
+export function cannotConnect(cause: Unconnected["cause"], reason: string): ProbeFailure {
+  return { ...failed(CANNOT_CONNECT + reason), unconnected: { cause, reason } };
+}
 
 const OUT_OF_FILES = "out of file descriptors; raise the open file limit";
 const OUT_OF_PORTS = "no local address or port is available";
@@ -51,7 +64,7 @@ const OUR_FAULTS: Readonly<Record<string, string>> = {
 };
 
 const ENDPOINT_FAULTS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: REFUSED,
+  ECONNREFUSED: "connection refused",
   ECONNRESET: "connection reset",
   EHOSTUNREACH: "host unreachable",
   EHOSTDOWN: "host down",
@@ -68,7 +81,9 @@ export function codeOf(error: unknown): string {
 export function connectFailure(error: unknown): ProbeResult {
   const code = codeOf(error);
   const theirs = ENDPOINT_FAULTS[code];
-  if (theirs !== undefined) return failed(CANNOT_CONNECT + theirs);
+  if (theirs !== undefined) {
+    return cannotConnect(code === "ECONNREFUSED" ? "refused" : "unreachable", theirs);
+  }
   const ours = OUR_FAULTS[code];
   if (ours === undefined) return blocked(errorMessage(error));
   const result = { outcome: "blocked", error: `${ours} (${code})` } as const;

@@ -27,6 +27,7 @@ import {
   tlsPaths,
 } from "./tls_files.ts";
 import type { PortEnrolment } from "./enrolled.ts";
+import { expiryPrefix } from "../../../base/model/wire_phrases.ts";
 
 /**
  * A problem with the TLS files. `error` means they are unusable; `warning` means clients may soon
@@ -243,7 +244,7 @@ export class TlsServer implements AsyncDisposable {
     { material, local: { subject, notBefore, notAfter } }: LoadedFiles,
   ): string | undefined {
     const now = this.#now();
-    if (notAfter < now) return `the certificate ${subject} expired on ${formatCertDate(notAfter)}`;
+    if (notAfter < now) return expiryPrefix(subject, "expired") + formatCertDate(notAfter);
     if (notBefore > now) {
       return `the certificate ${subject} is not valid before ${formatCertDate(notBefore)}`;
     }
@@ -263,7 +264,7 @@ export class TlsServer implements AsyncDisposable {
       return { severity: "error", message: fault, hint };
     }
     if (isExpiring) {
-      const message = `the certificate ${subject} expires on ${formatCertDate(notAfter)}`;
+      const message = expiryPrefix(subject, "expires") + formatCertDate(notAfter);
       return { severity: "warning", message, hint: renew };
     }
     const missing = missingIssuer(material);

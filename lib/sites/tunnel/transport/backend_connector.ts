@@ -14,6 +14,7 @@ import { printable } from "./http2/session.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
 import type { TunnelState } from "./tunnel_state.ts";
+import { deadBackendPrefix } from "../../../base/model/wire_phrases.ts";
 
 /** The callbacks must not throw. */
 export interface BackendOptions {
@@ -83,7 +84,7 @@ export class BackendConnector {
   }
 
   #failed(link: Link, stream: Stream, target: TunnelTarget, cause: string): void {
-    const reason = `cannot connect to ${target}: ${cause}`;
+    const reason = deadBackendPrefix(target) + cause;
     const isOwnLimit = OWN_LIMITS.test(cause);
     this.#options.onBackendFailure?.(target, cause);
     link.session.refuse(stream, isOwnLimit ? 503 : 502, reason);
