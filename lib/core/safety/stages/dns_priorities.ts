@@ -8,6 +8,7 @@ import { hasPriorities } from "../priorities.ts";
 import { type Edit, entryHosts } from "./edit.ts";
 import type { Stage } from "./next_stage.ts";
 import { isSplit } from "../dns_placement.ts";
+import { covers } from "../../../base/model/wildcard.ts";
 
 /**
  * Returns a stage whose DNS endpoints are in one group wherever `failoverPriority` may apply. They
@@ -44,8 +45,4 @@ function mixedHosts({ before, after }: Edit): Map<string, WorkloadEntry[]> {
     if (isSplit(endpoints)) mixed.set(host, endpoints);
   }
   return mixed;
-}
-
-function covers(pattern: string, host: string): boolean {
-  return pattern.startsWith("*") ? host.endsWith(pattern.slice(1)) : pattern === host;
 }

@@ -11,7 +11,7 @@ import { WireError } from "../../../base/wire/wire_error.ts";
 import { changedNames } from "../changed_names.ts";
 import type { ClientWorkload } from "../client_workload.ts";
 import { type Labels, SelectorIndex } from "../../../base/util/indexes/selector_index.ts";
-import { covers } from "./virtual_routes.ts";
+import { covers, overlap } from "../../../base/model/wildcard.ts";
 
 /** The services and rules visible to a client. */
 export interface SidecarScope {
@@ -142,7 +142,7 @@ function scopeOf(
   return {
     key: keyOf(listeners),
     sees: imports(covers),
-    importsRoutes: imports((a, b) => covers(a, b) || covers(b, a)),
+    importsRoutes: imports(overlap),
   };
 }
 

@@ -34,9 +34,10 @@ import { type HostRule, HostRuleIndex, type RuleContext } from "./host_rule_inde
 import { ROOT_NAMESPACE, type SidecarScope } from "./sidecars.ts";
 import type { Traffic, ViewContext } from "../served_service.ts";
 import type { HostPolicies } from "./traffic_policies.ts";
-import { covers, type VirtualRoutes } from "./virtual_routes.ts";
+import { type VirtualRoutes } from "./virtual_routes.ts";
 import { streamTargets } from "../shared/streams.ts";
 import type { FieldOmission, Omission, RuleOrigin } from "./omission.ts";
+import { covers } from "../../../base/model/wildcard.ts";
 
 /** The traffic of a service that has no rules. */
 export const PLAIN_TRAFFIC: Traffic = { subsets: new Map(), http: [], streams: [], unserved: [] };

@@ -22,6 +22,7 @@ import type {
   WeightedTarget,
 } from "../served_service.ts";
 import { type FieldOmission, routePath } from "./omission.ts";
+import { overlap } from "../../../base/model/wildcard.ts";
 
 /** The routes of a VirtualService. */
 export interface VirtualRoutes extends Pick<Traffic, "http" | "streams"> {
@@ -222,12 +223,7 @@ function overlapsHosts(
 ): boolean {
   const names = sniHosts.map(fullHost);
   return names.length === 0 ||
-    hosts.some((host) => names.some((name) => covers(name, host) || covers(host, name)));
-}
-
-/** Whether the host equals the pattern or matches it as a wildcard. */
-export function covers(wildcard: string, host: string): boolean {
-  return wildcard === host || (wildcard.startsWith("*") && host.endsWith(wildcard.slice(1)));
+    hosts.some((host) => names.some((name) => overlap(name, host)));
 }
 
 /** Whether the client satisfies the match's source conditions. */

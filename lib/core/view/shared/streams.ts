@@ -1,9 +1,9 @@
 /** Routes connections to TCP and TLS ports. */
 import type { Service, ServicePort } from "../../../base/model/service.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
-import { covers } from "../rules/virtual_routes.ts";
 import { detectsProtocol, protocolClass } from "./names.ts";
 import { type Omission, virtualServiceOrigin } from "../rules/omission.ts";
+import { covers } from "../../../base/model/wildcard.ts";
 
 /** The SNI names of a TLS port, grouped by destination. */
 export interface GroupedNames {
