@@ -89,7 +89,7 @@ export function parse(text: string, { aliases = true } = {}): Parsed {
     if (!parsed.ok) {
       // A mistake in the only entry turns the whole file into one string.
       const isString = documents.length === 1 && typeof documents[0] === "string";
-      const cause = isString ? knownCause(text, parsed.problem.message) : undefined;
+      const cause = isString ? knownCause(text) : undefined;
       return { ok: false, problem: cause ?? parsed.problem };
     }
     const isManifests = parsed.documents.values().some(isManifest);
@@ -185,9 +185,8 @@ function syntaxProblem(text: string, error: unknown): SyntaxProblem {
     const message = errorMessage(error);
     return problem("config/syntax", [], `invalid YAML: ${message}`);
   }
-  const { mark } = error;
-  const duplicate = error.reason === "duplicated mapping key";
-  const reason = duplicate ? "duplicate key in mapping" : error.reason;
+  const { mark, reason } = error;
+  const duplicate = reason === "duplicated mapping key";
   const rule = duplicate ? "config/duplicate-key" : "config/syntax";
   // The parser has no position for a key that is a list or mapping, as in `name: {{ .Name }}`.
   const isLocated = ![[], {}].some((key) => reason === nonStringKeyMessage(describe(key)));
@@ -197,11 +196,11 @@ function syntaxProblem(text: string, error: unknown): SyntaxProblem {
   const startsObject = duplicate && offset !== undefined &&
     /^\n(?:apiVersion|kind):/.test(text.slice(offset - 1, offset + 11));
   const hint = startsObject ? "put a line with --- before each object" : hintForReason(reason);
-  const found = problem(rule, [], reason, hint);
+  const found = problem(rule, [], duplicate ? "duplicate key in mapping" : reason, hint);
   return mark === undefined ? found : { ...found, ...positionAt(text, mark.position) };
 }
 
-function knownCause(text: string, reason: string, offset?: number): SyntaxProblem | undefined {
+function knownCause(text: string, reason?: string, offset?: number): SyntaxProblem | undefined {
   const cause = findCause(text, reason, offset);
   if (cause === undefined) return undefined;
   const found = problem("config/syntax", [], cause.message, cause.hint);

@@ -15,6 +15,8 @@ interface Mistake {
   readonly isNoticedLate?: true;
   /** The parser's messages that it explains. Default: all. */
   readonly reason?: RegExp;
+  /** Whether it also explains a file that the parser accepts as one string. */
+  readonly canMakeOneString?: true;
   /** Whether it also spoils a quoted value. */
   readonly isBadInQuotes?: true;
   readonly explain: (match: string) => readonly [message: string, hint: string];
@@ -109,7 +111,8 @@ const MISTAKES: readonly Mistake[] = [
   {
     pattern: /(?<=^ {0,200}(?:- )?[A-Za-z]\w{0,50}):(?=[^\s/])(?!.*: )/m,
     isNoticedLate: true,
-    reason: /^end of the stream|multiline key|^bad indentation|must be a mapping/,
+    reason: /^end of the stream|multiline key|^bad indentation/,
+    canMakeOneString: true,
     explain: () => ["a key's colon must be followed by a space", "add a space after the colon"],
   },
   {
@@ -143,14 +146,18 @@ const LATE_LINES = 2;
 /** The characters that are searched if the parser gives no position. */
 const MAX_SEARCHED = 1_000_000;
 
-/** Returns the cause of the parser's error `reason` at `offset`, if it is a known one. */
-export function findCause(text: string, reason: string, offset?: number): Cause | undefined {
+/**
+ * Returns the cause of the parser's error `reason` at `offset`, if it is a known one. Without a
+ * `reason`, the parser has read the whole file as one string.
+ */
+export function findCause(text: string, reason?: string, offset?: number): Cause | undefined {
   const { start, lineStart, end } = offset === undefined
     ? { start: 0, lineStart: 0, end: MAX_SEARCHED }
     : surroundings(text, offset);
   const bare = blank(text.slice(start, end));
-  for (const { pattern, isNoticedLate, reason: explained, explain } of MISTAKES) {
-    if (explained?.test(reason) === false) continue;
+  for (const { pattern, isNoticedLate, reason: explained, canMakeOneString, explain } of MISTAKES) {
+    const applies = reason === undefined ? canMakeOneString : explained?.test(reason);
+    if (explained !== undefined && !applies) continue;
     const from = isNoticedLate ? start : lineStart;
     const match = pattern.exec(bare.slice(from - start));
     if (match === null) continue;
@@ -215,7 +222,7 @@ const HINTS: readonly (readonly [reason: RegExp, hint: string])[] = [
     /^unidentified alias/,
     "define its anchor earlier in the same file, or quote it if it is a string",
   ],
-  [/^duplicate key/, "remove one of them, or start each list item with -"],
+  [/^duplicated mapping key/, "remove one of them, or start each list item with -"],
   [/escape sequence|hexadecimal/, "use single quotes around a value with backslashes"],
   [/^unknown \w+ tag/, "remove the tag, or quote the value if it starts with !"],
   [/multiline key/, "add the colon that a key above this line lacks"],

@@ -1,6 +1,7 @@
 /** Repeats a name's DNS lookup, with a timeout. A system lookup may hang and is uncancellable. */
 import type { Clock } from "../../../base/util/clock.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
+import { TimeoutError } from "../connect_error.ts";
 
 /** Lookup timeout in milliseconds. */
 const TIMEOUT = 10_000;
@@ -25,7 +26,7 @@ export class NameLookup {
     const waiting = new AbortController();
     const timeout = this.#clock.sleep(TIMEOUT, AbortSignal.any([signal, waiting.signal])).then(
       () => {
-        throw new Error(`DNS lookup timed out after ${TIMEOUT / 1000} s`);
+        throw new TimeoutError(`DNS lookup timed out after ${TIMEOUT / 1000} s`);
       },
     );
     timeout.catch(() => {}); // no longer awaited once the lookup finishes

@@ -39,7 +39,7 @@ export async function lookUp(
     return { step: ok("dns", `${host} resolves to ${listFirst(addresses, 8)}`), addresses };
   } catch (error) {
     const reason = errorMessage(error);
-    const remedy = /EAI_AGAIN|timed out|no answer/.test(reason)
+    const remedy = error instanceof TimeoutError || /EAI_AGAIN|timed out/.test(reason)
       ? `the DNS server gave no answer: check this machine's resolver, and the name in ${setting}`
       : `correct the name in ${setting}, or add it to DNS`;
     return { step: failed("dns", `${host} does not resolve: ${reason}`, remedy), addresses: [] };
