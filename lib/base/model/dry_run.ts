@@ -1,7 +1,10 @@
 /** The result of judging a source's objects as a push would, without changing anything. */
 import { BLOCK_CODES, type BlockedObject, keyOf } from "./blocks.ts";
 
-/** It is sent as JSON, and says no more about other sources than the verdicts on a push do. */
+/**
+ * A receiver's answer to a dry run, which is sent as JSON. It says no more about other sources than
+ * the verdicts on a push do.
+ */
 export interface DryRun {
   /** The first objects that would not be served as they are, without those that wait for them. */
   readonly refused: readonly Refusal[];
@@ -30,7 +33,7 @@ export interface Refusal extends Pick<BlockedObject, "kind" | "name" | "reason" 
 
 export const MAX_REFUSALS = 20;
 
-/** Leaves out the blocks that end by themselves, and repeats of an object. */
+/** Lists the refused objects of a dry run, each once. Blocks that end by themselves are left out. */
 export function listRefusals(
   blocked: readonly BlockedObject[],
 ): Pick<DryRun, "refused" | "refusedCount"> {

@@ -41,7 +41,7 @@ export type ListedGrants = Readonly<
   Record<string, readonly string[] | Readonly<Record<string, number | undefined>> | undefined>
 >;
 
-/** Either end may notice it first. */
+/** The problem of a site whose tunnel is down. The edge or the receiver may notice it first. */
 export const TUNNEL_DOWN: SiteProblem = {
   kind: "tunnel",
   severity: "error",

@@ -5,7 +5,7 @@ import { REPORT_REMEDIES } from "./wire_phrases.ts";
 
 export const LOOPBACK_RULE = "pinnace/loopback-endpoint";
 
-/** For whoever does not know which of the settings keeps the endpoint out of a tunnel. */
+/** The remedy where it is unknown which setting keeps the endpoint out of a tunnel. */
 export const LOOPBACK_REMEDY: string = REPORT_REMEDIES.loopback;
 
 export const REGISTRY_LOOPBACK_REMEDY =

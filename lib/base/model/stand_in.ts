@@ -1,9 +1,9 @@
 /** The addresses that tunnelled endpoints have inside a receiver. No source can send one. */
 
-/** A single receiver's. It refuses each object that arrives with one. */
+/** The stand-in address in a single receiver, which refuses each object that arrives with one. */
 export const SINGLE_STAND_IN = /^100:(?::[\da-f]{4}){4}$/;
 
-/** The start of a replica's. Validation refuses such an address. */
+/** The start of the stand-in address in a replica. Validation refuses such an address. */
 export const REPLICA_STAND_IN = "tunnel://";
 
 export function isTunnelStandIn(address: string): boolean {

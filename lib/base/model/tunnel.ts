@@ -53,7 +53,7 @@ export interface Box {
   readonly digest?: string | undefined;
 }
 
-/** Returns undefined for anything else. */
+/** Reads a {@link Box} from JSON. Returns undefined if it is malformed. */
 export function readBox(value: unknown): Box | undefined {
   const isId = (text: unknown): text is string =>
     typeof text === "string" && /^[\da-f-]{1,64}$/.test(text);
@@ -83,7 +83,7 @@ export interface DeadBackend {
   readonly port?: number | undefined;
 }
 
-/** The most that a status lists. */
+/** The most dead backends that a status lists. */
 export const MAX_DEAD_BACKENDS = 20;
 
 /** One tunnel, as either end sees it. The counters outlast reconnects. */

@@ -61,7 +61,10 @@ export function describeUnencrypted({ block }: Unencrypted, { sink }: Delivering
     `the sink ${sink} blocks the ${keyOf(block)}`;
 }
 
-/** They do not quote a listed block, because the status would then show only a link to it. */
+/**
+ * Returns a finding for each service that has lost its TLS. It does not quote a listed block,
+ * because the status would then show only a link to it.
+ */
 export function unencryptedFindings(consumers: readonly Consumer[]): Finding[] {
   return consumers.flatMap((consumer) =>
     unencryptedAt(consumer).map((one): Finding => ({

@@ -12,7 +12,7 @@ export const digestSchema = z.string().regex(/^[0-9a-f]{64}$/);
 /** The `secretHash` of an invitation that a restore has ended. No secret has it. */
 export const ENDED_BY_RESTORE: string = "0".repeat(64);
 
-/** It has no wildcard, so as a pattern it matches only itself. */
+/** A site's SPIFFE ID. It has no wildcard, so as a pattern it matches only itself. */
 export const sourceSchema = z.string().max(512).regex(/^spiffe:\/\/[\w.-]+(?:\/[\w.-]+)+$/);
 
 /** Add no key here: 0.3.0 would refuse the record, and with it the site. */

@@ -4,7 +4,7 @@ import type { FleetSite, SiteProblem } from "../../base/model/fleet.ts";
 import { readProblem } from "./report.ts";
 import { waitsForMessage } from "../../base/model/wire_phrases.ts";
 
-/** As many as a report has, which counts the others. */
+/** The most blocked objects that a site's problems name. Its report counts the others. */
 const MAX_NAMED = 5;
 
 export function blockProblem(block: BlockedObject): SiteProblem {
@@ -18,7 +18,10 @@ export function blockProblem(block: BlockedObject): SiteProblem {
   };
 }
 
-/** Ignores the order of the objects and passing delays, so that neither makes a replica write. */
+/**
+ * Returns the problems for the first refused objects. Their order and passing delays have no
+ * effect, so that neither makes a replica write.
+ */
 export function refusedProblems(objects: readonly BlockedObject[]): SiteProblem[] {
   const refused = objects.filter(({ code }) => BLOCK_CODES[code].isRefusal).sort(causesFirst);
   return refused.slice(0, MAX_NAMED).flatMap((object) => readProblem(blockProblem(object)) ?? []);

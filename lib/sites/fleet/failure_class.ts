@@ -12,7 +12,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
   [/reset|closed/i, "connection closed"],
 ];
 
-/** Returns undefined for an unknown cause. */
+/** Returns the fixed words for an error, or undefined if its cause is unknown. */
 export function classifyFailure(error: string): string | undefined {
   const status = /\b(?:HTTP|status|answered|returned) ([1-5]\d\d)\b/i.exec(error)?.[1];
   return status ? `HTTP status ${status}` : CAUSES.find(([pattern]) => pattern.test(error))?.[1];

@@ -119,7 +119,7 @@ export function summarizeProblems({ problems, report }: FleetSite): string {
   return problemText(problems[0]) + (more > 0 ? ` (and ${more} more)` : "");
 }
 
-/** Returns undefined for a site that uses no tunnel. One that has never been open is down. */
+/** Returns the state of a site's tunnel, if it uses one. A tunnel that has never been open is down. */
 export function tunnelStateOf({ tunnel, report }: FleetSite): TunnelStatus["state"] | undefined {
   return tunnel?.state ?? (report?.usesTunnel ? "down" : undefined);
 }

@@ -58,7 +58,7 @@ export function formatRefusals(all: readonly Refusals[], now: number): string {
   return JSON.stringify(Object.fromEntries(kept));
 }
 
-/** Leaves out malformed entries. */
+/** Reads the refusals that replicas share, and leaves out malformed ones. */
 export function readRefusals(stored: Readonly<Record<string, unknown>>): Refusals {
   const refusals = new Map<string, SiteRefusal>();
   for (const [source, value] of Object.entries(stored)) {

@@ -5,10 +5,10 @@ import type { SiteProblem } from "../../base/model/fleet.ts";
 import { loopbackProblems, MAX_LOOPBACK_PROBLEMS } from "./loopback.ts";
 import { readProblem } from "./report.ts";
 
-/** Bounds the size of a Lease. */
+/** The most objects that the warnings name. This bounds the size of a Lease. */
 const MAX_NAMED = 10;
 
-/** The result does not depend on the order of the objects, so an idle replica writes nothing. */
+/** Returns the warnings in a fixed order, so that an idle replica writes nothing. */
 export function toleratedProblems(objects: readonly Omit<BlockedObject, "code">[]): SiteProblem[] {
   const named = objects.toSorted((a, b) => orderOf(a) < orderOf(b) ? -1 : 1).slice(0, MAX_NAMED);
   const problems = named.map((object): SiteProblem => ({
@@ -41,7 +41,7 @@ export function formatTolerated(
   return problems.length === 0 ? undefined : JSON.stringify({ problems });
 }
 
-/** Shortens and escapes the text, which quotes the site's. */
+/** Reads stored warnings. Their text quotes the site, so it is shortened and escaped. */
 export function readTolerated({ problems }: Readonly<Record<string, unknown>>): SiteProblem[] {
   if (!Array.isArray(problems)) return [];
   return problems.slice(0, MAX_NAMED + 1 + MAX_LOOPBACK_PROBLEMS).flatMap((problem) =>

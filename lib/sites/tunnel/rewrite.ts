@@ -58,7 +58,10 @@ export function isResolvedAtSite(kind: string, resource: Resource): boolean {
   return entry?.resolution === "DNS" && entry.endpoints.length > 0;
 }
 
-/** Returns undefined unless every port is mapped: any other would lead to the receiver's own. */
+/**
+ * Returns the endpoint with the tunnel's address and ports. Returns undefined if a port is not
+ * mapped, because it would lead to a port of the receiver itself.
+ */
 export function atEntrance(
   endpoint: WorkloadEntry,
   ports: DeclaredEndpoints["ports"],

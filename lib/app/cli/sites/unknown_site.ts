@@ -15,7 +15,7 @@ type Contact = Pick<SiteContact, "source" | "certificateExpires">;
 
 const SEE_NAMES = "check the name with `pinnace fleet`";
 
-/** Returns undefined if a site has the name. Never rejects, so that it cannot stop a revocation. */
+/** Returns advice if no site has the name. Never rejects, so that it cannot stop a revocation. */
 export function adviceIfUnknown(source: string, receiver: Receiver): Promise<string | undefined> {
   return lookUp(source, receiver)
     .catch((error) => `${SEE_NAMES}, because the sites cannot be listed: ${errorMessage(error)}`);

@@ -19,7 +19,7 @@ export interface KnownFiles {
   readonly hash: string;
 }
 
-/** Returns undefined unless the files are the known ones. */
+/** Reads the files without parsing them. Returns undefined unless they have the known hash. */
 export function captureFiles(config: string, { include, hash }: KnownFiles): Capture | undefined {
   try {
     const layout = new FileLayout(findRoot(config));

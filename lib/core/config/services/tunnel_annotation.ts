@@ -1,4 +1,7 @@
-/** A file can only opt out of a tunnel. The mark itself is for a sink to set. */
+/**
+ * Checks the annotation `pinnace-tunnel` in a file, which may only opt out. Only a sink sets
+ * `true`.
+ */
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import { type Problem, problem, warning } from "../problem.ts";

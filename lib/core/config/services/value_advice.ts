@@ -4,7 +4,10 @@ import { shorten } from "../../../base/model/describe.ts";
 import { LOCATIONS } from "../../../base/model/service.ts";
 import type { Advice } from "../settings/traits.ts";
 
-/** Without `endpoints`, traffic goes to the host itself, so removing the key is no remedy. */
+/**
+ * Returns the hint for invalid `endpoints`. Removing the key is no remedy, because traffic would
+ * then go to the host itself.
+ */
 export function endpointsAdvice(value: unknown): string | undefined {
   const isList = typeof value === "string" && value !== "";
   return isList ? undefined : "list the endpoints, or write `endpoints: []` for none";

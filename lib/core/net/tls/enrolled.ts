@@ -53,7 +53,10 @@ export async function hasEnrolledCertificate(files: TlsFiles): Promise<boolean> 
   return leaf?.der.includes(ENROLMENT_CA_NAME) ?? false;
 }
 
-/** Also true for a key whose certificate is lost or damaged, of which only the receiver can tell. */
+/**
+ * Whether the TLS files may come from `pinnace join`. If the certificate of the key is lost or
+ * damaged, only the receiver can tell, so the result is true.
+ */
 export async function mayBeEnrolled(files: TlsFiles): Promise<boolean> {
   const { cert, key } = tlsPaths(files);
   if (cert === undefined || key === undefined) return false;

@@ -8,7 +8,10 @@ import type { SinkTarget } from "../../../core/dialout/link.ts";
 import { PulledObjectFilter } from "../../../core/dialout/pulled_objects.ts";
 import type { MarkedView } from "../../../core/dialout/tunnel_hooks.ts";
 
-/** It never has more than a stream would, because the receiver may connect to all of it. */
+/**
+ * The objects that a sink is expected to get. The receiver may connect to all of them, so they are
+ * never more than a stream would send.
+ */
 export class ExpectedView {
   readonly #target: SinkTarget;
   readonly #context: SinkContext;

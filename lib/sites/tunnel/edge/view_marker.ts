@@ -1,4 +1,7 @@
-/** Marks the successive views of one stream. It encodes only the objects that a change affects. */
+/**
+ * Adds the tunnel annotation to the objects that one stream sends. After a change, it encodes only
+ * the objects that are affected.
+ */
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
