@@ -33,7 +33,7 @@ export async function requireUsablePair(
     await checkPair(materialOf(credential), FIELDS);
   } catch (error) {
     if (!(error instanceof TlsFilesError)) throw error;
-    throw new KubeconfigError(`in ${place}, ${error.message}; ${error.hint}`);
+    throw new KubeconfigError(`in ${place}, ${error.message}`, error.hint);
   }
 }
 

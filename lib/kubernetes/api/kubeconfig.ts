@@ -11,6 +11,7 @@ import { urlAddress } from "../../base/util/url_address.ts";
 import { type Environment, expand, processEnvironment } from "../../core/config/settings/expand.ts";
 import { toUtf8 } from "../../core/config/yaml/encoding.ts";
 import type { KubernetesSettings } from "../../base/model/settings.ts";
+import { TokenFileError } from "../../base/util/token_file.ts";
 
 /** Certificates and keys are PEM. */
 export interface Credential {
@@ -67,6 +68,17 @@ export const TOKEN = /^[\x21-\x7e]*$/;
 /** The credentials are missing or unusable. The message has the remedy, and never a secret. */
 export class KubeconfigError extends Error {
   override readonly name = "KubeconfigError";
+
+  constructor(readonly detail: string, readonly remedy?: string) {
+    super(remedy === undefined ? detail : `${detail}; ${remedy}`);
+  }
+}
+
+/** Returns the cause and the remedy of any failure to read credentials. */
+export function asKubeconfigError(error: unknown): KubeconfigError {
+  if (error instanceof KubeconfigError) return error;
+  if (error instanceof TokenFileError) return new KubeconfigError(error.detail, error.remedy);
+  return new KubeconfigError(errorMessage(error));
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -110,7 +122,7 @@ export function expandKubeconfig(
 ): string {
   const expanded = expand(text, environment);
   if (expanded.ok) return expanded.text;
-  throw new KubeconfigError(`kubeconfig: ${expanded.message}; ${expanded.hint}`);
+  throw new KubeconfigError(`kubeconfig: ${expanded.message}`, expanded.hint);
 }
 
 /** Whether a path, or any in a list of paths, exists. */
@@ -137,7 +149,8 @@ export async function readKubeconfig(
     return await readContext(files, context, chooser);
   } catch (error) {
     const skipped = missing.length > 0 ? ` (not found: ${listFirst(missing, 10)})` : "";
-    throw new KubeconfigError(`${found.join(delimiter)}${skipped}: ${errorMessage(error)}`);
+    const { detail, remedy } = asKubeconfigError(error);
+    throw new KubeconfigError(`${found.join(delimiter)}${skipped}: ${detail}`, remedy);
   }
 }
 
@@ -150,11 +163,12 @@ export function listedFiles(text: string, folder: string): Record<"found" | "mis
   const parts = text.split(delimiter).filter((part) => part !== "");
   if (parts.length === 0) {
     throw new KubeconfigError(
-      "kubeconfig: the path is empty; set its variables, or use a literal path",
+      "kubeconfig: the path is empty",
+      "set its variables, or use a literal path",
     );
   }
   if (parts.some((part) => part.startsWith("~/"))) {
-    throw new KubeconfigError("kubeconfig: ~ is not expanded; write ${HOME} instead");
+    throw new KubeconfigError("kubeconfig: ~ is not expanded", "write ${HOME} instead");
   }
   // A file may have the delimiter in its name, as one named after an EKS cluster's ARN does.
   const whole = resolve(folder, text);
@@ -183,13 +197,14 @@ async function readInCluster(environment: Environment): Promise<ClusterAccess> {
   const host = environment("KUBERNETES_SERVICE_HOST");
   if (!host) {
     throw new KubeconfigError(
-      "not running in a pod (KUBERNETES_SERVICE_HOST is not set); set kubernetes.kubeconfig",
+      "not running in a pod (KUBERNETES_SERVICE_HOST is not set)",
+      "set kubernetes.kubeconfig",
     );
   }
   const port = environment("KUBERNETES_SERVICE_PORT") || "443";
   const read = (name: string) =>
     readText(`${SERVICE_ACCOUNT}/${name}`, "the service account file").catch(({ message }) => {
-      throw new KubeconfigError(`${message}; set automountServiceAccountToken: true on the pod`);
+      throw new KubeconfigError(message, "set automountServiceAccountToken: true on the pod");
     });
   return {
     server: `https://${host.includes(":") ? `[${host}]` : host}:${port}`,
@@ -208,7 +223,7 @@ export function parseKubeconfig(text: string, file: string): Fields {
     // The parser's own message quotes the file.
     const mark = error instanceof YAMLException ? error.mark : undefined;
     const where = mark ? ` in line ${mark.line + 1}` : "";
-    throw new KubeconfigError(`${file}: invalid YAML${where}; indent with spaces only`);
+    throw new KubeconfigError(`${file}: invalid YAML${where}`, "indent with spaces only");
   }
   if (isMapping(config)) return config;
   throw new KubeconfigError(`${file}: not a kubeconfig: it is not a mapping`);
@@ -225,7 +240,7 @@ async function readContext(
   name ??= files.map((file) => stringOf(file, "current-context")).find(Boolean);
   if (name === undefined) {
     const remedy = chooser === "user" ? "pass --context" : "set kubernetes.context";
-    throw new Error(`it has no current-context; ${remedy}`);
+    throw new KubeconfigError("it has no current-context", remedy);
   }
   const context = entryOf(files, "context", name);
   const cluster = entryOf(files, "cluster", stringOf(context, "cluster") ?? "");
@@ -235,9 +250,10 @@ async function readContext(
     : entryOf(files, "user", userName);
   const settings = user.fields["exec"];
   if (settings && chooser === "configuration") {
-    throw new Error(
+    throw new KubeconfigError(
       `the context ${name} uses \`exec\`, which is not supported in a kubeconfig that a ` +
-        `configuration names: plugins run only for commands, as with --kubeconfig; ${USE_TOKEN_FILE}`,
+        "configuration names: plugins run only for commands, as with --kubeconfig",
+      USE_TOKEN_FILE,
     );
   }
   for (const [field, remedy] of Object.entries(UNSUPPORTED)) {

@@ -64,7 +64,7 @@ export function proxyOf({ server, proxyUrl }: ClusterAccess): ProxyServer | unde
   if (proxyUrl === undefined) {
     const choice = requestProxy(new URL(server), withoutAllProxy);
     if (choice.ok) return choice.proxy;
-    throw new KubeconfigError(`${choice.message}; ${choice.hint}`);
+    throw new KubeconfigError(choice.message, choice.hint);
   }
   const proxy = parseProxyUrl(proxyUrl);
   if (proxy !== undefined) return proxy;

@@ -1,5 +1,4 @@
 /** Tests a Kubernetes sink with the client of `run`. It only reads, and asks for reviews and dry runs. */
-import { errorMessage } from "../../../base/util/error_message.ts";
 import { readToken } from "../../../base/util/token_file.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";
@@ -13,7 +12,7 @@ import {
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
 import { ApiClient, type ApiRequest, TIMEOUT } from "../../api/client.ts";
 import { proxyOf } from "../../api/route.ts";
-import { type ClusterAccess, readAccess } from "../../api/kubeconfig.ts";
+import { asKubeconfigError, type ClusterAccess, readAccess } from "../../api/kubeconfig.ts";
 import { checkCertificates, requireUsablePair } from "../../api/certificates.ts";
 import { type ApiCall, connectionSteps } from "./connection.ts";
 import { meshAdvice } from "../mesh/advice.ts";
@@ -72,8 +71,8 @@ async function open(
     await requireUsablePair(access);
     return new ApiClient(access, context.clock);
   } catch (error) {
-    const [, cause, remedy] = /^(.*?)(?:; (?!its )(.*))?$/s.exec(errorMessage(error))!;
+    const { detail, remedy } = asKubeconfigError(error);
     const fallback = "correct the kubeconfig, or `kubeconfig` and `context` of the sink";
-    return failed("kubeconfig", cause!, remedy ?? fallback);
+    return failed("kubeconfig", detail, remedy ?? fallback);
   }
 }
