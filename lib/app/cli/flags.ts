@@ -6,6 +6,12 @@ export function optionName(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
+/** Returns the arguments that set these options, in their order. Unset ones are left out. */
+export function optionArguments(options: Readonly<Record<string, string | undefined>>): string[] {
+  return Object.entries(options)
+    .flatMap(([name, value]) => value ? [`--${optionName(name)}`, value] : []);
+}
+
 /** An unset shell variable expands to "", which as a path would mean the current directory. */
 export function emptyFlagError(flags: object): string | undefined {
   const [name] = Object.entries(flags).find(([, value]) => value === "") ?? [];

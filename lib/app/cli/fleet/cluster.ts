@@ -25,6 +25,7 @@ import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts
 import type { Screens } from "../output/terminal.ts";
 import { readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
 import type { ShowFleet } from "./services.ts";
+import { optionArguments } from "../flags.ts";
 
 /** Passes the fleet to `use`, and returns the exit code. */
 export function withClusterFleet(
@@ -64,15 +65,12 @@ export function withClusterFleet(
 }
 
 /** Returns the flags that select the same replicas, whichever context is the current one. */
-function flagsFor(flags: ReceiverFlags, { resources }: Connection): string {
-  const selection = {
-    "--kubeconfig": flags.kubeconfig,
-    "--context": resources.client.access.context,
-    "--receiver-namespace": flags.receiverNamespace,
-  };
-  return shellWords(
-    Object.entries(selection).flatMap(([flag, value]) => value ? [flag, value] : []),
-  );
+function flagsFor(
+  { kubeconfig, receiverNamespace }: ReceiverFlags,
+  { resources }: Connection,
+): string {
+  const { context } = resources.client.access;
+  return shellWords(optionArguments({ kubeconfig, context, receiverNamespace }));
 }
 
 /** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */

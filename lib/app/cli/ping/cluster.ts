@@ -22,6 +22,7 @@ import { searchNamespaces } from "../fleet/cluster.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { withoutReplica } from "./no_replica.ts";
 import { Pods } from "./pods.ts";
+import { optionArguments } from "../flags.ts";
 
 const ACCESS = "check the kubeconfig; it must allow listing ServiceEntries, WorkloadEntries, and " +
   "the Leases in the replicas' namespace";
@@ -53,8 +54,7 @@ export async function pingCluster(
 
 /** Returns the flags that were given to find the replicas, quoted. */
 function clusterFlags({ config, kubeconfig, context, receiverNamespace }: ReceiverFlags): string {
-  const given = { kubeconfig, context, "receiver-namespace": receiverNamespace, config };
-  return shellWords(Object.entries(given).flatMap(([name, one]) => one ? [`--${name}`, one] : []));
+  return shellWords(optionArguments({ kubeconfig, context, receiverNamespace, config }));
 }
 
 /** The time starts here, after any login that the kubeconfig needs. */

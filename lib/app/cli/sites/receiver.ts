@@ -20,7 +20,7 @@ import {
   targetOf,
   withCluster,
 } from "../cluster/connection.ts";
-import { optionName } from "../flags.ts";
+import { optionArguments } from "../flags.ts";
 import { folderOf } from "../init/plan.ts";
 import type { Screens } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
@@ -87,8 +87,8 @@ async function warnOfMissingCopy(store: SiteStore, { err }: Screens): Promise<vo
 
 /** Returns the arguments with which another command finds the same receiver. */
 export function receiverArguments(flags: ReceiverFlags): string[] {
-  const names = ["config", "store", "kubeconfig", "context", "receiverNamespace"] as const;
-  return names.flatMap((name) => flags[name] ? [`--${optionName(name)}`, flags[name]] : []);
+  const { config, store, kubeconfig, context, receiverNamespace } = flags;
+  return optionArguments({ config, store, kubeconfig, context, receiverNamespace });
 }
 
 /** Returns the source name for a site's name or SPIFFE ID. */

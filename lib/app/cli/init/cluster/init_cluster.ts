@@ -26,6 +26,7 @@ import {
 import { type ClusterRequest, type InitClusterFlags, parseRequest } from "./request.ts";
 import { prepareStatusSecret, prepareTlsSecret, STATUS_SECRET, TLS_SECRET } from "./secrets.ts";
 import { checkValues, valuesText } from "./values.ts";
+import { optionArguments } from "../../flags.ts";
 
 const VALUES_FILE = "receiver.yaml";
 const RELEASE = "pinnace";
@@ -141,16 +142,15 @@ function nextSteps(
   flags: InitClusterFlags,
   context: string | undefined,
 ): string[] {
-  const kubeconfig = option("--kubeconfig", flags.kubeconfig);
-  const cluster = [...kubeconfig, ...option("--context", context)];
+  const { kubeconfig } = flags;
+  const cluster = optionArguments({ kubeconfig, context });
   const own = ["--namespace", receiverNamespace];
   const install = [
     ...["helm", "upgrade", "--install", RELEASE, CHART, ...own],
     ...["--values", join(folder, VALUES_FILE), "--wait"],
-    ...kubeconfig,
-    ...option("--kube-context", context),
+    ...optionArguments({ kubeconfig, kubeContext: context }),
   ];
-  const receiver = option("--receiver-namespace", flags.receiverNamespace);
+  const receiver = optionArguments({ receiverNamespace: flags.receiverNamespace });
   return [
     "",
     exists(CHART)
@@ -164,8 +164,4 @@ function nextSteps(
     "Invite a site:",
     `  ${plainCommand("invite", "fra", "--namespace", namespaces[0]!, ...receiver, ...cluster)}`,
   ];
-}
-
-function option(flag: string, value: string | undefined): string[] {
-  return value === undefined ? [] : [flag, value];
 }
