@@ -16,7 +16,7 @@ import { TUNNEL_ANNOTATION } from "../../base/model/tunnel.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import { decodeObject } from "../../core/snapshot/decode_object.ts";
 import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../core/snapshot/instances.ts";
-import { type LoopbackObject, LoopbackObjects } from "../../core/snapshot/loopback_objects.ts";
+import type { LoopbackObject, LoopbackObjects } from "../../core/snapshot/loopback_objects.ts";
 import { emptySnapshot, type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import { SnapshotViews } from "../../core/view/select.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
@@ -30,31 +30,27 @@ export interface LeavingObject extends LoopbackObject {
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-/** Follows successive snapshots. */
-export class LoopbackRoutes {
-  readonly #objects = new LoopbackObjects();
-
-  leaving(snapshot: Snapshot): LeavingObject[] {
-    const { settings } = snapshot;
-    const sinks = settings.sinks.filter(isRemote);
-    const listeners = settings.listen.filter(isRemote);
-    if (sinks.length + listeners.length === 0) return [];
-    const objects = this.#objects.in(snapshot.collections);
-    if (objects.length === 0) return [];
-    const selectedFor = selectionAmong(objects, settings);
-    const listened = listeners.map(({ address }) => selectedFor(listenerFacts(address)));
-    const sent = sinks.map((sink) => ({ sink, has: selectedFor(sinkFacts(sink.name)) }));
-    return objects.flatMap((object) => {
-      const takers = sent.filter(({ sink, has }) => has(object) && isOffered(object, sink))
-        .filter(({ sink }) => sink.tunnel === undefined || avoidsTunnel(object, snapshot))
-        .map(({ sink }) => sink);
-      const causes = takers.map(causeAt);
-      if (listened.some((has) => has(object))) causes.push("impossible");
-      if (causes.length === 0) return [];
-      const remedy = remedyFor(object, decisiveCause(causes), snapshot);
-      return [{ ...object, sinks: takers.map(({ name }) => name), remedy }];
-    });
-  }
+/** Returns the objects whose loopback endpoints leave this machine. */
+export function leavingObjects(snapshot: Snapshot, tracker: LoopbackObjects): LeavingObject[] {
+  const { settings } = snapshot;
+  const sinks = settings.sinks.filter(isRemote);
+  const listeners = settings.listen.filter(isRemote);
+  if (sinks.length + listeners.length === 0) return [];
+  const objects = tracker.in(snapshot.collections);
+  if (objects.length === 0) return [];
+  const selectedFor = selectionAmong(objects, settings);
+  const listened = listeners.map(({ address }) => selectedFor(listenerFacts(address)));
+  const sent = sinks.map((sink) => ({ sink, has: selectedFor(sinkFacts(sink.name)) }));
+  return objects.flatMap((object) => {
+    const takers = sent.filter(({ sink, has }) => has(object) && isOffered(object, sink))
+      .filter(({ sink }) => sink.tunnel === undefined || avoidsTunnel(object, snapshot))
+      .map(({ sink }) => sink);
+    const causes = takers.map(causeAt);
+    if (listened.some((has) => has(object))) causes.push("impossible");
+    if (causes.length === 0) return [];
+    const remedy = remedyFor(object, decisiveCause(causes), snapshot);
+    return [{ ...object, sinks: takers.map(({ name }) => name), remedy }];
+  });
 }
 
 /** The edge that has sent an object can tunnel it, whatever the routes from here are. */

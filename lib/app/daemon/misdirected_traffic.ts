@@ -10,8 +10,8 @@ import { readProtocolNames } from "../../base/wire/entry_head.ts";
 import { isOpaque } from "../../base/model/opaque_protocol.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
 import { listFirst } from "../../base/util/text.ts";
-import { loopbackFinding } from "../../core/snapshot/loopback_objects.ts";
-import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
+import { loopbackFinding, LoopbackObjects } from "../../core/snapshot/loopback_objects.ts";
+import { type LeavingObject, leavingObjects } from "./loopback_routes.ts";
 
 const MAX_NAMED = 5;
 
@@ -42,7 +42,7 @@ export class MisdirectedTraffic {
   readonly #suspects = new Set<Entry>();
   readonly #byListener = new Multimap<Entry>();
   readonly #sharedListeners = new Set<string>();
-  readonly #loopback = new LoopbackRoutes();
+  readonly loopback: LoopbackObjects = new LoopbackObjects();
   #leaving: readonly LeavingObject[] = [];
 
   /** The objects of the last snapshot whose loopback endpoints leave the machine. */
@@ -67,7 +67,7 @@ export class MisdirectedTraffic {
       ...capturedPorts(entries.filter((one) => settings.sinks.length > 0 || isRemote(one))),
       ...takenAddresses(entries, isRemote),
     ];
-    this.#leaving = this.#loopback.leaving(snapshot);
+    this.#leaving = leavingObjects(snapshot, this.loopback);
     return [
       ...ofPorts.map((finding) => ({ kind: SERVICE_ENTRY, finding })),
       ...this.#leaving.map((one) => ({

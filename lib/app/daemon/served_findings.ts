@@ -12,11 +12,7 @@ import { loopbackFinding } from "../../core/snapshot/loopback_objects.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import * as kinds from "../kinds/sources.ts";
 import { MisdirectedTraffic } from "./misdirected_traffic.ts";
-import {
-  ReceivedLoopback,
-  type ReceivedObject,
-  type SourceAddresses,
-} from "./received_loopback.ts";
+import { type ReceivedObject, receivedObjects, type SourceAddresses } from "./received_loopback.ts";
 
 /** Milliseconds. A check can read every service, so it must neither precede a push nor follow each. */
 const DELAY = 500;
@@ -25,7 +21,7 @@ export class ServedFindings implements Disposable {
   readonly #log: FindingLog;
   readonly #logger: Logger;
   readonly #misdirected = new MisdirectedTraffic();
-  readonly #receivedLoopback: ReceivedLoopback;
+  readonly #addresses: SourceAddresses;
   #received: readonly ReceivedObject[] = [];
   #rules: DanglingRules | undefined;
   #latest: Snapshot | undefined;
@@ -33,7 +29,7 @@ export class ServedFindings implements Disposable {
   #findings: readonly Finding[] = [];
 
   constructor(log: Log, addresses: SourceAddresses = () => new Map()) {
-    this.#receivedLoopback = new ReceivedLoopback(addresses);
+    this.#addresses = addresses;
     this.#log = new FindingLog(log, { category: "source" });
     this.#logger = log.logger("source");
   }
@@ -87,7 +83,8 @@ export class ServedFindings implements Disposable {
     if (this.#latest === undefined) return;
     const dangling = this.#rules?.findings(this.#latest, suppliedIn(this.#latest)) ?? [];
     const misdirected = this.#misdirected.allFindings(this.#latest).map(({ finding }) => finding);
-    this.#received = this.#receivedLoopback.in(this.#latest, this.#misdirected.leaving);
+    const { loopback, leaving } = this.#misdirected;
+    this.#received = receivedObjects(this.#latest, loopback, this.#addresses, leaving);
     const arrived = this.#received.filter(({ isLeaving }) => !isLeaving).map(loopbackFinding);
     this.#report([...dangling, ...boundedFindings([...misdirected, ...arrived])]);
   }

@@ -27,7 +27,8 @@ import { emptySnapshot } from "../../core/snapshot/snapshot.ts";
 import { isMarked } from "../../sites/tunnel/marks.ts";
 import { type PortLease, PortTable } from "../../sites/tunnel/port_table.ts";
 import { endpointsOf, targetsOf } from "../../sites/tunnel/targets.ts";
-import { type LeavingObject, LoopbackRoutes } from "./loopback_routes.ts";
+import { type LeavingObject, leavingObjects } from "./loopback_routes.ts";
+import { LoopbackObjects } from "../../core/snapshot/loopback_objects.ts";
 
 export interface DryRunHost {
   readonly settings: Settings;
@@ -66,7 +67,7 @@ function leavingAmong(pushes: readonly AcceptedPush[], settings: Settings): Leav
     const direct = resources.map(({ resource }) => resource).filter((one) => !isMarked(kind, one));
     collections.set(kind, collections.get(kind)!.patch(direct, []));
   }
-  return new LoopbackRoutes().leaving({ ...empty, collections });
+  return leavingObjects({ ...empty, collections }, new LoopbackObjects());
 }
 
 async function judge(
