@@ -9,3 +9,16 @@ export function cachedByIdentity<K extends object, V>(compute: (key: K) => V): (
     return value;
   };
 }
+
+/** Keeps a value for each list of objects, for as long as all objects in that list live. */
+export class CacheByIdentities<V> {
+  readonly #longer = new WeakMap<object, CacheByIdentities<V>>();
+  #value: V | undefined;
+
+  get([first, ...rest]: readonly object[], compute: () => V): V {
+    if (first === undefined) return this.#value ??= compute();
+    const next = this.#longer.get(first) ?? new CacheByIdentities<V>();
+    this.#longer.set(first, next);
+    return next.get(rest, compute);
+  }
+}

@@ -2,7 +2,7 @@
  * The guard holds a change that loses too many resources. This lists the losses between two sets,
  * by `loss_rules.ts`, and computes the set to serve while they are held.
  */
-import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import { CacheByIdentities } from "../../base/util/cached_by_identity.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -30,25 +30,16 @@ export function listLosses(
   before: Collections,
   after: Collections,
 ): ReadonlyMap<string, readonly string[]> {
-  const key = JSON.stringify([identitiesOf(before), identitiesOf(after)]);
-  if (lastListed?.key === key) return lastListed.losses;
-  const byKind = Map.groupBy(changesBetween(before, after).losses(), ({ kind }) => kind);
-  const losses = new Map(
-    byKind.entries().map(([kind, lost]) => [kind, lost.map(({ name }) => name)]),
-  );
-  lastListed = { key, losses };
-  return losses;
+  const nonEmpty = (all: Collections) => all.values().filter(({ size }) => size > 0);
+  return knownLosses.get([...nonEmpty(before), SEPARATOR, ...nonEmpty(after)], () => {
+    const byKind = Map.groupBy(changesBetween(before, after).losses(), ({ kind }) => kind);
+    return new Map(byKind.entries().map(([kind, lost]) => [kind, lost.map(({ name }) => name)]));
+  });
 }
 
-/** The guard and then the store ask about each change. The key keeps no collection alive. */
-let lastListed: { key: string; losses: ReadonlyMap<string, readonly string[]> } | undefined;
-let lastIdentity = 0;
-const identityOf = cachedByIdentity((_: Collection) => ++lastIdentity);
-
-function identitiesOf(collections: Collections): [kind: string, identity: number][] {
-  return [...collections].filter(([, { size }]) => size > 0)
-    .map(([kind, collection]) => [kind, identityOf(collection)]);
-}
+/** The guard and then the store ask about each change, with other maps of the same collections. */
+const knownLosses = new CacheByIdentities<ReadonlyMap<string, readonly string[]>>();
+const SEPARATOR = {};
 
 /** Like {@link listLosses}, but returns counts. */
 export function countLosses(before: Collections, after: Collections): ReadonlyMap<string, number> {
