@@ -1,4 +1,8 @@
-/** Lists the Istio objects of a cluster once, as far as the account may. */
+/**
+ * Finds the Istio objects in a cluster, for the commands that list, compare or remove them. An
+ * account may be allowed to list only some namespaces or kinds. The result therefore says what was
+ * not searched, so that a command does not present a partial list as complete.
+ */
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { KINDS } from "../../../base/model/kind.ts";
@@ -13,47 +17,65 @@ import {
 } from "../../../kubernetes/sink/live/objects.ts";
 import { ClusterError, type Connection, MAX_NAMES } from "./connection.ts";
 
+/** The namespace of a scope that covers the whole cluster. */
+const ALL_NAMESPACES = "";
+
 export interface Search {
   readonly objects: readonly LiveObject[];
   /** The scopes that were listed. An empty namespace stands for all. */
   readonly listed: readonly Scope[];
   /** The scopes that are forbidden (403), and the kinds without a CRD (404). */
-  readonly failed: readonly (Scope & { readonly error: ApiError })[];
+  readonly failed: readonly FailedScope[];
+}
+
+interface FailedScope extends Scope {
+  readonly error: ApiError;
 }
 
 /**
- * Lists every kind in the target's namespaces, or else in all. If that is forbidden, it lists
- * `candidates` and the namespace of the context. `visit` is called with each object.
+ * Lists every kind in the target's namespaces, or in the whole cluster if the target names none. If
+ * a cluster-wide list is forbidden, it tries `candidates` and the namespace of the context instead.
+ * `visit` is called with each object.
  */
 export async function search(
-  { target: { namespaces }, resources, signal }: Connection,
+  { target, resources, signal }: Connection,
   candidates: readonly string[],
   visit?: (live: LiveObject, object: ApiObject) => void,
 ): Promise<Search> {
   const lists: LiveObject[][] = [];
   const listed: Scope[] = [];
-  const failed: Search["failed"][number][] = [];
-  /** Resolves with the HTTP status. A label selector would miss objects that lost their label. */
-  const list = async (scope: Scope) => {
+  const failed: FailedScope[] = [];
+
+  async function list(scope: Scope): Promise<"listed" | "forbidden" | "noCrd"> {
     const read = (object: ApiObject) => {
       const live = summarizeLive(scope.kind, object);
       visit?.(live, object);
       return live;
     };
     try {
-      lists.push((await resources.list(scope, {}, read, signal)).objects);
+      // A label selector would miss the objects that have lost their label.
+      const { objects } = await resources.list(scope, {}, read, signal);
+      lists.push(objects);
       listed.push(scope);
-      return 200;
+      return "listed";
     } catch (error) {
       if (!hasStatus(error, 403, 404)) throw error;
       failed.push({ ...scope, error });
-      return error.status;
+      return error.status === 403 ? "forbidden" : "noCrd";
     }
-  };
-  const fallback = namespaces ?? new Set([...candidates, resources.client.access.namespace]);
+  }
+
+  const namespaces = target.namespaces ??
+    new Set([...candidates, resources.client.access.namespace]);
   await forEachConcurrently(KINDS, MAX_IN_FLIGHT, async ({ kind }) => {
-    if (namespaces === undefined && await list({ kind, namespace: "" }) !== 403) return;
-    for (const namespace of fallback) if (await list({ kind, namespace }) === 404) return;
+    if (target.namespaces === undefined) {
+      const outcome = await list({ kind, namespace: ALL_NAMESPACES });
+      if (outcome !== "forbidden") return;
+    }
+    for (const namespace of namespaces) {
+      const outcome = await list({ kind, namespace });
+      if (outcome === "noCrd") return;
+    }
   });
   return { objects: lists.flat(), listed, failed };
 }
@@ -84,41 +106,46 @@ export function writtenFor({ isWritten, owner, annotations }: LiveObject): strin
 /** Throws a {@link ClusterError} if nothing could be listed, so that no result looks empty. */
 export function requireListed({ listed, failed }: Search): void {
   if (listed.length > 0) return;
-  const forbidden = failed.filter(({ error }) => error.status === 403);
+  const forbidden = failed.filter(isForbidden);
   if (forbidden.length === 0) {
     throw new ClusterError("the cluster has none of Istio's CRDs; check the kubeconfig's context");
   }
   const namespaces = new Set(forbidden.map(({ namespace }) => namespace));
   throw new ClusterError(
-    `no permission to list any Istio kind ${where([...namespaces], "or")}; grant list, ` +
-      "or name the account's namespaces with --namespace",
+    `no permission to list any Istio kind ${describeNamespaces([...namespaces], "or")}; ` +
+      "grant list, or name the account's namespaces with --namespace",
   );
 }
 
-/** Describes the forbidden scopes, in one line for all kinds that have the same. */
-export function describeGaps({ listed, failed }: Search): string[] {
-  const forbidden = failed.filter(({ error }) => error.status === 403);
-  const gapOf = (kind: string) => {
-    const [searched = [], missed = []] = [listed, forbidden].map((scopes) =>
-      scopes.filter((one) => one.kind === kind).map(({ namespace }) => namespace)
-    );
-    if (
-      missed.length === 0 || failed.some((one) => one.kind === kind && one.error.status === 404)
-    ) {
-      return "";
-    }
-    if (searched.length === 0) return ": no permission to list them";
-    const advice = missed.includes("") ? "; name others with --namespace" : "";
-    return ` ${where(missed, "or")}: no permission; searched only ${
-      where(searched, "and")
-    }${advice}`;
-  };
-  return [...Map.groupBy(KINDS.map(({ kind }) => kind), gapOf)].filter(([gap]) => gap !== "")
-    .map(([gap, kinds]) => `could not search ${kinds.join(", ")}${gap}`);
+/** Says what the account could not search. Kinds that have the same gap share a line. */
+export function describeGaps(search: Search): string[] {
+  const kindsByGap = Map.groupBy(KINDS.map(({ kind }) => kind), (kind) => gapOf(kind, search));
+  kindsByGap.delete(undefined);
+  return Array.from(kindsByGap, ([gap, kinds]) => `could not search ${kinds.join(", ")}${gap}`);
 }
 
-function where(namespaces: readonly string[], conjunction: string): string {
-  const named = listFirst(namespaces.filter(Boolean).sort(), MAX_NAMES);
-  return [namespaces.includes("") && "cluster-wide", named && `in ${named}`].filter(Boolean)
-    .join(` ${conjunction} `);
+/** Returns the end of a kind's line, or undefined if none of its objects can have been missed. */
+function gapOf(kind: string, { listed, failed }: Search): string | undefined {
+  const failures = failed.filter((scope) => scope.kind === kind);
+  const hasCrd = failures.every(isForbidden);
+  if (failures.length === 0 || !hasCrd) return undefined;
+  const searched = listed.filter((scope) => scope.kind === kind).map(({ namespace }) => namespace);
+  if (searched.length === 0) return ": no permission to list them";
+  const missed = failures.map(({ namespace }) => namespace);
+  const advice = missed.includes(ALL_NAMESPACES) ? "; name others with --namespace" : "";
+  return ` ${describeNamespaces(missed, "or")}: no permission; ` +
+    `searched only ${describeNamespaces(searched, "and")}${advice}`;
+}
+
+function isForbidden({ error }: FailedScope): boolean {
+  return error.status === 403;
+}
+
+/** Returns, for example, `cluster-wide or in shop, web`. */
+function describeNamespaces(namespaces: readonly string[], conjunction: "and" | "or"): string {
+  const named = namespaces.filter((name) => name !== ALL_NAMESPACES).sort();
+  const parts: string[] = [];
+  if (namespaces.includes(ALL_NAMESPACES)) parts.push("cluster-wide");
+  if (named.length > 0) parts.push(`in ${listFirst(named, MAX_NAMES)}`);
+  return parts.join(` ${conjunction} `);
 }
