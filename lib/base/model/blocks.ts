@@ -3,7 +3,12 @@
  * object of an acknowledged push is delivered. Status, alerts and rollouts all read these records.
  */
 import { plural } from "../util/text.ts";
-import { BLOCK_LIST_PHRASES, ISTIOD_GONE_REASON, waitsForMessage } from "./wire_phrases.ts";
+import {
+  BLOCK_LIST_PHRASES,
+  CAUSE_SEPARATOR,
+  ISTIOD_GONE_REASON,
+  waitsForMessage,
+} from "./wire_phrases.ts";
 
 /**
  * The causes of a block, most serious first. `wave` is the effect on a rollout: the change is parked,
@@ -201,7 +206,7 @@ export class Blocks {
     const { noun, blocked, staged, amongThem } = BLOCK_LIST_PHRASES;
     const lead = this.size > quoted.length ? amongThem : ":";
     const state = this.isOnlyStaged ? staged : blocked;
-    return `${plural(this.size, noun)} ${state}${lead} ${parts.join(" | ")}`;
+    return `${plural(this.size, noun)} ${state}${lead} ${parts.join(CAUSE_SEPARATOR)}`;
   }
 }
 

@@ -146,6 +146,9 @@ export const BLOCK_LIST_PHRASES = {
   amongThem: ", among them",
 } as const;
 
+/** Stands between the causes in a list of blocks. `check` prints each as a step. */
+export const CAUSE_SEPARATOR = " | ";
+
 /** A template tag for a regular expression in which the inserted phrases match literally. */
 export function phrasePattern(source: TemplateStringsArray, ...phrases: string[]): RegExp {
   return new RegExp(String.raw(source, ...phrases.map((phrase) => RegExp.escape(phrase))), "s");

@@ -128,6 +128,10 @@ Deno.test("wire phrases: what commands read in the admin API", () => {
   });
 });
 
+Deno.test("wire phrases: the separator in a list of blocks, read since 0.5.0", () => {
+  assertEquals(phrases.CAUSE_SEPARATOR, " | ");
+});
+
 Deno.test("phrasePattern: matches an inserted phrase literally", () => {
   const pattern = phrases.phrasePattern`^\w+ .*${"receive.from"}$`;
   assert(pattern.test("see the\nreceive.from"));

@@ -31,6 +31,7 @@ import type {
   ServingReport,
 } from "../../../core/server/services/admission.ts";
 import { hasRemoteSources, requestDryRun } from "./diagnose_dry_run.ts";
+import { CAUSE_SEPARATOR } from "../../../base/model/wire_phrases.ts";
 
 const MAX_CAUSES = 5;
 
@@ -166,7 +167,7 @@ function presentProblems(
 
 /** Splits the description of blocked objects, and leaves out a last cause that was cut off. */
 export function stepPerCause(lead: string, description: string, remedy: string): CheckStep[] {
-  const causes = description.split(" | ");
+  const causes = description.split(CAUSE_SEPARATOR);
   if (causes.length > 1 && description.endsWith("…")) causes.pop();
   return causes.slice(0, MAX_CAUSES).map((cause) => warning(SERVING, lead + cause, remedy));
 }
