@@ -188,12 +188,12 @@ export class Daemon implements AsyncDisposable {
 
   /** Applies the settings at startup, including those that later need a restart to change. */
   async #apply(settings: Settings): Promise<void> {
-    const { shared, admin, intake: { sources }, delivery: { discovery } } = this.#parts;
+    const { shared, admin, intake: { sources, backends }, delivery: { discovery } } = this.#parts;
     // A step after the shutdown would reopen the ports and sinks that it has closed.
     const { signal } = this.#state.stopping;
     const step = (running: Promise<void>): Promise<void> => untilAborted(running, signal);
     signal.throwIfAborted();
-    if (settings.receive !== undefined) await step(sources.startFleet());
+    if (settings.receive !== undefined) await step(backends.startFleet());
     await step(sources.loadSites(settings));
     await step(sources.loadTunnels(settings));
     this.#applyLive(settings);

@@ -34,6 +34,7 @@ interface IntakeHooks extends Pick<SourceNeighbours, "identified"> {
 export class Intake {
   readonly sources: SourceManager;
   readonly merge: MergeController;
+  readonly backends: Backends;
   readonly rules: ServedFindings;
   readonly publisher: Publisher;
   readonly ranges: MeshRanges;
@@ -55,7 +56,13 @@ export class Intake {
     });
     const { sources } = manager;
     const merge = this.merge = new MergeController(log, { clock, sites: manager, cache, overlay });
-    this.rules = new ServedFindings(log, () => manager.addresses());
+    const backends = this.backends = new Backends({
+      log,
+      file: options.fleet,
+      receiver: manager,
+      merge,
+    });
+    this.rules = new ServedFindings(log, () => backends.addresses());
     const publisher = this.publisher = new Publisher({
       cache,
       store: options.store,
@@ -78,7 +85,6 @@ export class Intake {
     });
     const delayers = [pendingRoutes, stages, istiods, manager];
     const conflicts = new UnionConflicts({ merge, publisher, ranges, sources, sinks, delayers });
-    const backends = new Backends({ log, file: options.fleet, receiver: manager, merge });
     destination.connect({ publisher, merge, conflicts, pendingRoutes, backends });
   }
 

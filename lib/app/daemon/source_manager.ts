@@ -1,4 +1,4 @@
-/** Runs the remote sources: the ResourceSink receiver, the pulls, and their resource registry. */
+/** Runs the remote sources: the receiver with its enrolment and tunnels, and `include`. */
 import { processEnvironment } from "../../core/config/settings/expand.ts";
 import { spawnWorker } from "../../base/util/spawn_worker.ts";
 import type { StatusSource } from "../admin/status.ts";
@@ -142,11 +142,6 @@ export class SourceManager implements AsyncDisposable {
     return this.#tunnels?.hub?.statuses() ?? new Map();
   }
 
-  /** At startup, call it on a receiver once the sources are loaded. */
-  startFleet(): Promise<void> {
-    return this.#backends.startFleet();
-  }
-
   /**
    * `loopback` has the names of the objects with a misleading loopback endpoint, by source.
    * `withoutIstiod` has the sources whose changes wait for an istiod that is gone.
@@ -157,11 +152,6 @@ export class SourceManager implements AsyncDisposable {
     withoutIstiod: ReadonlySet<string>,
   ): Fleet | undefined {
     return this.#backends.fleet(receive, this.#enrolment?.sites ?? [], loopback, withoutIstiod);
-  }
-
-  /** Returns the IP address of the last stream of each source of a single receiver. */
-  addresses(): ReadonlyMap<string, string | undefined> {
-    return this.#backends.addresses();
   }
 
   /** Returns the `include` entries whose last attempt to connect failed. */

@@ -219,7 +219,7 @@ export abstract class SourceResources {
   /** Called when a new set has been offered. */
   protected abstract onAdopted(): void;
 
-  /** See `OfferOptions.surroundingsOf`. */
+  /** Returns the objects and grants that limit what is served of a held change. */
   protected abstract surroundingsOf(before: Collections, after: Collections): Surroundings;
 
   protected get grantedHosts(): readonly string[] {

@@ -7,13 +7,11 @@ import { acceptsBearerTokens } from "../../../base/model/access.ts";
 import { boundsOf } from "../../../base/model/bounds.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import type { LimitSettings, ReceiveSettings, Settings } from "../../../base/model/settings.ts";
-import type { PushValidator } from "../../ingest/received.ts";
 import type { SourceConnector } from "../../ingest/source_connection.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
 import { ListenError } from "../../../core/net/listen/listener.ts";
 import type { Receiver, ReceiverOptions } from "./receiver.ts";
 import type { ReceivedStreamInfo } from "./receiver_observer.ts";
-import type { Sender } from "../../../core/net/grpc/sender.ts";
 import { PushServer } from "../../../core/net/grpc/server.ts";
 import type { ServingState } from "../../../core/net/grpc/serving_state.ts";
 import { addAuxiliaryServices } from "../../../core/server/services/auxiliary_services.ts";
@@ -36,10 +34,8 @@ export interface ReceiverListenerOptions
   extends
     Omit<ListenersOptions, "server">,
     SourceAccessOptions,
-    Pick<ReceiverOptions, "backend" | "serving" | "dryRun" | "onClosed"> {
-  readonly connector: SourceConnector;
-  readonly validate: PushValidator;
-  readonly sender: Sender;
+    Pick<ReceiverOptions, "connector" | "backend" | "validate" | "sender">,
+    Pick<ReceiverOptions, "serving" | "dryRun" | "onClosed"> {
   /** The state that health checks report. */
   readonly state: ServingState;
 }
@@ -144,7 +140,7 @@ export class ReceiverListener implements AsyncDisposable {
     const { message: maxReceive } = bounds;
     const { limited } = this.#options.hooks;
     await using opened = new AsyncDisposableStack();
-    const { connector, backend, validate, sender, observer, state } = this.#options;
+    const { connector, sender, state } = this.#options;
     const access = opened.use(new SourceAccess(receive, this.#options));
     await access.configure(receive);
     const { admit } = access.authorizer;
@@ -158,18 +154,12 @@ export class ReceiverListener implements AsyncDisposable {
     opened.defer(() => server.drain(DRAIN_TIMEOUT));
     const receiver = opened.use(
       new Receiver({
+        ...this.#options,
         instance,
         naming: access,
         collections: receive.collections.length > 0 ? receive.collections : ALL_COLLECTIONS,
         connector: rejectSelf(connector, instance),
-        backend,
         offersTunnels: tunnels !== undefined,
-        serving: this.#options.serving,
-        dryRun: this.#options.dryRun,
-        onClosed: this.#options.onClosed,
-        validate,
-        sender,
-        observer,
         clock: monotonicClock,
         maxMessage: maxReceive,
         inbox: { bytes: Math.max(MIN_INBOX_BYTES, 4 * maxReceive) },
