@@ -4,6 +4,7 @@ import type { Sync, SyncObstacle } from "../admin/sync_schema.ts";
 import { formatFinding } from "../../base/model/finding.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
+import { lagPrefix } from "../../base/model/wire_phrases.ts";
 import { truncate, withoutPrefix } from "../../base/util/text.ts";
 import { FILE_MOUNT_RULE, findStaleMount } from "../../core/config/files/file_mounts.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
@@ -198,5 +199,6 @@ function problemOf(sink: SinkStatus | undefined, { offline }: Commands): string 
   const isUp = sink.links.some(({ state }) => state.kind === "up");
   const reason = sink.behind?.reason ?? (isUp ? tunnelOutage(sink)?.reason : "not connected");
   return reason &&
-    truncate(withoutPrefix(reason, `${sink.name}: `), MAX_PEER_TEXT) + checkAdvice(sink, offline);
+    truncate(withoutPrefix(reason, lagPrefix(sink.name)), MAX_PEER_TEXT) +
+      checkAdvice(sink, offline);
 }
