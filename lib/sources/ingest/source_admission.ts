@@ -1,4 +1,7 @@
-/** Lets the pushes of one source into its set, subject to conflicts and to its grants. */
+/**
+ * A valid object from a source may still exceed its grants, or conflict with another source's.
+ * This applies the pushes of one source to its set, and blocks the changes that do either.
+ */
 import { type Admission, admit, type Candidate } from "../grants/admission.ts";
 import type { AppliedPushes } from "./blocked_changes.ts";
 import type { Conflicts } from "./judgement.ts";
