@@ -2,7 +2,7 @@
 #
 # Serves three services to istiod and other clients on 127.0.0.1:15010, with a status page at
 # http://127.0.0.1:15014/. Pinnace reloads this file when you save it.
-# See docs/config.md for the other keys and their defaults.
+# See docs/reference/config.md for the other keys and their defaults.
 
 services:
   # Short form. A port is number:targetPort/PROTOCOL.

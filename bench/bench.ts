@@ -23,7 +23,7 @@ import { QUICK, SIZES, WORKLOADS } from "./workloads.ts";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const RESULTS = fileURLToPath(new URL("results.json", import.meta.url));
-const CHART = fileURLToPath(new URL("../docs/performance.svg", import.meta.url));
+const CHART = fileURLToPath(new URL("../docs/reference/performance.svg", import.meta.url));
 
 const QUICK_RUNS = 3;
 

@@ -1,5 +1,5 @@
 /**
- * Draws docs/performance.svg: latency and memory as services and clients are added.
+ * Draws docs/reference/performance.svg: latency and memory as services and clients are added.
  *
  * @module
  */

@@ -75,7 +75,7 @@ const FLEET: Selection = { fleet: ["editGrowth", "failoverPeak"] };
 
 /** The pages with generated sections, by their path in the repository. */
 export const PAGES: Readonly<Record<string, Sections>> = {
-  "docs/performance.md": {
+  "docs/reference/performance.md": {
     machines: machineNote,
     alone: (results) => medianTable(results, ALONE),
     compared: (results) => comparisonTable(results, COMPARED, UNEQUAL_WORK),

@@ -68,7 +68,7 @@ Deno.test("bench: every workload has a committed result, and the pages match", (
     const text = read(`../${page}`);
     assertEquals(bare(withTables(page, text, results)), bare(text));
   }
-  assertEquals(growthChart(results), read("../docs/performance.svg"));
+  assertEquals(growthChart(results), read("../docs/reference/performance.svg"));
 });
 
 Deno.test("bench: a new result stands on exactly one page, and a lost marker is an error", () => {
@@ -80,7 +80,7 @@ Deno.test("bench: a new result stands on exactly one page, and a lost marker is 
   const pages = Object.keys(PAGES);
   const pagesWith = (text: string) =>
     pages.filter((page) => withTables(page, read(`../${page}`), results).includes(text));
-  assertEquals(pagesWith("987654"), ["docs/performance.md"]);
+  assertEquals(pagesWith("987654"), ["docs/reference/performance.md"]);
   assertEquals(pagesWith("876543"), ["docs/contributing/benchmarks.md"]);
   for (const page of pages) {
     assertThrows(() => withTables(page, "", results), Error, `${page} lacks the markers`);
@@ -88,7 +88,7 @@ Deno.test("bench: a new result stands on exactly one page, and a lost marker is 
 });
 
 Deno.test("bench: a figure without a result shows as such, and gets no ratio", () => {
-  const page = "docs/performance.md";
+  const page = "docs/reference/performance.md";
   const results = JSON.parse(read("../bench/results.json"));
   const row = () =>
     /\| one edit → stored \|(.*?)\|(.*?)\|(.*?)\|/.exec(

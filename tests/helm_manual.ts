@@ -7,7 +7,7 @@ import { globSync } from "node:fs";
 import { load } from "js-yaml";
 import { ROOT } from "./source_files.ts";
 
-const PAGES = ["README.md", "docs/*.md", "packaging/helm/*/README.md"];
+const PAGES = ["README.md", "docs/*.md", "docs/reference/*.md", "packaging/helm/*/README.md"];
 
 function codeBlocks(language: string): string[] {
   const block = new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, "gs");

@@ -76,7 +76,7 @@ export interface WriteException extends Pick<Exception, "page" | "sentence"> {
 const INTERNALS = "contributing/internals.md";
 
 const BLOCKED_AND_AWAY = {
-  page: "receiver.md",
+  page: "reference/receiver.md",
   sentence: "A site that was blocked, or has no endpoints, joins or takes over a host only " +
     "while it is connected, unless its entry is identical to the last owner's.",
 };
@@ -89,7 +89,7 @@ const AGREED_AND_AWAY = {
 
 export const EXCEPTIONS = {
   withdrawnVotes: {
-    page: "receiver.md",
+    page: "reference/receiver.md",
     sentence: "Withdrawn sites are not counted when a change waits for more than half.",
     causeIn(step, host) {
       for (const shared of HOSTS) {
@@ -244,7 +244,7 @@ export const EXCEPTIONS = {
   },
   // A site that loses at only one receiver differs on both its hosts, and so does a rival for its name.
   followsOtherHost: {
-    page: "receiver.md",
+    page: "reference/receiver.md",
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     causeIn(step, host, excused) {
@@ -263,7 +263,7 @@ export const EXCEPTIONS = {
   },
   // Only at one receiver has the site a previous version, and its rule waits only for an edit.
   ruleOfKeptEntry: {
-    page: "safety.md",
+    page: "reference/safety.md",
     sentence:
       "A change also waits for a blocked object whose new host, Gateway or delegate it needs",
     aspects: ["rules", "blocked rules"],

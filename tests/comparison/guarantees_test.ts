@@ -1,4 +1,4 @@
-/** Guarantees of docs/safety.md that need a whole receiver, on a simulated clock. */
+/** Guarantees of docs/reference/safety.md that need a whole receiver, on a simulated clock. */
 import { assertEquals } from "@std/assert";
 import type { IstioObject } from "./streams.ts";
 import { World } from "./world.ts";

@@ -1,4 +1,4 @@
-/** Runs the Envoy and proxyless gRPC configurations in docs/clients.md. */
+/** Runs the Envoy and proxyless gRPC configurations in docs/reference/clients.md. */
 import { assertEquals } from "@std/assert";
 import { load } from "js-yaml";
 import { interopTest } from "./lib/binaries.ts";
@@ -16,7 +16,7 @@ import { through } from "./lib/served_envoy.ts";
 interopTest("clients guide: the Envoy configuration works", [ENVOY], async () => {
   await using fleet = new Fleet(["orders"]);
   const port = freePort();
-  const guide = await section("clients.md", "Envoy");
+  const guide = await section("reference/clients.md", "Envoy");
   const [config, bootstrap] = blocks(guide, "yaml");
   const { listen: [address], ...rest } = load(
     config!.replaceAll("192.0.2.10, 192.0.2.11", fleet.address("orders"))
@@ -41,7 +41,7 @@ interopTest(
   async () => {
     await using servers = await Servers.start();
     await using pinnace = await Pinnace.start({ services: [orders([servers.at("a")])] });
-    const guide = await section("clients.md", "Proxyless gRPC");
+    const guide = await section("reference/clients.md", "Proxyless gRPC");
     const bootstrap = blocks(guide, "json")[0]!.replaceAll("127.0.0.1:15010", pinnace.address);
     const [target] = /xds:\/\/\/[\w.:]+\w/.exec(guide)!;
     await using client = await GrpcClient.start("grpc-python", { bootstrap });

@@ -75,6 +75,6 @@ interopTest(
 );
 
 Deno.test("envoy: every allowed difference from istiod is documented", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/clients.md", import.meta.url));
+  const page = await Deno.readTextFile(new URL("../../docs/reference/clients.md", import.meta.url));
   assertEquals(Object.keys(ALLOWANCES).filter((name) => !page.includes(`\n| ${name} `)), []);
 });

@@ -1,4 +1,4 @@
-/** Runs the setup guide of docs/receiver.md with its own host names and ports. */
+/** Runs the setup guide of docs/reference/receiver.md with its own host names and ports. */
 import { interopTest } from "./lib/binaries.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
 

@@ -61,7 +61,7 @@ Deno.test("SARIF: output passes the schema, with format checks", async (t) => {
       })),
     )));
     assertEquals(violations(log), []);
-    log.runs[0].tool.driver.rules[0].helpUri = "docs/rules.md";
+    log.runs[0].tool.driver.rules[0].helpUri = "docs/reference/rules.md";
     assertEquals(violations(log), ['/runs/0/tool/driver/rules/0/helpUri must match format "uri"']);
   });
 

@@ -25,7 +25,7 @@ const BETWEEN_WRITES = /^working: /;
 
 export const EXCEPTIONS: readonly Exception[] = [
   {
-    page: "kubernetes.md",
+    page: "reference/kubernetes.md",
     sentence:
       "Change the `action` or `selector` of a policy in an edit of its own, because no order is safe for every such change.",
     checks: /^closed: access opens/,
@@ -33,7 +33,7 @@ export const EXCEPTIONS: readonly Exception[] = [
       moment.setup.route !== "single" && !isRest(moment) && changesPolicyScope(moment, host),
   },
   {
-    page: "clients.md",
+    page: "reference/clients.md",
     sentence:
       "Nor has one whose old and new endpoints cannot be in one entry, as with `DNS_ROUND_ROBIN`, DNS names in different localities, more than 4,096 endpoints, or a new `workloadSelector`.",
     checks: BETWEEN_WRITES,
@@ -46,7 +46,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
-    page: "clients.md",
+    page: "reference/clients.md",
     sentence:
       "Relabelling a subset's last endpoint in place may also fail requests for a moment, for example when two endpoints swap their versions.",
     checks: /^working: no endpoint/,
@@ -60,7 +60,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     applies: (violation, moment) => awaitsOneLocality(violation, moment),
   },
   {
-    page: "receiver.md",
+    page: "reference/receiver.md",
     sentence:
       "A change of hosts, ports, resolution, location or namespace waits until more than half of the sites have it, the owner among them.",
     checks: /^history/,
@@ -79,7 +79,7 @@ export const EXCEPTIONS: readonly Exception[] = [
       }),
   },
   {
-    page: "receiver.md",
+    page: "reference/receiver.md",
     sentence: "Members that lack the change then leave the host until they have it.",
     checks: /^closed: shared object lost/,
     applies({ host }, moment) {
@@ -104,14 +104,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     applies: ({ host }, moment) => isTakenTwice(moment, host),
   },
   {
-    page: "safety.md",
+    page: "reference/safety.md",
     sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
     checks: /^history/,
     applies: ({ host }, moment) =>
       entriesBefore(moment, host).flatMap(hostsOf).some((one) => isInSwap(moment, one)),
   },
   {
-    page: "receiver.md",
+    page: "reference/receiver.md",
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     checks: /^history/,

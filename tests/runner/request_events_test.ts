@@ -15,7 +15,7 @@ function failure(sent: number, ended: number = sent): Request {
 }
 
 Deno.test("request events: the manual's table agrees with the test's", () => {
-  const sections = Deno.readTextFileSync(`${ROOT}/docs/tunnel.md`).split(/^## /m);
+  const sections = Deno.readTextFileSync(`${ROOT}/docs/reference/tunnel.md`).split(/^## /m);
   const lines = sections.find((text) => text.startsWith("Failures\n"))!.match(/^\|.*/gm)!;
   const documented = lines.slice(2).map((line) => {
     const [, name, open, requests] = line.split(/ *\| */);

@@ -110,9 +110,9 @@ sinks:
     headers: { x-site: "${SITE}" } # gRPC metadata; ${NAME} is an environment variable, $$ is $
     heartbeat: 30s               # idle time before a keepalive
     collections: []              # MCP collections that the sink may get; [] means all
-    tunnel: { allowLocal: false } # or true: carries traffic to the endpoints; see docs/tunnel.md; default: false
+    tunnel: { allowLocal: false } # or true: carries traffic to the endpoints; see docs/reference/tunnel.md; default: false
     wave: 1                      # a wave gets a change after earlier waves accept it
-  - name: prod                   # writes to a Kubernetes cluster; see docs/kubernetes.md
+  - name: prod                   # writes to a Kubernetes cluster; see docs/reference/kubernetes.md
     kubernetes:                  # {} means the cluster that Pinnace runs in
       kubeconfig: kube/prod.yaml # default: the pod's service account
       context: prod              # default: the kubeconfig's current-context
@@ -188,7 +188,7 @@ include:
   - xds: tier-b.example:15012    # tls, tokenFile, proxy and headers as for a sink
     tls: true
     namespaces: [shop]           # namespaces that the server may write to; default: all
-  - nacos: nacos.example:8848    # or a list; see docs/registries.md
+  - nacos: nacos.example:8848    # or a list; see docs/reference/registries.md
     tls: true
     nacosNamespaces: [public]    # namespace IDs
     groups: [DEFAULT_GROUP]
@@ -197,7 +197,7 @@ include:
     grpcPort: 9848               # default: the HTTP port + 1000
     contextPath: /nacos
     listInterval: 5s             # how often to look for new and removed services
-  - consul: https://consul.example:8501  # or a list; see docs/registries.md
+  - consul: https://consul.example:8501  # or a list; see docs/reference/registries.md
     tokenFile: consul.token      # an ACL token that may read services and nodes
     datacenter: dc1              # default: that of the agent
     tags: [mesh]                 # take only instances with all of these; default: all instances
@@ -260,7 +260,7 @@ envoy:
 watch:
   poll: 5s                       # interval for comparing file content
 
-# See docs/reference.md.
+# See docs/reference/commands.md.
 limits:
   file: 32MiB                    # largest included file
   message: 16MiB                 # largest message accepted from a peer

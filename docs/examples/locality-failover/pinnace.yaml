@@ -1,7 +1,7 @@
 include: [istio.yaml]
 
 # Unlike Istio's locality failover, `failover` sets one order for all clients, wherever they run.
-# It also works for Envoy and gRPC clients without istiod. See docs/clients.md.
+# It also works for Envoy and gRPC clients without istiod. See docs/reference/clients.md.
 services:
   - name: ledger
     namespace: shop

@@ -1,7 +1,7 @@
 /**
  * The state machine of one wave. A wave receives the snapshot that the previous wave passed and
  * passes on the changes that its members accept. It does no I/O; callers supply the members and the
- * time in milliseconds. See docs/safety.md.
+ * time in milliseconds. See docs/reference/safety.md.
  *
  *     input ──(minus parked changes)──► candidate ──(all answered)──► acked ──(hold)──► passed
  */
@@ -43,7 +43,7 @@ export interface WaveState<S = Snapshot> {
   readonly stop?: (StopReason & { readonly input: S; readonly candidate: S }) | undefined;
 }
 
-/** The phases of a wave, described in docs/safety.md. */
+/** The phases of a wave, described in docs/reference/safety.md. */
 export const PHASES = ["settled", "returning", "pushing", "holding", "manual", "stopped"] as const;
 
 export type Phase = typeof PHASES[number];

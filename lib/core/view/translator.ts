@@ -14,7 +14,7 @@ import type { RouteTarget } from "./rules/route_features.ts";
 export interface ViewFinding {
   /** `namespace/name` of the service. */
   readonly key: string;
-  /** A rule id such as `view/dubbo-split`. Each is documented in docs/rules.md. */
+  /** A rule id such as `view/dubbo-split`. Each is documented in docs/reference/rules.md. */
   readonly rule: string;
   /** States what the clients do not get, the cause and the remedy. */
   readonly message: string;

@@ -1,4 +1,4 @@
-/** Writes the resources to a Kubernetes API server. See docs/kubernetes.md. */
+/** Writes the resources to a Kubernetes API server. See docs/reference/kubernetes.md. */
 import { problem } from "../../core/config/problem.ts";
 import { checkPath } from "../../core/config/settings/checks.ts";
 import type { KubernetesSettings } from "../../base/model/settings.ts";

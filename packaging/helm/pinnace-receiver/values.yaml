@@ -30,7 +30,7 @@ receive:
   # such as 2m. At least 5s. Default: forever.
   withdrawAfter: ""
 
-# Carries the mesh's connections to sites behind NAT; see docs/tunnel.md. It also takes the keys of
+# Carries the mesh's connections to sites behind NAT; see docs/reference/tunnel.md. It also takes the keys of
 # Pinnace's `receive.tunnel`, such as portsPerSite. The address is that of the pod.
 tunnel:
   enabled: false

@@ -70,7 +70,7 @@ Deno.test("help: suggests a misspelt topic", async () => {
 });
 
 Deno.test("help: the reference lists every command and subcommand", () => {
-  const reference = Deno.readTextFileSync("docs/reference.md");
+  const reference = Deno.readTextFileSync("docs/reference/commands.md");
   const rows = reference.split("\n## Commands\n")[1]!.split("\n#")[0]!.split("\n");
   const missing = allCommands().slice(1).filter((command) => {
     const start = new RegExp(`^\\| \\[?\`${wordsOf(command)[0]}\``);
@@ -134,8 +134,13 @@ Deno.test("help: every flag that the manual names exists, on the command that it
     const command = commands.findLast((one) => wordsOf(one).every((word, at) => word === args[at]));
     return unknownFlags(args.join(" "), [command!]);
   };
-  const pages = globSync(["README.md", "docs/*.md", "packaging/helm/*/README.md"]);
-  assert(pages.includes("docs/reference.md"));
+  const pages = globSync([
+    "README.md",
+    "docs/*.md",
+    "docs/reference/*.md",
+    "packaging/helm/*/README.md",
+  ]);
+  assert(pages.includes("docs/reference/commands.md"));
   const unknown = pages.flatMap((path) =>
     codeIn(Deno.readTextFileSync(path)).flatMap((code) => {
       const ours = code.replace(OTHER_COMMAND, "");

@@ -133,8 +133,8 @@ function keysOf(schema: unknown): string[] {
 }
 
 Deno.test("docs: the pages with key tables mention every schema key", () => {
-  const text = ["config", "registries", "health-checks", "reference"].map((name) =>
-    Deno.readTextFileSync(new URL(`docs/${name}.md`, ROOT))
+  const text = ["config", "registries", "health-checks", "commands"].map((name) =>
+    Deno.readTextFileSync(new URL(`docs/reference/${name}.md`, ROOT))
   ).join();
   const isThere = (key: string) => new RegExp(`[\`.\\]]${key}[\`.[]`).test(text);
   assertEquals([...new Set(keysOf(configJsonSchema()))].filter((key) => !isThere(key)), []);

@@ -1,4 +1,4 @@
-/** What `validate` accepts, a running instance applies, or refuses as docs/safety.md says. */
+/** What `validate` accepts, a running instance applies, or refuses as docs/reference/safety.md says. */
 import { assert, assertEquals } from "@std/assert";
 import { istioConverter } from "../../../lib/app/daemon/config/converter.ts";
 import type { Finding } from "../../../lib/base/model/finding.ts";

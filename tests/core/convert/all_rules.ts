@@ -1,4 +1,4 @@
-/** Lists all conversion rules. Each has a section in docs/rules.md. */
+/** Lists all conversion rules. Each has a section in docs/reference/rules.md. */
 import { CONFLICT_RULES } from "../../../lib/core/convert/conflicts.ts";
 import { ENCODING_RULE } from "../../../lib/core/convert/convert.ts";
 import { CRD_LIMIT_RULE } from "../../../lib/core/convert/crd/limits.ts";

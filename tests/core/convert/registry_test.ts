@@ -5,7 +5,7 @@ import { CONFLICT_RULES } from "../../../lib/sources/merge/conflict_findings.ts"
 import { KUBERNETES_RULES } from "../../../lib/kubernetes/sink/findings.ts";
 import { sources } from "../../source_files.ts";
 
-const text = Deno.readTextFileSync(new URL("../../../docs/rules.md", import.meta.url));
+const text = Deno.readTextFileSync(new URL("../../../docs/reference/rules.md", import.meta.url));
 const sections = new Map(
   text.split(/^### /m).slice(1).map((
     section,

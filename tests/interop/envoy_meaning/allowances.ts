@@ -1,6 +1,6 @@
 /**
  * The differences that are deliberate. Each is named after its row in
- * docs/clients.md.
+ * docs/reference/clients.md.
  *
  * @module
  */

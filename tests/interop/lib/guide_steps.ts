@@ -1,5 +1,5 @@
 /**
- * Follows "Edges with copied certificates" in docs/receiver.md. `guide_test.ts` runs this script in
+ * Follows "Edges with copied certificates" in docs/reference/receiver.md. `guide_test.ts` runs this script in
  * a network namespace in which the guide's host names resolve. Each machine is a folder.
  *
  * @module
@@ -60,7 +60,7 @@ const [startAlone] = (await run("alone", "pinnace init")).match(/pinnace --confi
   assertStringIncludes(await run("alone", "pinnace status --wait"), "is published");
 }
 
-const guide = await section("receiver.md", "Edges with copied certificates");
+const guide = await section("reference/receiver.md", "Edges with copied certificates");
 const commands = blocks(guide, "sh").flatMap((block) => {
   const [heading, ...lines] = block.trimEnd().split("\n");
   const machine = /^# on the (\w+)'s machine$/.exec(heading!)![1]!;
@@ -98,7 +98,7 @@ assertStringIncludes(await run("receiver", misplaced), "parent folder, or pass -
 await run("receiver", "cp ../edge/fra/tls/tls.crt . && pinnace certs renew tls.crt && rm tls.crt");
 assertStringIncludes(await run("alone", "pinnace init edge"), "add --xds-host");
 
-const [values] = blocks(await section("receiver.md", "Set it up"), "yaml") as [string];
+const [values] = blocks(await section("reference/receiver.md", "Set it up"), "yaml") as [string];
 const [limit] = blocks(guide, "yaml") as [string];
 const ca = await Deno.readTextFile(root.at("receiver/ca/ca.crt"));
 const filled = values.replace(

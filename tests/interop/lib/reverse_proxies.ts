@@ -1,5 +1,5 @@
 /**
- * Runs nginx and HAProxy with the configurations in docs/receiver.md.
+ * Runs nginx and HAProxy with the configurations in docs/reference/receiver.md.
  *
  * @module
  */
@@ -20,7 +20,9 @@ export async function startProxy(options: ProxyOptions): Promise<AsyncDisposable
   const { name, port, backend, edit = (config) => config } = options;
   await using stack = new AsyncDisposableStack();
   const folder = stack.use(await TempFolder.create());
-  const page = await Deno.readTextFile(new URL("../../../docs/receiver.md", import.meta.url));
+  const page = await Deno.readTextFile(
+    new URL("../../../docs/reference/receiver.md", import.meta.url),
+  );
   const config = edit(page.split("```" + name)[1]!.split("```")[0]!)
     .replace(/(listen |bind ):?9901/, `$1 127.0.0.1:${port}`)
     .replace("10.0.0.2:9901", `127.0.0.1:${backend}`);

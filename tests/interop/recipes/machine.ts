@@ -87,9 +87,9 @@ export class Machine implements AsyncDisposable {
     await Deno.rename(edited, this.folder.at(path));
   }
 
-  /** Follows "Set it up" in docs/receiver.md, which the recipes presume. */
+  /** Follows "Set it up" in docs/reference/receiver.md, which the recipes presume. */
   async setUp(): Promise<{ receiver: Process; edge: Process }> {
-    const [onReceiver, onEdge] = blocks(await section("receiver.md", "Set it up"), "sh");
+    const [onReceiver, onEdge] = blocks(await section("reference/receiver.md", "Set it up"), "sh");
     const [_comment, init, invite, start] = onReceiver!.split("\n");
     await this.run(init!);
     const token = tokenIn(await this.run(invite!));

@@ -1,6 +1,6 @@
 /**
  * The events, and the failures that each may cause. Any other failure fails the test.
- * "Failures" in docs/tunnel.md has the same rows. All times are in seconds.
+ * "Failures" in docs/reference/tunnel.md has the same rows. All times are in seconds.
  *
  * @module
  */

@@ -1,5 +1,5 @@
-/** The documentation of every rule, read from the copy of docs/rules.md that is built in. */
-import PAGE from "../../../../docs/rules.md" with { type: "text" };
+/** The documentation of every rule, read from the copy of docs/reference/rules.md that is built in. */
+import PAGE from "../../../../docs/reference/rules.md" with { type: "text" };
 import { editDistance, nearest } from "../../../base/util/nearest.ts";
 import type { Severity } from "../../../base/model/finding.ts";
 import { plainText } from "./markdown.ts";
@@ -12,7 +12,7 @@ export interface RuleDoc {
   readonly topic: string;
   /** The first sentence, as plain text without its full stop. */
   readonly summary: string;
-  /** The explanation and examples. Links are relative to docs/rules.md. */
+  /** The explanation and examples. Links are relative to docs/reference/rules.md. */
   readonly markdown: string;
 }
 

@@ -1,9 +1,9 @@
 /** Points from a finding to the documentation of its rule, without loading that documentation. */
 import { docAnchor } from "../../../core/convert/rules/rule.ts";
 
-/** Returns the link in the JSON field `docs`, relative to the repository: `docs/rules.md#…`. */
+/** Returns the link in the JSON field `docs`, relative to the repository: `docs/reference/rules.md#…`. */
 export function ruleLink(rule: string): string {
-  return `docs/rules.md#${docAnchor({ id: rule })}`;
+  return `docs/reference/rules.md#${docAnchor({ id: rule })}`;
 }
 
 /** Returns a line with the command that explains these rules, or "" if there are none. */

@@ -122,7 +122,7 @@ export function overflowFinding(rule: RuleInfo, subject: string, count: number):
   return { severity: rule.severity, rule: rule.id, message, subject, path: [] };
 }
 
-/** Returns the anchor of a rule's heading in `docs/rules.md`. */
+/** Returns the anchor of a rule's heading in `docs/reference/rules.md`. */
 export function docAnchor(rule: Pick<RuleInfo, "id">): string {
   return rule.id.replaceAll("/", "");
 }

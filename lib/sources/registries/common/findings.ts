@@ -1,4 +1,4 @@
-/** The findings of a registry source. docs/rules.md explains each rule. */
+/** The findings of a registry source. docs/reference/rules.md explains each rule. */
 import { duration } from "../../../base/util/display.ts";
 import { listFirst, plural, truncate } from "../../../base/util/text.ts";
 import { quote } from "../../../core/convert/rules/names.ts";

@@ -1,4 +1,4 @@
-/** Serves the services of a Consul catalog. See docs/registries.md. */
+/** Serves the services of a Consul catalog. See docs/reference/registries.md. */
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { urlAddress } from "../../../base/util/url_address.ts";
 import { problem, warning } from "../../../core/config/problem.ts";

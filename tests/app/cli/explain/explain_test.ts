@@ -117,7 +117,7 @@ Deno.test("explain: flags a host that belongs to another service", async () => {
 Deno.test("explain: links an unsupported feature to its rule and documentation", async () => {
   const { clients } = await explained("orders");
   const split = clients.dubbo!.without.find(({ rule }) => rule === "view/dubbo-split");
-  assertEquals(split?.docs, "docs/rules.md#viewdubbo-split");
+  assertEquals(split?.docs, "docs/reference/rules.md#viewdubbo-split");
   const shared = clients.dubbo!.gets.find(({ type }) => type === "RouteConfiguration");
   assertEquals(shared?.shared, true);
   assert(

@@ -58,11 +58,11 @@ Deno.test("rules command: documents exactly the rule ids in the source", () => {
 });
 
 Deno.test("rules command: every rule has a summary, an anchor and text without markup", () => {
-  const page = Deno.readTextFileSync(`${ROOT}/docs/rules.md`);
+  const page = Deno.readTextFileSync(`${ROOT}/docs/reference/rules.md`);
   assertEquals(RULE_DOCS.size, page.match(/^### /gm)!.length);
   for (const { id, summary, markdown } of RULE_DOCS.values()) {
     assertMatch(summary, /^[A-Z`].{10,200}[^.]$/, id);
-    assertEquals(ruleLink(id), `docs/rules.md#${id.replace("/", "")}`);
+    assertEquals(ruleLink(id), `docs/reference/rules.md#${id.replace("/", "")}`);
     const prose = plainText(markdown, 80).replace(/`[^`]*`/g, "");
     assertEquals(prose.match(/\]\(|^\||\b_\w+_\b|&\w+;|&#|\*\*/m), null, id);
     assert(!withoutLinks(markdown).replace(/`[^`]*`/g, "").includes("]("), id);

@@ -341,7 +341,7 @@ Deno.test("stages: an edit ends in time, also if it leaves out objects that its 
 Deno.test("stages: a restart at any moment continues within the same bounds", () => {
   fc.assert(
     fc.property(releases, releases, fc.nat(15_000), (from, to, delay) => {
-      // docs/kubernetes.md states the loss: nothing served has the old labels of such a subset.
+      // docs/reference/kubernetes.md states the loss: nothing served has the old labels of such a subset.
       fc.pre(
         Object.keys(to.split ?? {}).every((name) =>
           from.split?.[name] === undefined || from.subsets![name] === to.subsets![name]
