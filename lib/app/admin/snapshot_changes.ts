@@ -24,7 +24,7 @@ export class SnapshotChanges {
     this.#options = options;
   }
 
-  /** Both lists have the newest first. */
+  /** Adds its change to each snapshot. `stored` and `events` have the newest first. */
   async describe(
     stored: readonly ListedSnapshot[],
     events: readonly ChangeEvent[],

@@ -25,7 +25,7 @@ export interface ListedSnapshot {
   readonly sequence: number;
   readonly resources: number;
   readonly published: boolean;
-  /** Its difference to the snapshot before it, if that is asked for and known. */
+  /** The difference to the previous snapshot, if that is asked for and known. */
   readonly change?: SnapshotChange;
 }
 

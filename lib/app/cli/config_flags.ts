@@ -44,7 +44,7 @@ export function requiredConfig(command: Command, file?: string): string {
   return empty === undefined ? flags.config : command.error(`error: ${empty}`);
 }
 
-/** These commands watch their configuration, or look for files beside it. */
+/** Refuses a pipe, for a command that watches its configuration or looks for files beside it. */
 export function refusePipedConfig(command: Command): void {
   const { config } = command.opts();
   if (typeof config !== "string" || !isPipe(config)) return;

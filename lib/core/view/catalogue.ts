@@ -77,7 +77,7 @@ export class CatalogueBuilder {
   readonly #unread = new Set<string>();
   #served = SortedMap.empty<ServedService>();
   readonly #scope: SidecarScope | undefined;
-  /** That of the last build, even an unfinished one: a new object invalidates rules and views. */
+  /** The context of the last build, even an unfinished one. A new one invalidates rules and views. */
   #context: ViewContext | undefined;
   #snapshot: Snapshot | undefined;
   #catalogue: Catalogue | undefined;

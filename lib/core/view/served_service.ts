@@ -19,7 +19,7 @@ export interface ServedService extends HostGroup {
   readonly otherGroups?: readonly ServedService[];
   /** Set on the members of `otherGroups`. The service's addresses lead to the first group. */
   readonly secondary?: true;
-  /** Its place among services that share a TCP port, unless it is the default. */
+  /** The service's place among services that share a TCP port, unless it is the default. */
   readonly place?: number;
 }
 

@@ -95,7 +95,7 @@ class IncrementalViewBuilder<Data> implements ViewBuilder {
   #context: ViewContext | undefined;
   /** The addresses of the last build, and their version at its start. */
   #resolved: readonly [Addresses, number | undefined] | undefined;
-  /** These and the view are cleared when they may be out of date. */
+  /** The findings, the lookups and the view are cleared when they may be out of date. */
   #serviceFindings: readonly ViewFinding[] | undefined;
   #lookUps: ReadonlySet<string> | undefined;
   #view: XdsView | undefined;

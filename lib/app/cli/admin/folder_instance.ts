@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { defaultConfigs, takeDefaultConfig } from "../input/default_config.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "./client.ts";
 
-/** These can remove served resources. */
+/** The commands that can remove served resources. */
 const DESTRUCTIVE_COMMANDS: readonly string[] = ["forget", "confirm", "pin"];
 
 /** Sets `--config` to ./pinnace.yaml, unless a service is installed or the default address answers. */

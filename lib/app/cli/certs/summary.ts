@@ -6,7 +6,7 @@ import { certificateNames } from "../../../core/net/tls/identity.ts";
 import { allowsRole, displayName } from "../../../core/net/tls/x509/certificate.ts";
 import { fieldsOf } from "./pem_files.ts";
 
-/** These fields are also the JSON output of `certs show`. */
+/** The facts of a certificate, which are also the JSON output of `certs show`. */
 export interface CertificateSummary {
   readonly subject: string;
   /** The URIs, DNS names and IP addresses that peers match. */

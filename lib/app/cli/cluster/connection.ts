@@ -56,7 +56,7 @@ export const MAX_NAMES = 20;
 
 /** How a command chooses its cluster if neither flags nor a sink name one. */
 export interface Defaults {
-  /** It deletes or revokes, so it does not rely on the current context. */
+  /** The command deletes or revokes, so it does not rely on the current context. */
   readonly isDestructive?: boolean;
   /** In a pod, the service account precedes the default kubeconfig. */
   readonly prefersPod?: boolean;

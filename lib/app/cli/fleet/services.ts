@@ -35,7 +35,7 @@ export interface SiteService {
    * of the blocked objects that the fleet does not name. The states of {@link Fault} are served too.
    */
   readonly state: "served" | "outdated" | "unconfirmed" | "blocked" | "withdrawn" | Fault;
-  /** That of the site's own backends. Absent if the entry is not served. */
+  /** The health of the site's own backends. Absent if the entry is not served. */
   readonly health?: ServiceHealth;
 }
 

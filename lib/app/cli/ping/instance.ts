@@ -86,7 +86,10 @@ async function explain({ status, message }: AdminError, flags: AdminOptions): Pr
   return failed(INSTANCE, message, remedy);
 }
 
-/** They are only suggested: following them would let any server choose which token it is sent. */
+/**
+ * Returns the flags that the instance names for itself. They are only suggested: following them
+ * would let any server choose which token it is sent.
+ */
 async function flagsOfInstance(flags: AdminOptions): Promise<string | undefined> {
   if ((flags.config ?? flags.store ?? flags.tokenFile) !== undefined) return undefined;
   const status = await requestAdmin(flags, "/api/v1/status").catch(() => undefined);

@@ -14,7 +14,7 @@ export const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
 export const UNIT_HASH: string = hashOf(UNIT_TEXT);
 export const CACHE = "/var/cache/pinnace";
 
-/** It sorts before the override.conf of `systemctl edit`, which therefore wins. */
+/** The drop-in sorts before the override.conf of `systemctl edit`, which therefore wins. */
 export const DROP_IN = `${UNIT_FILE}.d/10-install.conf`;
 
 export interface UnitOptions {

@@ -48,7 +48,7 @@ import { routeSteps } from "./routes.ts";
 
 export interface ClusterQuery {
   readonly resources: ApiResources;
-  /** That of the receiver's Leases. */
+  /** The namespace of the receiver's Leases. */
   readonly namespace: string;
   /** The namespaces to search if not all may be listed, besides those that sites have written to. */
   readonly fallback: readonly string[];

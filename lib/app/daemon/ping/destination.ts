@@ -87,7 +87,7 @@ export interface TunnelUse {
 }
 
 export interface Replica {
-  /** Its `instance`, which the chart sets to the name of its pod. */
+  /** The replica's `instance`, which the chart sets to the name of its pod. */
   readonly name: string;
   readonly namespace: string;
 }

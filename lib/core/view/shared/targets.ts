@@ -20,7 +20,7 @@ export interface ClusterShare {
   readonly policy?: ClusterPolicy;
 }
 
-/** A destination that does not exist. Its host does if it has a `port` or `subset`, which does not. */
+/** A destination that does not exist. With a `port` or `subset`, only that is missing. */
 export interface MissingTarget extends RouteTarget {
   /** Names it in a finding. */
   readonly text: string;
