@@ -1,9 +1,11 @@
 /**
- * When one change is blocked, applying the others could break a route or open access. This defines
- * which changes must wait with it, for every kind of destination. A change waits if it:
+ * When one change is blocked, applying the others could break a route or open access. This file
+ * finds the changes that must wait with the blocked one, whether the objects go to a cluster or to
+ * a peer. A change waits if it:
  *
- * 1. gives up a name, host or selector that the blocked change takes over (the old half of a rename);
- * 2. takes over a name or host that the blocked change gives up (the new half);
+ * 1. gives up a name, host or selector that the blocked change takes over (the removal in a
+ *    rename);
+ * 2. takes over a name or host that the blocked change gives up (the addition in a rename);
  * 3. starts to need something that the blocked change adds, as a route needs a subset;
  * 4. removes something that the blocked object needs until its own change is made;
  * 5. could open access that a blocked security policy is meant to close; or
@@ -20,7 +22,9 @@ import { AUTHORIZATION_POLICY, kindByName } from "../../base/model/kind.ts";
 export interface ObjectChange extends ObjectName {
   readonly before: References | undefined;
   readonly after: References | undefined;
-  /** The source of the object, where several share a destination. Their changes are independent. */
+  /**
+   * Set where several sources share a destination. Changes of different sources are independent.
+   */
   readonly source?: string | undefined;
 }
 
@@ -96,7 +100,10 @@ export class Dependences<Change extends ObjectChange> {
     yield* this.#find(change, change.before.needs.map((one) => `subsets of ${one}`));
   }
 
-  /** Returns the changes that have the newest version of an object: its own, or its successors. */
+  /**
+   * Returns the changes that hold the newest version of an object: `change` itself, or the changes
+   * that take over the object's name or hosts.
+   */
   newestOf(change: Change): Change[] {
     if (change.after !== undefined && !this.#passesName(change)) return [change];
     const successors = [...new Set(this.#successorsOf(change))];

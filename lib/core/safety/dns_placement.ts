@@ -1,10 +1,11 @@
 /**
- * The workaround for a crash of istiod starts here. istiod groups the endpoints of a DNS cluster by
- * their placement: locality, network, and labels that set those or hide an endpoint from some
- * proxies. With `failoverPriority`, which any DestinationRule or the mesh's configuration can set,
- * it crashes unless the first group has all endpoints. So Pinnace leaves out such placements.
+ * istiod groups the endpoints of a DNS cluster by their placement: locality, network, and labels
+ * that set those or hide an endpoint from some proxies. With `failoverPriority`, which any
+ * DestinationRule or the mesh's configuration can set, istiod crashes unless the first group has
+ * all endpoints. This file detects such placements, so that Pinnace can leave them out.
  *
- * Istio 1.30 and 1.31 need this. The fault came with 1.30.0, and no fixed release is known:
+ * Istio 1.30 and 1.31 need the workaround. The fault came with 1.30.0, and no fixed release is
+ * known:
  * https://github.com/istio/istio/issues/61857. The workaround can go once no supported release has
  * it. See `dnsWrappedLocalityLbEndpoints` in
  * https://github.com/istio/istio/blob/master/pilot/pkg/networking/core/cluster.go

@@ -55,7 +55,7 @@ export interface Tally extends Pick<GuardVerdict, "removed" | "of"> {
   readonly kind: string;
 }
 
-/** The accepted resources before a recent loss. */
+/** The accepted resources before a recent loss, from which later losses are added up. */
 interface Baseline {
   readonly collections: Collections;
   readonly firstLoss: number;

@@ -1,6 +1,7 @@
 /**
- * The guard holds a change that loses too many resources. This lists the losses between two sets,
- * by `loss_rules.ts`, and computes the set to serve while they are held.
+ * The guard holds a change that loses too many resources. This file lists the resources that are
+ * lost between two snapshots' collections, as `loss_rules.ts` defines a loss, and computes what to
+ * serve while the guard holds those losses.
  */
 import { CacheByIdentities } from "../../base/util/cached_by_identity.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";
@@ -47,7 +48,9 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
 }
 
 export interface HoldOptions {
-  /** For a caller that reverts more than the blocked objects: adds the others' keys. */
+  /**
+   * For a caller that reverts more than the blocked objects: adds the keys of the further objects.
+   */
   readonly widen?: (blocked: ReadonlySet<string>) => ReadonlySet<string>;
   readonly surroundings?: Surroundings | undefined;
 }

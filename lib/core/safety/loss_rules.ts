@@ -1,7 +1,7 @@
 /**
- * The guard holds a change that loses too much, and a service is also lost if it loses all its
- * hosts or endpoints. This defines such losses, and the changes to hold, for snapshots and clusters
- * alike.
+ * The guard holds a change that loses too many objects. An object is lost if it is removed, and a
+ * service also if it loses all its hosts or endpoints. This file finds such losses and the changes
+ * that cause them, both in snapshots and in clusters.
  */
 import { LabelledItems } from "../../base/util/indexes/label_indexes.ts";
 import type { Labels } from "../../base/util/indexes/selector_index.ts";

@@ -1,12 +1,12 @@
 /**
- * For the workaround in `dns_placement.ts`: finds or removes the `failoverPriority` of a
- * DestinationRule, as a decoded message or as JSON.
+ * `failoverPriority` can crash istiod on DNS endpoints (see `dns_placement.ts`). This file finds or
+ * removes that field in a DestinationRule, given as a decoded message or as JSON.
  */
 import { isMapping } from "../../base/util/is_mapping.ts";
 
 const FIELD = "failoverPriority";
 
-/** The fields that lead to it, from a rule or from one another. */
+/** The fields that can contain `failoverPriority`, directly or through one another. */
 const PARENTS: readonly string[] = [
   "subsets",
   "trafficPolicy",

@@ -1,6 +1,7 @@
 /**
  * A change must wait if it needs something that a blocked change adds, as a route needs a subset.
- * For that comparison, this lists what an Istio object provides and needs, as strings.
+ * This file lists what an Istio object provides and needs, as strings that `dependence.ts`
+ * compares.
  */
 import type { StringMap } from "../../base/wire/messages.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
@@ -37,21 +38,23 @@ export interface ReferringSpec {
 }
 
 export interface References {
-  /** Its name without the namespace, and its hosts or address. A renamed object keeps one of them. */
+  /**
+   * The object's name without the namespace, and its hosts or address. A rename keeps one of these.
+   */
   readonly identities: readonly string[];
-  /** Its identities, and everything else that a replacement takes over. */
+  /** The `identities`, and everything else that a replacement of the object takes over. */
   readonly roles: readonly string[];
-  /** Its roles, and everything else that another object can need. */
+  /** The `roles`, and everything else that another object can need from this one. */
   readonly provides: readonly string[];
   readonly needs: readonly string[];
   /**
-   * What must not go before it: its needs without {@link subsetHosts}, and for a DestinationRule
-   * the entry of its host and the endpoint labels of its subsets.
+   * What must not be removed before the object is: its `needs` without {@link subsetHosts}, and for
+   * a DestinationRule the entry of its host and the endpoint labels of its subsets.
    */
   readonly uses: readonly string[];
   /** The hosts of an entry or rule, or those whose subsets a route names. In lower case. */
   readonly hosts: readonly string[];
-  /** The labels of the workloads that it applies to. */
+  /** The labels of the workloads that the object applies to. */
   readonly selector: StringMap;
   /** Whether it is an AuthorizationPolicy that can only close access. */
   readonly denies: boolean;

@@ -1,6 +1,6 @@
 /**
- * Tells routine changes from changes of configuration. Instances come and go all day, so their
- * changes must not displace configuration from the history.
+ * Backends come and go all day, and such routine changes must not displace changes of configuration
+ * from the history of snapshots. This file tells the two apart.
  */
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { differsOnlyInEndpoints } from "../../base/wire/entry_head.ts";

@@ -1,7 +1,11 @@
 /**
- * Without a route to its subsets, every endpoint of a host gets traffic, so a canary would get more
- * than either configuration gives it. Its endpoints therefore wait for a blocked first split, and the
- * removal of a split waits for theirs. A canary is a version that the split does not send the most.
+ * A split is a VirtualService that routes a host's traffic to subsets, and a canary is a version to
+ * which the split does not send the most traffic. Without the split, Istio sends traffic to every
+ * endpoint, so a canary would get too much.
+ *
+ * This file finds the changes that must wait to prevent that. New canary endpoints wait while the
+ * host's first split is blocked. The removal of a split waits while a removed canary is still
+ * served.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -18,17 +22,20 @@ import {
 } from "./needs.ts";
 
 export interface EarlyEndpoints<Own> {
-  /** The change that they wait for. */
+  /** The change that adds the split, for which the canary endpoints wait. */
   readonly route: Own;
   readonly includes: (endpoint: Labelled) => boolean;
-  /** The changes that would add one. */
+  /** The changes that would add a canary endpoint. */
   readonly changes: readonly Own[];
 }
 
 /** Returns the version of a change that will be served. */
 type ResultOf<Own> = (change: DecodedChange<Own>) => TrafficObject | undefined;
 
-/** Finds the canaries that a host does not serve yet. The wanted entries must be as sent. */
+/**
+ * Finds the new canary endpoints of a host whose first split waits. The `wanted` entries must be in
+ * the form in which their source sent them.
+ */
 export function findEarlyEndpoints<Own>(
   { host, changes, unchanged }: HostChanges<Own>,
   resultOf: ResultOf<Own>,
@@ -119,7 +126,7 @@ function endpointsIn(object: TrafficObject | undefined): readonly Instance[] {
   return object?.kind === SERVICE_ENTRY ? object.spec.endpoints ?? [] : [];
 }
 
-/** Returns the wanted forms of the served endpoints, which a first split may label for the first time. */
+/** Returns the wanted versions of the served endpoints, which may get labels with a first split. */
 function stayingIn(changes: readonly DecodedChange<unknown>[]): Labelled[] {
   const entries = changes.filter(({ served }) => served?.kind === SERVICE_ENTRY);
   const inline = new Set(entries.flatMap(({ served }) => endpointsIn(served)).map(idOf));

@@ -1,6 +1,7 @@
 /**
- * The inputs of `resolve`, which decides what is served while changes are blocked: the changes, and
- * the interface through which it reads a snapshot or a cluster (the destination).
+ * When some changes are blocked, `resolve.ts` decides what is served instead. This file defines the
+ * inputs of that decision: a `Change` to one object, and the `Destination`, a view of the snapshot
+ * or cluster that the changes go to.
  */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -15,7 +16,7 @@ export interface Change extends ObjectChange {
   readonly cause?: BlockCause | undefined;
   /** Set if the endpoints of `resource` are invalid, or have addresses that only its site can reach. */
   readonly hasRefusedEndpoints?: boolean | undefined;
-  /** Set for a WorkloadEntry that stands for an endpoint. Only a route can make it wait. */
+  /** Set for a WorkloadEntry that Pinnace generates from an endpoint. It waits only for a route. */
   readonly isGenerated?: boolean;
 }
 
@@ -27,17 +28,20 @@ export interface EndpointLimits {
   readonly mayAdd?: (endpoint: WorkloadEntry) => boolean;
   /** Judges the entry as it would be served, if it has a new or changed endpoint. */
   readonly mayGain?: (entry: Resource) => boolean;
-  /** Whether the destination would take the entry. It may refuse even a withdrawal. */
+  /** Whether the destination would accept the entry. Even the removal of an endpoint may fail. */
   readonly mayWrite?: (entry: Resource) => boolean;
 }
 
 export interface Destination<Own extends Change> {
-  /** Set if the endpoints of a kept entry are served before the changes that pass. */
+  /**
+   * Set if objects are written one by one, so that the new endpoints of a blocked entry are served
+   * before the changes that pass.
+   */
   readonly writesSingly?: boolean;
   servedOf(change: Own): Resource | undefined;
-  /** Returns `change.resource` as its source sent it, if the destination gives it another form. */
+  /** Returns `change.resource` as its source sent it, if the destination serves another form. */
   sentOf?(change: Own): Resource | undefined;
-  /** Whether the changes for a host are those of a stage, whose routes its source did not send. */
+  /** Whether a host is in a staged edit, whose intermediate routes the source did not send. */
   isStaged?(host: string): boolean;
   /** Whether a generated WorkloadEntry stands for an instance of a registry. Default: no. */
   isOfRegistry?(change: Own): boolean;

@@ -1,6 +1,7 @@
 /**
- * `resolve` checks, host by host, that blocked changes break no route. This collects a host's
- * routes, rules, entries and workloads for that, each in its served and its wanted version.
+ * Blocking a change must not break a route, which is checked host by host. This file collects the
+ * objects for that check: a host's VirtualServices, DestinationRules, ServiceEntries and
+ * WorkloadEntries, each as it is served and as its source wants it.
  */
 import { LabelledItems } from "../../../base/util/indexes/label_indexes.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";

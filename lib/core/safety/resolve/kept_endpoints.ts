@@ -1,7 +1,8 @@
 /**
  * While the edit of a ServiceEntry is blocked, its previous version stays served, but its backends
- * still come and go. This gives that version the newest endpoints that fit it and are allowed, and
- * retains a removed one only if it is still needed.
+ * still come and go. This file updates the endpoints of the served version: it adds the new
+ * endpoints that fit the served ports and are allowed, and retains a removed endpoint only if a
+ * route or the service still needs it.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -30,7 +31,9 @@ export interface KeepOptions {
 /** Bounds the lists that are judged, or written and refused, to find the endpoints that pass. */
 const MAX_TRIES = 16;
 
-/** The last input for which each newest version has changed nothing. Every later change asks again. */
+/**
+ * By newest version, the last input that left the served entry unchanged. Saves repeating the work.
+ */
 const settled = new WeakMap<Resource, string>();
 
 /** Returns `served` itself if its endpoints stay as they are. */

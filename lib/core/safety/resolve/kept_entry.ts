@@ -1,7 +1,7 @@
 /**
- * While the edit of a ServiceEntry is blocked, its previous version still gets new endpoints. This
- * finds the version to take them from, also after a rename, and sets the limits. It is step 2 of
- * `resolve`.
+ * While the edit of a ServiceEntry is blocked, its previous version stays served, and still gets
+ * new endpoints. This file returns that served entry with its endpoints updated from the source's
+ * newest version, which may have another name. It is step 2 in `resolve.ts`.
  */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Change, EndpointLimits } from "./destination.ts";
@@ -9,11 +9,11 @@ import { keepEndpoints, type KeepOptions } from "./kept_endpoints.ts";
 import { joinSuccessors } from "./listed_endpoints.ts";
 import type { Labelled } from "./needs.ts";
 
-/** A change that `Dependences.newestOf` has returned, with its entry as the source sent it. */
+/** A change that holds the newest version of an entry, in the form that the source sent. */
 export type NewestVersion = Pick<Change, "resource" | "hasRefusedEndpoints">;
 
 export interface KeptEntry {
-  /** The newest version of a served entry as sent: its own, or the new half of its rename. */
+  /** The newest version of the served entry as its source sent it, perhaps under another name. */
   readonly newest: Resource;
   /** The served entry with the endpoints that it gets. */
   readonly entry: Resource;

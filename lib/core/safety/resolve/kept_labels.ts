@@ -1,14 +1,15 @@
 /**
  * A blocked edit may also relabel endpoints, while the served subsets still select by the old
- * labels. This puts the old labels back on the endpoints that the blocked service gets.
+ * labels. This file puts the served labels back on the newest endpoints of a blocked service.
  */
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
 import { labelPair, labelPairsOf } from "../references.ts";
 import type { Labelled } from "./needs.ts";
 
 /**
- * Returns the newest endpoints with the labels that they were delivered with. A new value passes only
- * if it would otherwise lose its last endpoint, and the old value keeps one.
+ * Returns the newest endpoints with the labels that they have in `delivered`. An endpoint takes a
+ * new label value only if that value would otherwise lose its last endpoint, and the old value
+ * keeps an endpoint.
  */
 export function withDeliveredLabels<Endpoint extends Labelled>(
   newest: readonly Endpoint[],

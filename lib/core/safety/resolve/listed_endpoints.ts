@@ -1,6 +1,7 @@
 /**
  * A blocked ServiceEntry stays served in an old version, whose ports may differ from the newest.
- * This compares the endpoints of both, to tell which served ones the source still lists.
+ * This file compares the endpoints of both versions, to tell which served endpoints the source
+ * still lists.
  */
 import type { Resource } from "../../../base/model/resource.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
@@ -32,8 +33,9 @@ export class ListedEndpoints {
 }
 
 /**
- * Returns one newest version for an entry that these replace. Of several, it lists all endpoints
- * without a resolution. So they fit no entry, which keeps those that it has and gains none.
+ * Combines the entries that replace a served entry into one newest version. If there are several,
+ * the result lists all their endpoints with resolution NONE. The served entry then keeps those of
+ * its endpoints that are listed, and gains none.
  */
 export function joinSuccessors(successors: readonly Resource[]): Resource | undefined {
   const [first] = successors;

@@ -35,7 +35,7 @@ export interface TrafficSpec extends Labelled, Pick<Instance, "address"> {
 }
 
 export interface TrafficObject extends ObjectName {
-  /** That of a WorkloadEntry also has the labels of its metadata. */
+  /** For a WorkloadEntry, `spec.labels` includes the labels of the metadata. */
   readonly spec: TrafficSpec;
   /** Set if it belongs to another source than the changes that are being resolved. */
   readonly isForeign?: boolean;
@@ -56,7 +56,7 @@ export interface Need extends SubsetName {
   readonly labels: StringMap;
 }
 
-/** Returns the destinations of a route that get traffic. An only one needs no weight. */
+/** Returns the destinations of a route that get traffic. A single destination needs no weight. */
 export function withTraffic<One extends { readonly weight?: unknown }>(all: readonly One[]): One[] {
   return all.filter(({ weight }) => all.length === 1 || Number(weight) > 0);
 }

@@ -1,6 +1,6 @@
 /**
- * Blocking one change can leave a route with a subset that is undefined or empty. This chooses the
- * repair that delays the least: a further change waits, or a removed endpoint stays.
+ * Blocking one change can leave a route with a subset that is undefined or empty. This file chooses
+ * the repair that delays the least: a further change waits, or a removed endpoint stays.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -21,11 +21,11 @@ export interface RepairOptions<Own> {
   readonly isWaiting: (change: Own) => boolean;
   /** Whether this is an entry that waits, and has not been asked to meet the need yet. */
   readonly mayRetain: (change: Own) => boolean;
-  /** A registry's instances are facts, so their removal never waits for a route. */
+  /** A backend that has left its registry is gone, so its removal never waits for a route. */
   readonly isOfRegistry: (change: Own) => boolean;
 }
 
-/** Has neither part if nothing can meet the need. */
+/** Has neither field if nothing can meet the need. */
 export interface Repair<Own> {
   /** The further changes that must wait. */
   readonly wait?: readonly Own[];

@@ -1,13 +1,14 @@
 /**
- * When some changes are blocked, serving just the others could break a route. This decides what is
- * served instead, for every kind of destination. It has no I/O or clock.
+ * When some changes are blocked, serving just the others could break a route. This file decides
+ * what is served instead, whether the objects go to a cluster or to a peer. It has no I/O or clock.
  *
  * 1. The changes that depend on a blocked one wait too.
- * 2. Each entry that waits gets the newest endpoints that fit it, as far as the destination allows.
+ * 2. Each ServiceEntry that waits stays served in its previous version, with the newest endpoints
+ *    that fit that version and that the destination allows.
  * 3. The result is checked: each routed subset must be defined and have an endpoint, unless the
  *    source sent it otherwise. No canary may get traffic for lack of a route.
- * 4. For each need that is not met, an endpoint is retained or a further change waits, and all
- *    steps repeat. That ends at worst with the configuration that is served already.
+ * 4. For each check that fails, an endpoint is retained or a further change waits, and all steps
+ *    repeat. That ends at worst with the configuration that is served already.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";

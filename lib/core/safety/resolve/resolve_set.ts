@@ -1,6 +1,7 @@
 /**
- * Computes the resources to serve while some changes between two sets in memory are blocked. It
- * applies `resolve` to the set of a source, or to the one that a peer has accepted.
+ * Computes the resources to serve while some of the changes between two sets of resources in memory
+ * are blocked. The `delivered` set is what is served for a source, or what a peer has accepted, and
+ * the `desired` set is to replace it. `resolve.ts` makes the decisions.
  */
 import {
   type BlockCause,

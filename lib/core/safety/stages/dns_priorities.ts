@@ -1,7 +1,7 @@
 /**
  * During a staged edit, a host has its old and its new endpoints at once. If they are DNS endpoints
- * in different localities, `failoverPriority` would crash istiod (`../dns_placement.ts`). This
- * removes their localities for the stage, or reports that there can be no safe stage.
+ * in different localities, `failoverPriority` would crash istiod (`../dns_placement.ts`). This file
+ * removes the endpoints' localities for the stage, or reports that there can be no safe stage.
  */
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
 import { hasPriorities } from "../priorities.ts";
@@ -11,8 +11,9 @@ import { isSplit } from "../dns_placement.ts";
 import { covers } from "../../../base/model/wildcard.ts";
 
 /**
- * Returns a stage whose DNS endpoints are in one group wherever `failoverPriority` may apply. They
- * lose their localities for that. Returns undefined if something else separates them.
+ * Returns a stage whose DNS endpoints are in one group wherever `failoverPriority` may apply. To
+ * that end, the endpoints lose their localities. Returns undefined if something else, such as a
+ * network, separates the endpoints.
  */
 export function inOneDnsGroup(stage: Stage, edit: Edit): Stage | undefined {
   const mixed = mixedHosts(edit);

@@ -1,7 +1,8 @@
 /**
  * To divide the edit of a route into stages, the served objects must be compared with the wanted
- * ones, although the edit may rename them. This pairs the objects, and reads each side as a layout
- * of routes, subsets and endpoints under the same names.
+ * ones, although the edit may rename them. This file pairs each served object with the wanted
+ * object that replaces it (its successor). It then describes both sides as layouts: plain lists of
+ * routes, subsets and endpoints that use the same names.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
@@ -38,7 +39,9 @@ export interface Objects {
 export interface Edit {
   readonly before: Objects;
   readonly after: Objects;
-  /** Its endpoints and subsets are in the wanted successors of their objects. */
+  /**
+   * The served layout. Its endpoints and subsets are filed under the names of the wanted objects.
+   */
   readonly served: TrafficLayout;
   readonly wanted: TrafficLayout;
   /**
@@ -53,7 +56,7 @@ export interface Edit {
 export interface Surroundings {
   /** Whether a served object, or one of its inline endpoints, may outlast the edit. Default: yes. */
   readonly mayRetain?: ((holder: StagedObject, endpoint?: WorkloadEntry) => boolean) | undefined;
-  /** Returns the source label of a wanted entry's owner. Its endpoints lack it unless merged. */
+  /** Returns the source label of a wanted entry's owner. Only merged endpoints carry that label. */
   readonly ownerOf?: ((entry: string) => string) | undefined;
   /** Further endpoints of the hosts, which stages cannot change. */
   readonly others?: readonly Pick<LayoutEndpoint, "hosts" | "labels">[] | undefined;
@@ -206,8 +209,9 @@ function decodeAll(objects: readonly StagedObject[]): Objects | undefined {
 }
 
 /**
- * Finds the successor of each object among those for the same host: its namesake, one with a new
- * name, or the only one, as when both halves of a rename are served.
+ * Finds the successor of each object among the wanted objects for the same host: the one with the
+ * same name, one with a new name, or the only one, as when a renamed object is served under both
+ * names.
  */
 function pair<One extends Decoded<object>>(
   before: readonly One[],
@@ -275,7 +279,7 @@ function toRoute(origin: LayoutRoute["origin"]): LayoutRoute {
   return { name: origin.resource.name, spec: origin.spec, origin };
 }
 
-/** Both halves of a rename have the same successor, which must get each subset once. */
+/** An object that is served under two names has one successor, which must get each subset once. */
 function distinct(subsets: readonly DefinedSubset[]): DefinedSubset[] {
   return [...new Map(subsets.map((one) => [`${one.rule} ${one.spec.name}`, one])).values()];
 }

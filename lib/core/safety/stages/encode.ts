@@ -1,6 +1,7 @@
 /**
- * A stage of an edit serves objects with other routes, subsets or endpoints than their source sent.
- * This encodes such an object, and returns the original if nothing differs.
+ * An edit of a route is served in stages, whose objects may have other routes, subsets or endpoints
+ * than their source sent. This file encodes such an object, or returns the original if nothing
+ * differs.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";

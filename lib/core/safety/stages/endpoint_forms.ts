@@ -1,7 +1,7 @@
 /**
  * During a staged edit, old routes must keep their endpoints while new routes already need theirs.
- * This chooses which endpoints a stage has, and with which labels (their form). A target is the set
- * of endpoints to which a route sends traffic.
+ * This file chooses which endpoints a stage has, and with which labels. An endpoint with one set of
+ * labels is called a form. A target is the set of endpoints to which a route sends traffic.
  */
 import { SOURCE_LABEL } from "../../../base/model/shared_hosts.ts";
 import {
@@ -19,7 +19,7 @@ export interface Demands {
   readonly unchanged: readonly LayoutTarget[];
   /** The targets that must have exactly their wanted endpoints. */
   readonly changed: readonly LayoutTarget[];
-  /** The targets that keep their served endpoints where the other demands allow it. */
+  /** The targets of recently replaced routes. They keep their served endpoints where possible. */
   readonly lingering: readonly LayoutTarget[];
 }
 
@@ -30,8 +30,9 @@ export interface Forms {
 }
 
 /**
- * Returns the wanted endpoints, as far as the demands allow. A conflict never removes one, and an
- * inline endpoint then has both its forms.
+ * Returns the wanted endpoints, as far as the demands allow. Where the demands contradict each
+ * other, the endpoint stays, and an inline endpoint is listed in both its served and its wanted
+ * form.
  */
 export function chooseForms(
   served: LayoutEndpoints,
@@ -101,8 +102,9 @@ function withoutLabelsOf(
 }
 
 /**
- * Gives each of `targets` that has no endpoint its members in `source`. One of `routed` that would
- * lose its last endpoint to that gets its own members too, or else prevails.
+ * Gives each of `targets` that has no endpoint the endpoints that it selects in `source`. If that
+ * relabels the last endpoint of a `routed` target, the routed target is refilled too. If that
+ * fails, the first target stays empty.
  */
 export function refill(
   endpoints: LayoutEndpoints,

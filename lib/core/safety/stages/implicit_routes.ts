@@ -1,7 +1,7 @@
 /**
- * An edit may add a host's first VirtualService, or remove its last. Without one, Istio sends
- * traffic to every endpoint. This describes that as a route, so that stages can treat it like any
- * other.
+ * An edit may add a host's first VirtualService, or remove its last. Without a VirtualService,
+ * Istio sends traffic to every endpoint. This file describes that default as a route, so that a
+ * staged edit can treat it like any other route.
  */
 import { specCodec, type VirtualService } from "../../../base/wire/istio.ts";
 import type { LayoutRoute } from "./layout.ts";

@@ -1,7 +1,7 @@
 /**
- * An edit may join several services in one ServiceEntry, whose hosts all have the same endpoints.
- * The old endpoints that a stage retains for one would then get the requests for the others. So
- * this splits the entry by service until the stages end.
+ * An edit may join several services in one ServiceEntry, whose hosts all have the same endpoints. A
+ * staged edit retains old endpoints for a while, so those of one service would get the requests for
+ * the other services. This file therefore divides the joined entry by service until the stages end.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -10,7 +10,7 @@ import { decodeEntries, entryHosts, type EntrySpec } from "./edit.ts";
 import { encode } from "./encode.ts";
 import { type RelatedObjects, type StagedObject, temporaryName } from "./objects.ts";
 
-/** Returns the group with a wanted entry for each of the served ones that an entry joins. */
+/** Returns the group with each joined entry divided into one part for each served entry. */
 export function withEntriesApart(group: RelatedObjects): RelatedObjects {
   const served = decodeEntries(group.served);
   if (served.length < 2) return group;

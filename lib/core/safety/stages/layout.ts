@@ -1,7 +1,7 @@
 /**
- * The model on which the stages of an edit are decided. A layout has the routes, subsets and
- * endpoints of some hosts, apart from their Istio objects. A target is a set of endpoints that gets
- * traffic.
+ * An edit of a route is served in stages. This file defines the model on which the stages are
+ * decided. A layout lists the routes, subsets and endpoints of some hosts, whichever Istio objects
+ * hold them. A target is the set of endpoints to which a route sends traffic.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -20,7 +20,7 @@ export interface Decoded<Spec> {
 export interface LayoutRoute {
   readonly name: string;
   readonly spec: VirtualService;
-  /** The object that has its metadata. */
+  /** The VirtualService that supplies the route's metadata. */
   readonly origin: Decoded<VirtualService>;
   /** Set if no object exists, and `spec` describes what Istio does without one. */
   readonly isImplicit?: boolean;
@@ -73,7 +73,7 @@ export interface LayoutTarget {
   readonly labels: StringMap;
   /** Absent for a destination without a subset, and for one whose subset no rule defines. */
   readonly subset: DefinedSubset | undefined;
-  /** Its fraction of the traffic, as an average over the routes. */
+  /** The target's fraction of the traffic, as an average over the routes. */
   readonly share: number;
 }
 

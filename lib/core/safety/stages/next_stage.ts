@@ -9,8 +9,9 @@
  * 3. `drain` keeps what the old routes needed, while a proxy may still have them.
  *
  * A subset whose share rises gets its new endpoints before the switch, and one whose share falls
- * gets them after it. No endpoint then has a larger share than before or after the edit. Where one
- * endpoint is in both kinds of subset, a temporary route separates them first.
+ * gets them after it. No endpoint then has a larger share than before or after the edit. Where an
+ * endpoint is in both kinds of subset, a temporary route (a pin) first separates the subsets. For
+ * the terms layout and target, see `layout.ts`.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { chooseForms, type Demands, refill } from "./endpoint_forms.ts";
@@ -34,13 +35,19 @@ export type StageName = "prepare" | "switch" | "drain";
 export interface History {
   /** The targets of the routes that were replaced a moment ago. */
   readonly lingering: readonly LayoutTarget[];
-  /** Whether a switch must still wait for them. After an outage, they linger for longer than that. */
+  /**
+   * Whether a switch must still wait for the lingering targets. After an outage, the targets linger
+   * beyond that wait.
+   */
   readonly isDraining: boolean;
   /** Whether proxies have had the time to get the served subsets and endpoints. */
   readonly isSettled: boolean;
   /** Set if no rule can be written, so that there can be no temporary subset. */
   readonly areRulesFixed?: boolean | undefined;
-  /** Set if they have an entry. The layout lacks one that is unreadable or may not be retained. */
+  /**
+   * Set if the hosts have a served entry, even one that the layout lacks because the entry is
+   * unreadable or may not be retained.
+   */
   readonly hasEntry?: boolean | undefined;
 }
 
@@ -49,11 +56,11 @@ export interface Stage {
   readonly layout: TrafficLayout;
   /** The targets whose hosts must keep an entry. */
   readonly needed: readonly LayoutTarget[];
-  /** Whether it has additions that proxies must get before the switch. */
+  /** Whether the stage has additions that proxies must get before the switch. */
   readonly needsPause: boolean;
-  /** Whether it leads to or from a temporary route. */
+  /** Whether the stage leads to or from a temporary route. */
   readonly isPinned: boolean;
-  /** Set if it lacks the entries of new services. */
+  /** Set if the entries of new services are left out until their routes are in place. */
   readonly awaitsRoutes?: boolean;
 }
 

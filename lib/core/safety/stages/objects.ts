@@ -1,6 +1,7 @@
 /**
- * An edit that changes a route is applied in stages, together with the rules, entries and workloads
- * that the route leads to. This finds those groups of objects, by their hosts, names and labels.
+ * An edit that changes a route is applied in stages, together with the DestinationRules,
+ * ServiceEntries and WorkloadEntries that the route leads to. This file finds those groups of
+ * objects, by their hosts, names and labels.
  */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
@@ -31,7 +32,7 @@ export function keyOfObject({ kind, resource }: StagedObject): string {
   return keyOf({ kind, name: resource.name });
 }
 
-/** Returns the name for a stage's object for `hosts`, if another object has its own. */
+/** Returns a name for a stage's object for `hosts`, for use if another object has taken `name`. */
 export function temporaryName(name: string, hosts: readonly string[]): string {
   return `${name}-pinnace-${contentHash(hosts).slice(0, 8)}`;
 }

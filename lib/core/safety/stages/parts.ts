@@ -1,6 +1,7 @@
 /**
- * Unrelated hosts are staged as one group if an edit passes the name of an object from one to
- * another. If one of them can have no stages, this takes it out, so that the others keep theirs.
+ * An edit of a route is served in stages, for a whole group of related objects. Unrelated hosts end
+ * up in one group if the edit passes an object's name from one host to another. This file takes out
+ * the hosts that cannot be staged, so that the other hosts still are.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { hostsOf, keyOfObject, type RelatedObjects, type StagedObject } from "./objects.ts";

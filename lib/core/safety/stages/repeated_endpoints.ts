@@ -1,6 +1,7 @@
 /**
- * During a stage or a rename, an endpoint may be served twice, with its old and its new labels.
- * This gives each such form an id of its own, so that the next stage can keep both.
+ * During a staged edit or a rename, an endpoint may be served twice, with its old and with its new
+ * labels. This file gives each of these versions (forms) an id of its own, so that the next stage
+ * can keep both.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
@@ -13,8 +14,9 @@ export function idOfForm(id: string, { labels }: LayoutEndpoint): string {
 }
 
 /**
- * Keeps each distinct form, because routes may need any. They come from a stage, or from both halves
- * of a rename, of which the new one must be first. A form that is as wanted gets the wanted id.
+ * Keeps each distinct form, because routes may need any. Several forms come from a stage, or from
+ * an entry that is served under its old and its new name. In `served`, the new name must come
+ * first. A form with the wanted labels gets the id of the wanted endpoint.
  */
 export function distinctForms(
   served: readonly [string, LayoutEndpoint][],

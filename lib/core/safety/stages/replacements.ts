@@ -1,6 +1,6 @@
 /**
- * While an edit is in stages, peers get intermediate versions of its objects. This puts those into
- * the wanted collections, in steps that let other work run.
+ * While an edit is in stages, peers get intermediate versions of its objects. This file substitutes
+ * those versions into the wanted collections, in steps that let other work run.
  */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";

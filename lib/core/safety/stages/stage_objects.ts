@@ -1,6 +1,7 @@
 /**
- * A stage of an edit is decided as a layout of routes, subsets and endpoints. This turns it back
- * into Istio objects, unless istiod, Envoy or the API server might reject those.
+ * Each stage of a route's edit is decided as a layout: plain lists of routes, subsets and
+ * endpoints. This file turns the layout back into Istio objects, unless istiod, Envoy or the API
+ * server might reject the objects.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";

@@ -1,7 +1,7 @@
 /**
  * istiod may give a proxy a route before its subsets, so an edit that changes a route is served in
- * stages, with pauses between them. This is the entry point: it returns the objects to serve now,
- * and when to ask again. It remembers only what proxies may still have, and has no clock.
+ * stages, with pauses between them. `Stager` is the entry point: it returns the objects to serve
+ * now, and when to ask again. It remembers only what proxies may still have, and has no clock.
  */
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import type { SubsetName } from "../resolve/needs.ts";
@@ -16,7 +16,10 @@ import { objectsOf } from "./stage_objects.ts";
 import { withEntriesApart } from "./joined_entries.ts";
 import { hasPin } from "./temporary_routes.ts";
 
-/** The pauses, as multiples of `push.stagePause`. A temporary route takes three before the switch. */
+/**
+ * The pauses, as multiples of `push.stagePause`. With a temporary route, three `pinned` pauses
+ * precede the switch.
+ */
 export const PAUSES = { prepare: 1, pinned: 0.6, drain: 2.5 } as const;
 
 export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {
@@ -41,9 +44,9 @@ export interface RunningStage {
 
 interface Lingering {
   readonly target: LayoutTarget;
-  /** The end of its pause, for which a switch may have to wait. */
+  /** When the target's drain pause ends. A switch may have to wait for that time. */
   readonly drainsAt: number;
-  /** How long its subset and endpoints stay. */
+  /** Until when the target's subset and endpoints stay. */
   readonly until: number;
 }
 
@@ -62,7 +65,10 @@ interface Memory {
 
 export class Stager {
   readonly #byHost = new Map<string, Memory>();
-  /** By host, oldest first: what lingers of edits that had nothing to drop. The next one may. */
+  /**
+   * By host, oldest first: the replaced targets of edits that have ended without removing anything.
+   * Proxies may still route to these targets when the next edit removes their endpoints.
+   */
   readonly #ended = new Map<string, readonly Lingering[]>();
 
   /** The hosts that are in a stage. Each must be in a group that is passed to {@link next}. */
@@ -166,8 +172,8 @@ export class Stager {
 }
 
 /**
- * Whether a rule or an entry that a stage replaces under another name is still served. A client in its
- * namespace uses only that one, which lacks what the stage has added.
+ * Whether a rule or an entry that a stage replaces under another name is still served. A client in
+ * its namespace uses only the old object, which lacks what the stage has added.
  */
 function hasOldHalf(served: readonly StagedObject[], stage: readonly StagedObject[]): boolean {
   const keys = new Set(stage.map(keyOfObject));
@@ -209,7 +215,10 @@ function unknownTargetsOf({ subsets }: TrafficLayout, options: StageOptions): La
     .filter((target) => isResumed || isUsed(target));
 }
 
-/** Returns what lingers once `routed` are served. The pause for `replaced` starts now. */
+/**
+ * Returns the replaced targets that proxies may still use once `routed` are served. The pause for
+ * `replaced` starts now.
+ */
 function lingeringBeside(
   routed: readonly LayoutTarget[],
   earlier: readonly Lingering[],
@@ -227,9 +236,9 @@ function lingeringBeside(
 }
 
 /**
- * Removes endpoints from the served layout. The last ones of a needed target stay, because its
- * requests would fail without them too. Those that stages cannot retain may go at any time, so they
- * do not count for a `routed` one.
+ * Removes endpoints from the served layout. The last endpoints of a routed or lingering target
+ * stay, because its requests would fail without them too. Endpoints that stages cannot retain may
+ * go at any time, so they do not count for a routed target.
  */
 function withoutEndpoints(
   { served }: Edit,

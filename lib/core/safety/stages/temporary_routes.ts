@@ -1,7 +1,8 @@
 /**
- * Without a route to subsets, every endpoint gets traffic, so the canary of a first split would get
- * too much. This first pins traffic to the present endpoints with a temporary subset,
- * `pinnace-old-…`, or to the final ones with `pinnace-new-…`.
+ * Without a route to subsets, every endpoint of a host gets traffic. A canary that arrives with the
+ * host's first weighted route would therefore get too much. This file builds a temporary route and
+ * subset (a pin) that confines traffic to the present endpoints (`pinnace-old-…`), or to the final
+ * endpoints (`pinnace-new-…`).
  */
 import { hasLabels } from "../../../base/model/in_service.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
@@ -24,7 +25,10 @@ export function hasPin(targets: readonly LayoutTarget[], side: PinSide): boolean
   return targets.some(({ name }) => name.startsWith(prefixOf(side)));
 }
 
-/** Whether a pin has a subset's labels for the sake of other sites' endpoints, which have gone. */
+/**
+ * Whether a pin borrows a subset's labels because of endpoints that stages could not label, such as
+ * those of other sites, and those endpoints have gone.
+ */
 export function canImprove(target: LayoutTarget, layout: TrafficLayout): boolean {
   return hasPin([target], "old") && !Object.hasOwn(target.labels, target.name) &&
     canMark(membersOf(target, layout.endpoints), layout);
@@ -36,8 +40,8 @@ function canMark(members: readonly string[], { endpoints }: TrafficLayout): bool
 
 /**
  * Returns a layout that sends the same traffic to the same endpoints as `layout`, but through
- * temporary subsets in place of `targets`. These select no further endpoint of `other`. Returns
- * undefined if that is impossible.
+ * temporary subsets in place of `targets`. The temporary subsets select no further endpoint of
+ * `other`. Returns undefined if that is impossible.
  */
 export function pin(
   layout: TrafficLayout,
