@@ -44,11 +44,11 @@ export interface ApiResponse extends Disposable {
   readonly text: AsyncGenerator<string, void, void>;
 }
 
-/** A failure that another attempt may not meet. */
+/** A failure that a retry may fix. */
 interface Retryable extends Outage {
   /** The wait that the server asks for, in milliseconds. */
   readonly retryAfter?: number;
-  /** Set if the failure concerns only its own request once it lasts. */
+  /** The error to throw if the retries fail too. Without it, the failure counts as an outage. */
   readonly error?: ApiError;
 }
 

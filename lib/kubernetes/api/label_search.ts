@@ -1,4 +1,7 @@
-/** Finds the namespaces in which objects have a value of one label. Concurrent searches share lists. */
+/**
+ * Finds the namespaces that have objects with a given value of one label. Concurrent searches share
+ * a list request.
+ */
 import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
 import type { ApiObject, ApiResources, Scope } from "./resources.ts";
@@ -6,7 +9,7 @@ import type { ApiObject, ApiResources, Scope } from "./resources.ts";
 /** Keeps the URL below the 8 KiB that proxies commonly allow. */
 const MAX_VALUES = 100;
 
-/** The lists of one scope. When many sources connect at once, the wait lets more of them share one. */
+/** The rate of lists per scope. When many sources connect at once, the wait lets them share one. */
 const LIST_RATE = { burst: 3, perSecond: 2 };
 
 interface Batch {

@@ -1,4 +1,4 @@
-/** Reads the replies of one API server, within limits on each and on all that are in progress. */
+/** Reads the replies of one API server, and limits the size of each reply and of all open ones. */
 import { limitJson, parseJson } from "../../base/util/bounded_json.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import { BodyBudget } from "../../core/net/http/body_budget.ts";

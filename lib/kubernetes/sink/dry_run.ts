@@ -1,6 +1,6 @@
 /**
- * Plans the objects of one owner as its reconciler would, and has the API server test the writes.
- * Nothing is stored: https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run
+ * Tells what the cluster would refuse of one owner's objects. It plans the writes as usual, and
+ * sends them as dry runs: https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run
  */
 import { forEachConcurrently } from "../../base/util/semaphore.ts";
 import { plural } from "../../base/util/text.ts";

@@ -96,7 +96,7 @@ export function nameConflict(live: LiveObject, owner: string): SinkProblem {
   return problem(RULES.nameConflict, live, message, hint);
 }
 
-/** `part` is the result of `findInvalidMetadata`. */
+/** `part` describes the invalid name, label or annotation. */
 export function invalidMetadata(object: Named, part: string): SinkProblem {
   return problem(
     RULES.invalidMetadata,

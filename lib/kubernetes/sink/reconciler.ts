@@ -1,4 +1,7 @@
-/** Keeps the objects of one owner equal to its desired state. */
+/**
+ * The loop that keeps one owner's objects in the cluster equal to the wanted ones. It plans the
+ * difference, sends the next batch of writes, and starts over whenever either side changes.
+ */
 import { inBatches } from "../../base/util/slices.ts";
 import type { Logger } from "../../base/log/log.ts";
 import type { NamespaceRecord } from "../../core/plugin/sink_host.ts";
@@ -37,7 +40,10 @@ export interface ReconcilerOptions<State> extends PlannerOptions {
   readonly forfeits?: GuardInput["forfeits"];
   /** Returns undefined if no source of this state has restrictions. */
   readonly grantsIn?: (state: State) => GrantsOf | undefined;
-  /** Called after each plan. The result is awaited before each request that carries it out. */
+  /**
+   * Called after each plan. The check that it returns runs before each request of that plan, and
+   * rejects if the owner may no longer write.
+   */
   readonly fence?: () => () => Promise<void>;
   /** Called again for the same state whenever the cluster has changed. */
   readonly onOutcome: (
@@ -53,7 +59,7 @@ const SUPERSEDE_AFTER = 1000;
 /** The interval at which problems that no event reports are checked again, in milliseconds. */
 const RECHECK_INTERVAL = 2500;
 
-/** The same for what may last: an optional permission, or a host that another owner has. */
+/** The interval for problems that may last: a missing optional permission, or a taken host. */
 const OPTIONAL_RECHECK_INTERVAL = 10_000;
 
 /** Resources that are converted without yielding to the event loop. */
@@ -112,13 +118,16 @@ export class Reconciler<State extends DesiredState> {
     }
   }
 
-  /** Works on one state until nothing more can be done now. Returns the time to continue. */
+  /**
+   * Plans and sends one batch of requests after another, until nothing more can be done for this
+   * state now. Returns the time at which to call it again.
+   */
   async #reconcile(state: State, signal: AbortSignal): Promise<number> {
     const { cluster, owner, fence, onOutcome, mayWrite, describeHold, sourceOf } = this.#options;
     const { saveReview } = this.#options;
     const { clock } = cluster;
     const progress = this.#runner;
-    // A step that fails is not tried again in this call, so that the call ends with an outcome.
+    // A request that fails is not retried in this call, so that the call ends with an outcome.
     const time = clock.now();
     await this.#summarize(state.collections, signal);
     if (mayWrite !== undefined) await this.#scopes.watchAllHosts();
@@ -180,7 +189,7 @@ export class Reconciler<State extends DesiredState> {
         });
         const problems = [...outcome.problems, ...broken];
         onOutcome(state, { ...outcome, blocked, problems }, planned.tolerated);
-        // Both depend on objects of other owners that the plan has not read.
+        // Broken routes and stale endpoints depend on other owners' objects, which wake no plan.
         needsRecheck ||= broken.length > 0 || blocked.some(({ staleEndpoints }) => staleEndpoints);
       }
       if (batch.length === 0) {
@@ -221,7 +230,9 @@ export class Reconciler<State extends DesiredState> {
     return planInSlices(this.#options.cluster, start, signal);
   }
 
-  /** Follows the plan's dependencies in the same turn in which it ends, so that no event is missed. */
+  /**
+   * Plans, and subscribes to the objects that it has read in the same turn, so no event is missed.
+   */
   *#planSteps(
     state: State,
     grantsOf: GrantsOf | undefined,

@@ -1,4 +1,4 @@
-/** Runs a sink that writes its whole view under one owner name, as a member of its wave. */
+/** Runs a Kubernetes sink that is not a replica, and so writes all objects under one owner name. */
 import {
   type KubernetesSinkSettings,
   mergeModeOf,

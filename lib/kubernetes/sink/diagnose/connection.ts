@@ -1,4 +1,4 @@
-/** The steps from the API server's name to the identity that it sees. */
+/** Tests the connection to the API server for `pinnace check`: DNS, TCP, TLS and credentials. */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { urlAddress } from "../../../base/util/url_address.ts";
@@ -95,7 +95,7 @@ async function identitySteps(call: ApiCall): Promise<CheckStep[]> {
   ];
 }
 
-/** Returns the failed step for an error of the client, or undefined for a timeout. */
+/** Returns the failed step for an error of an API call, or undefined for a timeout. */
 function explain(error: unknown): CheckStep | undefined {
   if (error instanceof TimeoutError) return undefined;
   if (error instanceof OutageError) {

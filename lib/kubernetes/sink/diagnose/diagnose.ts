@@ -1,4 +1,7 @@
-/** Tests a Kubernetes sink with the client of `run`. It only reads, and asks for reviews and dry runs. */
+/**
+ * Tests a Kubernetes sink for `pinnace check`: its kubeconfig, connection and permissions, and the
+ * mesh's settings. Nothing in the cluster changes, because writes are sent only as dry runs.
+ */
 import { readToken } from "../../../base/util/token_file.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";

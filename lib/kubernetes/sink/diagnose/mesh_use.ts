@@ -1,4 +1,4 @@
-/** Describes what a sink asks of the mesh, as far as the configuration tells. */
+/** Lists the hosts that a sink will write, so that the mesh's settings can be checked for them. */
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";

@@ -25,7 +25,7 @@ import { DISCOVERY } from "../../api/reply_shapes.ts";
 const OBJECT_VERBS = ["list", "watch", "create", "patch", "delete"];
 const LEASE_VERBS = ["get", "create", "update"];
 
-/** Sources are delivered without these. */
+/** A replica can write its sources' objects without these verbs. */
 const OPTIONAL_LEASE_VERBS = ["list", "watch", "delete"];
 
 /** The items that a message lists. The rest are counted. */

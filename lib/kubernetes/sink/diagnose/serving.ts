@@ -18,7 +18,7 @@ import { type ApiClient, TIMEOUT } from "../../api/client.ts";
 import { Cluster } from "../live/cluster.ts";
 import { dryRunInCluster } from "../dry_run.ts";
 
-/** Returns the `earlier` steps with the result. */
+/** Returns the `earlier` steps of the check, with the result of a dry run added. */
 export async function withServingSteps(
   earlier: readonly CheckStep[],
   { name, kubernetes }: KubernetesSinkSettings,

@@ -1,4 +1,4 @@
-/** Mass-deletion protection with the cluster's objects as the baseline. Does no I/O. */
+/** Holds a change that would remove too many of an owner's objects from the cluster. No I/O. */
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import {
   describeHold,
@@ -36,11 +36,11 @@ export interface GuardInput extends LossInput {
   readonly passedEarlierGuard: (object: LiveObject) => boolean;
   /** The value of `push.guard`. */
   readonly limit: number;
-  /** Whether this may be another sender with the same name. Losing all objects is then held. */
+  /** Whether the sender may be a second edge with the owner's name. Losing all is then held. */
   readonly isUnproven: boolean;
-  /** Holds any loss. See `EmptyStart`. */
+  /** Set if the source has started without objects. Any loss is then held. */
   readonly startedEmpty?: boolean;
-  /** Holds a loss of this many objects or more. See `LastingHold`. */
+  /** Holds a loss of this many objects or more, because an earlier hold was of that size. */
   readonly heldFrom?: number | undefined;
   readonly now: number;
 }
@@ -135,8 +135,8 @@ export class DeletionGuard {
 }
 
 /**
- * Returns collections with the names of the objects and the state of each service. With these, the
- * guard sees whether a service that an earlier plan emptied is still lost.
+ * Returns placeholder collections for the guard, with only each object's name and each service's
+ * state. The state tells the guard whether a service that an earlier plan emptied is still lost.
  */
 function standInsFor(
   objects: readonly LiveObject[],

@@ -1,6 +1,7 @@
 /**
- * The guard holds a change that loses too much. This finds what a plan would lose in the cluster,
- * by `core/safety/loss_rules.ts`, and which of its changes must wait to prevent that. No I/O.
+ * The guard holds a change that removes too much. This finds the objects that a plan of writes
+ * would remove or empty, and the changes that must wait to prevent those losses. The rules are in
+ * `core/safety/loss_rules.ts`. No I/O.
  */
 import { LabelledItems, SelectorOwners } from "../../../base/util/indexes/label_indexes.ts";
 import type { Labels } from "../../../base/util/indexes/selector_index.ts";
@@ -122,7 +123,7 @@ function ownSelectorOf(
   return hasSelector && !(SELECTOR_KEY in selector) ? selector : undefined;
 }
 
-/** Is the same before and after the sink adds its labels. As in Istio, metadata overrides `spec`. */
+/** Returns the same labels before and after the sink adds its own. Metadata overrides `spec`. */
 function labelsOf({ workloadLabels, labels }: LiveObject | DesiredObject): Labels {
   return { ...workloadLabels, ...MANAGED_BY, ...labels, [OWNER_KEY]: "" };
 }

@@ -1,9 +1,10 @@
 /**
  * The guard adds up the deletions of about a minute, during which a source may reconnect to another
- * replica. This carries those recent losses in the source's Lease. No I/O.
+ * replica. This keeps that count in a form that can be stored in the source's Lease. No I/O.
  *
- * The guard's own baselines are too large for a Lease. These have only the size of each kind, and
- * hashes of the first losses. Beyond those, a loss counts only if it leaves the kind smaller.
+ * Losses are counted against baselines: the source's objects before a loss. To fit in a Lease, a
+ * baseline has only the size of each kind, and hashes of the first lost objects. A further loss
+ * counts only if it leaves the kind smaller.
  */
 import * as z from "zod";
 import { GUARD_MIN_RESOURCES, sharesBaseline, type Tally } from "../../../core/safety/guard.ts";
@@ -69,7 +70,7 @@ export class RecentLosses {
       .filter(({ lastLoss }) => Math.abs(now - lastLoss) < LOSS_WINDOW);
   }
 
-  /** Returns the total losses after the step, for each baseline of an earlier stream. */
+  /** Returns the total losses after the step, for each baseline of an earlier connection. */
   totalsAfter(step: LossStep): Tally[][] {
     const baselines = this.#baselines.filter((one) => this.#inherited.has(one));
     if (baselines.length === 0) return [];
@@ -80,7 +81,7 @@ export class RecentLosses {
     return baselines.map((baseline) =>
       withLosses(baseline, step, Infinity).map(({ kind, of, lost }) => {
         const missing = Object.entries(lost).filter((hashes) => !present.has(hashes.join(" ")));
-        // A kind that the stream has not delivered yet may not have been read from the cluster.
+        // A kind that this connection has not sent yet may not have been read from the cluster.
         const isRead = keptByKind.has(kind) || step.lost.some((one) => one.kind === kind);
         const shrinkage = isRead ? of - (keptByKind.get(kind)?.length ?? 0) : 0;
         return { kind, of, removed: Math.max(missing.length, shrinkage) };

@@ -1,7 +1,7 @@
 /**
- * An edge's own Kubernetes sink may find objects with its owner label that it does not want. This
- * decides which it may delete, as they may also come from an earlier run or another process.
- * No I/O.
+ * An edge's own Kubernetes sink may find orphans: objects with its owner label that it does not
+ * want. They may come from an earlier run or another process, so this decides which of them the
+ * sink may delete. No I/O.
  */
 import { listFirst } from "../../../base/util/text.ts";
 import { DeletionGuard, type GuardInput } from "./deletion_guard.ts";

@@ -33,13 +33,13 @@ import { membershipOf, ownedObjects, type PlanInput } from "../plan/plan.ts";
 export type GrantsOf = (object: ObjectName) => SourceGrants | undefined;
 
 export interface Confinement extends Pick<Admission, "tolerated" | "limitsOf"> {
-  /** Includes those of the input. */
+  /** Includes the objects that the input has refused already. */
   readonly refused: ReadonlyMap<string, RefusedObject>;
   readonly evicted: readonly LiveObject[];
   readonly problems: readonly SinkProblem[];
 }
 
-/** An owner's failed writes, running stages and copies, which its objects in the cluster do not show. */
+/** What an owner's objects in the cluster do not show: failed writes, stages and copies. */
 export interface OwnerHistory {
   /** Whether the cluster has refused the last write of an entry. */
   readonly hasFailed: (object: ObjectName) => boolean;
@@ -53,7 +53,7 @@ interface ClusterCandidate extends Candidate, ObjectName {
   readonly resource?: Resource;
 }
 
-/** Caches, in steps, the claims that {@link confine} needs at once. */
+/** Fills the cache of what each object needs grants for, so that {@link confine} is quick. */
 export function* readClaims(input: PlanInput, domain: string): Generator<void, void> {
   for (const [kind, collection] of input.desired) {
     for (const resource of collection) {
@@ -84,7 +84,7 @@ export function confine(
     admissions.set(grants, admission);
     for (const one of admission.evicted) {
       const live = membershipOf(one, input) ?? input.objects.get(one.kind, one.name)!;
-      // A copy ends with its refusal. The object itself is judged for the source that has written it.
+      // Another source's identical object is not deleted: that source's grants decide on it.
       if (live.owner === ownerLabel(input.owner)) evicted.push(live);
     }
     for (const { kind, name, resource } of candidates) {
@@ -188,7 +188,7 @@ function* candidatesOf(
   }
 }
 
-/** An heir's WorkloadEntries bear its own name for the entry, which it may not have written yet. */
+/** A site that has inherited an entry annotates its WorkloadEntries with its own name for it. */
 function inheritedWorkloads(entry: LiveObject, { objects }: PlanInput): LiveObject[] {
   const key = workloadsKey(namespaceOf(entry.name), entry.selector![SELECTOR_KEY]!);
   return [...objects.find(key)]

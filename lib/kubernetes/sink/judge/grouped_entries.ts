@@ -93,7 +93,7 @@ function grantsFor({ name }: Resource, { grantsOf }: GroupingOptions): SourceGra
   return grantsOf?.({ kind: SERVICE_ENTRY, name }) ?? UNRESTRICTED;
 }
 
-/** Finds each DNS entry's newest version, also if it is refused: a kept entry gets its endpoints. */
+/** Finds each DNS entry's newest version, even a refused one, whose endpoints are still used. */
 class DnsEntries {
   readonly #input: PlanInput;
   readonly #options: GroupingOptions;
@@ -143,7 +143,7 @@ class DnsEntries {
     return this.#known.get(sent);
   }
 
-  /** The new half of a rename shares a cluster with the old one, whatever its own resolution. */
+  /** Whether an entry takes over the host of a removed DNS entry. istiod joins their endpoints. */
   #joinsOldHalf(sent: Resource): boolean {
     const { objects, owner, desired } = this.#input;
     const oldHosts = this.#oldHosts ??= new Set(
@@ -178,7 +178,9 @@ function withAltered(
   };
 }
 
-/** Reads no WorkloadEntry of another owner. */
+/**
+ * Finds the DNS endpoints that the cluster has for hosts, without other owners' WorkloadEntries.
+ */
 class ServedEndpoints {
   readonly #input: PlanInput;
   #ownWorkloads: Multimap<LiveObject> | undefined;

@@ -1,6 +1,6 @@
 /**
- * A ServiceEntry that is to be written may have a host of another owner's entry in the cluster.
- * This decides whether it is refused, or only gets a warning. No I/O.
+ * A ServiceEntry that is to be written may share a host with another owner's entry in the cluster.
+ * This decides whether the write is refused, or only gets a warning. No I/O.
  */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { define } from "../../../sources/hosts/definition.ts";
@@ -27,7 +27,7 @@ export interface ConflictInput {
   readonly objects: ObjectIndex;
   /** The object that the server made of a resource. A webhook or a default may have changed it. */
   readonly storedAs: Pick<WeakMap<Resource, StoredObject>, "get">;
-  /** The entries of other sources whose copies the owner has. They are not among its desired ones. */
+  /** Other sources' entries that are identical to the owner's, and so are left out of its plan. */
   readonly copies?: readonly LiveObject[];
   /**
    * Whether an owner may write to a namespace. If set, a host belongs to one owner, as on a single
@@ -58,7 +58,7 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
     for (const other of objects.find(host)) {
       const isLocalOnly = other.owner === undefined || mayWrite === undefined;
       if (other.owner === label) continue;
-      // The entries of a host pass to a source with copies of them one by one.
+      // A host's entries pass one by one to a source that has sent identical ones.
       if (write.live?.hosts.includes(host) && input.copies?.includes(other)) continue;
       if (isLocalOnly && namespaceOf(other.name) !== namespaceOf(write.name)) continue;
       const isRefused = mayWrite !== undefined && losesHost(write, host, other, input);
@@ -71,7 +71,7 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
   return shared;
 }
 
-/** Each pair is decided on its own, because the other's entry stays until its own replica acts. */
+/** Compares only two entries, because the other entry stays until its own replica removes it. */
 function losesHost(
   { name, live, resource }: Write,
   host: string,

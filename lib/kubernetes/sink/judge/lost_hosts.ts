@@ -40,15 +40,15 @@ export function isUnserved({ live, cause = UNWATCHED }: RefusedWrite): boolean {
 }
 
 /**
- * Returns the hosts of an unserved entry, and those that its rules would leave. These rules wait for
- * the entry, and must not act on another owner's service in the meantime.
+ * Returns the hosts of an unserved entry, and the hosts that its edited rules would give up. Those
+ * rules wait for the entry, and must not act on another owner's service in the meantime.
  */
 export function claimedHostsOf({ resource }: Write, plan: ClusterPlan): readonly string[] {
   const { hosts } = summarizeDesired(resource);
   return [...new Set([...hosts, ...hosts.flatMap((host) => [...leftHostsIn(plan).get(host)])])];
 }
 
-/** Maps each host that an edited rule has to those that it leaves. */
+/** Maps each host of an edited rule to the hosts that the edit removes from the rule. */
 const leftHostsIn = cachedByIdentity(({ writes, refused }: ClusterPlan): Multimap<string> => {
   const left = new Multimap<string>();
   const edits = [...writes, ...refused].filter(({ kind, live }) =>
@@ -88,8 +88,8 @@ export function findLostHosts(
 }
 
 /**
- * Blocks the rules for lost hosts, for an owner without a receiver. Those in the cluster stay,
- * because no Lease tells whether the winner has them too, and relies on them.
+ * Blocks the rules for lost hosts, for an owner that is not a replica's source. Rules that are in
+ * the cluster already stay, because no Lease tells whether the winner relies on identical ones.
  */
 export function withoutLosersRules(plan: ClusterPlan, input: PlanInput): ClusterPlan {
   const lost = findLostHosts(plan, input, hasSpecOf);

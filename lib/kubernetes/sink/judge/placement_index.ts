@@ -1,7 +1,7 @@
 /**
- * The workaround for `failoverPriority` (`core/safety/dns_placement.ts`) concerns few objects. This
- * indexes them: the wanted entries whose endpoints have localities, and the rules with that field.
- * No I/O.
+ * istiod can crash if `failoverPriority` applies to DNS endpoints in several localities. This
+ * indexes the few wanted objects that the workaround (`core/safety/dns_placement.ts`) must check:
+ * entries whose endpoints have localities, and rules with that field. No I/O.
  */
 import type { Resource } from "../../../base/model/resource.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -33,7 +33,7 @@ export class PlacementIndex {
   }
 }
 
-/** An entry that cannot be written may still give its endpoints to a kept version. */
+/** Whether an entry may have localities. An unwritable entry's endpoints may still be used. */
 export function mayBePlaced(entry: Resource): boolean {
   const { isPlaced, problem } = summarizeDesired(entry);
   return isPlaced === true || problem !== undefined;

@@ -1,7 +1,7 @@
 /**
  * A new `failoverPriority` could crash istiod while the cluster still has DNS endpoints in several
- * localities for its host. This leaves the field out until those are gone, and lets the rest of the
- * DestinationRule pass. No I/O.
+ * localities for its host. This leaves the field out until those localities are gone, and lets the
+ * rest of the DestinationRule pass. No I/O.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
@@ -30,7 +30,9 @@ export interface WaitingPriorities extends Pick<PlanInput, "desired"> {
   readonly notes: readonly BlockedObject[];
 }
 
-/** Removes each unsafe `failoverPriority`. Only a new one has other sites' endpoints read. */
+/**
+ * Removes each unsafe `failoverPriority`. Reads other sites' endpoints only if the field is new.
+ */
 export function delayPriorities(input: PlanInput, options: GroupingOptions): WaitingPriorities {
   const { desired, refused, objects, clusterDomain } = input;
   const rules = desired.get(RULE);

@@ -1,7 +1,7 @@
 /**
- * To find the changes that wait for a blocked one, `Dependences` must know what each object
- * provides and needs. This reads that from an object in the cluster and from its wanted version.
- * No I/O.
+ * A change must wait if it depends on a blocked change. To find such dependences, this reads what
+ * an object provides and needs (hosts, subsets and so on), both in the cluster and in its wanted
+ * version. No I/O.
  */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { isGone, type LiveObject } from "./objects.ts";
@@ -23,7 +23,7 @@ export interface ClusterChange extends ObjectName {
 
 const liveReferences = new WeakMap<LiveObject, References>();
 
-/** Adds what `Dependences` needs to a change. */
+/** Adds what the object provides and needs before and after the change. */
 export function withReferences<Change extends ClusterChange>(
   change: Change,
 ): Change & ObjectChange {

@@ -43,7 +43,7 @@ export class Cluster implements Disposable {
   readonly resources: ApiResources;
   readonly objects: ObjectIndex = new ObjectIndex((object) => this.#notify(object));
   readonly holders: ClusterHolders = new ClusterHolders(this.objects);
-  /** The listeners that hear only of the objects that their keys find. */
+  /** The listeners that are called only for the objects that have certain index keys. */
   readonly readers: Readers<ChangeListener> = new Readers();
   readonly clock: Clock;
   /** The value of `kubernetes.namespaces`. */
@@ -95,7 +95,7 @@ export class Cluster implements Disposable {
     loop().catch((error) => this.fail(error));
   }
 
-  /** The listener hears of every change. One that exists for each site belongs in {@link readers}. */
+  /** Calls the listener for every change. A listener per site belongs in {@link readers}. */
   subscribe(listener: ChangeListener): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };

@@ -1,6 +1,6 @@
 /**
- * The check of a source's grants must know who else has a host or an address. This keeps that index
- * for the Services and ServiceEntries of a cluster, from its first use.
+ * To check a source's grants, the sink must know who else has a host or an address. This indexes
+ * the cluster's Services and ServiceEntries by both. The index is built on the first lookup.
  */
 import { compact } from "../../../base/util/compact.ts";
 import { intern } from "../../../base/util/intern.ts";
@@ -27,7 +27,9 @@ export class ClusterHolders {
     this.#objects = objects;
   }
 
-  /** The result adds the keys that it reads to `reads`. */
+  /**
+   * Returns the lookups for the check of an owner's grants. Each lookup adds its key to `reads`.
+   */
   existingHostsFor(owner: string, domain: string, reads: Set<string>): ExistingHosts {
     if (domain !== this.#domain) this.#rebuild(domain);
     const label = ownerLabel(owner);
@@ -43,7 +45,7 @@ export class ClusterHolders {
     };
   }
 
-  /** No plan depends on the answer, because a later Service would not remove an endpoint. */
+  /** Records no key in a plan's reads, because a later Service would not remove an endpoint. */
   isClusterIp(address: Range): boolean {
     return this.#holders.queries(new Set()).ofRange(address).some(({ isService }) => isService);
   }

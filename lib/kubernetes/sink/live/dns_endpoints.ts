@@ -13,8 +13,8 @@ import { liveRulesFor } from "../workloads/label_users.ts";
 import type { DnsEndpoint } from "../../../core/safety/dns_placement.ts";
 
 /**
- * The annotation of a DestinationRule whose `failoverPriority` waits. It has the other sites of a
- * shared host leave out their placements, as the field itself would.
+ * The annotation of a DestinationRule whose `failoverPriority` waits. It makes the other sites of a
+ * shared host leave out their endpoints' localities, as the field itself would.
  */
 export const AWAITS_KEY = "pinnace/awaits-one-group";
 
@@ -24,7 +24,7 @@ export function expectsPriorities(objects: ObjectIndex, host: string, domain: st
     .some(({ rule, annotations }) => rule!.hasPriorities || AWAITS_KEY in annotations);
 }
 
-/** Only the `spec` of Pinnace's objects is known, so the result has no other. */
+/** Returns only Pinnace's entries, because the index keeps no `spec` of other objects. */
 export function dnsEntriesFor(objects: ObjectIndex, host: string): LiveObject[] {
   return [...objects.find(host)].filter(isDnsEntry);
 }
@@ -39,7 +39,7 @@ export function selectedKeyOf({ name, selector }: LiveObject): string | undefine
   return id && workloadsKey(namespaceOf(name), id);
 }
 
-/** `workloadsFor` gets the result of {@link selectedKeyOf}. */
+/** Returns an entry's inline endpoints, or else the generated WorkloadEntries that it selects. */
 export function endpointsOf(
   entry: LiveObject,
   workloadsFor: (key: string) => Iterable<LiveObject>,

@@ -1,4 +1,7 @@
-/** The keys by which plans find related objects, and learn that one of them has changed. */
+/**
+ * The keys of the index of a cluster's objects. A plan of writes looks up related objects by these
+ * keys, and is made again when an object with one of its keys changes.
+ */
 import { type LiveObject, VERSION_KEY } from "./objects.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -15,7 +18,7 @@ export function tunnelledKey(leaseNamespace: string): string {
   return `tunnelled ${leaseNamespace}`;
 }
 
-/** Finds those of them that lead to the tunnel of one source. */
+/** Finds the objects whose endpoints lead to the tunnel of one source. */
 export function tunnelSourceKey(leaseNamespace: string, source: string): string {
   return `tunnelled ${leaseNamespace} ${source}`;
 }
@@ -78,7 +81,7 @@ export function lookupKeysOf(live: LiveObject): string[] {
   const { kind, name, owner } = live;
   const keys = [nameKey(kind, name), kindKey(kind), ...indexKeysOf(live)];
   if (owner !== undefined) keys.push(ownerKey(owner));
-  // Those who have read a host check the routes to it, without a second key for each host.
+  // A plan that has read a host also checks the routes to it, so the host's key covers them.
   keys.push(...live.splitHosts ?? []);
   return keys;
 }

@@ -1,4 +1,4 @@
-/** Reads the objects of a cluster as the resources that they were written from. Does no I/O. */
+/** Converts objects in the cluster back to the resources that they were written from. No I/O. */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";

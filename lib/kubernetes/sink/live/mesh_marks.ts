@@ -1,8 +1,9 @@
 /**
- * Adds and removes the fields that make proxies use mutual TLS up to a tunnel. Does no I/O.
+ * Proxies reach a tunnelled endpoint through a replica. This adds and removes the fields ("marks")
+ * that make them use mutual TLS to that replica: the HBONE label and `subjectAltNames`. No I/O.
  *
- * They depend on the replica that holds the tunnel, as its address does. Plans, grants and the
- * definitions of shared hosts therefore never see them.
+ * Like the endpoint's address, these fields depend on which replica holds the tunnel. They are
+ * therefore hidden from plans, from grants and from the comparison of sites that share a host.
  */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";

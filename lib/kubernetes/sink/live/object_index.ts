@@ -17,7 +17,7 @@ export class ObjectIndex {
   #byOwner = new Multimap<LiveObject>();
   #byKey = new Multimap<LiveObject>();
   readonly #onChange: ObjectListener;
-  /** These two are set in a view that records. */
+  /** `#reads` and `#reader` are set only in a view from {@link recordingTo}. */
   #reads: Set<string> | undefined;
   #reader: string | undefined;
 
@@ -26,9 +26,9 @@ export class ObjectIndex {
   }
 
   /**
-   * Returns a view of the same objects that adds the key of each lookup to `reads`. An object
-   * affects the results only if it has one of those among its `lookupKeysOf`. One key stands for
-   * all objects with the owner label `owner`.
+   * Returns a view of the same objects that adds the key of each lookup to `reads`. An object can
+   * affect the results only if one of its `lookupKeysOf` is in `reads`. One key stands for all
+   * objects with the owner label `owner`.
    */
   recordingTo(reads: Set<string>, owner: string): ObjectIndex {
     const view = new ObjectIndex(this.#onChange);

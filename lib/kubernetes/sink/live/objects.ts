@@ -1,4 +1,7 @@
-/** Ownership labels, and the summaries by which desired and live objects are compared. */
+/**
+ * The labels that tell who owns an object in the cluster, and the summaries by which a wanted
+ * ("desired") object is compared with the one in the cluster ("live").
+ */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { intern, internValues } from "../../../base/util/intern.ts";
 import { type RenderedObject, renderResource } from "../../../core/convert/render.ts";

@@ -1,10 +1,10 @@
 /**
  * A tunnelled endpoint has the address of the replica that holds its tunnel, which can change at
- * any time. This fills in that address when an object is written, and takes it out when it is read.
- * No I/O.
+ * any time. This fills in that address when an object is written, and replaces it with a
+ * placeholder ("stand-in") when the object is read. No I/O.
  *
- * Plans see a stand-in for the address, in desired and in live objects. A tunnel that moves or is
- * down therefore changes no plan, and neither the guard nor a block can delay the new address.
+ * Plans of writes see only the stand-in. A tunnel that moves or is down therefore changes no plan,
+ * and neither the guard nor a block can delay the new address.
  */
 import { REPLICA_STAND_IN as STAND_IN } from "../../../base/model/stand_in.ts";
 import type { ApiObject } from "../../api/resources.ts";
@@ -28,7 +28,7 @@ export const PLACEMENT_KEY = "pinnace/tunnel-placement";
  */
 const NO_NETWORK = "pinnace-tunnel-down";
 
-/** The labels that it keeps. If others selected it, istiod would send Envoy an empty address. */
+/** The labels that stay while the tunnel is down. Others could select an empty address. */
 const KEPT_LABELS = /^(?:pinnace\/owner|app\.kubernetes\.io\/managed-by|istio\.io\/rev)$/;
 
 type Spec = NonNullable<ApiObject["spec"]>;

@@ -1,4 +1,7 @@
-/** Tells for how long after an outage istiod may still lack a watch. Has no I/O or clock. */
+/**
+ * After an outage of the API server, istiod takes a while to resume its watches. This computes that
+ * period, the "recovery", during which some changes wait. Has no I/O or clock.
+ */
 
 /**
  * The longest wait of a watch before its next attempt, in milliseconds: 30 s and as much jitter.

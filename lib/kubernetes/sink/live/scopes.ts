@@ -82,7 +82,10 @@ export class OwnerScopes {
     return [...problems.keys()].sort().map((key) => problems.get(key)!);
   }
 
-  /** Records `others`, and the namespaces last passed to {@link watch}. Call it before writing. */
+  /**
+   * Stores the namespaces of the last {@link watch} and `others`, for later searches. Call it
+   * before writing.
+   */
   async record(others: readonly string[]): Promise<void> {
     const wanted = [...new Set([...this.#wanted, ...others])];
     if (this.#recorded !== wanted.join()) await this.#record.add(wanted);

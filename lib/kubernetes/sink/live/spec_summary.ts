@@ -1,4 +1,4 @@
-/** The parts of an object's `spec` that plans read. Nothing in a cluster's object is trusted. */
+/** Extracts the parts of a `spec` that the sink compares and indexes. It trusts no field's type. */
 import { type SubsetName, withTraffic } from "../../../core/safety/resolve/needs.ts";
 import { type ApiObject, SERVICE } from "../../api/resources.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
@@ -35,7 +35,7 @@ export interface SpecSummary {
   readonly isPlaced?: true;
   /** The `address:port` of each of a ServiceEntry's opaque ports, if it has addresses. */
   readonly listeners?: readonly string[];
-  /** The numbers of those ports, if it has none. */
+  /** The numbers of a ServiceEntry's opaque ports, if it has no addresses. */
   readonly opaquePorts?: readonly number[];
   /** The virtual IPs of a Service or ServiceEntry. */
   readonly addresses?: readonly string[];

@@ -27,7 +27,7 @@ export async function meshAdvice(
   return steps;
 }
 
-/** Stands in for the unknown services of a source: its default hosts, and the `granted` ones. */
+/** Returns patterns for a source's unknown services: its default hosts, and the `granted` ones. */
 export function expectedHosts(
   namespaces: readonly string[],
   domain: string,

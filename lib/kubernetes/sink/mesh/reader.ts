@@ -1,4 +1,4 @@
-/** Reads as much of a mesh's settings as an account may. */
+/** Reads Istio's mesh-wide settings from a cluster, as far as the account's permissions allow. */
 import { loadAll, YAMLException } from "js-yaml";
 import * as z from "zod";
 import { errorMessage } from "../../../base/util/error_message.ts";

@@ -1,7 +1,7 @@
 /**
- * While some changes are blocked, `resolve` decides which others wait, and which endpoints a
- * blocked service still gets. This gives it the objects of a cluster, and turns those endpoints
- * into writes. No I/O.
+ * While some changes are blocked, `resolve` decides which other changes must wait, and which new
+ * endpoints a blocked service still gets. This adapter lets `resolve` read the objects in a
+ * cluster, and turns the endpoints that it chooses into writes. No I/O.
  */
 import { MAX_ENDPOINTS } from "../../../core/convert/crd/field_limits.ts";
 import { renderResource } from "../../../core/convert/render.ts";
@@ -30,7 +30,7 @@ import type { Collections } from "../../../core/snapshot/collection.ts";
 export interface ClusterView {
   readonly desired: Collections;
   readonly objects: ObjectIndex;
-  /** The label of the plan's owner. Without it, all objects count as its own. */
+  /** The owner label of the plan. Without it, all objects count as the owner's. */
   readonly owner?: string;
   /** The hosts for which `desired` has the objects of a stage. */
   readonly stagedHosts?: ReadonlySet<string>;
@@ -123,7 +123,9 @@ export class ClusterDestination implements Destination<PlannedChange> {
     };
   }
 
-  /** Returns the write of a kept entry's endpoints, and another attempt at a list that has failed. */
+  /**
+   * Returns the write of a blocked entry's new endpoints, and a retry of a list that has failed.
+   */
   endpointSteps(change: PlannedChange, { entry, newest }: Kept): WriteStep[] {
     if (entry === undefined) return [];
     const isChanged = entry !== this.servedOf(change);
@@ -131,7 +133,7 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return [write, this.#retryOf(change) ?? []].flat();
   }
 
-  /** The best list is retried. If its failure changes, as after an outage, a part may pass. */
+  /** Retries the best list of endpoints. If it now fails differently, a partial list may pass. */
   #retryOf(change: PlannedChange): WriteStep | undefined {
     const [best, ...parts] = this.#refused.get(change) ?? [];
     return parts.find((part) => this.#progress.retries.predates(part, best!)) ?? best;
@@ -171,7 +173,7 @@ function endpointsStep(
   return { kind, name, verb: "update", live, resource: newest, endpoints, target: kept.version };
 }
 
-/** Only the objects that have an owner are kept with their content. */
+/** Skips objects without an owner, because the index does not keep their `spec`. */
 function* trafficObjectsOf(
   objects: Iterable<LiveObject>,
   owner: string | undefined,

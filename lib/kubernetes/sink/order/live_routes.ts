@@ -1,7 +1,7 @@
 /**
  * Objects are written one at a time, so a write can leave a route in the cluster without its subset
- * or endpoints. This tells whether given writes would do that, to the owner's routes or to others'.
- * No I/O.
+ * or endpoints. This tells whether given writes ("steps") would break a route in that way, whoever
+ * owns the route. No I/O.
  */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -22,7 +22,7 @@ import { type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { deleteStep, type StepHistory, type WriteStep } from "../plan/step.ts";
 import { entriesSelecting } from "../workloads/selection.ts";
 
-/** It caches what it reads, so it serves for one decision. */
+/** Caches what it reads from the cluster, so create a new one for each decision. */
 export class LiveRoutes {
   readonly #objects: ObjectIndex;
   readonly #owner: string | undefined;
@@ -50,7 +50,7 @@ export class LiveRoutes {
     return [...new Set([...before?.hosts ?? [], ...after?.hosts ?? []])];
   }
 
-  /** Whether `steps` together give a route a lack that it does not have once `earlier` are made. */
+  /** Whether `steps`, made after `earlier`, leave a route newly without a subset or endpoints. */
   breaks(steps: readonly WriteStep[], earlier: readonly WriteStep[] = []): boolean {
     const hosts = new Set(steps.flatMap((step) => this.hostsOf(step)));
     const all = [...earlier, ...steps];
@@ -73,8 +73,8 @@ export class LiveRoutes {
   }
 
   /**
-   * Whether a step ends the last definition of a subset to which another owner routes, unless that
-   * fails already. A host without an entry counts too, because its next owner may be writing one.
+   * Whether a step removes the last definition of a working subset to which another owner routes. A
+   * host without an entry counts too, because its next owner may be writing one.
    */
   dropsForeignSubset(step: WriteStep): boolean {
     if (step.kind !== RULE || step.live === undefined) return false;

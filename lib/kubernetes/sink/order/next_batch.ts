@@ -2,9 +2,10 @@
  * Writes in the wrong order can break a route for a moment. This chooses the requests (steps) that
  * one owner can safely send next. No I/O.
  *
- * The phases give the order. A step that would break a route lets the later ones pass, up to those of
- * the routes. If none of them can, a rule first gets its new subsets beside the old ones. If that does
- * not help either, no order is safe or the source wants the result, and the step is made.
+ * `phases.ts` gives the usual order. A step that would break a route is postponed, and later steps
+ * overtake it, up to the phases of routes. If no step is safe, a DestinationRule first gets its new
+ * subsets beside the old ones. If that does not help either, the postponed step is sent: no order
+ * is safe, or the source wants the broken result.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
@@ -30,7 +31,10 @@ export interface Batch {
  * a registry may remove them at any time.
  */
 export interface Patience {
-  /** Whether a rule that drops a subset of such a route, or an evicted route, still has time. */
+  /**
+   * Whether a change may still wait: a rule that drops such a route's subset, or the rewrite of a
+   * route that another site has deleted.
+   */
   readonly mayWait: (step: WriteStep) => boolean;
   /** Whether an object must go at once, because its source may no longer have it. */
   readonly isWithdrawn: (step: WriteStep) => boolean;
@@ -79,9 +83,9 @@ function hasChoice(steps: readonly WriteStep[]): boolean {
 }
 
 /**
- * Judges each step alone, and after the harmless ones before it, because they are sent together. The
+ * Returns the steps that break a route, alone or after the harmless steps of the same batch. The
  * updates of one entry's WorkloadEntries count as one step. A route's write is judged only if it
- * `overtakes` another, as it would otherwise gain nothing by waiting.
+ * `overtakes` another step, as it would otherwise gain nothing by waiting.
  */
 function findHarmful(
   phase: readonly WriteStep[],
@@ -106,7 +110,7 @@ function findHarmful(
   return harmful;
 }
 
-/** Returns the test whether one of `later` must not be made before one of `steps`. */
+/** Returns a test for the steps in `later` that must wait for one of `steps`. */
 function dependenceOn(
   steps: readonly WriteStep[],
   later: readonly WriteStep[],

@@ -31,7 +31,7 @@ export const HOST_KINDS: readonly string[] = [SERVICE_ENTRY, RULE, ROUTE_KIND];
 const PHASES = [
   // The new owner of a host must have all its rules, or it would change one without the others.
   "finishHandovers",
-  // An entry that selects them must not be empty for a moment.
+  // WorkloadEntries precede the entry that selects them, which must never be empty.
   "writeWorkloads",
   // A write that would be rejected must be known before those that depend on it are made.
   "dryRuns",
@@ -42,13 +42,14 @@ const PHASES = [
   "createFurtherPorts",
   // Routes refer to hosts and subsets, so they come after them, and go before them.
   "writeRoutes",
-  // An heir that edits its copy before it has the entry loses the host, and deletes its rules.
+  // An entry passes to a site with an identical one early. If that site edited its own version
+  // first, it would lose the host and delete its rules.
   "passEntries",
   "deleteRoutes",
   // An entry whose deletion fails still gets requests, which need its rule.
   "deleteEntries",
   "deleteOthers",
-  // An heir that still saw the objects that it has lost to would delete such a rule at once.
+  // If the rule's next owner still saw this site's objects, it would delete the rule at once.
   "passLostRules",
   "deleteWorkloads",
   ...POLICY_PHASES.slice(POLICY_PHASES.indexOf("endAllowances")),

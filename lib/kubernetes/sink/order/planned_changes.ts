@@ -1,7 +1,7 @@
 /**
  * A planned write or deletion may be refused, held by the guard, delayed or failing. This lists
- * each change of a plan with its next request or the cause of its block, as the input for
- * `resolve`. No I/O.
+ * each change of a plan with its next request to the API server, or the cause that blocks it. No
+ * I/O.
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -98,7 +98,7 @@ export function failureOf(
   return { ...problem ? blockCauseOf(problem) : UNCONFIRMED, waitsFor: keyOf(entryOf(step)) };
 }
 
-/** The writes of both halves are tested first, so that a rejected one changes nothing. */
+/** Returns a dry run of the step until one passes, and then the write that must precede it. */
 function prepare(
   step: WriteStep,
   preparation: WriteStep | undefined,

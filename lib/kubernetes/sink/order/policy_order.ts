@@ -62,9 +62,12 @@ export function policyPhaseOf(change: ClusterChange): typeof POLICY_PHASES[numbe
   return after.rules.isSubsetOf(before.rules) ? "denyLess" : "denyMore";
 }
 
-/** A denial that gains and loses rules must be written both first and last. */
+/** Writes a DENY policy that gains and loses rules twice: first with the old rules kept. */
 export class PolicyUnions {
-  /** The live digest that each policy has widened. It widens no other, as a webhook may change rules. */
+  /**
+   * For each wanted policy, the digest of the live version whose rules it has kept. It keeps those
+   * of no later version, because a webhook may change rules.
+   */
   readonly #widened = new WeakMap<Resource, string>();
 
   /** Returns the batch, in which such a write keeps the old rules if `changes` have a further policy. */

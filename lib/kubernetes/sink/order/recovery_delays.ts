@@ -1,9 +1,10 @@
 /**
- * After an outage of the API server, istiod resumes its watch of each kind at another time. It may
- * then see a route without its subsets, or an entry without its WorkloadEntries. Does no I/O.
+ * After an outage of the API server, istiod resumes its watch of each kind at a different time. It
+ * may then see a route without its subsets, or an entry without its WorkloadEntries. This decides
+ * which changes wait until that period, the "recovery", is over. No I/O.
  *
- * A change waits only if the served version sends requests where the new one would too. Any other may
- * be a repair, and nothing tells whether istiod is really behind.
+ * A change waits only if the served version sends requests where the new one would too. Any other
+ * change may be a repair, and nothing tells whether istiod is really behind.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
@@ -31,7 +32,6 @@ const RECOVERING: BlockCause = {
 /** The fields that decide which clients reach a service, and how. */
 const REACH_FIELDS = ["resolution", "location", "addresses", "exportTo", "subjectAltNames"];
 
-/** Decides which changes of one owner wait for the end of a recovery. */
 export class RecoveryDelays {
   readonly #objects: ObjectIndex;
   readonly #owner: string;
@@ -80,7 +80,7 @@ export class RecoveryDelays {
       );
   }
 
-  /** Whether a split gains a new subset, and keeps all that it has. */
+  /** Whether a route to subsets gains one that is new since the outage, and keeps all others. */
   #extendsSplit(change: ClusterChange): boolean {
     const references = withReferences(change);
     const isSplit = subsetsAmong(references.before?.needs ?? []).length > 0;

@@ -1,6 +1,6 @@
 /**
- * If one change of a plan is blocked, those that depend on it must wait too. This asks `resolve`
- * which they are, and returns the requests that can be sent, and the blocks to report. No I/O.
+ * If one change of a plan is blocked, the changes that depend on it must wait too. This finds them,
+ * and returns the requests (steps) that can be sent and the blocks to report. No I/O.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
@@ -17,7 +17,7 @@ import type { StepsInput } from "./steps_input.ts";
 import { entryOf, withoutEarlyWrites } from "../workloads/early_writes.ts";
 
 export interface ResolvedSteps {
-  /** The changes that pass, further attempts at blocked ones, and the endpoints of kept entries. */
+  /** The changes that pass, retries of blocked ones, and new endpoints for blocked entries. */
   readonly steps: readonly WriteStep[];
   /** The steps of generated WorkloadEntries that need not wait. */
   readonly generated: readonly WriteStep[];
@@ -91,7 +91,8 @@ function areIndependent(planned: readonly Planned[]): boolean {
 
 /**
  * Returns the keys of the new entries that await their WorkloadEntries, but would wait for another
- * change too. A shared entry selects these at once, so they would be half of a rename.
+ * change too. A shared entry would select those WorkloadEntries at once, and so apply half of a
+ * rename.
  */
 function stalledRenames(
   changes: readonly PlannedChange[],
@@ -146,7 +147,7 @@ function retriesOf({ waiting, dependences }: Decision): WriteStep[] {
 function report(
   { input, waiting, kept, dependences }: Decision,
 ): Pick<ResolvedSteps, "blocked" | "problems"> {
-  // A confirmation would not remove the old half of a refused rename, so it shows that cause.
+  // Confirming a hold would not remove the old object of a refused rename, so report the refusal.
   const apartFromHold = input.review.hold &&
     dependences.block(({ cause }) => cause?.code === "held" ? undefined : cause);
   const blocked: BlockedObject[] = [];

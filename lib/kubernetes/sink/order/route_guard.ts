@@ -1,7 +1,7 @@
 /**
- * One owner's write can break a route in the cluster, also one of another site. This chooses each
- * batch of requests so that none does: it reorders them, lets a rule wait for the other site, or
- * first deletes a route that has lost its host.
+ * One owner's write can break a route in the cluster, even another site's route. This chooses each
+ * batch of requests so that no route breaks: it reorders the requests, lets a rule wait for the
+ * other site, or first deletes a route whose site loses the host.
  */
 import {
   type BlockedObject,
@@ -31,7 +31,7 @@ export interface GuardedWork {
   readonly blocked: readonly BlockedObject[];
   /** When the first of those waits ends. */
   readonly due: number;
-  /** Whether other owners have changed the entries or rules around a rule of `batch` since then. */
+  /** Whether other owners have changed the objects for a rule's hosts since `batch` was chosen. */
   readonly isOutdated: (object: ObjectName) => boolean;
 }
 
@@ -96,14 +96,19 @@ export class RouteGuard implements Disposable {
     this.#cluster.readers.delete(this.#onChange);
   }
 
-  /** The changes that belong with a failed write wait for it, so it is tested if it needs them. */
+  /**
+   * Turns a retry into a dry run if it would break a route without the changes that wait for it.
+   */
   #retryOf(step: WriteStep, routes: LiveRoutes): WriteStep {
     const { retries, tested } = this.#progress;
     const isUntested = step.resource && !tested.has(step.resource) && retries.hasFailed(step);
     return isUntested && routes.breaks([step]) ? { ...step, isDryRun: true } : step;
   }
 
-  /** A write removes the forfeited routes that it would break. It is tested first, as it may fail. */
+  /**
+   * Makes a write first delete the routes that it would break, if their owners lose the right to
+   * them. Such a write gets a dry run first, because it may fail.
+   */
   #evicting(
     step: WriteStep,
     orphans: readonly LiveObject[],

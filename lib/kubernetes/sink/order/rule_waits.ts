@@ -1,7 +1,7 @@
 /**
- * A DestinationRule may drop a subset to which another owner still routes, or another owner's write
- * may just have deleted a route. The change of such a rule waits for that owner, and this times the
- * wait. No I/O or clock.
+ * Two changes wait for another owner: a DestinationRule that drops a subset to which that owner
+ * still routes, and the rewrite of a route that the other owner may just have deleted on purpose.
+ * This times those waits. No I/O or clock.
  */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
@@ -13,7 +13,7 @@ import { deleteStep, type WriteStep, writeStep } from "../plan/step.ts";
 
 /** The other owner may be offline, or wait for the change itself, so every wait has an end. */
 export class RuleWaits {
-  /** By key. An end stays while its change is wanted, so the stages of a change count towards it. */
+  /** When each wait ends, by key. The time stays while the change is wanted, across its stages. */
   #ends: ReadonlyMap<string, number> = new Map();
   /** The keys of the routes that another site may evict, as of the last plan. */
   #evictable: ReadonlySet<string> = new Set();
@@ -55,9 +55,9 @@ function ruleChangesOf({ writes, orphans, displaced }: ClusterPlan): WriteStep[]
 }
 
 /**
- * Returns the routes that another site may delete. Only a source with offers can lose a host or a
- * name to another. The owner of an identical route passes it on, and deletes it only if the source
- * is about to lose.
+ * Returns the routes that another site may delete. Only a source with `offers` in its Lease can
+ * lose a host or a name to another. An identical route of another site counts too: that site
+ * normally passes it on, but deletes it if this source is about to lose.
  */
 function evictableIn({ offers, owned, copies, orphans, displaced }: ClusterPlan): Set<string> {
   if (!offers?.size) return new Set();

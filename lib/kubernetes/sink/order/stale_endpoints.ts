@@ -80,7 +80,7 @@ class Entries {
     return served;
   }
 
-  /** An heir's WorkloadEntries have its own name for the entry. */
+  /** A site that has inherited an entry annotates its WorkloadEntries with its own name for it. */
   #inheritedWith(entry: LiveObject | undefined): LiveObject[] {
     if (entry === undefined || !selectsGenerated(entry)) return [];
     const { objects, owner } = this.#view;

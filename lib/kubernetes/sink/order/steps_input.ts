@@ -18,7 +18,7 @@ export interface Review {
   readonly removable: readonly LiveObject[];
   /** The orphans to delete even if they depend on a blocked change, which their source controls. */
   readonly withdrawn?: readonly LiveObject[];
-  /** The reasons why the others stay. */
+  /** The reasons why the other orphans stay. */
   readonly problems: readonly SinkProblem[];
 }
 

@@ -1,21 +1,21 @@
 /**
- * A site may remove an object that other sites still serve or have sent too. A departure then
+ * A site may remove an object that other sites still serve or have sent too. A "departure" then
  * replaces the deletion: the object is relabelled for another site, or only this site's endpoints
- * go.
+ * go. This file has the type of a departure, and builds the patch that relabels an object.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel } from "../live/objects.ts";
 
 /**
- * The annotation of an entry that has changed hands. It lists the rules that pass with it, so that
- * the cluster alone tells how to finish. Commas separate them, and each is `KIND NAME UID`.
+ * The annotation of an entry that has passed to another site. It lists the rules that pass with the
+ * entry, so that any replica can finish the handover. Commas separate items of `KIND NAME UID`.
  */
 const HANDOVER_KEY = "pinnace/handover";
 
 /** Takes the place of deleting an object that other sites serve or have sent too. */
 export interface Departure {
-  /** The site that gets the entry and its rules. Absent if the one that leaves does not own them. */
+  /** The site that gets the entry and its rules. Absent if the leaving site does not own them. */
   readonly successor?: string;
   /** The entry, unless it has passed already, and then its rules. */
   readonly handedOver: readonly LiveObject[];

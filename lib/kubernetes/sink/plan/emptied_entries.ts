@@ -1,6 +1,7 @@
 /**
- * Up to 1.29, Istio keeps routing to an entry that loses all inline endpoints, unless something else
- * in it changes too. See `serviceEntryHandler` in
+ * Up to 1.29, Istio keeps routing to an entry that loses all inline endpoints, unless something
+ * else in the entry changes too. This provides a label to change with such a write. See
+ * `serviceEntryHandler` in
  * https://github.com/istio/istio/blob/1.29.6/pilot/pkg/serviceregistry/serviceentry/controller.go
  */
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

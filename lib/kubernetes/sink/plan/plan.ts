@@ -1,4 +1,7 @@
-/** Compares the resources of one owner with the cluster. Does no I/O. */
+/**
+ * Compares one owner's desired objects with the live ones in the cluster. The result is a plan: the
+ * objects to write, to delete and to refuse. Does no I/O.
+ */
 import { withEitherExport } from "../../../core/snapshot/default_export.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { type Scope, SERVICE } from "../../api/resources.ts";
@@ -42,8 +45,8 @@ export interface Write {
 }
 
 /**
- * A write that is not attempted. `live` is its kept version: the owner's object, or a rule of another
- * source of which the owner had a copy.
+ * A write that is not attempted. `live` is the version that stays served: the owner's object, or
+ * another source's rule that was identical to the owner's.
  */
 export interface RefusedWrite extends Write {
   /** Absent if its scope cannot be watched. */
@@ -54,7 +57,7 @@ export interface RefusedWrite extends Write {
 export interface ClusterPlan {
   readonly writes: readonly Write[];
   readonly refused: readonly RefusedWrite[];
-  /** Writes that would only remove the mark of a hold. */
+  /** Writes that would only remove the annotation of an object that was created during a hold. */
   readonly marked: readonly Write[];
   /** The owner's objects that are no longer desired. */
   readonly orphans: readonly LiveObject[];
@@ -62,7 +65,9 @@ export interface ClusterPlan {
   readonly displaced: readonly LiveObject[];
   /** The objects of other sources that are identical to desired ones. */
   readonly copies: readonly LiveObject[];
-  /** On a replica, the marks that the owner's Lease is to have, the most important first. */
+  /**
+   * On a replica, the hashes that the owner's Lease is to show other sites, most important first.
+   */
   readonly offers?: ReadonlySet<string>;
   /** On a replica, whether a write waits for a source whose Lease may expire without an event. */
   readonly awaitsOtherSites?: boolean;
@@ -72,14 +77,14 @@ export interface ClusterPlan {
   readonly departures?: ReadonlyMap<LiveObject, Departure>;
   /** On a replica, the entry of another owner for each displaced rule of a host. */
   readonly evictedBy?: ReadonlyMap<LiveObject, LiveObject>;
-  /** All objects of the owner, with its memberships. */
+  /** All objects of the owner, and the other owners' entries to which it adds endpoints. */
   readonly owned: readonly LiveObject[];
   /** The hosts of all desired entries. */
   readonly hosts: ReadonlySet<string>;
   readonly problems: readonly SinkProblem[];
 }
 
-/** An owner's part in an entry of another owner. */
+/** Another owner's entry to which this owner adds endpoints. */
 export interface Membership {
   readonly entry: LiveObject;
   /** The entry under this owner's name for it. The guard, grants and blocks treat it as its own. */
@@ -109,7 +114,9 @@ export interface PlanInput extends ConflictInput {
   readonly isStage?: boolean | undefined;
   /** By key, the wanted objects of the running stages. */
   readonly stagedGoals?: ReadonlyMap<string, Resource> | undefined;
-  /** By name, the forms with `resolution: DNS` of those of them that lose their localities in it. */
+  /**
+   * By name, the `resolution: DNS` form of each entry in `resolvedAtSite` that loses localities.
+   */
   readonly dnsForms?: ReadonlyMap<string, Resource> | undefined;
 }
 

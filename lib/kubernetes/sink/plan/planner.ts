@@ -1,4 +1,7 @@
-/** Makes the plans of one owner: applies its grants, shapes its entries, and compares. No I/O. */
+/**
+ * Plans the writes and deletions for one owner: applies its grants, chooses between inline
+ * endpoints and WorkloadEntries, and compares the result with the cluster. No I/O.
+ */
 import { shortHostDomain } from "../../../base/model/full_host.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import type { Scope } from "../../api/resources.ts";
@@ -35,7 +38,7 @@ export interface PlannerOptions extends Pick<PlanInput, "owner" | "mayWrite"> {
   readonly cluster: Cluster;
   readonly settings: () => Pick<Settings, "defaults" | "receive" | "push">;
   readonly isJudged?: MeshNetwork["isJudged"];
-  /** Returns one while the owner's endpoints are merged with those of other owners. */
+  /** Returns undefined unless the owner's endpoints are merged with those of other owners. */
   readonly sitePlanner?: () => SitePlanner | undefined;
   /** Set if the owner is one of a receiver's sources. */
   readonly rivals?: Rivals;
@@ -53,9 +56,11 @@ export interface OwnerPlan extends Pick<StepsInput, "plan" | "workloads"> {
   readonly tolerated: readonly BlockedObject[];
   /** The verdict of the grants, if any source has restrictions. */
   readonly confinement: Confinement | undefined;
-  /** Whether it has a problem that can end without a change of what it has read. */
+  /**
+   * Whether the plan has a problem that can end without a change of any object that it has read.
+   */
   readonly needsRecheck: boolean;
-  /** The keys of its lookups. An object that none of them finds cannot change the plan. */
+  /** The index keys that the plan has read. An object with none of them cannot change the plan. */
   readonly reads: ReadonlySet<string>;
   /** Whether a change of an object that it has read can change the plan. */
   readonly dependsOn: (live: LiveObject) => boolean;
@@ -173,14 +178,14 @@ export class Planner {
       needsRecheck: hasRefusals || shaped.problems.length > 0 || site?.needsRecheck === true ||
         result.awaitsOtherSites === true,
       reads,
-      // Or each edit at one site of a shared host would cost a plan at all the others.
+      // Otherwise each edit at one site of a shared host would cost a plan at all the others.
       dependsOn: (live) =>
         site === undefined || grouped.readsOthers || live.owner === label || !isGenerated(live) ||
         site.dependsOn(live),
     };
   }
 
-  /** Only a comparison shows which entries give way to another source, so it then repeats. */
+  /** Only a comparison shows which entries give way to another source. It repeats without them. */
   *#compare<Input extends ShapeInput>(
     input: Input,
     sites: SitePlanner | undefined,
@@ -213,7 +218,10 @@ export class Planner {
   }
 }
 
-/** Without its refusal, a withdrawn object is an orphan. Once it is deleted, the refusal returns. */
+/**
+ * Drops the refusals of live objects that the owner may no longer have, so that the plan deletes
+ * them. Once such an object is deleted, its refusal returns.
+ */
 function refusalsToKeep(
   { refused, isWithdrawn }: DesiredState,
   objects: PlanInput["objects"],

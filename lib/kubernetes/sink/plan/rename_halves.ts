@@ -1,7 +1,8 @@
 /**
- * Makes two entries safe beside each other while a host passes between them, as in a rename. istiod
- * joins the endpoints of both in one cluster, which Envoy rejects if it is round-robin and has
- * several, or if their weights overflow. The old half is therefore prepared first. Does no I/O.
+ * In a rename, a host passes from one entry (the old half) to another (the new half), and both
+ * exist for a moment. istiod joins their endpoints in one Envoy cluster. Envoy rejects it if it is
+ * `DNS_ROUND_ROBIN` with several addresses, or if the weights overflow. This finds such pairs, and
+ * returns a write that makes the old half safe first. Does no I/O.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { renderResource } from "../../../core/convert/render.ts";

@@ -1,5 +1,6 @@
 /**
- * Handles siblings: the entries of one owner that share a host in a namespace. Does no I/O.
+ * Siblings are entries of one owner that share a host in a namespace. This keeps their endpoints
+ * inline where it can, and otherwise hides all but one sibling from sidecars. Does no I/O.
  *
  * istiod gives a sidecar the ports of all of them only if their selectors and labels are equal.
  * Otherwise it takes the oldest, or any of those from one second, anew for each push. See
@@ -60,9 +61,9 @@ export function liveSiblingsOf(
 }
 
 /**
- * Whether a sibling keeps an entry from getting a selector. One in the cluster counts too, because
- * its change or removal may be blocked. A host that has WorkloadEntries keeps them, as ambient mode
- * and other sites may rely on those. `owner` is a value of the owner label.
+ * Whether a sibling keeps an entry from getting a selector. A sibling in the cluster counts too,
+ * because its change or removal may be blocked. A host that has WorkloadEntries keeps them, as
+ * ambient mode and other sites may rely on them. `owner` is a value of the owner label.
  */
 export function staysInline(
   entry: Resource,

@@ -1,6 +1,6 @@
 /**
- * On a replica, the plan for one source must take the other sources into account. These are the
- * interfaces through which the planner asks `replica/sharing/` for that.
+ * On a replica, the plan of one source's writes must take the other sources into account. The
+ * planner does so through these interfaces, which `replica/sharing/` implements.
  */
 import type { BlockedObject } from "../../../base/model/blocks.ts";
 import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
@@ -23,10 +23,10 @@ export interface SitePlan {
   readonly results: {
     /** The entries that have been accepted without some of their endpoints. */
     readonly blocked: readonly BlockedObject[];
-    /** The marks of the changes that the site wants for other owners' entries. */
+    /** Hashes of the changes that the site wants for other owners' entries. */
     readonly votes: readonly string[];
   };
-  /** Whether it can change without a change of any object. */
+  /** Whether the plan can change without a change of any object. */
   readonly needsRecheck: boolean;
   /** Whether a change of another site's rule or endpoint can change the plan. */
   readonly dependsOn: (live: LiveObject) => boolean;

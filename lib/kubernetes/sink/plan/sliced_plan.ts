@@ -1,4 +1,4 @@
-/** Makes a large plan without stopping the thread, which also carries tunnels. */
+/** Computes a large plan of writes with pauses, because the same thread also carries tunnels. */
 import { runToCompletion } from "../../../base/util/run_to_completion.ts";
 import type { Cluster } from "../live/cluster.ts";
 import type { LiveObject } from "../live/objects.ts";
@@ -7,7 +7,7 @@ import type { OwnerPlan } from "./planner.ts";
 /** The steps between two pauses. Most steps concern one object. */
 export const STEPS_PER_SLICE = 200;
 
-/** After this many outdated plans, one is made without a pause. They have filled its caches. */
+/** After this many outdated plans, one is made without a pause. Their caches make it quick. */
 const MAX_SLICED_ATTEMPTS = 3;
 
 /** A plan must see one state of the cluster, so it starts over if a pause changes what it reads. */

@@ -1,4 +1,6 @@
-/** One request to the API server, and the record of earlier ones. */
+/**
+ * The types of a step, which is one request to the API server, and of the results of earlier steps.
+ */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Departure } from "./departure.ts";
 import { isCreatedDuringHold, isGone, type LiveObject } from "../live/objects.ts";
@@ -9,9 +11,9 @@ import { Retries } from "../write/retries.ts";
 /** One request. It writes `endpoints` if they are set, or else `resource`, or else deletes `live`. */
 export interface WriteStep extends PhasedStep {
   readonly isDuringHold?: boolean;
-  /** Set if a generated WorkloadEntry shows what a blocked site offers, so it needs no entry. */
+  /** Set if a generated WorkloadEntry shows a blocked site's wish to join, and needs no entry. */
   readonly isOffer?: boolean;
-  /** Set on an offer if nothing else blocks its entry, which is the new half of a rename. */
+  /** Set with `isOffer` if nothing else blocks the entry, which is the new object of a rename. */
   readonly isAwaited?: boolean;
   /** Set on the deletion of an entry that stays for other sites. */
   readonly departure?: Departure | undefined;
@@ -28,7 +30,7 @@ export interface StepHistory {
   readonly running: ReadonlyMap<string, WriteStep>;
   /** The resources that have passed a dry run. */
   readonly tested: Pick<WeakSet<Resource>, "has">;
-  /** The digest of an entry that the endpoints of this resource do not change, as a webhook undoes them. */
+  /** The digest of an entry whose update with this resource's endpoints a webhook has undone. */
   readonly unchangedBy: Pick<WeakMap<Resource, string>, "get">;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Prepares objects that swap their hosts. Whichever is written first leaves a host without its entry
- * or rule, so each first gets a copy under a temporary name. Later plans find that among the objects
- * to delete, and deletions follow the writes. Does no I/O.
+ * Two or more objects may swap their hosts in one edit. Whichever is written first would leave a
+ * host without its entry or rule. This finds such swaps, and first writes a copy of each object
+ * under a temporary name. A later plan deletes the copies, after the swap's writes. Does no I/O.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
@@ -18,7 +18,10 @@ import type { Retries } from "../write/retries.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
 import { type WriteStep, writeStep } from "./step.ts";
 
-/** Maps each step of a swap that lacks a copy to the write of its own, or to undefined if it has it. */
+/**
+ * For each swap that still needs a copy, maps each update to the write that copies its object. An
+ * update whose copy exists or cannot be made maps to undefined, and waits.
+ */
 export function findSwaps(
   steps: readonly WriteStep[],
   objects: ObjectIndex,
@@ -70,8 +73,9 @@ function copyOf(step: WriteStep, objects: ObjectIndex, retries: Retries): WriteS
 }
 
 /**
- * An entry takes its generated WorkloadEntries in. It has no copy if other sites have some, or if
- * Envoy could not add up the weights of both.
+ * Returns the content of a copy, with an entry's generated WorkloadEntries as inline endpoints.
+ * Returns undefined if other sites have endpoints in the entry, or if doubled weights would
+ * overflow.
  */
 function contentOf(live: LiveObject, objects: ObjectIndex): Resource | undefined {
   const spec = JSON.parse(live.spec);

@@ -1,7 +1,6 @@
 /**
- * An edit that changes a route is applied in stages, so that no request fails. These helpers read a
- * plan of writes for that: which changes may need stages, which are blocked, and what a stage may
- * delete. No I/O.
+ * An edit that changes a route is applied in stages, so that no request fails. These helpers tell
+ * which changes of a plan may need stages, which are blocked, and what a stage may delete. No I/O.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
@@ -24,8 +23,8 @@ export function writesOf({ plan, workloads }: OwnerPlan): Map<string, WriteStep[
 }
 
 /**
- * Returns the objects that a plan would delete. Those that pass to another site do not count, except
- * a route that the owner replaces: the heir could change it before the switch.
+ * Returns the objects that a plan would delete. An object that passes to another site does not
+ * count, except a route that the owner replaces: the other site could change it before the switch.
  */
 export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectName[] {
   if (!plan.departures?.size) return [...removable];
@@ -86,8 +85,9 @@ export function lastingBlocks(
 }
 
 /**
- * Applies the review of the wanted state to the plan of a stage. `free` are the keys of the objects
- * that stages replace. One may go for a while, if its name is to pass to another host.
+ * Applies the guard's review of the wanted state to the plan of a stage. `free` are the keys of the
+ * objects that stages replace. Such an object may be deleted for a while, if its name is to pass to
+ * another host.
  */
 export function reviewOfStage(
   review: Review,
@@ -98,7 +98,7 @@ export function reviewOfStage(
   return { ...review, removable: orphans.filter((live) => removable.has(keyOf(live))) };
 }
 
-/** Limits the objects that a stage passes to other sources to those that the goal passes too. */
+/** Lets a stage pass an object to another source only if the plan of the wanted state does too. */
 export function withHeirsOf(goal: OwnerPlan, stage: OwnerPlan): OwnerPlan {
   const passing = new Set(goal.plan.departures?.keys().map(keyOf));
   const departures = new Map(

@@ -1,8 +1,8 @@
 /**
  * istiod may get a route before its subsets, so an edit that changes a route is written to the
  * cluster in stages. This finds the running stages of one owner, and puts their objects in place of
- * the wanted ones, which the guard and the grants have judged by then. If the cluster refuses a
- * stage, the edit continues without stages. No I/O.
+ * the wanted ones. The guard and the grants have already judged the wanted objects. If the cluster
+ * refuses a stage, the edit continues without stages. No I/O.
  */
 import { type BlockCode, type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import {
@@ -28,7 +28,7 @@ export interface StagedGroup {
 /** If the cluster refuses a stage for one of these causes, the edit continues without stages. */
 const REFUSALS: readonly (BlockCode | undefined)[] = ["rejected", "conflict", "unsupported"];
 
-/** Far more than an edit needs. Each has new versions, so no backoff would slow a loop of stages. */
+/** Stops an endless loop of stages, which no backoff would slow. An edit needs far fewer. */
 const MAX_STAGES = 40;
 
 export class ClusterStages {
@@ -122,8 +122,8 @@ export class ClusterStages {
   }
 
   /**
-   * Takes note of the stages that are served or refused, given their plan and its blocks. Returns
-   * whether {@link find} must be repeated for that.
+   * Records which stages the cluster serves or refuses, given their plan and its blocks. Returns
+   * whether {@link find} must be repeated as a result.
    */
   *learn(
     staged: readonly StagedGroup[],
@@ -172,7 +172,9 @@ export function* withStages(
   return yield* withReplacements(desired, [...replacements.values()]);
 }
 
-/** Lists what the stages keep back. If a write of a stage fails, the rest waits for that. */
+/**
+ * Lists the changes that wait for a stage. If a write of the stage fails, they report its cause.
+ */
 export function* blocksOfStages(
   staged: readonly StagedGroup[],
   blocked: readonly BlockedObject[],

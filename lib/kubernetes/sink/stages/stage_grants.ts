@@ -18,7 +18,7 @@ export function stageGrantsOf(grantsOf: GrantsOf): GrantsOf {
   };
 }
 
-/** Keeps the room of a stage from the objects that the plan of the wanted state has refused. */
+/** Keeps the refusals of the wanted state's plan, so that a stage's larger quota lifts none. */
 export function withinGoal(stage: Confinement, goal: Confinement | undefined): Confinement {
   if (goal === undefined) return stage;
   const refused = new Map([...stage.refused, ...goal.refused]);

@@ -1,7 +1,6 @@
 /**
- * An edit that changes a route reaches the cluster in stages. This chooses an owner's next
- * requests: those for the current stages if any are running, and otherwise those for its wanted
- * state.
+ * An edit that changes a route reaches the cluster in stages. This chooses an owner's next requests
+ * to the API server: for the current stages if any are running, and otherwise for the wanted state.
  */
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -33,12 +32,12 @@ export interface WorkInput extends Omit<Goal, "blocked" | "passing"> {
 /** The running stages, and what their plan needs. */
 interface Found {
   readonly staged: readonly StagedGroup[];
-  /** The dry runs that must precede them. */
+  /** The dry runs that must precede the stages. */
   readonly tests: readonly WriteStep[];
   /** The desired objects, with those of the stages. */
   readonly collections: Collections;
   readonly stagedHosts: ReadonlySet<string>;
-  /** The keys of the objects that they may replace. */
+  /** The keys of the objects that the stages may replace. */
   readonly free: readonly string[];
 }
 
@@ -144,7 +143,7 @@ function changesOf({ planned, review }: WorkInput): ClusterChange[] {
   return [...planned.plan.writes, ...removals];
 }
 
-/** The cluster keeps the stage of an object whose next version is refused, so that keeps its goal. */
+/** An object whose next version is refused stays in its stage, so it keeps its earlier goal. */
 function goalsOf(
   staged: readonly StagedGroup[],
   { plan: { refused } }: OwnerPlan,

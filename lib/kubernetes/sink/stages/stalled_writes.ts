@@ -1,7 +1,7 @@
 /**
- * The cluster may keep failing a write that is part of a staged edit. This then blocks the object's
- * wanted change for that cause, so that its service still gets endpoints. A dry run of the write
- * tells when the stages can continue. No I/O.
+ * The cluster may keep failing a write that is part of a staged edit. This then reports the
+ * object's wanted change as blocked by that failure, because a blocked service still gets new
+ * endpoints. Dry runs of the failing write tell when the stages can continue. No I/O.
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
@@ -52,7 +52,9 @@ export class StalledWrites {
     };
   }
 
-  /** Forgets the writes that have passed a dry run, and those whose wanted change is another now. */
+  /**
+   * Forgets the writes that have passed a dry run, or whose object's wanted version has changed.
+   */
   follow(changes: () => readonly ClusterChange[]): void {
     if (this.#byKey.size === 0) return;
     const wanted = byKey(changes());
@@ -68,8 +70,8 @@ export class StalledWrites {
   }
 
   /**
-   * Takes note of those of a stage's `writes` that keep failing. Returns whether there is a new one.
-   * An object that only the stage changes blocks the routes among its `groups`.
+   * Records the `writes` of a stage that keep failing, and returns whether any is new. If only the
+   * stage changes the object, its failure blocks the routes of its group instead.
    */
   add(
     writes: readonly Write[],

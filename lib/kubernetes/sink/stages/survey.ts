@@ -1,7 +1,7 @@
 /**
- * The objects that a route connects go through the stages of an edit together. This collects such a
- * group from a plan, with the served and the wanted version of each. Blocked ones count as
- * unchanged. No I/O.
+ * An edit that changes a route is written in stages, and the objects that the route connects go
+ * through them together. This collects such a group, with the served and the wanted version of each
+ * object. A blocked object counts as unchanged. No I/O.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { Surroundings } from "../../../core/safety/stages/edit.ts";
@@ -30,7 +30,9 @@ export interface Goal {
   /** An entry may pass although it is blocked, as when it is written inline for lack of WorkloadEntries. */
   readonly passing: () => readonly ObjectName[];
   readonly hasFailed: (step: WriteStep) => boolean;
-  /** Set while the sink recovers from an outage, in which it wrote nothing: when that ends. */
+  /**
+   * When the recovery from an outage ends, if one is running. The sink wrote nothing in the outage.
+   */
   readonly recoversAt: number | undefined;
   /** Whether a live object must go at once, because its source may no longer have it. */
   readonly isWithdrawn: (object: ObjectName) => boolean;
@@ -45,7 +47,7 @@ export interface ClusterGroup
   readonly keys: readonly string[];
   /** The objects that a stage may replace, by key. Each has the state of its live version. */
   readonly free: ReadonlyMap<string, ObjectName & { readonly state: string }>;
-  /** The writes of the wanted versions of those. */
+  /** The writes of the wanted versions of the `free` objects. */
   readonly writes: readonly WriteStep[];
 }
 
@@ -135,7 +137,7 @@ export class Survey {
     const wanted = versions.wanted && { kind, resource: versions.wanted };
     const isBlocked = this.blocks.has(key) && !this.#passing.has(key);
     const isChanging = this.#writes.has(key) || this.#removals.has(key) || this.#displaced.has(key);
-    // Without a live version of its own, an identical object of another site serves for it.
+    // If the owner has no live version, another site's identical object is served instead.
     if (wanted && !isBlocked && !isChanging) return { served: wanted, wanted, isFree: !!live };
     const confirmed = this.#confirmed.get(key);
     const isConfirmed = confirmed?.state === this.#objects.stateOf(versions);

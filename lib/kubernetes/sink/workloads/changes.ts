@@ -1,6 +1,7 @@
 /**
- * The sink may write the endpoints of a ServiceEntry as WorkloadEntries. This compares those with
- * the cluster, and returns the writes and deletions, or the reason why they cannot be used. No I/O.
+ * The sink may write the endpoints of a ServiceEntry as WorkloadEntries. This compares the wanted
+ * WorkloadEntries with the cluster, and returns the writes and deletions, or the reason why the
+ * endpoints must stay inline. No I/O.
  */
 import { resourceNameOf, SERVICE } from "../../api/resources.ts";
 import { nameConflict, type SinkProblem } from "../findings.ts";
@@ -52,7 +53,7 @@ export function writesFor({ workloads }: Generated, input: ShapeInput): WriteSte
   );
 }
 
-/** Replicas withdraw an unhealthy site from a shared host, which it must not undo as drift. */
+/** Replicas withdraw an unhealthy site from a shared host. Its plan must not undo that as drift. */
 function staysWithdrawn({ live, resource }: Write): boolean {
   return live?.isUnhealthy === true && isWithdrawn(live) &&
     live.annotations[VERSION_KEY] === resource.version;

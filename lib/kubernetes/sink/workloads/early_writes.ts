@@ -1,4 +1,4 @@
-/** Keeps generated WorkloadEntries from preceding the write of their entry. Does no I/O. */
+/** Delays the WorkloadEntries that are generated for a new ServiceEntry while it waits. No I/O. */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ClusterChange } from "../live/blocked_objects.ts";
@@ -10,8 +10,8 @@ export function entryOf({ parent }: WriteStep): ObjectName {
 }
 
 /**
- * Leaves out the writes for the entries among `waiting` that do not exist yet. They would be of no
- * use, and the old half of a rename could select them beside its own.
+ * Leaves out the WorkloadEntry writes for the entries among `waiting` that do not exist yet. They
+ * would be of no use, and in a rename the old entry could select them beside its own.
  */
 export function withoutEarlyWrites(
   generated: readonly WriteStep[],

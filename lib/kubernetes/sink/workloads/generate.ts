@@ -151,7 +151,7 @@ function metadataOf({ name, id, site }: Parent, place: string, decoded: DecodedE
 
 function withSelector(decoded: DecodedEntry, { name, id }: Parent): Resource {
   const { entry, labels, createTime } = decoded;
-  // The mark comes and goes with instances, which must not rewrite the entry.
+  // The annotation comes and goes with a registry's instances, which must not rewrite the entry.
   const { [SHARED_ADDRESS_ANNOTATION]: _, ...annotations } = decoded.annotations;
   const workloadSelector = { labels: { [SELECTOR_KEY]: id } };
   const body = serviceEntryCodec.pack({ ...entry, endpoints: [], workloadSelector });

@@ -1,8 +1,8 @@
 /**
- * A ServiceEntry whose edit is blocked still gets new endpoints, which here are generated
- * WorkloadEntries. They are planned before it is known which changes wait, so this takes the second
- * step of `resolve` for them in advance. Its other steps later retain those that a route needs.
- * No I/O.
+ * When the edit of a ServiceEntry is blocked, its previous version stays served (the "kept entry")
+ * and still gets new endpoints. This computes those endpoints for an entry with generated
+ * WorkloadEntries, which must be planned before `resolve` decides what waits. `resolve` later
+ * retains any WorkloadEntry that a route needs. No I/O.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
@@ -40,7 +40,7 @@ export function newestVersionsOf(
   return dependencesOf(input).newestOf(withReferences(change));
 }
 
-/** Whether the new half of a rename has been written, and so is no longer among the changes. */
+/** Whether a rename's new entry has been written, and so is no longer among the changes. */
 function hasPassedHost(live: LiveObject, { objects, owner, desired }: ShapeInput): boolean {
   return live.hosts.some((host) =>
     objects.find(host).values().some((other) => {

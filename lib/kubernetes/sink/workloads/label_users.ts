@@ -1,6 +1,7 @@
 /**
  * A generated WorkloadEntry keeps only the labels that are needed, and no other service may select
- * it. This finds the labels that DestinationRules use, and the objects that would select it.
+ * it. This finds the labels that DestinationRules use, and any Service or ServiceEntry that would
+ * select such a WorkloadEntry.
  */
 import { type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";

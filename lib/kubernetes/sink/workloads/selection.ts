@@ -1,4 +1,4 @@
-/** Follows the selector between an entry and its generated WorkloadEntries. Does no I/O. */
+/** Finds the generated WorkloadEntries that a ServiceEntry selects, and the reverse. No I/O. */
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { selectorKey, WITHDRAWN, workloadsKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
@@ -14,7 +14,7 @@ export function entriesSelecting(
   return [...objects.find(key)];
 }
 
-/** Yields the generated WorkloadEntries of all sites for a definition, withdrawn ones included. */
+/** Yields all sites' generated WorkloadEntries for the selector value `id`, even withdrawn ones. */
 export function workloadsFor(
   objects: ObjectIndex,
   namespace: string,

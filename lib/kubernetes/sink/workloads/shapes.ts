@@ -4,8 +4,9 @@
  * Ambient mode identifies an inline endpoint by its address, so it keeps one per machine:
  * https://github.com/istio/istio/blob/master/pilot/pkg/serviceregistry/ambient/helpers.go
  *
- * An entry gets its selector once its WorkloadEntries exist, and loses it before they go. It is
- * inline whenever they cannot be kept right, so a failure costs only what ambient mode drops.
+ * An entry gets its selector once its WorkloadEntries exist, and loses the selector before they are
+ * deleted. If the WorkloadEntries cannot be kept current, the entry falls back to inline endpoints,
+ * so a failure costs only the endpoints that ambient mode drops.
  */
 import { type Scope, SERVICE } from "../../api/resources.ts";
 import { sharedAddress, type SinkProblem, terminating } from "../findings.ts";
@@ -69,7 +70,7 @@ const HANDWRITTEN: WorkloadObstacle = {
 export class Shapes {
   readonly #generator = new WorkloadGenerator();
 
-  /** `names` come from {@link entriesToShape}. */
+  /** Chooses the form of the entries in `names`, which have or may need WorkloadEntries. */
   *shape(names: ReadonlySet<string>, input: ShapeInput): Generator<void, Shaped> {
     const { desired, objects, clusterDomain } = input;
     this.#generator.startPlan();
@@ -118,7 +119,7 @@ export class Shapes {
       return { steps: deletesFor(existing), obstacle: isShared ? obstacle : undefined };
     }
     const versions = live && newestVersionsOf(live, refused?.resource ?? own, input);
-    // If its name passes to another service, the entry is inline until it has that one's hosts.
+    // If the entry's name passes to another service, it is inline until it has the new hosts.
     const passesName = versions?.every(({ resource }) => resource !== own) === true;
     const isKept = refused !== undefined || own === undefined || passesName;
     const served = isKept && versions?.length ? foldEntry(live!, existing) : undefined;

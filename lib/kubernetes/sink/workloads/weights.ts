@@ -1,4 +1,6 @@
-/** Keeps the weights of generated WorkloadEntries within Envoy's limit between two writes. No I/O. */
+/**
+ * Keeps the sum of WorkloadEntries' weights within Envoy's limit while old and new coexist. No I/O.
+ */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";

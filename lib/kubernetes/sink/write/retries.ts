@@ -24,8 +24,8 @@ interface Attempts {
   readonly at: number;
   readonly failure: Failure | undefined;
   /**
-   * The attempts at the target before, while both fail. A stage and its goal are tried in turn, and
-   * each would otherwise count as a first attempt for ever.
+   * The attempts at the previous target, while both targets fail. A stage and its goal are tried in
+   * turn, and each would otherwise count as a first attempt for ever.
    */
   readonly other?: Attempts | undefined;
 }

@@ -1,4 +1,7 @@
-/** Sorts steps into first attempts and repeats, and tells why one has not succeeded. No I/O. */
+/**
+ * Sorts the requests to the API server (steps) into first attempts and retries, and tells why a
+ * step has not succeeded. No I/O.
+ */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import { MAX_IN_FLIGHT } from "../../api/client.ts";
 import { blockCauseOf, type SinkProblem } from "../findings.ts";

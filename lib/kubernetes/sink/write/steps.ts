@@ -1,6 +1,6 @@
 /**
- * Turns a plan into requests to the API server (steps), leaving out the changes that must wait. It
- * also lists what remains blocked once those are done. No I/O.
+ * Turns a plan of changes into requests to the API server (steps), leaving out the changes that
+ * must wait. It also lists what remains blocked once the steps are done. No I/O.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";

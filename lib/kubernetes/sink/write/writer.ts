@@ -58,7 +58,7 @@ interface WriteOptions {
   /** https://kubernetes.io/docs/reference/using-api/api-concepts/#dry-run */
   readonly isDryRun?: boolean;
   readonly isDuringHold?: boolean;
-  /** Deleted first. Their owners would restore them if a plan came between that and the write. */
+  /** Routes to delete just before the write. Given time, their owners would restore them. */
   readonly evicts?: readonly LiveObject[];
 }
 
@@ -169,7 +169,8 @@ export class Writer {
         precondition: this.#precondition,
       }, this.#signal);
       if (isDryRun) return "tested";
-      // The entry stays until the watch reports it, so that an earlier event cannot restore it.
+      // The index keeps the object until the watch reports it, or an earlier event could restore
+      // it.
       const known = objects.get(live.kind, live.name);
       if (known?.uid === live.uid) objects.written({ ...known, isTerminating: true });
       return "deleted";
@@ -180,8 +181,8 @@ export class Writer {
   }
 
   /**
-   * Deletes a rule for another site's entry. Watches of different kinds are not ordered, so a site
-   * that inherits both can see the rule first. The entry is therefore read again.
+   * Deletes a rule because another site owns `entry`. Watches of different kinds are not ordered,
+   * so a site that inherits both can see the rule first. The entry is therefore read again.
    */
   async evict(rule: LiveObject, entry: LiveObject, isDryRun = false): Promise<DeleteResult> {
     try {
