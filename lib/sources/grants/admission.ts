@@ -1,7 +1,7 @@
 /**
- * A source may declare only what its grants allow. This is the entry point of that check, for
- * single receivers and clusters: it says which objects are refused, which served ones may stay
- * although they exceed the grants, and which must go.
+ * A source may declare only what its grants allow. `admit` is the entry point of that check, for
+ * single receivers and clusters. It says which objects are refused, which served objects may stay
+ * although they exceed the grants, and which served objects must be removed.
  */
 import { type Candidate, EndpointChanges } from "./endpoint_changes.ts";
 import type { Claims } from "./claims.ts";
@@ -27,7 +27,7 @@ export interface Admission {
   readonly evicted: readonly BlockedObject[];
   /** The served objects that would be refused if they were new. */
   readonly tolerated: readonly BlockedObject[];
-  /** Judges the endpoints that a served entry would get from a change that waits. */
+  /** Limits the endpoints that a served entry may get while its edit is blocked. */
   readonly limitsOf: KeptEntries["limitsOf"];
 }
 
@@ -77,7 +77,7 @@ function judgeAll(
     servedEntries ??= servedEntriesOf(candidates, declared, evicted);
     return rights.violations(served!, servedEntries, delegates).find(mustGo);
   };
-  // The old half of a blocked or refused rename stays, and so may its rules.
+  // If the rename of an entry is blocked or refused, the old entry stays, and so may its rules.
   const renames = new Set<string>();
   for (const candidate of inOrderOfReference(candidates)) {
     const { served, wanted, isBlocked } = candidate;
@@ -140,8 +140,9 @@ function servedEntriesOf(
 }
 
 /**
- * Entries decide which hosts the source may route, and delegates what its routes may include. Whether
- * a removed entry stays depends on the wanted ones.
+ * Puts each object after those that its check depends on. Entries decide which hosts the source may
+ * route, and delegates decide what its routes may include. Whether a removed entry stays depends on
+ * the wanted entries.
  */
 function inOrderOfReference(candidates: readonly Candidate[]): Candidate[] {
   const entries: Candidate[] = [];

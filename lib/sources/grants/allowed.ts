@@ -1,4 +1,4 @@
-/** Says what a source's grants allow, for the reason of a refusal. */
+/** Builds the part of a refusal's message that says what the source's grants do allow. */
 import { listFirst } from "../../base/util/text.ts";
 import { shortName } from "../../sites/fleet/fleet.ts";
 import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
@@ -9,7 +9,7 @@ type Granted = Partial<SourceRule>;
 /** A report has room for 400 characters of a reason. */
 const MAX_NAMED = 3;
 
-/** Words the hosts allowed in `namespace`. `domain` is the mesh's suffix for Services. */
+/** Describes the hosts allowed in `namespace`. `domain` is the mesh's suffix for Services. */
 export function allowedHosts(grants: Granted, namespace: string, domain: string): string {
   const named = grants.namespaces?.filter((one) => !one.includes("*")) ?? [];
   // Under any other domain, only the object's own namespace counts.

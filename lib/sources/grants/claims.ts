@@ -1,6 +1,6 @@
 /**
- * Grants limit how a source can affect others. This reads what they apply to from an Istio object
- * (its claims): hosts, addresses, ports, Gateways, labels and endpoints.
+ * Grants limit how a source can affect others. This file reads an Istio object's claims, which are
+ * the things that it may need a grant for: hosts, addresses, ports, Gateways, labels and endpoints.
  */
 import { compact } from "../../base/util/compact.ts";
 import { type BackendAddress, backendsOf, targetPortOf } from "../../core/snapshot/backends.ts";
@@ -47,7 +47,10 @@ export interface ClaimingSpec extends SettingSpec {
 
 export interface Claims extends ObjectName {
   readonly namespace: string;
-  /** Canonical. A ServiceEntry declares them; other kinds route them or set their policy. */
+  /**
+   * In canonical form. A ServiceEntry declares the hosts; other kinds route them or set their
+   * policy.
+   */
   readonly hosts: readonly string[];
   readonly addresses: readonly Range[];
   /** Whether its address is the one that `defaults.addresses: auto` gives it. */
@@ -70,7 +73,10 @@ export interface Claims extends ObjectName {
   readonly backends: readonly BackendAddress[];
   /** The ports of an entry's endpoints that have none of their own. */
   readonly targetPorts: readonly number[];
-  /** Absent if it has none. A function, because those of a live object are costly and rarely read. */
+  /**
+   * The values that may need the grant `fields`, or absent if there are none. It is a function
+   * because the values of a cluster's object are costly to compute and rarely read.
+   */
   readonly restricted?: (() => readonly RestrictedValue[]) | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Finds the objects of a confined source that Envoy accepts singly, but not together. */
+/**
+ * Some objects for one host are valid singly, but break Envoy or istiod together, such as two
+ * entries that spell the host in different case. This file finds such objects of a confined source.
+ */
 import { matchesAny } from "../../base/util/pattern.ts";
 import { keyOf } from "../../base/model/blocks.ts";
 import type { Claims } from "./claims.ts";
@@ -15,7 +18,7 @@ const PROBLEMS: Readonly<Record<HostSetting["topic"], string>> = {
 
 export class Disagreements {
   readonly #granted: readonly string[];
-  /** Those with a setting that is not the usual one. Most sources have none. */
+  /** The hosts with a setting that is not the usual one. Most sources have none. */
   readonly #hosts = new Set<string>();
   /** By topic and host, and then by value, the keys of the objects with that setting. */
   readonly #owners = new Map<string, Map<string, Set<string>>>();
@@ -24,8 +27,9 @@ export class Disagreements {
   #isMistaken = false;
 
   /**
-   * Served settings count from the start, so that the newcomer is refused. If `expectsChanges`,
-   * those that a change gives up do not, so that several objects can change together.
+   * The settings of served objects count from the start, so that the new object is the one refused.
+   * With `expectsChanges`, a setting that an edit gives up does not count, so that several objects
+   * can change together.
    */
   constructor(changes: readonly ClaimsChange[], grants: SourceGrants, expectsChanges: boolean) {
     this.#granted = grants.fields ?? [];

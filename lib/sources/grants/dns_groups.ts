@@ -1,7 +1,9 @@
 /**
  * DNS endpoints in several localities or networks can crash istiod
- * (`core/safety/dns_placement.ts`). This decides which are served without those: all if a rule has
- * `failoverPriority`, and otherwise the new ones of a confined source that lacks the grant.
+ * (`core/safety/dns_placement.ts`). This file decides which endpoints are served without their
+ * locality and network (their placement). If a DestinationRule has `failoverPriority`, that is all
+ * endpoints of the host. Otherwise it is the new endpoints of a confined source that lacks the
+ * grant for placements.
  */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -17,7 +19,7 @@ import {
   placementOf,
 } from "../../core/safety/dns_placement.ts";
 
-/** The DNS endpoints that can end up in one cluster, of all entries and sources. */
+/** The DNS endpoints that can end up in one Envoy cluster, from all entries and sources. */
 export interface DnsCluster<Endpoint> {
   readonly wanted: readonly Endpoint[];
   readonly served: readonly DnsEndpoint[];

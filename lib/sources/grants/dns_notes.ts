@@ -1,6 +1,7 @@
 /**
- * DNS endpoints may be served without their localities, or a rule without `failoverPriority`, to
- * keep istiod from crashing. These are the messages that tell the source and the operator so.
+ * DNS endpoints may be served without their localities, or a DestinationRule without
+ * `failoverPriority`, to keep istiod from crashing. This file builds the messages that tell the
+ * source and the operator what was left out.
  */
 import { listFirst, plural, truncate } from "../../base/util/text.ts";
 import type { AlteredObject, BlockedObject } from "../../base/model/blocks.ts";

@@ -1,7 +1,8 @@
 /**
- * A host such as `a.b.shop.svc.cluster.local` needs a grant, but 0.3.0 served it without one, and
- * such a host keeps getting endpoints. One whose grant was withdrawn must not. To tell the two
- * apart, this remembers the grants that a source has had.
+ * A host such as `a.b.shop.svc.cluster.local` needs a grant, but release 0.3.0 served it without
+ * one. A host that is served for that reason keeps getting endpoints, whereas a host whose grant
+ * was revoked must not. To tell the two apart, this file remembers the host grants that a source
+ * has had.
  */
 import type { SourceGrants } from "./rights.ts";
 
@@ -18,7 +19,9 @@ export function rememberHosts(
   return [...earlier.filter((host) => !added.includes(host)), ...added].slice(-MAX_REMEMBERED);
 }
 
-/** The hosts that are still granted make no difference. */
+/**
+ * Adds the remembered hosts to the revoked ones. Listing a host that is still granted does no harm.
+ */
 export function withEarlierHosts(grants: SourceGrants, hosts: readonly string[]): SourceGrants {
   if (hosts.length === 0) return grants;
   return { ...grants, withdrawnHosts: [...grants.withdrawnHosts ?? [], ...hosts] };

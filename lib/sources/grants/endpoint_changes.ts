@@ -1,6 +1,7 @@
 /**
- * A served object may have endpoints that its source's grants no longer allow. It keeps those, but
- * this refuses a change that adds another, or that redirects a host whose grant was withdrawn.
+ * After a source's grants are narrowed, a served object may have endpoints that are no longer
+ * allowed. Those endpoints stay. This file refuses a change that adds a further forbidden endpoint,
+ * or that redirects the traffic of a host whose grant was revoked.
  */
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type BackendAddress, isAmong } from "../../core/snapshot/backends.ts";
@@ -27,7 +28,7 @@ export interface Candidate extends ClaimsChange {
 export interface EndpointVerdict {
   /** The violations for which the change is refused. */
   readonly gained: readonly Violation[];
-  /** Those that the served object has too. */
+  /** The violations that the served object has too, which are tolerated. */
   readonly kept: readonly Violation[];
 }
 

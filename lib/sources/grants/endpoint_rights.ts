@@ -1,4 +1,9 @@
-/** Finds the endpoints that lead where a source may not send the mesh's requests. */
+/**
+ * A source's endpoints decide where the mesh sends requests. This file finds the endpoint addresses
+ * that a source may not use: those outside its `endpointRanges` and, for a confined source, those
+ * that lead into the cluster or to the caller's own machine. The grant `allowEndpoints` makes
+ * exceptions.
+ */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import { bareHost } from "../../base/model/full_host.ts";
@@ -20,7 +25,9 @@ const NONE: readonly RefusedBackend[] = [];
 /** Resolvers disagree on other spellings of IPv4 addresses, such as 010.1.0.1 and 0x7f.1. */
 const PLAIN_ADDRESS = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$|:/;
 
-/** The rules that a list of backends has passed. Each push judges all objects of its source again. */
+/**
+ * By list of backends, the grants under which it last passed. Each push checks all objects again.
+ */
 const passedIn = cachedByIdentity((_: MeshNetwork) =>
   new WeakMap<readonly BackendAddress[], string>()
 );

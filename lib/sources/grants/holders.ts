@@ -1,7 +1,7 @@
 /**
- * A source must not take a host, an address or a TCP port from someone else. This indexes the
- * ServiceEntries and Kubernetes Services that have them (their holders), also by wildcard and
- * range.
+ * A source must not take a host, an address or a TCP port from someone else. This file indexes the
+ * holders, which are the existing ServiceEntries and Kubernetes Services, by host, address and
+ * port. Lookups also match wildcards and address ranges.
  */
 import type { Claims } from "./claims.ts";
 import { blocksOf, containsRange, isSingleAddress, type Range } from "./ranges.ts";
@@ -54,7 +54,7 @@ export class HolderQueries {
     this.#find = find;
   }
 
-  /** Yields those whose clients can call them by this canonical host, or by one that it covers. */
+  /** Yields the holders that can be called by this canonical host, or by a host that it covers. */
   *ofHost(host: string): Generator<Holder, void> {
     if (!host.startsWith("*")) {
       yield* this.#find(host);
@@ -69,7 +69,10 @@ export class HolderQueries {
     }
   }
 
-  /** Yields those with a wildcard that covers this host. One for a top-level domain holds nothing. */
+  /**
+   * Yields the holders of a wildcard that covers this host, except wildcards such as `*.com` and
+   * `*`.
+   */
   *above(host: string): Generator<Holder, void> {
     for (const wildcard of wildcardsOf(host).slice(0, -2)) yield* this.#find(wildcard);
   }
@@ -79,7 +82,10 @@ export class HolderQueries {
     return this.#find(`port ${port}`);
   }
 
-  /** Yields those with an address or a narrow range that overlaps this narrow range. They may repeat. */
+  /**
+   * Yields the holders whose addresses overlap `range`, perhaps repeatedly. Only ranges of at most
+   * a /16 (IPv6: /48) are compared.
+   */
   *ofRange(range: Range): Generator<Holder, void> {
     const overlaps = (one: Range) => containsRange(range, one) || containsRange(one, range);
     const blocks = blocksOf(range);
@@ -91,7 +97,7 @@ export class HolderQueries {
   }
 }
 
-/** A range is `at` its narrowest block, and `in` the wider ones. */
+/** Yields a holder's index keys. A range is `at` its narrowest block, and `in` the wider ones. */
 export function* keysOfHolder(holder: Holder): Generator<string, void> {
   const { hosts, addresses, isService, opaquePorts = [] } = holder;
   for (const port of opaquePorts) yield `port ${port}`;

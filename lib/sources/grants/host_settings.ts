@@ -1,6 +1,7 @@
 /**
- * Lists the settings on which all objects for a host must agree. istiod builds one listener or
- * cluster from them without comparing them, and then it crashes or Envoy rejects the result.
+ * istiod builds one listener or cluster from all objects for a host, without comparing them. If the
+ * objects disagree on certain settings, istiod crashes or Envoy rejects the result. This file lists
+ * those settings of an object.
  */
 import { contentHash } from "../../base/wire/hash.ts";
 

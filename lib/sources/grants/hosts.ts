@@ -1,4 +1,7 @@
-/** Brings the spellings of a host to one form, and relates it to the names of Kubernetes Services. */
+/**
+ * A host can be spelled in several ways, such as `a.shop.svc` and `a.shop.svc.cluster.local`. This
+ * file converts a host to one canonical form, and tells which Kubernetes Services it could name.
+ */
 import { bareHost } from "../../base/model/full_host.ts";
 
 export const SERVICE_DOMAIN = "svc.cluster.local";

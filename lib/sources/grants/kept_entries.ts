@@ -1,6 +1,7 @@
 /**
- * While the edit of a ServiceEntry is blocked, its previous version still gets new endpoints. This
- * checks that combination of old hosts and ports with new endpoints against the source's grants.
+ * While the edit of a ServiceEntry is blocked, its previous version stays served, and still gets
+ * new endpoints. This file checks that combination of old hosts and ports with new endpoints
+ * against the source's grants.
  */
 import { keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -16,7 +17,7 @@ import type { QuotaUse } from "./quota.ts";
 import type { SourceGrants, Violation } from "./rights.ts";
 import { findWidening } from "./widening.ts";
 
-/** The state of an admission that has judged every change. */
+/** What `admit` knows once it has checked every change of the source against the grants. */
 export interface Judged {
   readonly changes: readonly Candidate[];
   /** Whether a change that has a wanted version is known to wait. */
@@ -43,7 +44,8 @@ export class KeptEntries {
     const served = this.#claimsOf(servedEntry);
     const newest = this.#claimsOf(newestEntry);
     const refused = new Set(endpointRights.refusedOf(newest).map(({ backend }) => backend.address));
-    // Which of them fit into the quota would be arbitrary.
+    // Over the quota, no endpoint is added, because the choice of those that fit would be
+    // arbitrary.
     const isExcess = quota.hasExcessEndpoints && newest.endpoints > served.endpoints;
     return {
       mayAdd: ({ address }) => !isExcess && !refused.has(address),
@@ -88,7 +90,7 @@ export class KeptEntries {
     if (result.endpoints <= served.endpoints) return true;
     const sizes = this.#sizes ??= this.#countEndpoints();
     const key = keyOf(served);
-    // The new half of a rename waits with the old one, also for a cause that admission does not know.
+    // A renamed entry waits while its old version does, even for a cause that is unknown here.
     const isNewHalf = (one: Candidate): boolean =>
       one.served === undefined && one.wanted !== undefined && keyOf(one.wanted) === keyOf(newest);
     if (keyOf(newest) !== key && this.#judged.changes.some(isNewHalf)) sizes.delete(keyOf(newest));

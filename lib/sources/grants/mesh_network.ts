@@ -1,6 +1,6 @@
 /**
  * The endpoints of a confined source must not lead back into the cluster, or to the caller's own
- * machine. This lists the address ranges and DNS names that do.
+ * machine. This file lists the address ranges and DNS names that do.
  */
 import {
   AUTO_RANGE,
@@ -24,9 +24,9 @@ export interface MeshNetwork {
   readonly reserved: readonly ReservedRange[];
   readonly hasServiceRanges: boolean;
   readonly tunnelPorts: TunnelSettings["ports"] | undefined;
-  /** Stands in for the Service ranges while they are unknown. */
+  /** Recognises a Service's cluster IP while the Service ranges are unknown. */
   readonly isClusterIp?: (address: Range) => boolean;
-  /** Tells the backends that an earlier admission has judged, and that this one cannot. */
+  /** Whether an earlier check of grants has covered a backend that this check cannot judge. */
   readonly isJudged?: (backend: BackendAddress) => boolean;
 }
 
@@ -73,8 +73,9 @@ export function needsServiceRanges({ receive }: Pick<Settings, "receive">): bool
 }
 
 /**
- * Describes a DNS name, in lower case, whose form shows that it leads to no site. A pod's search list
- * completes short names: https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
+ * Describes a DNS name, in lower case, whose form shows that it cannot be a site's backend. A pod's
+ * search list completes short names:
+ * https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
  */
 export function describeReservedName(
   name: string,

@@ -23,7 +23,7 @@ export class QuotaUse {
   readonly #limits: Quota;
   readonly #used = { objects: 0, endpoints: 0 };
   readonly #wanted = { objects: 0, endpoints: 0 };
-  /** For the new half of a rename, the old half. That stays served if the new one is blocked. */
+  /** For each renamed object, its old version, which stays served if the rename is blocked. */
   readonly #oldHalves: ReadonlyMap<Claims, Claims>;
 
   constructor(candidates: readonly ClaimsChange[], { confined, quota }: SourceGrants) {

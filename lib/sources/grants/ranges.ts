@@ -3,11 +3,14 @@ import ipaddr from "ipaddr.js";
 
 export interface Range {
   readonly text: string;
-  /** The family (4 or 6), then the bits of the prefix. A range's start those of all within it. */
+  /**
+   * The family (4 or 6), then the bits of the prefix. The bits of every range within this one start
+   * with these bits.
+   */
   readonly bits: string;
 }
 
-/** The shortest prefix of a narrow range, by family. */
+/** By family, the shortest prefix length at which a range counts as narrow. */
 const NARROW: Readonly<Record<string, number>> = { 4: 16, 6: 48 };
 const ADDRESS_BITS: Readonly<Record<string, number>> = { 4: 32, 6: 128 };
 const MAPPED_PREFIX = `6${"0".repeat(80)}${"1".repeat(16)}`;

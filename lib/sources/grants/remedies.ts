@@ -1,4 +1,7 @@
-/** Gives a refused object its remedy, which is usually the grant that would allow it. */
+/**
+ * Builds the message for an object that exceeds its source's grants. The remedy in the message is
+ * usually the `pinnace grant` command or the setting that would allow the object.
+ */
 import { nearest } from "../../base/util/nearest.ts";
 import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
@@ -21,7 +24,9 @@ const FLAGS: Readonly<Record<GrantKey, string>> = {
   endpoints: "--max-endpoints",
 };
 
-/** The characters of the items in one remedy, which must fit into a problem of the fleet. */
+/**
+ * The characters of the items in one remedy, which must fit into the fleet's report of a problem.
+ */
 const MAX_ITEMS_LENGTH = 230;
 
 type Grant = Violation["grant"];

@@ -1,4 +1,8 @@
-/** Compares the claims of an object with the grants of its source, and with what others have. */
+/**
+ * Checks one object against its source's grants, and against the hosts, addresses and ports that
+ * other owners already have. The input is the object's claims (`claims.ts`): the things in it that
+ * may need a grant. The result is a list of violations.
+ */
 import type { MeshNetwork } from "./mesh_network.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import {
@@ -48,9 +52,9 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly grant: readonly [key: GrantKey, item: string];
   /** Tells apart the violations of an object that need the same grant. It is not shown. */
   readonly variant?: string;
-  /** Set if it can arise without a change of the object or the grants. */
+  /** Set if the violation can arise without a change of the object or the grants. */
   readonly isOwnership?: boolean;
-  /** Set for a host that the source can have got only by a grant. */
+  /** Set for a host that the source can have got only by a grant, which must have been revoked. */
   readonly isHostWithdrawn?: boolean;
 }
 
@@ -163,7 +167,7 @@ export class Rights {
     if (confined && claims.restricted) yield* this.#checkFields(claims, declared, delegates);
   }
 
-  /** Finds a host of a confined source's served object whose grant has been withdrawn. */
+  /** Finds a host of a confined source's served object whose grant has been revoked. */
   findWithdrawal(claims: Claims): Violation | undefined {
     if (!this.#grants.confined) return undefined;
     for (const host of claims.hosts) {

@@ -1,6 +1,7 @@
 /**
- * Classifies the ports that a sidecar binds on all addresses. If one entry makes such a listener wait
- * for the client's first bytes, another's protocol in which the server speaks first stalls:
+ * Classifies the ports that a sidecar binds on all addresses. One ServiceEntry can make such a
+ * listener wait for the caller's first bytes, to inspect the protocol. That stalls another entry on
+ * the same port if its server speaks first:
  * https://istio.io/latest/docs/ops/deployment/application-requirements/#server-first-protocols
  */
 import { compact } from "../../base/util/compact.ts";

@@ -1,11 +1,14 @@
 /**
- * A served object may exceed its source's grants, as after they were narrowed. It can still be
- * edited, but this finds the edits that would exceed them further.
+ * A served object may exceed its source's grants, for example after the grants were narrowed. The
+ * source can still edit the object. This file finds the edits that would exceed the grants further.
  */
 import type { Claims } from "./claims.ts";
 import type { Violation } from "./rights.ts";
 
-/** Returns the violation for which an edit is refused: a new one, or any if it reaches further. */
+/**
+ * Returns the violation for which an edit is refused. That is a new violation, or any violation if
+ * the edit widens the object's reach, as with a further host or port.
+ */
 export function findWidening(
   served: Claims | undefined,
   wanted: Claims,

@@ -1,7 +1,7 @@
 /**
- * When a source loses the grant for a host, its objects stay served, but it must not redirect that
- * host's traffic. This finds the objects that could: those for the host, and those that its routes
- * lead to.
+ * When a source's grant for a host is revoked, its objects stay served, but the source must not
+ * redirect that host's traffic. This file finds the objects whose edit could do so: the objects for
+ * the host, and the entries and delegates to which the host's routes lead.
  */
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Claims } from "./claims.ts";
@@ -24,7 +24,7 @@ export class WithdrawnHosts {
     this.#objects = objects;
   }
 
-  /** Returns a violation if the object has such a host, or gets the requests for one. */
+  /** Returns a violation if the object has a revoked host, or gets the requests for one. */
   affecting(claims: Claims): Violation | undefined {
     const own = this.#rights.findWithdrawal(claims);
     if (own === undefined) return this.routedTo(claims);

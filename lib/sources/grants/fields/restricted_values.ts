@@ -1,4 +1,7 @@
-/** Lists the values of an object for which a confined source may need the grant `fields`. */
+/**
+ * A confined source needs the grant `fields` for some values in an Istio object, such as the name
+ * of a Secret or a value that Envoy rejects. This file lists those values of an object.
+ */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { truncate } from "../../../base/util/text.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
@@ -24,7 +27,7 @@ export interface RestrictedValue {
 }
 
 interface Subject extends ObjectName {
-  /** The hosts that it claims. A reference to one of them needs no further check. */
+  /** The object's own hosts. A reference to one of them needs no further check. */
   readonly hosts: readonly string[];
 }
 
@@ -85,7 +88,10 @@ export function unknownPathOf(kind: string): string {
   return `${kind}.unknown`;
 }
 
-/** `fields` has the number and content of each one that the protos lack. istiod may know them. */
+/**
+ * `fields` has the number and content of each field that Pinnace's protos lack. istiod may know
+ * such a field.
+ */
 export function unknownValues(kind: string, fields: ReadonlySet<string>): RestrictedValue[] {
   if (fields.size === 0 || !isInTable(kind)) return [];
   return [{

@@ -1,7 +1,8 @@
 /**
  * What a confined source may write in each field of a ServiceEntry, VirtualService and
  * DestinationRule. Anything else needs the field's path in the grant `fields`: a field that is not
- * listed here, a value beyond its verdict, and a value that Envoy rejects (`core/convert/envoy_limits/`).
+ * listed here, a value outside the restriction listed for its field, and a value that Envoy rejects
+ * (`core/convert/envoy_limits/`).
  */
 import {
   ALLOWED,

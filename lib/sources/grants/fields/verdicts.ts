@@ -1,4 +1,7 @@
-/** The kinds of restriction that `table.ts` puts on the fields that a confined source writes. */
+/**
+ * Defines the restrictions (verdicts) that `table.ts` can put on a field of a confined source's
+ * object, such as a maximum, a list of allowed values, or a reference to the source's own host.
+ */
 import { formatCommands } from "../../../core/convert/envoy_limits/header_format.ts";
 import type { ServicePort } from "../../../base/wire/istio.ts";
 import type { Duration } from "../../../base/wire/messages.ts";
@@ -7,9 +10,9 @@ import type { Duration } from "../../../base/wire/messages.ts";
 export type FieldVerdict =
   /** Any value that Envoy accepts. The fields of a nested message have their own verdicts. */
   | { readonly is: "allowed" }
-  /** `rights.ts` compares it with a grant other than `fields`. */
+  /** `rights.ts` compares the value with a grant other than `fields`. */
   | { readonly is: "claim" }
-  /** It must name a host or a VirtualService of the same source. */
+  /** The value must name a host or a VirtualService of the same source. */
   | { readonly is: "reference"; readonly to: "host" | "delegate" }
   /** `objection` continues "its FIELD …", for a value that needs the grant. */
   | { readonly is: "limited"; readonly objection: (value: never) => string | undefined };

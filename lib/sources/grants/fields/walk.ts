@@ -1,5 +1,5 @@
 /**
- * A confined source may not use every field of an Istio object. This walks a decoded spec, and
+ * A confined source may not use every field of an Istio object. This file walks a decoded spec, and
  * visits the values that `table.ts` restricts.
  */
 import protobuf from "protobufjs/light.js";
