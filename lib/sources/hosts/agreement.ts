@@ -1,6 +1,7 @@
 /**
  * If the owner of a shared host changed its hosts, ports or namespace alone, the other sites would
- * drop out. This counts the sites that have made the same change, which waits for a majority.
+ * drop out. The owner's change therefore waits until most sites have made it too. This file counts
+ * those sites, and finds the changes that lack a majority. An offer is one site's ServiceEntry.
  */
 import { namespaceOf } from "../../base/model/resource.ts";
 import {
@@ -40,7 +41,7 @@ export function findMinorities<O extends Offer>(
         (offer.site === state.owner || !isOtherService(offer)) &&
         change.wanted.some((one) => accepts(offer, one)) &&
         !(isMove && isInNamespaceOf(state, offer));
-      // A rename frees the name for which such a member waits, so it loses nothing by the change.
+      // A member that waits for the entry's name does not vote on a rename, which frees that name.
       const abstains = (offers: readonly O[]): boolean =>
         change.entry !== state.entry && !offers.some(agrees) &&
         offers.some((offer) => needsNameElsewhere(offer, state));
@@ -79,7 +80,7 @@ function changesOf<O extends Offer>(
   return replacementsOf(state, own, current).filter(({ canWait, isLocal }) => canWait && !isLocal);
 }
 
-/** Whether a member has moved its entry to other hosts, under the name of the one that it serves. */
+/** Whether a member wants the shared entry's name for an entry with other hosts. */
 function needsNameElsewhere(offer: Offer, { entry, definition }: HostState): boolean {
   if (offer.needsNameElsewhere !== undefined) return offer.needsNameElsewhere;
   return offer.entry === entry && !isRemoved(offer) &&

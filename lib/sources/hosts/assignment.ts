@@ -1,6 +1,7 @@
 /**
- * Several sites want the same hosts or names. This ranks their ServiceEntries and chooses owners
- * and members, and repeats that until the result is stable.
+ * Several sites want the same hosts or names. This file ranks the sites' ServiceEntries (their
+ * offers), chooses the owner and the members of each host, and repeats both steps until the result
+ * is stable.
  */
 import { assignMembers, type Memberships } from "./membership.ts";
 import type { HostPolicy, HostState, Offer } from "./offer.ts";
@@ -16,7 +17,7 @@ const MAX_ROUNDS = 4;
 
 /**
  * Returns the owners with their members, and the conflicts. An offer that loses its host holds its
- * name until the round ends, so the offers that this has kept out get another round.
+ * name until the round ends, so the offers that wanted that name get another round.
  */
 export function assignHosts<O extends Offer>(
   current: readonly HostState[],

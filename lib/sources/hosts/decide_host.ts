@@ -1,7 +1,10 @@
 /**
- * Several sites may send a ServiceEntry for one host. This decides whose entry is served, which
- * sites add their endpoints to it, and which are blocked. Single receivers and replicas both call
- * it, and carry out the verdicts. It has no clock or memory. `README.md` defines the words.
+ * Several sites may send a ServiceEntry for one host. `decideHost` decides whose entry is served,
+ * which sites add their endpoints to that entry, and which sites are blocked. Single receivers and
+ * replicas both call it, and carry out the decision. It has no clock or memory.
+ *
+ * An offer is one site's entry, and its definition is the entry's hosts, ports, resolution and
+ * location. `README.md` defines the other words.
  */
 import { findMinorities } from "./agreement.ts";
 import { assignHosts } from "./assignment.ts";
@@ -21,7 +24,7 @@ export function decideHost<O extends Offer>(
   const verdicts = new Map<O, SiteVerdict<O>>();
   for (const offer of offers.filter(isRemoved)) verdicts.set(offer, { is: "leaving" });
 
-  // 1. An owner's change waits for most sites. Until then, it offers the definition in force.
+  // 1. An owner's change waits for most sites. Until then, the served definition counts.
   const minorities = findMinorities(current, offers, policy);
   const candidates = offers.filter((offer) => !isRemoved(offer)).map((offer) => {
     const inForce = minorities.get(offer)?.state.definition;

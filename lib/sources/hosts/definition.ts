@@ -1,6 +1,7 @@
 /**
  * Sites can share a host only if their ServiceEntries have the same hosts, ports, resolution and
- * location. This reduces an entry to that definition, and says how two of them differ.
+ * location. These fields are an entry's definition. This file extracts the definition, and
+ * describes how two definitions differ.
  */
 import { intern } from "../../base/util/intern.ts";
 import { formatNames } from "../../core/convert/rules/names.ts";

@@ -1,4 +1,7 @@
-/** The findings about hosts that several sites serve. `entry` is the `namespace/name` of its entry. */
+/**
+ * Builds the messages about shared hosts, for single receivers and replicas alike. `entry` is the
+ * `namespace/name` of the host's ServiceEntry.
+ */
 import type { Finding } from "../../base/model/finding.ts";
 import { listFirst } from "../../base/util/text.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
@@ -11,8 +14,8 @@ export const SUSPENDED_RULE = "receive/withdrawal-suspended";
 const MAX_NAMED = 5;
 
 /**
- * Words the block of an owner's change. `howToRemove` is the command that removes a site from this
- * kind of receiver.
+ * Explains why an owner's change waits for a majority. `howToRemove` is the command that removes a
+ * site from this kind of receiver.
  */
 export function describeMinority(
   { agreeing, sites }: Minority,

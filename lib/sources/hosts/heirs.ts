@@ -1,7 +1,7 @@
 /**
- * A shared host may have one ServiceEntry for each port, and its owner may remove only one of them.
- * So that the port stays served, this finds the members that have all the entries and can take
- * over.
+ * A shared host may have one ServiceEntry for each port, and its owner may remove only one of those
+ * entries. So that the port stays served, this file finds the heirs: the members that still send
+ * all the entries, and can become the owner.
  */
 import { replacementsOf } from "./agreement.ts";
 import { portNumbersOf } from "./definition.ts";

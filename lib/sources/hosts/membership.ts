@@ -1,6 +1,8 @@
 /**
- * Once each host has an owner, the other sites that want it can only add their endpoints. This
- * makes each of them a member of the matching ServiceEntry, or says why it cannot be one.
+ * Once each host has an owner, the other sites that want it can only add their endpoints. This file
+ * makes each such site a member of the owner's matching ServiceEntry, or says why the site cannot
+ * join. An offer is one site's entry, and its definition is the hosts, ports, resolution and
+ * location that must match.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
@@ -136,8 +138,8 @@ class EntryTable<O extends Offer> {
   }
 
   /**
-   * Of the definitions that an owner accepts, takes the one that most offers can join. It never
-   * leaves the one in force at the cost of a member that has traffic.
+   * Of the definitions that an owner accepts, takes the one that most offers can join. The served
+   * definition is never given up if that would shut out a member that has traffic.
    */
   #chooseDefinition(
     owner: Ranked<O>,

@@ -1,14 +1,14 @@
 /**
  * Site A moves its ServiceEntry to a host that site B owns, while B waits for a name that A's old
- * version still has. Each would block the other for ever. This detects the case, in which A's old
- * version must go.
+ * version still has. Each would block the other for ever. This file detects that deadlock, which is
+ * resolved by removing A's old version.
  */
 import type { SiteName } from "./offer.ts";
 
 /** An edit of an entry that its site owns. */
 export interface Move {
   readonly site: SiteName;
-  /** The hosts of the kept version. */
+  /** The hosts of the kept version: the old entry, which stays served while the edit is blocked. */
   readonly from: readonly string[];
   readonly to: readonly string[];
   /** Returns the sites with endpoints in the kept version. */

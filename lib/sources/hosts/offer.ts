@@ -1,7 +1,10 @@
 /**
- * The input of `decideHost`: the ServiceEntry that each site wants (its offer), the entries that
- * are served now, and the receiver's settings. A host's owner is the site whose entry is served,
- * and its members are the other sites whose endpoints that entry has.
+ * Several sites may send a ServiceEntry for one host, and `decide_host.ts` chooses whose entry is
+ * served. This file defines the inputs of that choice: a summary of each site's entry (an `Offer`),
+ * the entries that are served now (`HostState`), and the receiver's settings (`HostPolicy`).
+ *
+ * The back end is the caller, a single receiver or a replica. A definition is an entry's hosts,
+ * ports, resolution and location.
  */
 import { type Definition, isSameDefinition } from "./definition.ts";
 
@@ -16,31 +19,34 @@ export type EndpointCondition = "healthy" | "failing" | "unreachable" | "none";
 /** One ServiceEntry of one site. */
 export interface Offer {
   readonly site: SiteName;
-  /** Its `namespace/name`. */
+  /** The entry's `namespace/name`. */
   readonly entry: string;
-  /** The namespace in the site's own file, where `entry` is that of the entry which it serves. */
+  /** The namespace in the site's own file. Set if `entry` names the shared entry instead. */
   readonly namespace?: string | undefined;
-  /** The served entry that it is an edit of. Default: `entry`. An inherited one has another name. */
+  /**
+   * The name of the served entry that this offer edits. Default: `entry`. The names differ if the
+   * site has taken over the served entry from a previous owner.
+   */
   readonly edits?: string | undefined;
   /** Lower for a site that came earlier. */
   readonly seniority: number;
-  /** Whether it comes from the receiver's own configuration. */
+  /** Whether the entry comes from the receiver's own configuration. */
   readonly isLocal?: boolean;
   /**
-   * The definitions under which its endpoints can be served, the preferred one first. They have the
-   * same hosts. There are none if the site has removed the entry, and two if a tunnel has replaced
-   * the names of its endpoints with an address.
+   * The definitions under which the site's endpoints can be served, the preferred one first. All
+   * have the same hosts. There are none if the site has removed the entry, and two if a tunnel has
+   * replaced the names of its endpoints with an address.
    */
   readonly wanted: readonly Definition[];
   /** Whether the back end can keep the site's previous version while this one is blocked. */
   readonly canWait?: boolean;
-  /** Whether it is identical to the entry that another site has been serving. */
+  /** Whether the entry is identical to one that another site has been serving. */
   readonly isCopy?: boolean;
-  /** Whether it wants `entry` for other hosts. Set by a back end that cannot tell it by `wanted`. */
+  /** Whether the site wants the name `entry` for other hosts. Set if `wanted` cannot show that. */
   readonly needsNameElsewhere?: boolean;
   readonly endpoints: EndpointCondition;
   readonly presence: Presence;
-  /** Its size, for {@link HostPolicy.bounds}. */
+  /** The entry's size, for {@link HostPolicy.bounds}. */
   readonly bytes?: number;
 }
 
@@ -63,7 +69,10 @@ export interface HostPolicy<O extends Offer = Offer> {
   readonly merges: boolean;
   /** `receive.mergeSameName`. Replicas always merge entries of one name. */
   readonly mergesSameName: boolean;
-  /** Whether a withdrawn site has a vote on a change of the definition. On replicas it does not. */
+  /**
+   * Whether a withdrawn site counts in the majority that a changed definition needs. False on
+   * replicas.
+   */
   readonly withdrawnSitesVote: boolean;
   /** Set where a change of one member rebuilds the whole entry. */
   readonly bounds?: MergeBounds;

@@ -1,6 +1,7 @@
 /**
- * Only one site can own a host, or the name of a ServiceEntry. This gives each to the best-ranked
- * site that wants it. The entries of one site never conflict.
+ * Only one site can own a host, or the name of a ServiceEntry. This file gives each host and name
+ * to the best-ranked site that wants it. An offer is one site's entry, and the offers of one site
+ * never conflict over a host.
  */
 import { type HostPolicy, hostsOf, type Offer } from "./offer.ts";
 import type { Ranked } from "./ranking.ts";

@@ -1,7 +1,7 @@
 /**
- * Several sites may want the same host. This orders their ServiceEntries by their right to own it:
- * by role, such as present owner or newcomer, then by being connected and healthy, then by
- * seniority.
+ * Several sites may want the same host. This file orders the sites' ServiceEntries (their offers)
+ * by their right to own the host: by role, such as present owner or newcomer, then by being
+ * connected and healthy, then by seniority.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
@@ -19,9 +19,9 @@ import {
 } from "./offer.ts";
 
 /**
- * The ties of an offer's site to the hosts that others want too, strongest first. A part owner also
- * wants what another site has, which must pass to the members that serve it. For heirs, see
- * {@link findHeirs}.
+ * How a site relates to the hosts that it competes for, strongest first. A `partOwner` owns some of
+ * its offer's hosts or its name, but also wants one that another site owns. It ranks below the
+ * members, so that its present host passes to them. For heirs, see {@link findHeirs}.
  */
 const ROLES = ["local", "heir", "owner", "member", "partOwner", "newcomer"] as const;
 
@@ -31,7 +31,7 @@ export type SiteRole = typeof ROLES[number];
 const PRESENCES: readonly Presence[] = ["connected", "disconnected", "absent"];
 const HEALTH: readonly EndpointCondition[] = ["healthy", "failing", "unreachable", "none"];
 
-/** An offer as it competes. `offer` is the back end's own. */
+/** An offer with the definitions that count in this decision. `offer` is the caller's original. */
 export interface Candidate<O extends Offer> extends Offer {
   readonly offer: O;
 }
@@ -40,7 +40,7 @@ export interface Ranked<O extends Offer> extends Candidate<O> {
   readonly role: SiteRole;
   /** See {@link findOverreaching}. */
   readonly overreaches: boolean;
-  /** Whether it is a member without endpoints, which ranks as the last of the newcomers. */
+  /** Whether the site is a member without endpoints, which ranks as the last of the newcomers. */
   readonly isIdle: boolean;
 }
 
@@ -160,9 +160,9 @@ class Claims {
 }
 
 /**
- * Returns the offers that share a host with an entry in a namespace that their site may not write
- * to, while that entry's site may write to theirs. They rank after all others. Only the entries for
- * which `displaces` holds count.
+ * Returns the offers that rank after all others because their site has fewer rights than a rival
+ * for the host: the site may not write to the rival's namespace, while the rival may write to the
+ * site's. Only rivals for which `displaces` holds count.
  */
 function findOverreaching<O extends Offer>(
   offers: readonly O[],

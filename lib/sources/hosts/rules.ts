@@ -1,12 +1,12 @@
 /**
- * Only the DestinationRules and VirtualServices of a host's owner are served. This judges another
- * site's rule for that host, which is left out if the owner has an equal one, and blocked
- * otherwise.
+ * Only the DestinationRules and VirtualServices of a host's owner are served. This file decides
+ * what happens to another site's rule for that host: the rule is left out if the owner has an equal
+ * rule, and blocked otherwise.
  */
 import type { Offer } from "./offer.ts";
 import { entryOf, type SiteVerdict } from "./verdict.ts";
 
-/** `Owner` is the back end's handle on the entry of another site. */
+/** `Owner` is whatever the caller uses to identify the entry of another site. */
 export type RuleVerdict<Owner> =
   /** The rule is for no host of another site, so it is served as sent. */
   | { readonly is: "own" }
@@ -15,8 +15,9 @@ export type RuleVerdict<Owner> =
   | { readonly is: "blocked"; readonly host: string; readonly owner: Owner };
 
 /**
- * Returns the offer of another site whose rules replace those of this offer's site. That includes
- * a site that differs or has had to yield: its rules would otherwise act on the others' traffic.
+ * Returns the offer of another site whose rules replace those of this offer's site. A site that
+ * could not join the owner's entry has its rules replaced too, because they would act on the other
+ * sites' traffic.
  */
 export function ruleOwnerOf<O extends Offer>(offer: O, verdict: SiteVerdict<O>): O | undefined {
   const owner = entryOf(verdict)?.owner ?? rivalToJoin(verdict);

@@ -1,6 +1,6 @@
 /**
  * Two sites of a shared host may both list an endpoint such as 192.168.1.10, which leads to only
- * one machine. This finds such private addresses, for a warning.
+ * one machine. This file finds such private addresses, for a warning.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { isPrivateAddress } from "../../base/model/private_address.ts";

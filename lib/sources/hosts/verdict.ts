@@ -1,6 +1,7 @@
 /**
- * The result of `decideHost`: the ServiceEntries to serve, and for each site's entry whether it is
- * served, withdrawn or blocked, and why.
+ * Several sites may send a ServiceEntry for one host, and `decide_host.ts` chooses among them. This
+ * file defines the result: the entries to serve, and a verdict on each site's entry (its offer),
+ * which says whether the entry is served, withdrawn, blocked or being removed, and why.
  */
 import type { Definition } from "./definition.ts";
 import type { HostState, MergeBounds, Offer, SiteName } from "./offer.ts";

@@ -1,6 +1,7 @@
 /**
- * A site of a shared host may be disconnected for long, or fail all its health checks. This decides
- * whose endpoints are then left out, without leaving the host with none.
+ * A site of a shared host may be disconnected for long, or fail all its health checks. This file
+ * decides which sites' endpoints are then withdrawn from the host. The host always keeps the
+ * endpoints of at least one site.
  */
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import type { Offer, SiteName } from "./offer.ts";
@@ -19,8 +20,8 @@ const NO_SITES: ReadonlyMap<SiteName, WithdrawalReason> = new Map();
 
 /**
  * Finds the sites that have been disconnected for `after` milliseconds. If most sites left within
- * `after` of each other, the fault is probably at the centre, and they are spared. Sites that had
- * left before count on neither side.
+ * `after` of each other, the fault is probably at the receiver, and those sites keep their
+ * endpoints. Sites that had left earlier are not counted in that majority.
  */
 export function findAbsences(sites: readonly SitePresence[], now: number, after: number): Absences {
   const gone = sites
@@ -44,7 +45,7 @@ export function findAbsences(sites: readonly SitePresence[], now: number, after:
 export function findWithdrawn(
   offers: readonly Pick<Offer, "site" | "endpoints" | "presence">[],
 ): ReadonlyMap<SiteName, WithdrawalReason> {
-  // A site whose tunnel is down serves nothing, so it cannot stand in for another.
+  // A site whose tunnel is down serves nothing, so it cannot replace a withdrawn site.
   const serving = offers.filter(({ endpoints }) =>
     endpoints === "healthy" || endpoints === "failing"
   );
