@@ -1,6 +1,7 @@
 /**
- * Several sources may send an object with the same name or host. These are the types for one
- * source's object (a claim), for a claim that has lost, and for the tables that choose the winner.
+ * Several sources may send an object with the same name or host. This file defines the types for
+ * one source's object (a claim), for a claim that has lost to a rival, and for the tables that
+ * choose the winner. The union is the merged set of all winners.
  */
 import type { MergeObstacle, Minority } from "../hosts/verdict.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -37,7 +38,7 @@ export interface PendingEntries {
   readonly blocked?: (source: string) => ReadonlyMap<string, Resource>;
   /** Whether the source in question removes this entry in the same change. */
   readonly isRemoved?: ((name: string) => boolean) | undefined;
-  /** The hosts of that source's new entries that are refused. It loses them to any other source. */
+  /** The hosts of that source's new entries that are refused. Any other source wins these hosts. */
   readonly refusedHosts?: readonly string[] | undefined;
 }
 
@@ -53,7 +54,10 @@ export interface ClaimTable {
   reset(claims: Iterable<MergeClaim>): void;
   /** Sets or removes a source's resource. Takes effect on the next {@link resolve}. */
   put(source: MergeSource, name: string, resource: Resource | undefined): void;
-  /** `restored` was served before a restart. If it is given, it tells who the owners are. */
+  /**
+   * Chooses the winners. `restored` is what was served before a restart, and decides who the owners
+   * are if it is given.
+   */
   resolve(restored?: Collection): ServedChanges;
   owner(name: string): MergeSource | undefined;
   /** Returns why a claim would not be served. Changes nothing. */

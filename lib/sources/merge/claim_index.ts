@@ -1,6 +1,7 @@
 /**
- * ServiceEntries of different sources compete if they have a host or a name in common. This indexes
- * them by both, so that a change decides only the entries that it concerns.
+ * ServiceEntries of different sources compete if they have a host or a name in common. This file
+ * indexes each source's entries (its claims) by host and by name, so that after a change only the
+ * competing entries have to be decided again. A key is a host or a name.
  */
 import { nameKey } from "../hosts/ranking.ts";
 import type { MergeSource } from "./claim.ts";

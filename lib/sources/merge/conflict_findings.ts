@@ -1,4 +1,4 @@
-/** Findings for names and hosts that several sources claim. */
+/** Builds the findings that a receiver shows when several sources send the same name or host. */
 import { formatNames, quote } from "../../core/convert/rules/names.ts";
 import type { RuleInfo } from "../../core/convert/rules/rule.ts";
 import type { Finding } from "../../base/model/finding.ts";

@@ -1,7 +1,8 @@
 /**
- * Only a ServiceEntry that is resolved by DNS can lose its localities (`grouped_entries.ts`). This
- * remembers which sources have sent one, so that the pushes of others need not wait for that
- * decision.
+ * To keep istiod from crashing, the merge may remove the localities of DNS endpoints
+ * (`grouped_entries.ts`), and must tell their source so. This file remembers which sources have
+ * sent a ServiceEntry with DNS resolution, so that the pushes of other sources need not wait for
+ * that step.
  */
 import { isResolvedByDns } from "../../base/wire/entry_head.ts";
 import { changesOf } from "../../core/snapshot/changes_of.ts";
@@ -9,7 +10,7 @@ import type { Collection, Collections } from "../../core/snapshot/collection.ts"
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 
 export class DnsSenders {
-  /** The last entries of each source that has sent none. */
+  /** The last entries of each source that has sent no DNS entry. */
   readonly #others = new Map<string, Collection | undefined>();
   readonly #senders = new Set<string>();
 

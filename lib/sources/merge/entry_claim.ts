@@ -1,6 +1,7 @@
 /**
- * `sources/hosts/` decides conflicts without reading ServiceEntries. This decodes a source's entry
- * into the offer that it needs: the hosts, the ports and the health of the endpoints.
+ * The code that decides conflicts (`sources/hosts/`) does not read ServiceEntries itself. This file
+ * decodes a source's entry (a claim) into the summary that the code takes (an offer): the hosts,
+ * the ports and the health of the endpoints.
  */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { define, type Definition, isSameDefinition } from "../hosts/definition.ts";
@@ -37,7 +38,9 @@ const UNDECODABLE: Definition = {
   unshareable: "one of them cannot be decoded",
 };
 
-/** Decodes an entry's definitions and health. Only contested entries need that. */
+/**
+ * Decodes an entry's hosts, ports, resolution, location and health. Only contested entries need it.
+ */
 const summarize = cachedByIdentity((resource: Resource): Summary => {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) return { wanted: [UNDECODABLE], endpoints: "none" };
@@ -70,7 +73,7 @@ function definitionOf(resource: Resource): Definition {
   return summarize(resource).wanted[0]!;
 }
 
-/** Whether both entries can be served under one definition. */
+/** Whether two entries agree in hosts, ports, resolution and location, and can be merged. */
 export function canMerge(a: Resource, b: Resource): boolean {
   const others = summarize(b).wanted;
   return summarize(a).wanted

@@ -1,7 +1,8 @@
 /**
  * istiod joins the DNS endpoints of all ServiceEntries with one host, and may crash if their
- * localities differ (`core/safety/dns_placement.ts`). This takes one set of such entries, and
- * returns each without the unsafe localities, with notes for its sources.
+ * localities differ (`core/safety/dns_placement.ts`). This file takes entries that have hosts in
+ * common (siblings), and returns each entry without the unsafe localities, together with notes that
+ * tell its sources what was left out.
  */
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
@@ -36,7 +37,10 @@ export interface SiblingsContext {
   readonly servedBefore: () => readonly Resource[];
 }
 
-/** Returns each entry as served. Empty without placements, or if one trusted source has all. */
+/**
+ * Returns each entry as it is served. The result is empty if no endpoint has a locality or network,
+ * or if all entries come from one source that is not confined.
+ */
 export function groupSiblings(
   siblings: readonly DnsEntry[],
   { grantsOf, hasPriorities, servedBefore }: SiblingsContext,

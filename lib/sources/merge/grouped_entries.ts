@@ -1,7 +1,8 @@
 /**
  * DNS endpoints in several localities can crash istiod (`core/safety/dns_placement.ts`), and
- * merging sources can bring them together. This last step of the merge removes the unsafe
- * localities from what is served. An update visits only the entries that a change concerns.
+ * merging sources can bring such endpoints together. This file is the last step of the merge, and
+ * removes the unsafe localities from what is served. An update visits only the entries that a
+ * change concerns.
  */
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
@@ -21,7 +22,7 @@ import { type DnsEntry, type GroupedEntry, groupSiblings } from "./group_sibling
 import { PriorityRules, ruleKeysOf } from "./priority_rules.ts";
 import type { Union } from "./union.ts";
 
-/** A source that no rule allows any more, such as a revoked site, may have been confined. */
+/** A source that `receive.from` no longer lists, such as a revoked site, may have been confined. */
 const UNKNOWN_GRANTS: SourceGrants = { namespaces: [], confined: true };
 
 const MAX_FINDINGS = 50;

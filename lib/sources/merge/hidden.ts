@@ -1,6 +1,7 @@
 /**
- * An object that loses a conflict is hidden by the winner's. This words the reason and the remedy
- * for its source, which must not learn the names of other sources.
+ * An object is hidden if it is not served because another source has won its name or host. This
+ * file builds the reason and the remedy that the losing source is told. Neither may reveal the
+ * names of other sources.
  */
 import { describeMinority } from "../hosts/findings.ts";
 import type { Minority } from "../hosts/verdict.ts";
@@ -20,13 +21,14 @@ export interface Hidden {
   readonly winner: string;
   readonly host?: string;
   /**
-   * Set by a prediction to the name of the previous version, if that must not be kept: it is only a
-   * copy of the winner's, or blocks the winner. After a rename, it is the old half.
+   * The name of the object's previous version, if that version must not stay served because it only
+   * copies the winner's object, or blocks it. After a rename, this is the old name. Only
+   * `Union.predict` sets it.
    */
   readonly drops?: string;
-  /** The hosts that the source gives up with that version. Its rules for them go too. */
+  /** The hosts that the source gives up with the dropped version. Its rules for them go too. */
   readonly yieldedHosts?: readonly string[];
-  /** Set if that version is a ServiceEntry that only copies the winner's. */
+  /** Set if the dropped version is a ServiceEntry that only copies the winner's. */
   readonly dropsCopy?: true;
   /** Replaces the usual explanation. */
   readonly cause?: Pick<BlockedObject, "reason" | "remedy" | "awaitsOtherSites">;

@@ -1,7 +1,9 @@
 /**
  * A single receiver has the ServiceEntries of all sources, and some may have the same host or name.
- * This table passes those that a change concerns to `decideHost`, and keeps the result. It also
- * predicts the verdict on an entry that a source has just sent.
+ * This table records whose entry is served for each host and name, and which sources add their
+ * endpoints to it. After a change, the table has `sources/hosts/` decide the affected entries
+ * again. It also predicts whether an entry that a source has just sent would be served. A claim is
+ * one source's entry.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { type HostPolicy, type HostState, type Presence, type SiteName } from "../hosts/offer.ts";
@@ -60,7 +62,7 @@ export class HostTable implements ClaimTable {
   #index = new ClaimIndex();
   /** The claims that are served, by the name that they are served under. */
   readonly #owners = new Map<string, EntryClaim>();
-  /** That name, where it is not the claim's own. */
+  /** The name under which a claim is served, if that is not its own (see `substitute_names.ts`). */
   readonly #substitutes = new WeakMap<EntryClaim, string>();
   #ownersByHost = new Multimap<EntryClaim>();
   readonly #shared = new Map<string, SharedEntry>();
@@ -202,9 +204,10 @@ export class HostTable implements ClaimTable {
   }
 
   /**
-   * Whether a claim has won only because its source has inherited the shared entry that it is to
-   * replace. It is then an owner's change, on which the members have not voted. One that others
-   * have joined is left out: a member of both entries would take the host as soon as it passed.
+   * Whether a claim has won only because its source has taken over the shared entry that the claim
+   * is to replace. The claim is then an owner's change, which still needs a majority of the
+   * members. A claim that others have joined does not count: a member of both entries would take
+   * the host as soon as the change passed.
    */
   #replacesShared(claim: EntryClaim, { isRemoved }: PendingEntries): boolean {
     if (isRemoved === undefined || !this.#isOwner(claim) || this.#isShared(claim)) return false;
@@ -234,7 +237,8 @@ export class HostTable implements ClaimTable {
     const { source, resource: { name } } = claim;
     const offer = this.#offerOf(claim);
     if (source === asking) return pending.isRemoved?.(name) ? { ...offer, wanted: [] } : offer;
-    // An owner keeps its hosts while its change is blocked. A member's change is its vote.
+    // An owner keeps its hosts while its change is blocked. A member's blocked change counts
+    // towards the majority.
     const resource = this.#isOwner(claim) ? undefined : pending.blocked?.(source.name).get(name);
     if (resource === undefined) return offer;
     const { wanted } = this.#offerOf(entryClaimOf({ source, resource }));

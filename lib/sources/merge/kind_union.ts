@@ -1,4 +1,7 @@
-/** Merges the resources of one kind from several sources. */
+/**
+ * Merges the resources of one kind from several sources into one collection. Where sources compete
+ * for a name or host, a `ClaimTable` chooses the resource that is served.
+ */
 import type { Minority } from "../hosts/verdict.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { Collection } from "../../core/snapshot/collection.ts";

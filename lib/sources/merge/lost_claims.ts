@@ -1,6 +1,7 @@
 /**
- * An object is not served while another source has its name or host. This keeps those losers for
- * one kind, indexed so that the report for one source need not read those of all others.
+ * An object is not served while another source has its name or host. This file records such objects
+ * (lost claims) for one kind. They are indexed by source, so that the report for one source need
+ * not read the losses of all other sources.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { isCopy, type LostClaim, type MergeClaim, type MergeSource } from "./claim.ts";
@@ -10,7 +11,7 @@ export class LostClaims {
   readonly #bySource = new Multimap<LostClaim>();
   /** The claims that have lost their name. */
   readonly #byName = new Multimap<LostClaim>();
-  /** The same without identical copies. */
+  /** The claims that have lost their name, and differ from the winner. */
   readonly #differingByName = new Multimap<LostClaim>();
   /** The claims that have lost a host, oldest first. */
   readonly hosts: Set<LostClaim> = new Set();
@@ -72,7 +73,9 @@ export class LostClaims {
   }
 }
 
-/** Ignores the rival's endpoints, or each of their changes would have its losers judged again. */
+/**
+ * Ignores the rival's endpoints, or every change of an endpoint would have the losers judged again.
+ */
 function isSameLoss(a: LostClaim, b: LostClaim): boolean {
   return a.rival.source === b.rival.source && a.rival.resource.name === b.rival.resource.name &&
     a.host === b.host && isCopy(a) === isCopy(b) &&

@@ -1,6 +1,7 @@
 /**
- * Only the owner of a host decides its DestinationRules and VirtualServices. This removes the other
- * sources' rules for that host before the merge, and records as blocked those that differ.
+ * Only the owner of a host decides its DestinationRules and VirtualServices. This file removes the
+ * other sources' rules for that host before the merge, and records a removed rule as blocked if the
+ * owner has no equal rule.
  */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
@@ -147,7 +148,8 @@ export class MemberRules {
 
   /**
    * Whether an owner has a rule that equals a member's, and has not given way to another source's.
-   * The member's previous version does not count, because that gives up its name with this one.
+   * A loss to the member's own previous version does not count, because that version gives up the
+   * name with this change.
    */
   #isServedFor(owner: MergeSource, { source, resource: rule }: MergeClaim): boolean {
     const { specHash } = this.#summarize(rule);

@@ -1,4 +1,8 @@
-/** Connects the union of local and remote resources to the publisher, the settings and the log. */
+/**
+ * An instance serves one merged set of its local resources and those of its sources (`union.ts`).
+ * This file connects that merge to the rest of the instance: it applies the settings and grants,
+ * supplies the merged set to the publisher, answers questions about conflicts, and logs them.
+ */
 import { RULE_KINDS, type SitePresence } from "../../base/model/shared_hosts.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { Finding } from "../../base/model/finding.ts";
@@ -144,8 +148,8 @@ export class MergeController implements Disposable {
   }
 
   /**
-   * See {@link GroupedEntries.notesOf}. Every push asks for these. Only DNS entries have notes, so
-   * other sources do not make the union build its collections before they are published.
+   * See {@link GroupedEntries.notesOf}. Every push asks for the notes. Only DNS entries have notes,
+   * so for a source without any, the merged collections are not built ahead of their publication.
    */
   notesOf(source: string): readonly BlockedObject[] {
     const groups = this.#dnsSenders.has(source) ? this.#currentGroups() : this.#grouped;

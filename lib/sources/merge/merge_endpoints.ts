@@ -1,4 +1,6 @@
-/** Merges ServiceEntries with the same hosts by adding the endpoints of the others to the first. */
+/**
+ * Builds the ServiceEntry of a shared host, by adding the members' endpoints to the owner's entry.
+ */
 import type { Resource } from "../../base/model/resource.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../../base/wire/messages.ts";
 import { type DecodedEntry, decodeEntry } from "../../base/wire/decode_entry.ts";
@@ -17,7 +19,10 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 /** The endpoints of each source, the owner's first. They refer to the owner's ports. */
 export type EndpointsBySource = ReadonlyMap<MergeSource, readonly WorkloadEntry[]>;
 
-/** Groups the endpoints of entries by source. The entries must have one definition. */
+/**
+ * Groups the endpoints of entries by source. The entries must agree in hosts, ports, resolution and
+ * location.
+ */
 export function collectEndpoints(
   first: MergeClaim,
   others: readonly MergeClaim[],
@@ -58,7 +63,10 @@ export function mergeEndpoints(
   return editEntry(first.resource, { ...base, annotations }, { endpoints });
 }
 
-/** Keeps the weights, the labels of a lower tier, and the first of the endpoints at one place. */
+/**
+ * Keeps the weights, and any source label from a receiver further down. Of several endpoints with
+ * the same network, address and ports, only the first stays.
+ */
 function asSent(bySource: EndpointsBySource, ports: readonly ServiceEntryPort[]): WorkloadEntry[] {
   const byPlace = new Map<string, WorkloadEntry>();
   for (const [source, endpoints] of bySource) {

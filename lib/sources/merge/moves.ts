@@ -1,6 +1,8 @@
 /**
- * A source may move its ServiceEntry to another source's host, while that source waits for the old
- * version's name. This collects the facts from which `mustYield` decides that the old version goes.
+ * A source may move its ServiceEntry to another source's host, while that other source waits for a
+ * name that the entry's old version still has. Each would block the other for ever. This file finds
+ * the old version that must be removed to end the deadlock. The rule itself is in
+ * `sources/hosts/mutual_wait.ts`.
  */
 import { mustYield } from "../hosts/mutual_wait.ts";
 import type { Presence, SiteName } from "../hosts/offer.ts";
@@ -33,7 +35,8 @@ export function findYieldingEntry(
   const { hosts, kinds, mergesSameName, presenceOf } = state;
   const { blocked } = pending;
   const to = hostsOfEntry(resource);
-  // It serves nothing and can get no endpoints for the hosts that it has left. Replicas keep none.
+  // A member's entry without endpoints serves nothing, and can get no endpoints for the hosts that
+  // it has left. Replicas do not keep such an entry either.
   const empty = mergesSameName ? hosts.emptyMember(source, resource.name) : undefined;
   if (empty?.hosts.every((host) => !to.includes(host))) return empty;
   const named = hosts.servedAs(resource.name);
@@ -72,8 +75,9 @@ export function findYieldingEntry(
 }
 
 /**
- * An entry that gets a new name and new hosts at once is tied to its old half only by its rules. This
- * finds that half by the rules for whose names the owners of the new hosts wait.
+ * Finds the old version of an entry that gets a new name and new hosts at once. Only the traffic
+ * rules connect the two versions, so the search starts from the rules whose names the owners of the
+ * new hosts wait for.
  */
 function findOldHalf(
   { source, resource }: MergeClaim,

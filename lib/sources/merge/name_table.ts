@@ -1,7 +1,8 @@
 /**
- * Several sources may send an object with the same name, and this chooses the one to serve, for all
- * kinds but ServiceEntry. The local configuration wins. Otherwise a source keeps a name until it
- * removes it. A source with an identical object then takes over, or else the next in order.
+ * Several sources may send an object with the same name. This file chooses the object to serve, for
+ * all kinds but ServiceEntry. The local configuration wins. Otherwise a source keeps a name until
+ * it removes its object. The name then passes to a source with an identical object, or else to the
+ * source that came first.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { Resource } from "../../base/model/resource.ts";

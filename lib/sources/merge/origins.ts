@@ -1,4 +1,7 @@
-/** Tracks each served resource's source. Snapshots store this, so ownership survives a restart. */
+/**
+ * Tracks each served resource's source. Snapshots store these origins, so ownership survives a
+ * restart.
+ */
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";

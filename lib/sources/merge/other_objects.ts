@@ -1,6 +1,7 @@
 /**
- * A source's route may rely on subsets or endpoints that other sources supply. This looks those up
- * by host in the merged set, for the check that a block breaks no route.
+ * A source's route may rely on subsets or endpoints that other sources supply. This file looks up
+ * the other sources' objects by host in the merged set, for the check that blocking a change breaks
+ * no route.
  */
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";

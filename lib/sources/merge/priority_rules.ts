@@ -1,6 +1,6 @@
 /**
  * `failoverPriority` can crash istiod if it applies to DNS endpoints in several localities. This
- * indexes the merged DestinationRules that have that field, to tell which hosts they cover.
+ * file indexes the merged DestinationRules that have that field, to tell which hosts they cover.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { coveringHosts } from "../../core/convert/analysis/visibility_index.ts";

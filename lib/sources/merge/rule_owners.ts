@@ -1,6 +1,7 @@
 /**
- * A source that has joined or lost a host does not decide its traffic rules. This records who does
- * for each such source and host, so that a change by either has the other's rules judged again.
+ * A source that has joined another source's host, or has lost the host, does not decide the host's
+ * traffic rules. For each such source and host, this file records the owner that does. When the
+ * owner's rules change, the index tells whose rules must be compared with them again.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import type { MergeSource } from "./claim.ts";

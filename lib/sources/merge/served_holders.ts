@@ -1,6 +1,7 @@
 /**
- * The check of a source's grants must know who else has a host or an address. This keeps that index
- * for the ServiceEntries that a single receiver serves, from its first use.
+ * To check a source's grants, a receiver must know who else has a host, an address or a TCP port.
+ * This file indexes the ServiceEntries that a single receiver serves (the holders) by those three.
+ * The index is built on the first query, and then follows the changes of the served entries.
  */
 import { type Holder, Holders, keysOfHolder } from "../grants/holders.ts";
 import { Collection, type Collections } from "../../core/snapshot/collection.ts";
@@ -24,7 +25,9 @@ export class ServedHolders {
   #domain: string | undefined;
   #changedKeys = new Map<string, Set<string>>();
 
-  /** The result adds the keys that it reads to `reads`. */
+  /**
+   * Returns the index as `source` sees it. Each query adds the index keys that it reads to `reads`.
+   */
   existingHostsOf(
     source: string,
     served: Served | undefined,
@@ -42,8 +45,9 @@ export class ServedHolders {
   }
 
   /**
-   * Returns the keys of the entries whose hosts, addresses or owner have changed since the last
-   * call. The old state of an entry is listed under its old owner, and the new one under the new.
+   * Returns, by owner, the index keys of the entries whose hosts, addresses or owner have changed
+   * since the last call. An entry's old keys are listed under its old owner, and its new keys under
+   * its new owner.
    */
   takeChangedKeys(served: Served | undefined): ReadonlyMap<string, ReadonlySet<string>> {
     if (this.#domain !== undefined) this.#follow(served, this.#domain);

@@ -30,7 +30,7 @@ export class SharedEntry {
     this.#isIsolated = isIsolated;
   }
 
-  /** The owner's comes first. */
+  /** The entries of all sources, the owner's first. */
   get claims(): readonly EntryClaim[] {
     return [this.owner, ...this.members];
   }

@@ -1,6 +1,7 @@
 /**
- * A member may take over a shared host while another source's service has the name of its
- * ServiceEntry. So that the host stays served, this gives the entry the name `NAME-shared-HASH`.
+ * When a member takes over a shared host, its own ServiceEntry is served. Another source may
+ * already use that entry's name for a different service. So that the host stays served, this file
+ * gives the member's entry the substitute name `NAME-shared-HASH`. An offer is one site's entry.
  */
 import { decideHost } from "../hosts/decide_host.ts";
 import { accepts, type HostPolicy, hostsOf, type HostState, type Offer } from "../hosts/offer.ts";

@@ -2,8 +2,8 @@
  * Merges the local configuration and remote sources into one set of collections. The merge has no
  * I/O, and the cost of an update is proportional to the hosts and names that it concerns.
  *
- * `sources/hosts/` has the rules for ServiceEntries and their traffic rules, and `name_table.ts` those for
- * the names of all other objects.
+ * `sources/hosts/` decides conflicts between ServiceEntries and between their traffic rules.
+ * `name_table.ts` decides conflicts over the names of all other objects.
  */
 import type { HostPolicy, MergeBounds, Presence } from "../hosts/offer.ts";
 import type { Finding } from "../../base/model/finding.ts";

@@ -1,7 +1,7 @@
 /**
  * A site of a shared host may be disconnected for longer than `receive.withdrawAfter`, or
- * unhealthy. This watches for that on a single receiver, and filters its endpoints out of what
- * peers get. The filter is in no snapshot, so no guard, wave or pin delays it.
+ * unhealthy. On a single receiver, this file detects such sites, and filters their endpoints out of
+ * what peers get. The filter is applied outside the snapshots, so no guard, wave or pin delays it.
  */
 import type { Clock } from "../../base/util/clock.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../core/convert/source_label.ts";
@@ -77,7 +77,10 @@ export class Withdrawals implements Disposable {
     return entry?.withdrawn.size ? withoutWithdrawn(resource, entry) : resource;
   }
 
-  /** Follows the union. Call it after a publication, which a pinned or delayed wave does not get. */
+  /**
+   * Applies the current withdrawals. Call it after each publication, because a pinned or delayed
+   * wave does not get the publication.
+   */
   update(): void {
     const { refresh, onChanged } = this.#options;
     const before = this.#applied;
@@ -122,7 +125,10 @@ export class Withdrawals implements Disposable {
     if (!areEqual(spared, before.spared)) this.#options.onChanged(new Set());
   }
 
-  /** Until it has run for the limit, a process withdraws only whom the last one had withdrawn. */
+  /**
+   * Until this process has run for `receive.withdrawAfter`, it withdraws only the sites that the
+   * previous process had withdrawn.
+   */
   #findAbsences(): Absences {
     const after = this.#after;
     if (after === undefined || !this.#options.union()?.shared.size) return NO_ABSENCES;
