@@ -1,4 +1,7 @@
-/** Gives each source its status, backoff, findings and persistence. */
+/**
+ * Runs one entry of `include`, such as a registry. This file calls the source's `run`, retries it
+ * with backoff, stores the services that it reports, and tracks its status and findings.
+ */
 import type { Suggest } from "../../base/util/shell.ts";
 import type { ManagedConnection, PullConnector } from "../ingest/source_connection.ts";
 import type { Finding } from "../../base/model/finding.ts";

@@ -1,6 +1,7 @@
 /**
- * Validates and stores the services of one source. Validation runs on this thread in slices,
- * because a worker would cost more memory than thousands of services.
+ * Validates and stores the services that one entry of `include`, such as a registry, reports.
+ * Validation runs on this thread in short slices, because a worker would cost more memory than
+ * thousands of services.
  */
 import { systemSlices } from "../../base/util/slices.ts";
 import type { AcceptedPush, PushHead } from "../ingest/received.ts";
@@ -39,7 +40,7 @@ interface Checked {
 export class StoredServices implements ServiceSet {
   readonly #options: ServiceSetOptions;
   readonly #errors = new Map<string, Finding>();
-  /** The calls that were taken whole, and the others. */
+  /** Counts the calls that were accepted whole (`acks`), and those that were not (`nacks`). */
   readonly answers = { acks: 0, nacks: 0 };
 
   constructor(options: ServiceSetOptions) {

@@ -1,4 +1,7 @@
-/** The Source interface. `running_source.ts` runs it. */
+/**
+ * The interface that a source of services, such as a registry, implements, and the context through
+ * which it reports its services and status. `running_source.ts` runs such a source.
+ */
 import type { PushValidator } from "../ingest/received.ts";
 import type { SourceConnector, TakeResult } from "../ingest/source_connection.ts";
 import type { DefaultSettings, SourceSettings } from "../../base/model/settings.ts";
@@ -20,8 +23,9 @@ export interface SourceContext extends PluginContext {
   readonly defaults: SourceDefaults;
   /**
    * Replaces all services of this source, and resolves when they are saved. They are validated,
-   * limited to the entry's `namespaces` and subject to the guard. If one is invalid, none is taken.
-   * The last set stays during an outage and after a restart. Await each call before the next.
+   * limited to the entry's `namespaces` and subject to the guard. If one service is invalid, none
+   * is accepted. The last accepted services stay during an outage and after a restart. Await each
+   * call before the next.
    */
   replace(services: readonly SourceService[]): Promise<TakeResult>;
   /** Opens the stored services, for a source that sends changes and guards its removals itself. */
@@ -68,7 +72,7 @@ export interface PatchResult {
   readonly rejected: ReadonlyMap<string, string>;
 }
 
-/** The services for sources that speak MCP or xDS. */
+/** The facilities for sources that speak MCP or xDS. */
 export interface SourceStreams {
   readonly connector: SourceConnector;
   readonly validate: PushValidator;
