@@ -33,6 +33,11 @@ export async function recipe(title: string, language: string): Promise<string[]>
   return blocks(await section("recipes.md", title), language);
 }
 
+/** Returns the code blocks of a task in docs/changes.md. */
+export async function change(title: string, language: string): Promise<string[]> {
+  return blocks(await section("changes.md", title), language);
+}
+
 /** Returns the token in the output of `invite`. */
 export function tokenIn(output: string): string {
   return /pinnace join (\S+)/.exec(output)![1]!;

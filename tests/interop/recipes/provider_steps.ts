@@ -8,7 +8,7 @@ import { StreamUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
 import { Caller, prepareCalls } from "../providers/caller.ts";
 import { Provider } from "../providers/provider.ts";
-import { Machine, recipe, VENDOR_HOSTS } from "./machine.ts";
+import { change, Machine, VENDOR_HOSTS } from "./machine.ts";
 
 const TITLE = "Call a provider";
 
@@ -38,10 +38,10 @@ async function startProviders(machine: Machine, stack: AsyncDisposableStack): Pr
 
 /** Each example becomes one file of the site. */
 async function publish(machine: Machine): Promise<void> {
-  const [grant] = await recipe(TITLE, "sh");
+  const [grant] = await change(TITLE, "sh");
   await machine.run(grant!);
   await machine.run("mkdir fra/services");
-  for (const [index, text] of (await recipe(TITLE, "yaml")).entries()) {
+  for (const [index, text] of (await change(TITLE, "yaml")).entries()) {
     await Deno.writeTextFile(machine.folder.at(`fra/services/${index}.yaml`), text);
   }
   await machine.edit("fra/pinnace.yaml", /^services:/m, "include: [services/]\nservices:");

@@ -10,7 +10,7 @@ import { Load, respondingUpstreams, sendMany, sum } from "../lib/load.ts";
 import type { Process } from "../lib/process.ts";
 import { callStream, HttpUpstream, linesOf, StreamUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
-import { Machine, recipe, tokenIn } from "./machine.ts";
+import { change, Machine, recipe, tokenIn } from "./machine.ts";
 
 /** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
 const SIDECAR = {
@@ -53,8 +53,8 @@ async function stop(server: Process): Promise<void> {
 
 async function releaseWithSplit(): Promise<void> {
   const title = "Release a version with `split`";
-  const [first, canary, last] = await recipe(title, "yaml");
-  const [wait] = await recipe(title, "sh");
+  const [first, canary, last] = await change(title, "yaml");
+  const [wait] = await change(title, "sh");
   const blue = new HttpUpstream({ name: "blue", hostname: "192.0.2.10", port: 8080 });
   backend("green", 11);
   await setServices(first!);
@@ -76,8 +76,8 @@ async function releaseWithSplit(): Promise<void> {
 }
 
 async function publishDatabase(): Promise<void> {
-  const [services] = await recipe("Publish a database", "yaml");
-  const [validate] = await recipe("Publish a database", "sh");
+  const [services] = await change("Publish a database", "yaml");
+  const [validate] = await change("Publish a database", "sh");
   stack.use(new StreamUpstream({ name: "primary", hostname: "192.0.2.20", port: 5432 }));
   stack.use(new StreamUpstream({ name: "promoted", hostname: "192.0.2.21", port: 5432 }));
   const reaches = (name: string) =>
