@@ -1,4 +1,4 @@
-/** The way to a cluster's API server, and the remedies when it fails. */
+/** Finds the URL, proxy and certificates for an API server, and explains failed connections. */
 import { errorMessage } from "../../base/util/error_message.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import { parseProxyUrl, requestProxy } from "../../core/config/settings/environment_proxy.ts";

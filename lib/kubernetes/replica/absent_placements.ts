@@ -1,7 +1,8 @@
 /**
  * A new `failoverPriority` waits until the DNS endpoints of its host have no localities, on which
- * istiod could crash. A connected site's own plan removes those. This removes them for the
- * disconnected sites of a shared host, which would otherwise keep the rule waiting.
+ * istiod could crash. A connected site's replica removes that site's localities. This removes the
+ * localities of the disconnected sites of a shared host, which would otherwise keep the rule
+ * waiting.
  */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import type { Finding } from "../../base/model/finding.ts";

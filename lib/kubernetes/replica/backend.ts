@@ -1,7 +1,8 @@
 /**
- * A receiver that runs as a replica writes each edge's objects to a cluster, and publishes none
- * itself. This is its `ReceiverBackend`, which passes streams to the current connection to the
- * cluster, and turns them away while there is none. It loads no Kubernetes client.
+ * A receiver that runs as a replica writes each edge's objects to a cluster, and serves none
+ * itself. This is the receiver's back end for that mode. It passes each edge's connection to the
+ * code that writes to the cluster, and turns edges away while the API server is unreachable. It
+ * loads no Kubernetes client.
  */
 import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Log } from "../../base/log/log.ts";

@@ -1,7 +1,7 @@
 /**
- * A delivery handles one edge's stream on a replica: it writes the objects to the cluster, or
- * stands by for the other edge of an HA pair. These are the types and constants that both kinds
- * share.
+ * A "delivery" handles one edge's connection to a replica: it writes the edge's objects to the
+ * cluster, or stands by while the other edge of an HA pair is served. These are the types and
+ * constants that both kinds of delivery share.
  */
 import { errorMessage } from "../../base/util/error_message.ts";
 import type { Logger } from "../../base/log/log.ts";

@@ -28,7 +28,7 @@ import type { SiteFacts } from "./sharing/offers.ts";
 /** The time before a forbidden watch is tried again, in milliseconds. */
 const RETRY_AFTER = 10_000;
 
-/** Selects the Leases of owners, members and replicas. One watch keeps their changes in order. */
+/** Selects the Leases of sources, replicas and tunnels. One watch keeps their changes in order. */
 export function leaseScope(namespace: string): Scope {
   const labelSelector = Object.entries(MANAGED_BY).map((label) => label.join("=")).join();
   return { kind: LEASE, namespace, labelSelector };
@@ -64,7 +64,7 @@ export class LeaseDirectory {
   readonly #listeners = new Map<string, Set<() => void>>();
   readonly #observers: ((name: string) => void)[] = [];
   #records = new Map<string, LeaseRecord>();
-  /** The owners by the marks of their offers, and the records that this index has, by name. */
+  /** The owners by each hash (mark) in their Leases, and the indexed records by name. */
   readonly #offering = new Multimap<string>();
   readonly #indexed = new Map<string, LeaseRecord>();
   #isWatching = false;
@@ -133,7 +133,7 @@ export class LeaseDirectory {
     return this.#offering.size > 0;
   }
 
-  /** Returns the owners whose offers have this mark. Each has a {@link siteFacts}. */
+  /** Returns the owners whose Leases list this hash. Each has a {@link siteFacts}. */
   sitesOffering(mark: string): ReadonlySet<string> {
     return this.#offering.get(mark);
   }

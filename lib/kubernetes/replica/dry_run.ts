@@ -1,4 +1,4 @@
-/** Judges the objects of a source as its delivery would, without taking its Lease or any port. */
+/** Tells what a replica would refuse of a source's objects, without taking a Lease or port. */
 import { systemSlices } from "../../base/util/slices.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import { mergeModeOf } from "../../base/model/settings.ts";
@@ -44,7 +44,7 @@ export async function dryRunOnReplica(
   );
 }
 
-/** Gives tunnelled objects the ports that they have, or would get from a draft of the table. */
+/** Gives tunnelled objects the ports that they have or would get, and reserves none. */
 async function withDraftPorts(
   { directory, leases, settings }: ReplicaContext,
   source: string,

@@ -1,6 +1,7 @@
 /**
- * The plan for one site may depend on another site's Lease. This records the Leases that a plan
- * reads, and has it repeated when such a site reconnects or changes what it waits for.
+ * The writes for one site may depend on another site's Lease. This records which Leases a plan of
+ * writes has read, and asks for a new plan when one of those sites reconnects or changes what it
+ * waits for.
  */
 import type { LeaseDirectory } from "./directory.ts";
 import { leaseName } from "./lease_rules.ts";

@@ -1,4 +1,7 @@
-/** The interface between a replica's back end and each of its connections to the cluster. */
+/**
+ * A replica reconnects to the API server after each outage. These are the interfaces between the
+ * part that outlives those connections (`ReplicaHost`) and the part that lasts for one.
+ */
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
 import type { Admission, Contacts, ReceiverBackend } from "../../sources/receiver/backend.ts";
@@ -17,7 +20,7 @@ export type TunnelKeeper = Pick<ReceiverBackend, "placementOf" | "handOver" | "w
 export interface ReplicaHost {
   /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */
   readonly tunnel: () => { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined;
-  /** Passes claims to this replica until the result is disposed. */
+  /** Passes arriving sources to this replica until the result is disposed. */
   attach(replica: ConnectedReplica): Disposable;
   /** Records why the replica is not connected. */
   failed(reason: string): void;

@@ -1,7 +1,7 @@
 /**
- * The guard may hold a deletion only because it adds to earlier ones. Those are gone from the
- * cluster, so after a reconnect a new guard would let it pass. This keeps the hold in the source's
- * Lease. No I/O.
+ * The guard may hold a deletion only because it adds to earlier deletions. The objects deleted
+ * earlier are gone from the cluster, so after a reconnect a new guard would let the held deletion
+ * pass. This keeps the hold in a form that can be stored in the source's Lease. No I/O.
  */
 import { isExcessive } from "../../core/safety/guard.ts";
 import type { ClusterHold } from "../sink/guard/deletion_guard.ts";
@@ -23,7 +23,7 @@ export class LastingHold {
     return this.#stored;
   }
 
-  /** The value of `heldFrom` for the guard's next check. */
+  /** Returns the number of losses from which the guard's next check must hold, if any. */
   heldFrom(delivered: Collections): number | undefined {
     return this.#awaitsKinds(delivered) ? 1 : this.#inherited?.count;
   }

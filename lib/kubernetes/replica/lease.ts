@@ -28,7 +28,7 @@ import {
 } from "./lease_rules.ts";
 import { LEASE } from "../api/reply_shapes.ts";
 
-/** Another stream has taken the Lease, or someone has deleted it. */
+/** Another connection of the source has taken the Lease, or someone has deleted the Lease. */
 export class LeaseLostError extends Error {
   override readonly name = "LeaseLostError";
 }
@@ -42,7 +42,7 @@ const FENCE_LIFETIME = 3000;
 /** Milliseconds. */
 export const RELEASE_TIMEOUT = 2000;
 
-/** The claims in progress. When a whole fleet reconnects, the rest wait behind held Leases. */
+/** The Leases that may be taken at once, so that a reconnecting fleet does not delay renewals. */
 const MAX_CLAIMS = 8;
 
 /** The requests in flight. Each needs a connection, which costs more than the request. */
@@ -76,7 +76,7 @@ export class Leases {
     return await this.#withEffectiveSpec(await this.get(name, signal), signal);
   }
 
-  /** Asks the server whether any replica has a stream of the owner. */
+  /** Asks the server whether the owner is connected to any replica. */
   async isHeld(owner: string, signal: AbortSignal): Promise<boolean> {
     const lease = await this.getEffective(leaseName(owner), signal);
     return holderOf(lease, this.client.serverTime) !== undefined;
@@ -133,7 +133,7 @@ export class Leases {
     return { code: "UNAVAILABLE", message: `the Lease of ${claim.owner} keeps changing` };
   }
 
-  /** Whether a standby would now get the Lease. */
+  /** Whether the standby edge of an HA pair would now get the pair's Lease. */
   async isAvailable(claim: LeaseClaim, signal: AbortSignal): Promise<boolean> {
     const lease = await this.get(claimedName(claim), signal);
     return await this.#decide(lease, claim, signal) === "take";
@@ -234,10 +234,10 @@ export class HeldLease implements NamespaceRecord {
   }
 
   /**
-   * Returns the precondition for the requests of a plan that has just been made. If the Lease is
+   * Returns the check to run before each request of a plan that has just been made. If the Lease is
    * still held after the plan, the object versions in the plan predate any later holder's writes,
-   * and the server rejects a request that would overwrite those. That needs no clock. The check is
-   * repeated because a create has no version to compare.
+   * and the server rejects a request that would overwrite those writes. That needs no clock. The
+   * check is repeated because a create has no version to compare.
    */
   fence(): () => Promise<void> {
     let validUntil = -Infinity;

@@ -1,4 +1,7 @@
-/** Keeps a held Lease renewed and its annotations current, and notices the changes of others. */
+/**
+ * Renews a source's Lease while this replica holds it, and keeps its annotations current. It also
+ * notices when the Lease is lost, or when an operator confirms a held deletion there.
+ */
 import { TokenBucket } from "../../base/util/token_bucket.ts";
 import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
 import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
@@ -11,7 +14,7 @@ import {
   type LeaseObject,
 } from "./lease_rules.ts";
 
-/** The writes for changed annotations. A source that keeps changing costs no more than renewals. */
+/** The rate of writes for changed annotations. Constant changes cost no more than renewals. */
 const WRITE_RATE = { burst: 3, perSecond: 1000 / RENEW_INTERVAL };
 
 /** The time that is left of a long duration when it is renewed, in milliseconds. */
@@ -64,7 +67,7 @@ export class LeaseKeeper {
       const isOutdated = this.#isOutdated();
       const confirmed = this.lease.annotation("confirm");
       const hasWork = isOutdated || confirmed !== undefined;
-      // A confirmation that came with the Lease must wait for the stream's data, and so its hold.
+      // A confirmation found at the start waits until the source's data has caused the hold again.
       const mayConfirm = confirmed !== undefined && clock.now() - startedAt >= RENEW_INTERVAL;
       const isUrgent = isOutdated || mayConfirm;
       const wait = renewedAt + (hasWork ? RENEW_INTERVAL : this.#interval()) - clock.now();
@@ -86,7 +89,7 @@ export class LeaseKeeper {
     await this.lease.release(AbortSignal.timeout(RELEASE_TIMEOUT), this.#wanted).catch(() => {});
   }
 
-  /** The directory may lag, so it only prompts a read. */
+  /** The watch of the Leases may lag, so a change there only prompts a read. */
   #observe(): void {
     const record = this.#context.directory.records.get(this.#name);
     const { resourceVersion } = this.lease.stored.metadata;

@@ -1,13 +1,13 @@
 /**
- * The cluster shows only what is served, so other replicas cannot see a source's copies of others'
- * objects, the names and hosts that it waits for, or its votes on a shared host. Its Lease
- * therefore lists these offers as short hashes, called marks. This defines each mark, and the
- * annotation. No I/O.
+ * The cluster shows only what is served. Other replicas therefore cannot see that a source has sent
+ * an object identical to another's, waits for a name or host, or wants to change a shared host (a
+ * "vote"). The source's Lease lists each such fact as a short hash, a "mark", and its marks
+ * together are its "offers". This defines the marks and their annotation. No I/O.
  */
 import { contentHash } from "../../base/wire/hash.ts";
 
 export interface Offers {
-  /** False if they come from an earlier stream than the Lease's last. */
+  /** False if the marks date from an earlier connection of the source than its latest. */
   readonly isCurrent: boolean;
   readonly marks: ReadonlySet<string>;
 }
@@ -39,8 +39,8 @@ export function waitMark(key: string): string {
 }
 
 /**
- * Stands for an entry that has the definition with this ID, and waits for a name: its own
- * `namespace/name`, or the key of one of its rules.
+ * Stands for an entry that waits for a name: its own `namespace/name`, or the key of one of its
+ * rules. `id` identifies the entry's hosts, ports, resolution and location (its definition).
  */
 export function joinMark(name: string, id: string): string {
   return markOf("join", name, id);

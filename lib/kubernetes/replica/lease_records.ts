@@ -36,16 +36,19 @@ export interface LeaseRecord {
   readonly resourceVersion: string;
   /** In milliseconds since the epoch. */
   readonly createdAt: number;
-  /** `other` is the Lease of a tunnel, a port or the refusals, or one that no replica would use. */
+  /**
+   * A `member` is one edge of an HA pair. `other` is the Lease of a tunnel, a port or the refusals,
+   * or one that no replica would use.
+   */
   readonly role: "owner" | "member" | "replica" | "other";
   /** As stored. */
   readonly spec: LeaseSpec;
   readonly renewedThrough: string | undefined;
-  /** For a member's Lease, this is its site. */
+  /** For the Lease of one edge of an HA pair, this is the pair's name. */
   readonly owner: string;
   readonly source: string;
   readonly stream: string | undefined;
-  /** False for a site's Lease whose holder keeps a member's Lease as well. */
+  /** False for an HA pair's Lease if its active edge has a Lease of its own as well. */
   readonly isContact: boolean;
   readonly isSynced: boolean;
   readonly hasConfirmation: boolean;
@@ -135,7 +138,7 @@ export function presenceOf(records: LeaseRecords, now: number): SitePresence[] {
   }).toArray();
 }
 
-/** Returns one contact for each source. One that has joined or left a site has several Leases. */
+/** Returns one contact for each source. One that has joined or left an HA pair has two Leases. */
 export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
   const contacts = new Map<string, SiteContact>();
   for (const record of records.values().filter(({ isContact }) => isContact)) {

@@ -1,4 +1,7 @@
-/** The content of a source's Lease, and the decision whether a new stream may take it. No I/O. */
+/**
+ * A replica must hold a source's Lease to write that source's objects. This defines the Lease's
+ * content, and decides whether a new connection of the source (a "stream") may take it. No I/O.
+ */
 import { isAuthenticated } from "../../sources/ingest/source_rules.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
 import type { ArrivingSource, StreamRefusal } from "../../sources/receiver/backend.ts";
@@ -35,25 +38,25 @@ export interface LeaseSpec {
 }
 
 export const ANNOTATIONS = {
-  /** The source whose stream holds the Lease. Differs from the owner for a member of a site. */
+  /** The source whose stream holds the Lease. Differs from the owner for an edge of an HA pair. */
   source: "pinnace/source",
   /** The label of that stream. */
   stream: "pinnace/stream",
   /** Present once the source has authenticated. */
   authenticated: "pinnace/authenticated",
-  /** On a site's Lease: present once that stream has delivered its ServiceEntries. */
+  /** On an HA pair's Lease: present once that stream has delivered its ServiceEntries. */
   synced: "pinnace/synced",
   /** The `instance` of the last source whose resources were written. */
   instance: "pinnace/instance",
-  /** See `EmptyStart.sender`. */
+  /** The process whose objects last passed the guard. See `EmptyStart.sender`. */
   sender: "pinnace/sender",
-  /** See `LastingHold.stored`. */
+  /** The size of a held deletion. See `LastingHold.stored`. */
   held: "pinnace/held",
-  /** See `RecentLosses`. */
+  /** The deletions of the last minute. See `RecentLosses`. */
   losses: "pinnace/recent-losses",
-  /** See `rememberHosts`. Separated by commas. */
+  /** The hosts that the source has been granted, now or earlier, separated by commas. */
   grantedHosts: "pinnace/granted-hosts",
-  /** See `lease_offers.ts`. */
+  /** What the source has or wants that the cluster cannot show. See `lease_offers.ts`. */
   offers: "pinnace/offers",
   /** The namespaces written to, separated by commas. */
   namespaces: "pinnace/namespaces",
@@ -61,7 +64,7 @@ export const ANNOTATIONS = {
   confirm: "pinnace/confirm",
   /** On the Lease of refusals: the last one of each source, as JSON. */
   refusals: "pinnace/refusals",
-  /** On a member's own Lease: the owner name of its site. */
+  /** On the Lease of one edge of an HA pair: the pair's owner name. */
   memberOf: "pinnace/member-of",
   /** The last `leaseTransitions` of a release that keeps the roles of ports, and {@link roleEpoch}. */
   portRoles: "pinnace/port-roles",
@@ -89,7 +92,7 @@ export const ROLE_KEY = "pinnace/lease";
 /** The time without renewal after which a Lease is free. */
 export const LEASE_SECONDS = 15;
 
-/** The time that a site's member has to deliver before another may replace it. Milliseconds. */
+/** The time that an HA pair's edge has to deliver before another may replace it. Milliseconds. */
 const SYNC_TIMEOUT = 20_000;
 
 /** A stream that wants the Lease of an owner. */
@@ -99,7 +102,7 @@ export interface LeaseClaim extends ArrivingSource {
   readonly replica: string;
   /** The `holderIdentity` to set: `replica`, a slash and a number. */
   readonly holder: string;
-  /** Set in the claim of a site's member to its own Lease, which only records its contact. */
+  /** Set if an HA pair's edge claims its own Lease, which only records its contact. */
   readonly memberOf?: string | undefined;
 }
 
@@ -200,8 +203,8 @@ export function denialOf(
 }
 
 /**
- * Decides whether the claim takes the Lease, stands by for another member of its site, or is
- * declined. Taking it is always safe, so this only keeps two live streams from alternating.
+ * Decides whether the claim takes the Lease, stands by for another edge of its HA pair, or is
+ * declined. Taking the Lease is always safe, so this only keeps two live streams from alternating.
  */
 export function decide(
   lease: LeaseObject | undefined,

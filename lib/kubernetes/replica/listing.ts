@@ -9,7 +9,7 @@ import type { Log } from "../../base/log/log.ts";
 import type { Settings } from "../../base/model/settings.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
-/** Merges the sources' sets only when they are asked for, so that a push does not pay for it. */
+/** Merges the sources' objects only when they are asked for, so that a push does not pay for it. */
 export class ReplicaListing {
   readonly #merger: Merger;
   #sets: ReadonlyMap<string, Collections> = new Map();

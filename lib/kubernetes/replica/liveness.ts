@@ -12,7 +12,7 @@ import type { ReplicaLease } from "./replica_lease.ts";
 
 /**
  * Earlier releases read only a source's own Lease, so it must expire some time after its replica
- * has died. Its duration grows with the replica's streams, which keeps the rate of renewals fixed.
+ * has died. Its duration grows with the connected sources, which keeps the rate of renewals fixed.
  */
 const LONG_SECONDS = { least: 900, perStream: 15 };
 
@@ -67,7 +67,7 @@ export class Liveness {
     if (directory.problem === undefined) await replicaLease?.start();
   }
 
-  /** Runs with either setting, because other replicas may have or have had the other. */
+  /** Releases and deletes the Leases of dead replicas, whatever this replica's `liveness` is. */
   async sweep(): Promise<void> {
     const { directory } = this.#options;
     const live = directory.liveReplicas();
@@ -76,7 +76,7 @@ export class Liveness {
     const abandoned = records.filter((record) =>
       record.renewedThrough !== undefined && this.#isAbandoned(directory.holderOf(record))
     );
-    // A replica's Lease has the time of its sources' last contact, until theirs are released.
+    // A replica's Lease has the time of its sources' last contact, until their Leases are released.
     const needed = new Set(records.map(({ renewedThrough }) => renewedThrough));
     // A late replica would need several slow requests to create its Lease again.
     const holders = new Set(records.flatMap(({ tunnel }) => tunnel?.holder ?? []));

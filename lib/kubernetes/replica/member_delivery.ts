@@ -1,6 +1,7 @@
 /**
- * Of the edges of an HA pair (its members), only the active one is named in the pair's Lease. This
- * wraps the stream of each, and keeps a Lease of its own for its report and its last contact.
+ * Only the active edge of an HA pair is named in the pair's Lease. This wraps the connection of
+ * each edge (called a "member" here), and keeps a further Lease with that edge's report and last
+ * contact.
  */
 import { formatTolerated } from "../../sites/fleet/tolerated.ts";
 import type { SiteReport } from "../../base/model/fleet.ts";
@@ -17,7 +18,7 @@ export class MemberDelivery implements RunningDelivery {
   readonly #site: RunningDelivery;
   readonly #keeper: LeaseKeeper;
 
-  /** `claim` and `taken` are those of the member's own Lease. */
+  /** `claim` and `taken` are those of the edge's own Lease. */
   constructor(
     context: ReplicaContext,
     claim: LeaseClaim,

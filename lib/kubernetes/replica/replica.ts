@@ -1,4 +1,7 @@
-/** Runs the sink of a receiver replica: one delivery for each connected source. */
+/**
+ * Runs a replica while it is connected to its cluster. For each source that connects, it takes the
+ * source's Lease and starts a "delivery", which writes that source's objects.
+ */
 import { errorMessage } from "../../base/util/error_message.ts";
 import { whenAborted } from "../../base/util/until_aborted.ts";
 import { policyOf, siteSourceName } from "../../sources/ingest/source_rules.ts";
@@ -102,7 +105,7 @@ function leaseAccess(message: string, namespace: string): Finding {
   return { rule: RULES.leaseAccess.id, severity: RULES.leaseAccess.severity, message, hint };
 }
 
-/** Returns the claim of a site's member to its own Lease. */
+/** For an edge of an HA pair, returns the claim to that edge's own Lease. */
 function memberClaimOf(claim: LeaseClaim): LeaseClaim | undefined {
   const { name, owner } = claim;
   return owner === name ? undefined : { ...claim, owner: name, memberOf: owner };
@@ -251,7 +254,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     if (duplicate !== undefined) return duplicate;
     if (this.#tunnels?.isRival(claim)) return RIVAL_REFUSAL;
     if (member === undefined) return await this.#takeOwner(claim, signal);
-    // A member's own Lease has one source, so no claim stands by for it.
+    // An edge's own Lease has only one source, so the result is never "standby".
     const lease = await leases.take(member, signal, liveness.seconds) as LeaseObject | EndStatus;
     if ("code" in lease) return lease;
     const site = await this.#takeOwner(claim, signal).catch(leaseFailure);

@@ -1,4 +1,4 @@
-/** The Lease by which a replica shows that it runs. It grants nothing, so it is no fence. */
+/** The Lease that a replica renews to show that it runs. Holding it gives no right to write. */
 import type { Cluster } from "../sink/live/cluster.ts";
 import { MANAGED_BY } from "../sink/live/objects.ts";
 import { type Leases, RELEASE_TIMEOUT } from "./lease.ts";
@@ -35,7 +35,7 @@ export class ReplicaLease implements AsyncDisposable {
   #latency = 0;
   #lateAt = -Infinity;
 
-  /** `leases` must not be that of the sources, whose queue could delay a renewal. */
+  /** `leases` must not be the sources' instance, whose queue could delay a renewal. */
   constructor(cluster: Cluster, leases: Leases, identity: string) {
     this.#cluster = cluster;
     this.#leases = leases;
@@ -68,7 +68,7 @@ export class ReplicaLease implements AsyncDisposable {
     await this.#store(undefined, AbortSignal.timeout(RELEASE_TIMEOUT)).catch(() => {});
   }
 
-  /** A rejection ends every stream, so a brief error such as an election in etcd is outlasted. */
+  /** A rejection disconnects every source, so a 500 is tolerated until the Lease expires. */
   async #renew(): Promise<void> {
     const { clock, signal } = this.#cluster;
     this.#renewingSince ??= clock.now();

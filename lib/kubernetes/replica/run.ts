@@ -1,4 +1,4 @@
-/** Runs a replica in place of the Kubernetes sink's single owner. */
+/** The entry point of the Kubernetes sink on a receiver that runs as a replica. */
 import { errorMessage } from "../../base/util/error_message.ts";
 import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";

@@ -1,6 +1,7 @@
 /**
- * Withdraws the endpoints of disconnected sites, and reports on the hosts that sites share. Every
- * replica does so. Each write names the version that it replaces, so only one takes effect.
+ * Withdraws the endpoints of disconnected or unhealthy sites from shared hosts, restores them, and
+ * reports on those hosts. Every replica does so. Each write names the version that it replaces, so
+ * only one replica's write takes effect.
  */
 import type { ReplicaContext } from "./delivery.ts";
 import { AbsentPlacements } from "./absent_placements.ts";
@@ -79,7 +80,7 @@ export class SharedHosts {
     const isActive = after !== undefined && clock.now() - this.#startedAt >= after;
     const absences = isActive ? findAbsences(sites, directory.now, after) : NO_ABSENCES;
     const restoresAll = after === undefined && !this.#hasRestoredAll;
-    // A failing site may be absent too. Once that is known, assuming it would undo its withdrawal.
+    // An unhealthy site may be disconnected too. Assume so only until disconnections are known.
     const mayBeAbsent = after !== undefined && !isActive;
     const mayStayWithdrawn = (site: string, why: WithdrawalReason): boolean =>
       !restoresAll && (why === "absent" || mayBeAbsent) &&

@@ -1,7 +1,7 @@
 /**
- * Keeps the records of sites in Leases, and the enrolment CA in a Secret. Commands create the
- * Secret with the operator's credentials, so a replica needs only to read that one name, and no
- * chart upgrade or GitOps sync replaces it.
+ * Keeps the records of invited sites in Leases, and the enrolment CA in a Secret. Commands create
+ * the Secret with the operator's credentials. A replica therefore needs only to read that one
+ * Secret, and no chart upgrade or GitOps sync replaces it.
  */
 import { monotonicClock } from "../../base/util/clock.ts";
 import { type Profile, profileSchema } from "../../sites/enrol/profile.ts";
@@ -26,7 +26,7 @@ import {
 
 const SECRET_KEY = "enrolment-ca.pem";
 
-/** Returns the namespaces in which a receiver has published its profile. */
+/** Returns the namespaces in which a receiver has published its description (its profile). */
 export async function receiverNamespaces(
   resources: ApiResources,
   signal: AbortSignal,
@@ -50,7 +50,7 @@ export async function listedProfile(
 export class ClusterSiteStore implements SiteStore {
   readonly place: string;
   readonly copies: SiteCopies;
-  /** Why the last edit, which is stored all the same, has not reached its copy. */
+  /** Why the last edit, which is stored all the same, has not reached its backup ConfigMap. */
   copyFailure: unknown;
   readonly #leases: Objects;
   readonly #secrets: string;

@@ -1,4 +1,7 @@
-/** Writes the resources of one stream to the cluster, for as long as it holds its source's Lease. */
+/**
+ * Handles one source's connection to a replica. For as long as the connection holds the source's
+ * Lease, this writes the source's objects to the cluster and reports the blocked ones back.
+ */
 import { matchesAny } from "../../base/util/pattern.ts";
 import { policyOf } from "../../sources/ingest/source_rules.ts";
 import { mergeModeOf, type Settings } from "../../base/model/settings.ts";
@@ -64,7 +67,7 @@ export class SourceDelivery implements RunningDelivery {
   readonly #views = new SnapshotViews();
   #ports: SourcePorts<State> | undefined;
   #hasEntries = false;
-  /** The marks of the last plan. */
+  /** The hashes that the last plan wants in the Lease, for other sources to read. */
   #offers: ReadonlySet<string> = new Set();
   #inOwnerStages: ClusterPlan["inOwnerStages"];
 
@@ -90,7 +93,7 @@ export class SourceDelivery implements RunningDelivery {
   update({ collections: all, refused, grants }: DeliveryState, report: State["report"]): void {
     const { select, settings } = this.#context;
     this.#guard.received(all);
-    // A member of a site that sends nothing valid, or that started empty, must yield to another.
+    // An HA pair's edge that sends nothing valid, or that started empty, must yield to another.
     const entries = all.get("ServiceEntry");
     this.#hasEntries = entries !== undefined && (entries.size > 0 || refused.size === 0);
     if (!isEmpty(all) || !this.#guard.holdsAnyLoss) this.#markSynced();
@@ -197,7 +200,7 @@ export class SourceDelivery implements RunningDelivery {
     return { hold, removable, withdrawn, problems: [] };
   }
 
-  /** Other sources must know the offers before this one is acknowledged: it may then go offline. */
+  /** Updates the Lease before the push is acknowledged, as the source may then go offline. */
   #saveReview({ hold }: Review): Promise<void> {
     const { leaseTransitions: term = 0 } = this.#keeper.lease.stored.spec ?? {};
     return this.#keeper.save({

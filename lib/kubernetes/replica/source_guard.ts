@@ -1,7 +1,7 @@
 /**
- * The guard holds a change that would delete much of a source's objects. This runs it for one
- * stream on a replica, and keeps its state in the source's Lease, so that a hold survives a
- * failover.
+ * The guard holds a change that would delete many of a source's objects. This runs the guard for
+ * one connection of a source to a replica. It keeps the guard's state in the source's Lease, so
+ * that a hold survives a failover.
  */
 import { EmptyStart } from "../../core/publish/empty_start.ts";
 import type { Hold } from "../../core/publish/types.ts";
@@ -32,7 +32,7 @@ export class SourceGuard {
   readonly #lasting: LastingHold;
   readonly #recent: RecentLosses;
   readonly #guard: DeletionGuard;
-  /** Whether a state of this stream has passed. */
+  /** Whether a push on this connection has passed the guard. */
   #hasPassed = false;
 
   constructor(context: ReplicaContext, claim: LeaseClaim, keeper: LeaseKeeper) {
@@ -56,7 +56,7 @@ export class SourceGuard {
     return this.#start.holdsAnyLoss;
   }
 
-  /** Takes all that the stream has delivered, before any filter. */
+  /** Takes all that the source has sent, before any filter. */
   received(delivered: Collections): void {
     this.#start.received(delivered);
   }
@@ -84,7 +84,7 @@ export class SourceGuard {
     return hold;
   }
 
-  /** Returns what the next stream must know: the losses that were carried out, and the hold. */
+  /** Returns what the next connection must know: the losses that were carried out, and the hold. */
   annotationsAfter(hold: ClusterHold | undefined): Record<string, string | undefined> {
     return {
       [ANNOTATIONS.held]: this.#lasting.stored,
@@ -93,7 +93,7 @@ export class SourceGuard {
     };
   }
 
-  /** Returns whether that has ended a hold. */
+  /** Confirms the held deletion with this ID. Returns false if none is held under it. */
   confirm(id: string): boolean {
     return this.#guard.confirm(id);
   }

@@ -1,7 +1,7 @@
 /**
- * Only one edge of an HA pair is served, and this handles the stream of another, which writes
- * nothing. To take over, the stream ends, because only data that is requested after the Lease is
- * taken is known to be current.
+ * Only one edge of an HA pair is served. This handles the connection of a standby edge, and writes
+ * nothing. To take over, it ends the connection so that the edge reconnects, because only data that
+ * is requested after the pair's Lease is taken is known to be current.
  */
 import type { DeliveryReport, DeliveryState } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
@@ -48,7 +48,7 @@ export class StandbyDelivery implements RunningDelivery {
       signal.throwIfAborted();
       const known = directory.records.get(leaseName(claim.owner));
       const isHeld = known !== undefined && directory.holderOf(known) !== undefined;
-      // Two empty members would keep replacing each other.
+      // Two edges without objects would keep replacing each other.
       if (isHeld && (known.isSynced || this.#isEmpty)) continue;
       if (this.#hasData && await leases.isAvailable(claim, signal)) {
         return `${claim.owner} has no active member; reconnect to take over`;

@@ -1,6 +1,7 @@
 /**
  * When a source loses its grant for a namespace or a kind, its objects there must leave the
- * cluster. This identifies them.
+ * cluster. This identifies those objects. "Withdrawn" here refers to the grant, not to unhealthy
+ * endpoints.
  */
 import { matchesAny } from "../../base/util/pattern.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";

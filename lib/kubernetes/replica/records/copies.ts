@@ -1,9 +1,11 @@
 /**
- * Copies each site's Lease to a ConfigMap of the same name, because some backups omit Leases. A
- * Lease that exists always wins.
+ * The record of each invited site is stored in a Lease, which some backups omit. This copies each
+ * such Lease to a ConfigMap of the same name, and restores lost Leases. An existing Lease always
+ * wins.
  *
- * The Lease with the receiver's profile tells a lost Lease from one that was deleted on purpose.
- * Each copy has its UID, which a restore changes and the deletion of one site's Lease does not.
+ * To tell a lost Lease from one that was deleted on purpose, each copy has the UID of the
+ * receiver's own Lease (its "profile"). A restore changes that UID, and deleting one site's Lease
+ * does not.
  */
 import * as z from "zod";
 import { monotonicClock } from "../../../base/util/clock.ts";

@@ -1,4 +1,4 @@
-/** Reads and writes the Kubernetes objects that hold the state of enrolment. */
+/** Reads and writes the Leases and ConfigMaps that hold the records of invited sites. */
 import { EnrolError } from "../../../sites/enrol/error.ts";
 import { hasStatus } from "../../api/errors.ts";
 import type { ApiObject, ApiResources, Scope } from "../../api/resources.ts";

@@ -1,7 +1,8 @@
 /**
- * An operator who revokes a site must know when every replica has applied that. So each replica
- * lists its revocations in a Lease of its own. The Lease does not expire, because a replica keeps
- * its tunnels for as long as it is cut off from the API server.
+ * An operator who revokes a site must know when every replica has applied the revocation. So each
+ * replica lists its applied revocations in a Lease of its own, a "receipt", which this reads and
+ * writes. That Lease does not expire, because a replica keeps its tunnels for as long as it is cut
+ * off from the API server.
  */
 import { Buffer } from "node:buffer";
 import * as z from "zod";

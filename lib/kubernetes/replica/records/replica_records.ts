@@ -1,7 +1,8 @@
 /**
- * Replicas keep the records of invited sites in the cluster. This is one replica's connection to
- * them. It also keeps their backup copies, the receiver's profile and its own list of revocations
- * written.
+ * Replicas keep the records of invited sites in the cluster. This connects one replica to those
+ * records. It also keeps three things current there: backup copies of the records, a description of
+ * the receiver for commands (the "profile"), and the revocations that this replica has applied (its
+ * "receipt").
  */
 import { monotonicClock } from "../../../base/util/clock.ts";
 import type { Applied } from "../../../sites/enrol/applied.ts";
@@ -86,7 +87,7 @@ export class ReplicaRecords {
     await this.#keepWritten("receipt", receipt, () => receipts.write(this.#receipt, receipt));
   }
 
-  /** A lost connection ends it without an error, because {@link connect} reports that. */
+  /** Keeps the backup copies current. A lost connection is no error: {@link connect} reports it. */
   async keepCopies(ok: () => void): Promise<void> {
     const connection = this.#connection;
     try {

@@ -1,7 +1,7 @@
 /**
  * Only the owner of a shared host may have traffic rules for it, but a rule can pass to a member
- * while the host has no ServiceEntry. A disconnected member cannot delete it, so this finds such
- * rules for the owner's replica to remove.
+ * while the host has no ServiceEntry. A disconnected member cannot delete its rule, so this finds
+ * such rules for the owner's replica to remove.
  */
 import { rulesInHandover } from "../../sink/plan/departure.ts";
 import { ruleKey, splitKey } from "../../sink/live/index_keys.ts";

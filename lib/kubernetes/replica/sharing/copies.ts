@@ -1,7 +1,8 @@
 /**
- * Several sites may send an identical object, which the cluster has only once. The other sites list
- * a hash of it (a mark) in their Leases, so that it can pass to one of them later. This computes
- * those marks, equally for sent objects and for those in the cluster.
+ * Several sites may send an identical object, which the cluster has only once. The sites that do
+ * not own the object list a hash of it (a "mark") in their Leases, so that the object can pass to
+ * one of them later. This computes those marks, equally for sent objects and for objects in the
+ * cluster.
  */
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";

@@ -1,6 +1,6 @@
 /**
- * A site removes an object, but another site has sent an identical one. This chooses the site (the
- * heir) to which the object passes in place of being deleted.
+ * A site removes an object, but another site has sent an identical one. The object then passes to
+ * such a site (the "heir") in place of being deleted. This chooses the heir.
  */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
@@ -36,7 +36,7 @@ export interface HeirInput extends Pick<PlanInput, "mayWrite">, Omit<Outlook, "d
 /** A site's right to a rule depends on what remains of the kinds before it. */
 const ORDER = [SERVICE_ENTRY, ...RULE_KINDS];
 
-/** Returns the departures of those among `leaving` that stay in the cluster. */
+/** Returns the transfer to its heir for each object among `leaving` that has one. */
 export function findCopyHeirs(
   leaving: readonly LiveObject[],
   input: HeirInput,
@@ -49,7 +49,7 @@ export function findCopyHeirs(
     .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind));
   const pass = (live: LiveObject, successor: SiteName | undefined): void => {
     if (successor === undefined) return;
-    // An heir that still sees the objects that it has lost to would delete the rule at once.
+    // If the heir still saw this site's objects, it would delete the rule at once.
     const awaitsDeletions = !mayHaveRule(offeringOf(successor, input.sites), live, input);
     departures.set(live, { ...departureTo(successor, live, input.objects), awaitsDeletions });
     deleted.delete(live);
@@ -73,8 +73,8 @@ export function findCopyHeirs(
 }
 
 /**
- * Returns the connected sites that have lost the name of a DestinationRule. One whose route stays
- * gets the rule and replaces it in one write, so that the route is never without its subsets.
+ * Returns the connected sites that have lost the name of a DestinationRule. A site whose route
+ * stays gets the rule and replaces it in one write, so that the route is never without its subsets.
  */
 function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName[] {
   return waitingSites([ruleMark(rule.name)], sites)
@@ -82,7 +82,7 @@ function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName
     .filter((site) => mayWrite?.(site, namespaceOf(rule.name)) !== false);
 }
 
-/** Returns a site with its marks. It must come from {@link OtherSites.sitesOffering}. */
+/** Returns a site with the hashes in its Lease. The site must come from `sitesOffering`. */
 export function offeringOf(site: SiteName, sites: OtherSites): Offering {
   return { site, marks: sites.siteFacts(site)!.offers!.marks };
 }
@@ -126,7 +126,7 @@ function holdersOf(live: LiveObject, { objects, sites, mayWrite }: HeirInput): S
     .filter((site) => mayWrite?.(site, namespaceOf(live.name)) !== false);
 }
 
-/** Generated WorkloadEntries cannot pass in the same write, so the entry takes their endpoints in. */
+/** Generated WorkloadEntries cannot pass in the same write, so they become inline endpoints. */
 function departureTo(successor: SiteName, live: LiveObject, objects: ObjectIndex): Departure {
   const endpoints = generatedEndpointsOf(live, objects);
   const copy = { ...(endpoints && { spec: { endpoints, workloadSelector: null } }) };

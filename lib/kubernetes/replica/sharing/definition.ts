@@ -1,7 +1,7 @@
 /**
  * Sites can share a host only if their ServiceEntries agree on hosts, ports, resolution and
- * location. This reads that definition from an entry that a site has sent, or from one in the
- * cluster.
+ * location, together called the "definition". This reads the definition from an entry that a site
+ * has sent, or from one in the cluster.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import {
@@ -31,7 +31,7 @@ export const definitionOf = cachedByIdentity((resource: Resource): Definition =>
   return { ...definition, unshareable: "its endpoints cannot be WorkloadEntries" };
 });
 
-/** Returns the ID that an entry with endpoint names has when it comes through a tunnel. */
+/** Returns the definition ID that an entry with DNS endpoints has when it is tunnelled. */
 export function tunnelledIdOf(named: Resource): string {
   const { entry } = decodeEntry(named)!;
   const { hosts } = summarizeDesired(named);

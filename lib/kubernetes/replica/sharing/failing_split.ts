@@ -1,7 +1,7 @@
 /**
  * When the owner of a shared host leaves, its VirtualService passes to the next owner, but its
- * endpoints go. This detects a split that would then send traffic to an empty subset, and must be
- * deleted.
+ * endpoints go. This detects a VirtualService that only divides traffic among subsets (a "split")
+ * and would then send some to an empty subset. Such a route must be deleted.
  */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { isWithdrawn } from "../../sink/live/index_keys.ts";
@@ -15,8 +15,9 @@ import { isReachable } from "./members.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Whether a VirtualService only divides traffic, and gives some to a subset that none of `workloads`
- * is in. `rules` define the subsets. One that does more may protect the service, so it never counts.
+ * Whether a VirtualService only divides traffic, and gives some to a subset that none of
+ * `workloads` is in. `rules` define the subsets. A route that does more may protect the service, so
+ * it never counts.
  */
 export function isFailingSplit(
   rule: LiveObject,
@@ -28,7 +29,7 @@ export function isFailingSplit(
   if (![spec.http, spec.tcp, spec.tls].flatMap(mappings).every(isPlainRoute)) return false;
 
   const serving = workloads.filter((one) => isReachable(one) && !isWithdrawn(one));
-  // If none serves, the split is judged by those that will return.
+  // If no endpoint serves now, the route is judged by the endpoints that will return.
   const endpoints = (serving.length > 0 ? serving : workloads).map(({ spec }) => JSON.parse(spec));
   // All of these objects are for one entry, whichever of its hosts they name.
   const hosts = [...new Set(routedSubsets(spec).map(({ host }) => host))];

@@ -1,17 +1,14 @@
 /**
  * One site's write may win a host or the name of a DestinationRule, and so break the loser's
- * VirtualService. The loser would delete that only after it has seen the write. This tells the
- * writer that it may delete it first.
+ * VirtualService. The loser would delete its route only after it has seen the write. This tells
+ * whether the winner may delete that route first.
  */
 import { type LiveObject, ownerNameOf, summarizeDesired } from "../../sink/live/objects.ts";
 import type { Write } from "../../sink/plan/plan.ts";
 import { claimMarksOf, marksOfSent } from "./copies.ts";
 import type { OtherSites } from "./other_sites.ts";
 
-/**
- * Whether the owner of a route loses a host or a rule's name to a write that breaks the route. It
- * would then delete the route itself, but only once it has seen the write.
- */
+/** Whether the route's owner loses a host or a rule's name to the write, going by its Lease. */
 export function forfeitsRoute(
   route: LiveObject,
   write: Omit<Write, "live">,

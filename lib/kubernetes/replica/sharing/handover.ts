@@ -1,7 +1,8 @@
 /**
- * The owner of a shared host removes its ServiceEntry while other sites still serve it. This
- * chooses the next owner, and lists the entry and the rules to relabel. Each takes its own write,
- * so it also finds the rules that an interrupted handover has left behind.
+ * The owner of a shared host removes its ServiceEntry while other sites still serve the host. This
+ * chooses the next owner, and lists the entry and the rules to relabel for it (the "handover").
+ * Each object takes its own write, so this also finds the rules that an interrupted handover has
+ * left behind.
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
@@ -48,7 +49,7 @@ export function departureFrom(entry: LiveObject, input: HandoverInput): Departur
 
 /**
  * Returns the rest of each interrupted handover, by its rule. `owned` are the objects of one site.
- * Both the site that has left and its successor find it, because either may be offline.
+ * Both the site that has left and its successor finish a handover, because either may be offline.
  */
 export function unfinishedHandovers(
   owned: Iterable<LiveObject>,

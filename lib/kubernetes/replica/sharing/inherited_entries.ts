@@ -1,7 +1,8 @@
 /**
- * When a site takes over a shared host, it inherits the previous owner's ServiceEntry and rules
- * under their old names. They serve until the site has written its own. These functions relate them
- * to the site's own objects, and tell which of the rules stay meanwhile.
+ * When a site (the "heir") takes over a shared host, it inherits the previous owner's ServiceEntry
+ * and rules under their old names. The inherited objects serve until the heir has written its own.
+ * These functions match the inherited objects to the heir's own, and tell which inherited rules
+ * stay meanwhile.
  */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
@@ -43,7 +44,7 @@ export function isDisplaced(inherited: LiveObject, { verdict }: DecidedEntry): b
   return rival.hosts.some((host) => inherited.hosts.includes(host));
 }
 
-/** Groups a site's WorkloadEntries by its name for their entry. Those of an heir follow a rename. */
+/** Groups a site's WorkloadEntries by its name for their entry, following an heir's rename. */
 export function workloadsByEntry(input: SiteInput): Map<string, readonly LiveObject[]> {
   const byName = existingWorkloads(input);
   for (const [name, workloads] of [...byName]) {
@@ -71,15 +72,17 @@ function newNameOf(
   return hosts.some((host) => entry.hosts.includes(host)) ? successor!.name : undefined;
 }
 
-/** Returns the rules that stay with an entry from another namespace, where the heir's do not apply. */
+/**
+ * Returns the rules that stay with an inherited entry in another namespace than the heir's rules.
+ */
 export function inheritedRules(entry: LiveObject, input: SiteInput): LiveObject[] {
   const namespace = namespaceOf(entry.name);
   return ownRulesFor(entry, input).filter(({ name }) => namespaceOf(name) === namespace);
 }
 
 /**
- * Whether an inherited entry stands in for the heir's previous version, which had the name of its
- * present one. The heir has then renamed nothing, so the change counts as an edit of that entry.
+ * Whether an inherited entry counts as the previous version of the heir's own entry. It does if the
+ * heir has not renamed or moved its entry, so that the heir's change is an edit.
  */
 export function standsIn(served: ServedEntryState): boolean {
   if (served.inherited === undefined || foreignEntryOf(served)) return false;
@@ -87,8 +90,8 @@ export function standsIn(served: ServedEntryState): boolean {
 }
 
 /**
- * Returns the inherited rules if the heir has none for the old or the `wanted` hosts of its blocked
- * entry. They need not wait for that.
+ * Returns the inherited rules to delete at once, although the heir's entry is blocked. There are
+ * none if the heir has a rule of its own for the entry's old or `wanted` hosts.
  */
 export function unwantedRules(
   { own, inherited }: ServedEntryState,
@@ -110,7 +113,7 @@ export function unwantedRules(
     claimsOfResource(kind, resource, clusterDomain).hosts.some((host) => hosts.includes(host))
   );
   if (hasOwn) return [];
-  // Under the heir's own name, only the entry's list tells inherited rules from the heir's.
+  // If the entry has the heir's own name, only its handover annotation tells which are inherited.
   const isInherited = (rule: LiveObject): boolean =>
     entry === inherited || rulesInHandover(entry).some(({ uid }) => uid === rule.uid);
   return ownRulesFor(entry, input)
@@ -119,8 +122,8 @@ export function unwantedRules(
 }
 
 /**
- * Returns the marks of the inherited rules that have become the heir's own. An equal rule is not
- * written again, so the cluster does not show that.
+ * Returns a hash for the heir's Lease for each inherited rule that the heir has since sent itself.
+ * An equal rule is not written again, so the cluster cannot show that the heir has adopted it.
  */
 export function adoptionMarks({ own, inherited }: ServedEntryState, input: SiteInput): string[] {
   const entry = inherited ?? own;
@@ -134,7 +137,7 @@ function wasAdopted({ uid }: Pick<LiveObject, "uid">, { siteFacts, owner }: Site
   return siteFacts(owner)?.offers?.marks.has(adoptedMark(uid)) === true;
 }
 
-/** Returns the inherited splits that must not wait for the heir's routes to replace them. */
+/** Returns the inherited routes that send traffic to an empty subset, and so must go at once. */
 export function failingSplits(entry: LiveObject, input: SiteInput): LiveObject[] {
   const rules = inheritedRules(entry, input);
   const workloads = workloadsOf(input.objects, entry).toArray();

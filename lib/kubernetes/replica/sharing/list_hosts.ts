@@ -3,7 +3,7 @@ import type { SharedHost } from "../../../base/model/fleet.ts";
 import { sharedHostOf } from "../../../sources/receiver/shared_host.ts";
 import type { SharedEntry } from "./withdrawal.ts";
 
-/** Returns the hosts of this receiver, whose sites `hasLease` tells. A cluster may have several. */
+/** Returns the hosts with a site that `hasLease` here, as a cluster may have several receivers. */
 export function listSharedHosts(
   entries: readonly SharedEntry[],
   hasLease: (site: string) => boolean,

@@ -33,8 +33,8 @@ export function isWrittenRule({ kind, isWritten, isTerminating }: LiveObject): b
 }
 
 /**
- * Maps the source's routes to the rule that has won its name from it, if they use a subset that no
- * rule defines. The winner may be for another host.
+ * Finds the source's routes that use an undefined subset because its DestinationRule has lost its
+ * name. Maps each route to the rule that has won the name, which may be for another host.
  */
 export function findBrokenRoutes(
   { owned, refused }: ClusterPlan,

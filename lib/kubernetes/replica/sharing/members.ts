@@ -1,6 +1,7 @@
 /**
  * On replicas, each site of a shared host writes its endpoints as WorkloadEntries, which the
- * owner's ServiceEntry selects. These lookups lead from an entry to them, and back.
+ * owner's ServiceEntry selects. These lookups find the WorkloadEntries of a shared entry, and the
+ * reverse.
  */
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { WITHDRAWN } from "../../sink/live/index_keys.ts";
@@ -10,7 +11,7 @@ import { SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
 import { entriesSelecting, workloadsFor } from "../../sink/workloads/selection.ts";
 import { isShareable, sharedIdOf } from "./definition.ts";
 
-/** Like {@link workloadsFor}. An entry that is not shared has none. */
+/** Returns all sites' WorkloadEntries for an entry. An entry that cannot be shared has none. */
 export function workloadsOf(objects: ObjectIndex, entry: LiveObject): IteratorObject<LiveObject> {
   const id = sharedIdOf(entry);
   return id === undefined ? [].values() : workloadsFor(objects, namespaceOf(entry.name), id);

@@ -24,7 +24,9 @@ import { isWrittenRule } from "./lost_objects.ts";
 import { workloadsOf } from "./members.ts";
 import { offersNow, type OtherSites } from "./other_sites.ts";
 
-/** Leaves out the entries that must yield and their rules, so the next plan removes what is kept. */
+/**
+ * Leaves out the entries that must yield, and their rules, so that their old versions are deleted.
+ */
 export function withoutYieldingEntries<Input extends PlanInput>(
   { writes, refused, orphans }: ClusterPlan,
   input: Input,
@@ -50,7 +52,7 @@ export function withoutYieldingEntries<Input extends PlanInput>(
   return { ...input, desired };
 }
 
-/** Returns a mark for each name that an entry of the source waits for: its own, or a rule's. */
+/** Returns a hash for the Lease for each name that an entry waits for: its own, or a rule's. */
 export function joinOffersOf({ writes, refused }: ClusterPlan, { desired }: PlanInput): string[] {
   const lost = refused.filter(isLost);
   if (lost.length === 0) return [];

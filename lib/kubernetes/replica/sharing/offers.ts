@@ -1,6 +1,7 @@
 /**
- * A replica cannot see what other sites have sent, but `decideHost` needs their ServiceEntries.
- * This reconstructs those offers from the sites' WorkloadEntries and Leases in the cluster.
+ * To decide who owns and serves a shared host, a replica needs every site's version of the
+ * ServiceEntry (its "offer"), but it cannot see what other sites have sent. This reconstructs their
+ * offers from their WorkloadEntries and Leases in the cluster.
  */
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import type { Definition } from "../../../sources/hosts/definition.ts";
@@ -29,7 +30,7 @@ export interface SiteFacts {
   readonly isConnected: boolean;
   /** In milliseconds since the epoch. */
   readonly firstSeen: number;
-  /** Undefined if its last replica was of a release that records none. */
+  /** Hashes of what the site has or wants. Undefined if an earlier release wrote the Lease. */
   readonly offers?: Offers | undefined;
 }
 
@@ -72,8 +73,9 @@ export function readOwner(entry: LiveObject): EntryOffers {
 }
 
 /**
- * Reads all sites of an entry. A site shows that it wants another definition by WorkloadEntries
- * that nothing selects yet, or by its Lease if it has none. Only `proposed` are looked for.
+ * Reads all sites of an entry. A site shows that it wants other hosts, ports, resolution or
+ * location (another definition) by WorkloadEntries that nothing selects yet, or by its Lease if it
+ * has no endpoints. Only the `proposed` definitions are looked for.
  */
 export function readSites(
   objects: ObjectIndex,
@@ -91,7 +93,7 @@ export function readSites(
   const offerOf = (site: SiteName, workloads: readonly LiveObject[]): ClusterOffer => {
     const facts = siteFacts(site);
     const isDisconnected = facts?.isConnected === false;
-    // Its file may have changed again since it wrote these WorkloadEntries.
+    // The site's file may have changed again since it wrote these WorkloadEntries.
     const hasLostVote = ({ id }: Definition): boolean =>
       isChange && serving.has(site) && (isDisconnected || !confirms(facts, definitionMark(id)));
     const votesWithoutEndpoints = ({ id }: Definition): boolean =>
@@ -120,7 +122,8 @@ export function readSites(
     };
   };
   const members = [...serving].filter(([site]) => site !== owner.site);
-  // They only help to choose among the forms of an unchanged entry, and must not compete for it.
+  // Sites that wait to join only help to choose between the tunnelled and the DNS form of an
+  // unchanged entry. They must not compete for the entry.
   const waiting = (isChange ? [] : proposals).flatMap(({ bySite }) => [...bySite])
     .filter(([site, [first]]) => site !== owner.site && !serving.has(site) && !first!.tunnel)
     // Those that another entry selects are served already.
@@ -132,7 +135,10 @@ export function readSites(
   };
 }
 
-/** Whether a site's present stream has sent this vote. For an earlier release, its objects must do. */
+/**
+ * Whether a site's Lease has this hash from its current connection. True for a Lease of an earlier
+ * release, which records none.
+ */
 function confirms(facts: SiteFacts | undefined, vote: string): boolean {
   const offers = facts?.offers;
   return offers === undefined || (offers.isCurrent && offers.marks.has(vote));

@@ -1,6 +1,7 @@
 /**
- * A replica knows other sites from their Leases: whether each is connected, when it first was, and
- * what it waits for (its marks). These are the queries that plans use for that.
+ * A replica knows other sites from their Leases: whether each is connected, when it first
+ * connected, and what it has or waits for, as short hashes ("marks"). These queries read those
+ * facts.
  */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import type { SiteFacts } from "./offers.ts";
@@ -8,7 +9,7 @@ import type { SiteFacts } from "./offers.ts";
 /** The Leases of all sources. */
 export interface OtherSites {
   siteFacts(site: SiteName): SiteFacts | undefined;
-  /** Returns the sites whose offers have this mark. */
+  /** Returns the sites whose Leases list this mark. */
   sitesOffering(mark: string): Iterable<SiteName>;
 }
 
@@ -18,7 +19,7 @@ export function compareSites(a: SiteName, b: SiteName, sites: OtherSites): numbe
   return firstSeen(a) - firstSeen(b) || (a < b ? -1 : 1);
 }
 
-/** Whether a site is connected, and its present stream has one of these marks. */
+/** Whether a site is connected, and has listed one of these marks since it connected. */
 export function offersNow(facts: SiteFacts | undefined, marks: readonly string[]): boolean {
   const { isConnected, offers } = facts ?? {};
   if (!isConnected || !offers?.isCurrent) return false;

@@ -1,7 +1,8 @@
 /**
- * Two sites share a host and make the same edit of its route. The owner applies it in stages, so
- * the other site's rules differ from the cluster's for a while. This reports them as `staged`, not
- * as `conflict`. For that, the owner's Lease lists hashes of the rules that its stages lead to.
+ * Two sites share a host and make the same edit of its route. The owner applies the edit in stages,
+ * so the other site's rules differ from the cluster's for a while. This reports those rules as
+ * `staged`, not as `conflict`. For that, the owner's Lease lists hashes ("marks") of the rules that
+ * its stages lead to.
  */
 import { type BlockedObject, keyOf, stagedCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -42,7 +43,7 @@ export function findRulesInStages(
   return new Set(rules.filter(isInStages).map(keyOf));
 }
 
-/** Reports those rules, and what waits for them, as staged. */
+/** Reports the rules with these keys, and what waits for them, as staged. */
 export function withOwnerStages(
   outcome: ReconcileOutcome,
   keys: ReadonlySet<string> | undefined,

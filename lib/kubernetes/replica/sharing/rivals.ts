@@ -98,7 +98,8 @@ export class SourceRivals implements Rivals {
       ...site ? [...joinOffersOf(plan, input), ...stageMarksOf(plan, input)] : [],
     ]);
 
-    // 2. So do its routes to subsets that it has lost, and such rules of disconnected sources.
+    // 2. So do its routes to subsets that it has lost, and disconnected sources' rules for what
+    // they have lost.
     const routes = findBrokenRoutes(plan, input);
     const removed = new Set(plan.orphans);
     const staying = plan.owned.filter((live) => !removed.has(live));
@@ -164,8 +165,9 @@ export class SourceRivals implements Rivals {
   }
 
   /**
-   * If a source edits its copy of a served rule, that rule is its kept version. For a host that the
-   * source has lost, it is not, because it need not fit the source's entry.
+   * If a source's edit of a rule is refused, and another source's rule is identical to the previous
+   * version, that rule counts as the version that stays served. This does not hold for a host that
+   * the source has lost, because the rule need not fit the source's entry.
    */
   #withKeptCopies(
     plan: ClusterPlan,
@@ -189,7 +191,9 @@ export class SourceRivals implements Rivals {
     return { ...plan, refused: plan.refused.map(withCopy) };
   }
 
-  /** Returns the rules of disconnected sources for what they have lost. Others remove their own. */
+  /**
+   * Returns disconnected sources' rules for what they have lost. Connected ones remove their own.
+   */
   #rulesOfAbsentLosers(
     staying: readonly LiveObject[],
     removed: ReadonlySet<LiveObject>,
@@ -202,7 +206,8 @@ export class SourceRivals implements Rivals {
     const absent = [...new Set(rivals)]
       .filter((site) => site !== owner && !sites.siteFacts(site)!.isConnected);
     if (absent.length === 0) return [];
-    // Heirs are chosen by the second outlook. Without it, two of them could pass a rule back and forth.
+    // The second outlook is the one that chooses a rule's next owner. Without it, two sites could
+    // pass a rule back and forth.
     const outlooks = [{ objects }, { objects, deleted: removed, updates: updatesOf(writes) }];
     return absent.flatMap((site) => {
       const offering = offeringOf(site, sites);
@@ -282,7 +287,7 @@ function withRules(
   };
 }
 
-/** Yields the marks of the source's copies first, and then those of what it has lost. */
+/** Yields the hashes for the source's Lease: of its identical objects, then of what it has lost. */
 function* offersOf(plan: ClusterPlan, input: PlanInput): Generator<string, void> {
   const { copies, refused } = plan;
   const label = ownerLabel(input.owner);

@@ -1,7 +1,8 @@
 /**
- * A site that has lost a host may have no traffic rule for it, and one that has lost a
- * DestinationRule no route to its subsets. This checks that for another site, from the marks in its
- * Lease, before a rule passes to it or is removed for it.
+ * A site that has lost a host may have no traffic rule for that host. A site that has lost a
+ * DestinationRule's name may have no route to subsets that only its version defines. This checks
+ * both for another site, before a rule passes to that site or is removed on its behalf. It goes by
+ * the hashes ("marks") in which the site's Lease lists what the site has sent.
  */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -53,7 +54,7 @@ function losesHost({ site, marks }: Offering, host: string, outlook: Outlook): b
   return !entries.some(isSites);
 }
 
-/** Whether a route uses a subset that no rule defines, where one has won its name from the site. */
+/** Whether a route uses an undefined subset of a rule whose name the site has lost. */
 function usesLostSubset(
   { site, marks }: Offering,
   route: LiveObject,

@@ -1,6 +1,7 @@
 /**
  * Every replica checks the shared hosts of its cluster each second, for sites to withdraw. This
- * caches what it has read of each, until the ServiceEntry or one of its WorkloadEntries changes.
+ * caches what the check has read of each host, until the ServiceEntry or one of its WorkloadEntries
+ * changes.
  */
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import type { LiveObject } from "../../sink/live/objects.ts";

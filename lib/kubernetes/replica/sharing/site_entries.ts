@@ -3,8 +3,11 @@
  * be blocked. This turns that verdict into the writes for each of one site's entries.
  *
  * Each site writes its endpoints as WorkloadEntries of its own, so its Lease covers all that it
- * changes. The owner also writes the entry that selects them. It does so before a second site
- * exists, because it may be offline by then.
+ * changes. The owner also writes the entry that selects them, even before a second site exists,
+ * because the owner may be offline by then.
+ *
+ * A "definition" is what the sites must agree on: hosts, ports, resolution and location. An "heir"
+ * has inherited the entry of an owner that left. A "vote" is a change that a member wants.
  */
 import { workloadsFor } from "../../sink/workloads/selection.ts";
 import { ruleOwnerOf } from "../../../sources/hosts/rules.ts";
@@ -61,9 +64,9 @@ export type EntryAction =
   | { readonly is: "member" }
   /** The site keeps the definition that it has. */
   | { readonly is: "blocked"; readonly refusal: SinkProblem }
-  /** It goes as if the site had removed it, which the guard reviews. */
+  /** The entry goes as if the site had removed it, which the guard reviews. */
   | { readonly is: "leaving" }
-  /** The same, but only the endpoints go. The site stays the owner. */
+  /** Like `leaving`, but only the site's endpoints go. The site stays the owner. */
   | { readonly is: "emptied" };
 
 export interface EntryPlan {
@@ -84,7 +87,7 @@ export interface EntryPlan {
   readonly unwanted?: readonly LiveObject[];
   /** Whether it waits for other sites to agree, which they may do just by connecting. */
   readonly awaitsVote?: boolean;
-  /** The marks of what the site wants for another site's entry, or has adopted from one. */
+  /** Hashes for the Lease of what the site wants for another site's entry, or has adopted. */
   readonly votes?: readonly string[];
 }
 
@@ -283,7 +286,7 @@ export class SiteEntries {
     const { id, unshareable } = definitionOf(wanted);
     if (unshareable !== undefined) return { action: AS_SENT, steps: this.#keep(served, wanted) };
     if (!current && this.#isNameTaken(name) && this.#replacesSharedEntry(wanted)) {
-      // The old entry would select a second set of its endpoints for as long as the conflict lasts.
+      // The old entry would select the site's endpoints twice for as long as the conflict lasts.
       return { action: AS_SENT, steps: this.#keep(served, wanted) };
     }
     if (!current && this.#staysInlineForSibling(wanted)) {
@@ -419,7 +422,7 @@ function isIncomplete(
   return obstacle !== undefined || steps.some(({ verb }) => verb === "create");
 }
 
-/** The new half of a rename is blocked until it has its endpoints, so that the old half stays. */
+/** In a rename, the new entry is blocked until it has its endpoints, so that the old one stays. */
 function awaitWorkloads(
   name: string,
   steps: readonly WriteStep[],

@@ -1,6 +1,6 @@
 /**
  * When replicas merge endpoints, a site's objects are not written as it sent them, because other
- * sites may share its hosts. This makes the whole plan for one site: its ServiceEntries,
+ * sites may share its hosts. This plans all writes and deletions for one site: its ServiceEntries,
  * WorkloadEntries and rules, and the objects that it hands over to others.
  */
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../../sink/live/objects.ts";
@@ -171,7 +171,7 @@ interface StandIns extends Pick<ClusterPlan, "refused"> {
   readonly standIns: readonly LiveObject[];
 }
 
-/** Makes inherited entries the kept versions of the heir's refused ones. */
+/** While a site's own entry is refused, its inherited entry counts as the old version. */
 function withStandIns(planned: ClusterPlan, plans: readonly (EntryPlan & ObjectName)[]): StandIns {
   const byKey = new Map(plans.map((one) => [keyOf(one), one.standIn]));
   const standIns: LiveObject[] = [];
@@ -248,7 +248,7 @@ function planDepartures(
       if (workloads.length === 0 && !isEmptied) staying.push(live);
       else departures.set(live, { handedOver: [], workloads });
     } else if (kept.some(({ name }) => inherited.get(name) === live)) {
-      // It would be deleted at once, as the site may not write to its namespace.
+      // Otherwise the entry would be deleted at once, as the site may not write to its namespace.
       staying.push(live, ...inheritedRules(live, input));
     } else if (kept.length > 0) {
       // The site still owns the host, as after a rename. Only the old entry lists inherited rules.

@@ -1,7 +1,7 @@
 /**
  * Only the owner of a host decides its DestinationRules and VirtualServices. This sorts another
- * site's rules for such hosts: equal ones need no write, differing ones are blocked, and those that
- * it wrote earlier are deleted.
+ * site's rules for such a host: equal ones need no write, differing ones are blocked, and the rules
+ * that this site wrote earlier are deleted.
  */
 import { judgeRule } from "../../../sources/hosts/rules.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
@@ -95,8 +95,8 @@ function hasOutdatedVersion({ kind, name }: ObjectName, input: PlanInput): boole
 }
 
 /**
- * Whether a rule's previous version is for hosts that the site leaves, or has left. It would keep an
- * entry from moving if it stayed, and then act on the next owner's.
+ * Whether a rule's previous version is for hosts that the site leaves, or has left. If that version
+ * stayed, it would keep the entry from moving, and then act on the next owner's service.
  */
 function leavesWithEntry(
   live: LiveObject,

@@ -1,6 +1,7 @@
 /**
  * A site has sent a ServiceEntry whose hosts other sites may serve already. This reads those sites
- * from the cluster, and asks `decideHost` whether the site is the owner, a member or blocked.
+ * from the cluster, and decides whether the site is the owner, a member or blocked. The rules are
+ * in `sources/hosts/`, where each site's version of the entry is called an "offer".
  */
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { findHeirs } from "../../../sources/hosts/heirs.ts";
@@ -125,8 +126,8 @@ function endpointsOf(entry: Resource): EndpointCondition {
 
 /**
  * Whether an entry that its owner has removed stays for its members. A replica cannot pass several
- * entries to an heir at once, so the site remains their owner. `kept` are its other entries for the
- * hosts. The previous version of a blocked one is still served.
+ * entries to a new owner at once, so the site remains their owner. `kept` are the site's other
+ * entries for the hosts. A blocked one counts with its previous version, which is still served.
  */
 export function isLeftToMembers(
   objects: ObjectIndex,

@@ -53,10 +53,10 @@ export class SiteWorkloads {
   }
 
   /**
-   * Returns the steps to the wanted WorkloadEntries. While the entry has another definition or
-   * namespace, the site serves both: the new ones show its agreement, and let the entry change
-   * without a gap. `offered` is a further form of the entry whose WorkloadEntries are kept in the
-   * same way.
+   * Returns the steps to the wanted WorkloadEntries. While the entry in the cluster has other
+   * hosts, ports, resolution, location or namespace, the site keeps WorkloadEntries for both
+   * versions. The new ones show its agreement, and let the entry change without a gap. `offered` is
+   * a further form of the entry whose WorkloadEntries are kept in the same way.
    */
   change(
     served: ServedEntryState,
@@ -90,8 +90,8 @@ export class SiteWorkloads {
   }
 
   /**
-   * Generates the WorkloadEntries of the definition in force, and deletes all others. `sent` is the
-   * site's entry of that name. `formOf` chooses among the forms of a tunnelled entry.
+   * Generates the WorkloadEntries for the entry as it is in the cluster, and deletes all others.
+   * `sent` is the site's entry of that name. `formOf` chooses among the forms of a tunnelled entry.
    */
   keep(
     served: ServedEntryState,

@@ -1,9 +1,10 @@
 /**
- * A host, or the name of a ServiceEntry, becomes free while several sources wait for it. It must go
- * to the connected one that first connected, as on a single receiver, and not to the fastest
- * replica. This holds back the writes of the others.
+ * A host, or the name of a ServiceEntry, becomes free while several sources wait for it. As on a
+ * single receiver, it must go to the connected source with the earliest first connection, and not
+ * to the fastest replica. This holds back the writes of the other sources.
  *
- * A source's Lease lists what it waits for until it has taken that, or cannot take it.
+ * A source's Lease lists hashes ("marks") of what the source waits for, until the source has taken
+ * that name or host, or cannot take it.
  */
 import { nameKey } from "../../../sources/hosts/ranking.ts";
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
@@ -29,7 +30,7 @@ export interface Succession {
 
 export interface Contenders {
   readonly sites: OtherSites & { readonly hasOffers: boolean };
-  /** The same, but the plan is repeated when facts that it has read change. */
+  /** Like `sites`, but the plan is repeated when facts that it has read change. */
   readonly followed: OtherSites;
   /** Returns the marks that the source's own Lease has now. */
   readonly recorded: () => ReadonlySet<string> | undefined;

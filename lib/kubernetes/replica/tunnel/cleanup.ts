@@ -1,7 +1,7 @@
 /**
  * Surviving replicas clean up after one that stops, but the last replica has no survivor. This does
- * that work once: it releases the tunnels of stopped replicas and removes their endpoints. Objects
- * and ports stay, so a later replica restores the endpoints.
+ * the cleanup once, for a command: it releases the tunnels of stopped replicas and removes their
+ * endpoints. Objects and ports stay, so a later replica restores the endpoints.
  */
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";

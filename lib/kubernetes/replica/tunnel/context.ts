@@ -1,4 +1,4 @@
-/** The services that the parts of a replica's tunnels share. */
+/** What all of a replica's tunnel tasks share: the cluster, its Leases and some lookups. */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { LiveObject } from "../../sink/live/objects.ts";
 import { tunnelledKey, tunnelSourceKey } from "../../sink/live/index_keys.ts";

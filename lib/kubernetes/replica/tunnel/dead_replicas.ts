@@ -1,6 +1,7 @@
 /**
- * A replica that dies leaves endpoints that lead to its address. This confirms that its Lease has
- * expired, and not only through an outage of the API server, and then releases its tunnels.
+ * A replica that dies leaves tunnelled endpoints that lead to its address. This confirms that the
+ * replica's Lease has expired, and not merely because the API server was down. It then releases the
+ * replica's tunnels, so that their endpoints are removed.
  */
 import { holderOf, instanceOf, replicaLeaseName } from "../lease_rules.ts";
 import type { TunnelContext } from "./context.ts";

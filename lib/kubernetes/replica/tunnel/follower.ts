@@ -1,8 +1,8 @@
 /**
  * A tunnelled endpoint has the address of the replica that holds its site's tunnel, and tunnels
- * move. Here the new holder writes its own address, and any replica removes the endpoints of a
- * tunnel that none holds. Neither changes what the site has planned, so neither needs its Lease or
- * its stream.
+ * move between replicas. This makes the endpoints follow: the new holder writes its own address,
+ * and any replica removes the endpoints of a tunnel that has no holder. Neither write changes what
+ * the site has sent, so neither needs the site's Lease or connection.
  */
 import { Writer } from "../../sink/write/writer.ts";
 import { type TunnelContext, tunnelledObjects, tunnelledObjectsOf } from "./context.ts";

@@ -1,6 +1,7 @@
 /**
- * A replica that stops may still carry tunnelled connections. It waits for its tunnels to move,
- * removes the remaining endpoints, and lets connections finish, all within a pod's grace period.
+ * A replica that stops may still carry tunnelled connections. This is its shutdown sequence: wait
+ * for the tunnels to move to other replicas, remove the remaining endpoints, and let connections
+ * finish, all within a pod's grace period.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 

@@ -1,7 +1,7 @@
 /**
- * A site's tunnel ends at one replica, its holder. This opens the site's ports on that replica, and
- * records the replica's address in the tunnel's Lease. It outlives the sink's connection to the
- * cluster, so an outage leaves traffic alone.
+ * A site's tunnel ends at one replica, its "holder". This opens the site's ports on that replica,
+ * and records the replica's address in the tunnel's Lease. The ports stay open while the API server
+ * is unreachable, so an outage leaves traffic alone.
  */
 import type { PortLease } from "../../../sites/tunnel/port_table.ts";
 import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
@@ -51,7 +51,7 @@ interface HeldTunnel extends Site {
   /** Whether endpoints may have this address. It stays set while the cluster cannot be read. */
   isPublished?: boolean;
   written?: { readonly record: LeaseRecord | undefined; readonly at: number };
-  /** Set while it is up and recorded. It needs no work before `until`, unless an input changes. */
+  /** Set while the tunnel is up and recorded. Before `until`, only a changed input needs work. */
   settled?: { readonly inputs: readonly unknown[]; readonly until: number } | undefined;
 }
 
@@ -112,7 +112,7 @@ export class TunnelHolder implements TunnelKeeper {
 
   /**
    * A replica turns away a site whose endpoints it could not publish. The edge then keeps dialling
-   * until it reaches the published one.
+   * until it reaches the replica whose address its endpoints have.
    */
   placementOf(source: string): TunnelPlacement {
     const { context: { cluster, directory }, mayRecover } = this.#connection!;
@@ -161,7 +161,8 @@ export class TunnelHolder implements TunnelKeeper {
     const now = this.#clock.now();
     const due = new Map<HeldTunnel, readonly unknown[]>();
     for (const held of this.#held.values()) {
-      // Its callers may be outdated, and taking the Lease with no port would remove the endpoints.
+      // The policy's callers may be outdated, and taking the Lease with no port would remove the
+      // endpoints.
       const awaitsPolicy = policies?.isReady(held) === false && this.#whyClosed === undefined;
       if (awaitsPolicy && !held.isPublished) continue;
       const inputs = this.#inputsOf(held, statuses.get(held.source), ports);
@@ -198,7 +199,7 @@ export class TunnelHolder implements TunnelKeeper {
     ];
   }
 
-  /** A port opens once only its own site's policy has it. From then on, the mesh decides. */
+  /** A port opens once no policy but its own site's lists it. From then on, the mesh decides. */
   #allowed(held: HeldTunnel, ports: ClusterPorts): PortLease[] {
     const { source, leaseName, listeners } = held;
     if (this.protection === undefined) return ports.of(source);

@@ -1,6 +1,7 @@
 /**
- * The replica that holds a site's tunnel records its state in a Lease. This decides when that needs
- * a write: at once for a new holder or port, and rarely for errors and counters. No I/O or clock.
+ * The replica that holds a site's tunnel records the tunnel's state in a Lease. This decides when
+ * the Lease needs a write: at once for a new holder or port, and rarely for errors and counters. No
+ * I/O or clock.
  */
 import type { TunnelRecord } from "./records.ts";
 import type { TunnelStatus } from "../../../base/model/tunnel.ts";
@@ -19,7 +20,7 @@ export interface Holding {
   readonly sinceWrite: number;
 }
 
-/** Two replicas can have tunnels of one source. The newer takes the Lease once, and keeps it. */
+/** Two replicas can have tunnels of one source. The newer tunnel takes the Lease, and keeps it. */
 export function mustRecord({ identity, own, stored, isNew, sinceWrite }: Holding): boolean {
   if (stored?.holder !== identity) {
     const isFree = stored?.holder === undefined || stored.status.state === "down";

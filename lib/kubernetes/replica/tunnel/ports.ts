@@ -76,7 +76,7 @@ export class ClusterPorts {
     this.#onChange(lease.site);
   }
 
-  /** Resolves once the ports are stored. Sends no request if each target has one in its role. */
+  /** Resolves once the ports are stored. Sends no request if each target can keep its port. */
   async assign<Key>(
     source: string,
     wanted: ReadonlyMap<Key, readonly TunnelTarget[]>,

@@ -1,4 +1,7 @@
-/** The Leases of tunnels: one for each source, and one for each port. Does no I/O. */
+/**
+ * Reads and builds the Leases for tunnels: one for each source, which names the replica that holds
+ * its tunnel, and one that reserves each port. Does no I/O.
+ */
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { MAX_MESSAGE, readProblem, readText, readTime } from "../../../sites/fleet/report.ts";
 import type { SiteProblem } from "../../../base/model/fleet.ts";
@@ -104,8 +107,8 @@ export function addressIn(
 }
 
 /**
- * Like {@link addressIn}, with the holder's mesh identity. In the mesh, a dead backend has no
- * entrance: behind HBONE, Envoy takes a closed port for a successful connect, and never ejects it.
+ * Like {@link addressIn}, with the holder's mesh identity. In the mesh, a dead backend gets no
+ * address: behind HBONE, Envoy takes a closed port for a successful connect, and never ejects it.
  */
 export function entranceIn(
   record: TunnelRecord | undefined,

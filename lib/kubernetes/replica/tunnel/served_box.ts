@@ -1,6 +1,6 @@
 /**
- * Two machines (boxes) may connect under one site's name. This reads from the Leases which of them
- * the cluster serves, and whether another one has the site's tunnel.
+ * Two machines ("boxes") may connect under one site's name. This reads from the Leases which
+ * machine the cluster serves, and whether another machine has the site's tunnel.
  */
 import type { Box } from "../../../base/model/tunnel.ts";
 import { parseLabel } from "../../../core/server/session/duplicate_streams.ts";
@@ -9,7 +9,7 @@ import { claimedName, type LeaseClaim } from "../lease_rules.ts";
 import { tunnelLeaseName } from "./records.ts";
 
 export function servedBox(records: LeaseRecords, source: string): Box | undefined {
-  // A source that has joined or left a site has both Leases.
+  // A source that has joined or left an HA pair has both Leases.
   const names = [undefined, "any"].map((memberOf) => claimedName({ owner: source, memberOf }));
   const takenAt = ({ spec }: LeaseRecord): number => Date.parse(spec.acquireTime ?? "") || 0;
   const own = names.flatMap((name) => records.get(name) ?? []);

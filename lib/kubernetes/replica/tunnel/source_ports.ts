@@ -1,7 +1,7 @@
 /**
  * A source's tunnelled endpoints need ports before they can be written to the cluster. For each
- * push, this assigns them, waits until the tunnel's replica listens, and passes on the rewritten
- * objects.
+ * push, this assigns the ports, waits until the tunnel's replica listens on them, and passes on the
+ * objects with their endpoints rewritten to those ports.
  */
 import type { Assignment, ClusterPorts } from "./ports.ts";
 import { refuseEndpointsAt, Rewriter, type WantedObjects } from "./rewriter.ts";
@@ -89,7 +89,7 @@ export class SourcePorts<State extends DeliveryState> {
     throw signal.reason;
   }
 
-  /** Returns the delay after which to repeat it. */
+  /** Assigns the ports of a state and passes it on. Returns the delay until the next call. */
   async #map(state: State, signal: AbortSignal): Promise<number> {
     const objects = await this.#slices.finish(this.#rewriter.wanted(state));
     const roles = await this.#slices.finish(this.#roles(state, objects));
@@ -157,7 +157,10 @@ export class SourcePorts<State extends DeliveryState> {
     return yield* refuseEndpointsAt(replicas, state);
   }
 
-  /** New endpoints that are written earlier have no address yet when the old ones are deleted. */
+  /**
+   * Returns how long to wait for the ports to open. New endpoints that were written before then
+   * would have no address when the old ones are deleted.
+   */
   #timeToListen(ports: readonly number[], writeTime: number): number {
     const { context: { cluster: { clock }, directory }, source } = this.#options;
     const tunnel = liveTunnel(directory.records, source, directory.now);

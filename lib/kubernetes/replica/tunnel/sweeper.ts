@@ -1,6 +1,6 @@
 /**
- * Tunnel ports stay reserved when their endpoints are removed. This regularly releases those that
- * no object uses, and deletes the Leases that removed sources have left.
+ * Tunnel ports stay reserved when their endpoints are removed. This regularly releases the ports
+ * that no object uses, and deletes the tunnel and port Leases that removed sources have left.
  */
 import { type PortLease, QUARANTINE } from "../../../sites/tunnel/port_table.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
@@ -11,7 +11,7 @@ import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import type { LeaseRecord } from "../lease_records.ts";
 import { leaseName } from "../lease_rules.ts";
 
-/** Returns the ports that a source wants, if this replica has its stream and its state. */
+/** Returns the ports that a source wants, if it is connected to this replica and has pushed. */
 type WantedBy = (source: string) => ReadonlySet<number> | undefined;
 
 export class Sweeper {

@@ -1,7 +1,7 @@
 /**
- * Starts and connects the tasks that a replica runs for tunnels, during one connection to the
- * cluster. A replica without tunnels runs them too once it finds their Leases, to clean up after
- * others.
+ * Starts the periodic tasks that a replica runs for tunnels, during one connection to the cluster.
+ * A replica without tunnels runs some of the tasks too once it finds tunnel Leases, to clean up
+ * after other replicas.
  */
 import { Relation } from "../../../base/util/indexes/relation.ts";
 import { Follower } from "./follower.ts";
@@ -141,7 +141,7 @@ export class ReplicaTunnels {
     ];
   }
 
-  /** Returns undefined if this replica offers no tunnels. Its receiver then refuses marked objects. */
+  /** Returns undefined if this replica has no tunnels. Tunnelled objects are then refused. */
   portsFor<State extends DeliveryState>(
     source: string,
     epoch: string,
@@ -170,7 +170,7 @@ export class ReplicaTunnels {
     return isRival(this.#context.directory.records, claim);
   }
 
-  /** A failed task must not end the streams of sources. The cluster's own check notices an outage. */
+  /** A failed task must not disconnect sources. The cluster's own check notices an outage. */
   #repeat(task: () => Promise<void> | void, interval: number): void {
     const { cluster, directory, log } = this.#context;
     const failures = new Throttle({ period: 60_000 });
@@ -195,7 +195,7 @@ function placesOf({ directory, leases }: TunnelContext, names: EntryNames): Tunn
     locate: ({ receiver, source, ports }, object) => {
       if (receiver !== leases.namespace) return undefined;
       const entrance = entranceIn(liveTunnel(directory.records, source, directory.now), ports);
-      // The follower prepares such entries, and then places the object.
+      // If an entry lacks the identity, `Follower` adds it first, and then writes the address.
       return names.rejecting(object, entrance?.identity).length > 0 ? undefined : entrance;
     },
     namesFor: (entry, inline) => names.namesFor(entry, inline),

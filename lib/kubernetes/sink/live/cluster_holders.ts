@@ -27,9 +27,7 @@ export class ClusterHolders {
     this.#objects = objects;
   }
 
-  /**
-   * Returns the lookups for the check of an owner's grants. Each lookup adds its key to `reads`.
-   */
+  /** Returns the lookups for checking an owner's grants. Each adds its key to `reads`. */
   existingHostsFor(owner: string, domain: string, reads: Set<string>): ExistingHosts {
     if (domain !== this.#domain) this.#rebuild(domain);
     const label = ownerLabel(owner);

@@ -1,6 +1,4 @@
-/**
- * The types of a step, which is one request to the API server, and of the results of earlier steps.
- */
+/** The types of a step (one request to the API server) and of the results of earlier steps. */
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Departure } from "./departure.ts";
 import { isCreatedDuringHold, isGone, type LiveObject } from "../live/objects.ts";

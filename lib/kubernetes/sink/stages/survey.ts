@@ -30,9 +30,7 @@ export interface Goal {
   /** An entry may pass although it is blocked, as when it is written inline for lack of WorkloadEntries. */
   readonly passing: () => readonly ObjectName[];
   readonly hasFailed: (step: WriteStep) => boolean;
-  /**
-   * When the recovery from an outage ends, if one is running. The sink wrote nothing in the outage.
-   */
+  /** When the recovery from an outage ends, if one runs. Nothing was written in the outage. */
   readonly recoversAt: number | undefined;
   /** Whether a live object must go at once, because its source may no longer have it. */
   readonly isWithdrawn: (object: ObjectName) => boolean;

@@ -1,6 +1,4 @@
-/**
- * Keeps the sum of WorkloadEntries' weights within Envoy's limit while old and new coexist. No I/O.
- */
+/** Keeps the total weight of old and new WorkloadEntries within Envoy's limit. No I/O. */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";

@@ -1,10 +1,11 @@
 /**
- * In ambient mode, a tunnelled endpoint answers with the replica's identity, but ztunnel expects
- * one of the ServiceEntry's own namespace. This adds the replica's to the entry's
+ * In ambient mode, a tunnelled endpoint answers with the replica's identity, but ztunnel expects an
+ * identity from the ServiceEntry's own namespace. This adds the replica's identity to the entry's
  * `subjectAltNames`.
  *
- * The owner of a shared entry may be offline or have no tunnel, so every replica does this. All go
- * by the Leases of the tunnels, and so agree while only some of them are in the mesh.
+ * The owner of a shared entry may be offline or have no tunnel, so every replica does this. All
+ * replicas read the identities from the tunnels' Leases, and so agree even while only some replicas
+ * are in the mesh.
  */
 import { forEachConcurrently } from "../../../../base/util/semaphore.ts";
 import { sameStrings } from "../../../../base/util/text.ts";

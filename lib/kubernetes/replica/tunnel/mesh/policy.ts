@@ -100,7 +100,10 @@ export function siteSpec(baseline: Policy, { from, ports }: Access): Policy["spe
   };
 }
 
-/** The baseline owns it. Left on its own, it would shut the edges out. */
+/**
+ * Makes the receiver's own policy (the baseline) the owner, so that both are deleted together. Left
+ * on its own, a site's policy would shut the edges out.
+ */
 export function siteMetadata(name: string, baseline: Policy, apiVersion: string): object {
   return {
     name,

@@ -1,6 +1,6 @@
 /**
  * Watches and writes the AuthorizationPolicies that protect the tunnel ports, in the receiver's
- * namespace. During an outage of the API server, it keeps what it has last read.
+ * namespace. During an outage of the API server, the policies last read stay available.
  */
 import { AUTHORIZATION_POLICY } from "../../../../base/model/kind.ts";
 import { canonicalJson } from "../../../../base/util/canonical_json.ts";

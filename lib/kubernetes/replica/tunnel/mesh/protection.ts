@@ -1,6 +1,7 @@
 /**
  * With `receive.tunnel.mesh`, a replica opens tunnel ports only while ztunnel captures its pod and
- * an AuthorizationPolicy restricts it. This checks both. A fault of the API server changes nothing.
+ * an AuthorizationPolicy (the "baseline") restricts who may call the pod. This checks both
+ * conditions. If the API server fails, the last result stands.
  */
 import { errorMessage } from "../../../../base/util/error_message.ts";
 import { OBJECT } from "../../../api/reply_shapes.ts";

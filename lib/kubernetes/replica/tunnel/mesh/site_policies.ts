@@ -2,8 +2,9 @@
  * In ambient mode, only granted namespaces may call a site's tunnel ports. This keeps one
  * AuthorizationPolicy for each site up to date, and tells when a port is safe to open.
  *
- * The replica that holds a tunnel writes its callers. Others may have other settings, or no site
- * records yet. A source without a tunnel has no open port, so its callers can wait.
+ * Only the replica that holds a site's tunnel updates the policy's callers, because other replicas
+ * may have other settings, or no site records yet. A source without a tunnel has no open port, so
+ * its policy can wait.
  */
 import { forEachConcurrently } from "../../../../base/util/semaphore.ts";
 import { policyOf, type SourceRules } from "../../../../sources/ingest/source_rules.ts";
@@ -80,7 +81,9 @@ export class SitePolicies {
     return this.#now >= (this.#attempts.get(site)?.readyAt ?? Infinity);
   }
 
-  /** Whether a port of a site's policy has no withdrawn caller, and ztunnel has had time to learn it. */
+  /**
+   * Whether the site's policy has no revoked caller, and ztunnel has had time to learn the port.
+   */
   mayOpen(site: Site, port: number): boolean {
     return this.#attempts.get(site)?.admitsOthers === false &&
       this.#now >= (this.#portsReadyAt.get(port) ?? -Infinity);
@@ -97,7 +100,7 @@ export class SitePolicies {
     await forEachConcurrently(due, MAX_SLOW, (site) => this.#update(site, state.baseline));
   }
 
-  /** Removes from every site's policy the ports that it no longer has. */
+  /** Removes from every site's policy the ports that the site no longer has. */
   async prune(): Promise<void> {
     const { context, protection: { state, policies } } = this.#options;
     if (state.is !== "protected") return;
