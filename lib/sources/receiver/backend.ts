@@ -1,7 +1,8 @@
 /**
  * A receiver runs alone, or as one of several replicas. A single receiver merges its sources'
  * objects into its own snapshots. A replica has only some sources, so it writes the objects of each
- * to its cluster. The streams and the daemon use either through the interfaces in this file.
+ * to its cluster. This file defines the interface to these two back ends, which the daemon and the
+ * gRPC streams of the sources use.
  */
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
 import type { StreamLabel } from "../../core/server/session/duplicate_streams.ts";
@@ -67,7 +68,7 @@ export interface Delivery extends Disposable {
 
 export interface DryRunRequest {
   readonly source: string;
-  /** The source, or the site of which it is a member. */
+  /** The source, or the HA pair to which it belongs. */
   readonly owner: string;
   readonly state: DeliveryState;
   /** Whether the state has all objects of the source. */
@@ -80,7 +81,7 @@ export interface Contacts {
   readonly incomplete?: string | undefined;
 }
 
-/** Decides which stream may speak for a source. */
+/** Decides which stream may push under a source's name. */
 export interface Admission {
   /** Records a refusal for the fleet. The client must have proved its name, as far as it has to. */
   refused?(dial: RefusedDial): void;
@@ -89,7 +90,8 @@ export interface Admission {
   /**
    * Returns a delivery, or the status with which to end the stream. Never rejects. The source's
    * resources must be requested afterwards: only then are they newer than any earlier replica's.
-   * Absent if the newest stream always has that right, and a push is delivered once it is saved.
+   * Absent if the newest stream may always write the resources, and a push is delivered once it is
+   * saved.
    */
   claim?(claimant: ArrivingSource, signal: AbortSignal): Promise<Delivery | StreamRefusal>;
   /**
@@ -104,7 +106,10 @@ export interface ReceiverBackend extends Admission {
   readonly name: "single" | "replica";
   /** False if a source that has left this process may be connected to another. */
   readonly hasAllSources: boolean;
-  /** Whether the sets of sources pass this process's guard, merge, snapshots, pins and tunnel ports. */
+  /**
+   * Whether the objects of sources pass this process's guard, merge, snapshots, pins and tunnel
+   * ports.
+   */
   readonly publishesSources: boolean;
   /** Replaces these settings of `receive`. */
   readonly overrides: Pick<ReceiveSettings, "keep" | "warmup">;

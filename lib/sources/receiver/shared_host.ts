@@ -1,6 +1,7 @@
 /**
- * Several sites can add their endpoints to one host. This describes such a host and each site's
- * role in it for the fleet's reports, in the same way for a single receiver and for replicas.
+ * Several sites can add their endpoints to one host. This file describes such a host and each
+ * site's role in it for the fleet's reports, in the same way for a single receiver and for
+ * replicas.
  */
 import type { HostState, SiteName } from "../hosts/offer.ts";
 import type { WithdrawalReason } from "../hosts/verdict.ts";

@@ -1,7 +1,8 @@
 /**
  * A single receiver keeps all its sources in its own store, so it needs no Lease and asks no
- * cluster. This is its back end, which reports the fleet, the shared hosts and the tunnels from the
- * state of this process. An instance that is no receiver uses it too.
+ * cluster. This file implements `ReceiverBackend` for it, and reports the fleet, the shared hosts
+ * and the tunnels from the state of this process. An instance that is not a receiver uses this back
+ * end too.
  */
 import type { Sources } from "../../ingest/sources.ts";
 import type { SharedHost } from "../../../base/model/fleet.ts";

@@ -1,7 +1,7 @@
 /**
  * `pinnace fleet` shows when each site was last heard from, and what it last reported, even if it
- * has since disconnected. This keeps both for each source of a single receiver, and saves them
- * across restarts.
+ * has since disconnected. This file keeps the time and the report for each source of a single
+ * receiver, and saves them across restarts.
  */
 import { type Clock, waitAtMost } from "../../../base/util/clock.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";

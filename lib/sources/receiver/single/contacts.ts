@@ -1,7 +1,7 @@
 /**
  * `pinnace fleet` lists every site of a receiver, including those that are away, refused, or
- * expected but never seen. This builds that list for a single receiver, from its sources, its
- * contact book and its tunnels.
+ * expected but never seen. This file builds that list for a single receiver, from its sources,
+ * their last contacts (`contact_book.ts`) and their tunnels.
  */
 import { monotonicClock } from "../../../base/util/clock.ts";
 import { escapeControls } from "../../../base/util/display.ts";

@@ -1,8 +1,8 @@
 /**
  * A single receiver acknowledges a push before it publishes it, so `status --wait` at the edge
- * could return before the first stage of a route's edit begins. This lists the changed rules as
- * staged until the real stages are reported. While istiod is away, it lists every changed object,
- * because proxies still use the old endpoints.
+ * could return before the first stage of a route's edit begins. This file reports the changed
+ * traffic rules as staged until the real stages are reported. While istiod is disconnected, the
+ * file reports every changed object, because proxies still use the old endpoints.
  */
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Clock } from "../../../base/util/clock.ts";
@@ -51,7 +51,7 @@ export class PendingRoutes {
     return this.#pending.get(source) ?? [];
   }
 
-  /** Call it after each offer to the publisher. */
+  /** Call it each time that a source's objects are handed to the publisher. */
   offered(source: string, collections: Collections | undefined): void {
     const before = this.#offers.get(source);
     if (collections === undefined) this.#offers.delete(source);

@@ -1,8 +1,8 @@
 /**
- * A single receiver merges the objects of all sources, and each source must learn which of its own
- * are not served. This collects for one source the conflicts that it has lost, and the objects that
- * wait or that a cluster has refused. It also reports which sources a change concerns, so that only
- * those are judged again.
+ * A single receiver merges the objects of all sources, and each source must learn which of its
+ * objects are not served. This file collects for one source the conflicts that it has lost, and the
+ * objects that wait or that a cluster has refused. It also reports which sources a change concerns,
+ * so that only those sources are checked again.
  */
 import type { SourceConflicts, UnionChanges } from "../../ingest/source_context.ts";
 import type { BlockedObject } from "../../../base/model/blocks.ts";

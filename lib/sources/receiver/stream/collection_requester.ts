@@ -1,7 +1,7 @@
 /**
  * Some MCP sources close the stream when they are asked for a collection that they do not support.
- * This schedules the requests of one stream. It asks such a source for one collection at a time, to
- * find the unsupported one, and retries skipped collections later.
+ * This file schedules a receiver's requests on one MCP stream. It asks such a source for one
+ * collection at a time, to find the unsupported one, and retries skipped collections later.
  */
 import type { McpSinkMachine } from "../../../core/protocol/mcp/sink.ts";
 import type { SinkWatchStatus } from "../../../core/protocol/mcp/sink_watch.ts";

@@ -1,7 +1,7 @@
 /**
- * `pinnace check` sends an edge's objects to ask what the receiver would do with them. This
- * validates the objects and has them judged. It limits and paces the calls, so that a source can
- * use about as much time and memory with them as with one stream.
+ * `pinnace check` sends an edge's objects to ask what the receiver would do with them. This file
+ * validates the objects, and passes them to the back end for that answer. It limits and paces the
+ * calls, so that a source's dry runs can use about as much time and memory as its real pushes.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";

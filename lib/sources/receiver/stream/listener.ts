@@ -1,7 +1,7 @@
 /**
  * Edges push to a port of their own, `receive.address`, which has other credentials than the
- * discovery ports. This opens that port and its gRPC server with MCP's ResourceSink, and reopens or
- * closes it to match the settings.
+ * discovery ports. This file opens that port and its gRPC server with MCP's ResourceSink, and
+ * reopens or closes the port to match the settings.
  */
 import { acceptsBearerTokens } from "../../../base/model/access.ts";
 import { boundsOf } from "../../../base/model/bounds.ts";

@@ -1,8 +1,8 @@
 /**
  * A single receiver answers a push once it is saved, but a replica must wait for its cluster, which
- * may block some objects. This sends the answers to the accepted pushes of one stream at the right
- * time. An edge of 0.2.0 learns of blocked objects only from NACKs, so it is asked to push again
- * when they change.
+ * may block some objects. This file sends the ACK or NACK for each accepted push of one MCP stream
+ * at the right time. An edge of 0.2.0 learns of blocked objects only from NACKs, so such an edge is
+ * asked to push again when its blocked objects change.
  */
 import type { Status } from "../../../base/wire/messages.ts";
 import type { Delivery } from "../backend.ts";
@@ -21,7 +21,7 @@ export interface PushAnswersOptions {
   >;
   /** Set on a replica. */
   readonly delivery: Pick<Delivery, "update"> | undefined;
-  /** Set if the source takes verdicts. */
+  /** Set if the source accepts a list of its blocked objects (verdicts) besides ACKs and NACKs. */
   readonly reports: VerdictReports | undefined;
   /** Whether the source is an edge of 0.2.0, which learns of a replica's blocks from NACKs alone. */
   readonly takesRetainedNacks: boolean;

@@ -1,7 +1,7 @@
 /**
  * Publishing waits while any push is being saved, so an unbroken series of saves from many sources
- * would hold it up for good. This admits their pushes to the store in batches, between which a
- * publication can happen. A push that waits here has not started to use up its time to be saved.
+ * would hold it up for good. This file admits the pushes to the store in batches, between which a
+ * publication can happen. The time limit for saving a push starts only once the push is admitted.
  */
 
 /** The pushes that are admitted before all of them must have finished. */

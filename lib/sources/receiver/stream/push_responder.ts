@@ -1,6 +1,6 @@
 /**
  * Some sources send a rejected push again at once, which would loop as fast as both ends can. This
- * sends the ACKs and NACKs of one stream, and delays repeated NACKs.
+ * file sends the ACKs and NACKs of one stream, and delays repeated NACKs.
  */
 import type { McpSinkMachine } from "../../../core/protocol/mcp/sink.ts";
 import type { PushHead } from "../../ingest/received.ts";

@@ -1,7 +1,7 @@
 /**
  * An edge, or any other MCP source, dials this instance and opens a ResourceSink stream to push its
- * objects. This names and authorizes the source, decides between two streams that have the same
- * name, and runs a `ReceiverStream` for each one that it accepts. It also answers the calls of
+ * objects. This file names and authorizes the source, decides between two streams that have the
+ * same name, and runs a `ReceiverStream` for each one that it accepts. It also answers the calls of
  * `pinnace check`.
  */
 import { RESOURCE_SINK_PATH } from "../../../core/server/services/method_paths.ts";

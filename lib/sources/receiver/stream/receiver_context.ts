@@ -1,4 +1,7 @@
-/** The dependencies of a receiver stream, and the construction of its state machine. */
+/**
+ * Defines what one inbound MCP stream needs from its receiver, and creates the stream's state
+ * machine.
+ */
 import { hasFeature } from "../../../base/model/stream_headers.ts";
 import { McpSinkMachine } from "../../../core/protocol/mcp/sink.ts";
 import type { PushValidator } from "../../ingest/received.ts";

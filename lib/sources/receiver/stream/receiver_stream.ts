@@ -1,5 +1,5 @@
 /**
- * A source takes an ACK to mean that its push is safe at the receiver. This runs one inbound
+ * A source takes an ACK to mean that its push is safe at the receiver. This file runs one inbound
  * ResourceSink stream: it requests the collections, and has each push validated and saved before it
  * answers. Heartbeats and reports bypass the queue of pushes.
  */

@@ -1,7 +1,7 @@
 /**
  * Besides its objects, an edge sends reports on its own health over the same stream, for `pinnace
- * fleet`. This takes those reports at a limited rate. They bypass the queue of pushes, and get no
- * answer.
+ * fleet`. This file takes those reports at a limited rate. They bypass the queue of pushes, and get
+ * no answer.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import { TokenBucket } from "../../../base/util/token_bucket.ts";

@@ -1,15 +1,17 @@
 /**
- * A replica must take a source's Lease before it answers the stream, which can be slow when it
- * takes over from another. An edge gives up on a silent stream after 5 s, but adds its heartbeat
- * interval once a message has begun to arrive, so this sends the beginning of one. A whole message
- * would not do: an edge takes a receiver that has answered and requested nothing for current, and
- * would release the next wave.
+ * A replica must take a source's Lease before it answers the source's MCP stream, which can be slow
+ * when it takes over from another replica. An edge gives up on a silent stream after 5 s, but adds
+ * its heartbeat interval once a message has begun to arrive. This file therefore sends the
+ * beginning of a message during the wait.
+ *
+ * A whole message would not do: an edge regards a receiver that has answered and requested nothing
+ * as up to date, and would release the next wave.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import type { PushStream } from "../../../core/net/grpc/push_stream.ts";
 import { labelOf } from "../../../core/server/session/duplicate_streams.ts";
 
-/** A claim that takes this long is announced. Milliseconds. */
+/** The message is begun once taking the Lease has lasted this many milliseconds. */
 export const SLOW_CLAIM = 1000;
 
 /** Begins the first message, with these response headers, unless it is disposed in time. */

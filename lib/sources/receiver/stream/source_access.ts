@@ -1,6 +1,7 @@
 /**
- * The tokens and rules of `receive` can change while its port is open. This keeps the current ones,
- * watches the token files, and authenticates and authorizes the streams on that port.
+ * The tokens and rules of `receive` can change while its port is open. This file keeps the current
+ * tokens and rules, watches the token files, and authenticates and authorizes the streams on that
+ * port.
  */
 import type { ReceiverObserver } from "./receiver_observer.ts";
 import type { ListenersOptions } from "../../../core/net/listen/listeners.ts";

@@ -1,7 +1,8 @@
 /**
- * Some faults of a source show only across its streams: it closes them on a collection that it
- * lacks, or two edges with one name keep replacing each other. This remembers the recent streams of
- * one source, and decides which collections to skip and which edge stays.
+ * Some faults of a source show only over several MCP streams: the source closes each stream when
+ * asked for a collection that it lacks, or two edges with one name keep replacing each other. This
+ * file remembers the recent streams of one source, and decides which collections to skip and which
+ * edge stays.
  */
 import { DIAL_BACKOFF } from "../../../base/util/backoff.ts";
 import { RetryBackoff } from "../../../base/util/pace.ts";
@@ -102,7 +103,8 @@ export class SourceHistory {
 
   /**
    * Whether `process` must yield to the one that has the open stream. A new process may be a
-   * restart, so it is accepted once. If the earlier one then returns, both run, and that one stays.
+   * restart, so it is accepted once. If the earlier process then returns, both are running, and the
+   * earlier one stays.
    */
   isRival(process: string | undefined, served: string | undefined): boolean {
     if (process === undefined || served === undefined) return false;

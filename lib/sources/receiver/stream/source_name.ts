@@ -1,6 +1,6 @@
 /**
- * A source's objects and permissions belong to its name, so no other client may claim that name.
- * This takes the name from the source's certificate, then its token, then its instance header or
+ * A source's objects and permissions belong to its name, so nobody else may claim that name. This
+ * file takes the name from the source's certificate, then its token, then its instance header or
  * address if authentication is optional. It then looks up the source's permissions.
  */
 import { isIP } from "node:net";

@@ -1,7 +1,7 @@
 /**
  * A gRPC proxy answers our PINGs itself, so a dead source behind it seems alive. A Pinnace source
- * announces the interval of its heartbeat in a header, and this detects a stream that is silent for
- * longer.
+ * announces the interval of its heartbeat in a header, and this file detects a stream that is
+ * silent for longer.
  */
 import { HEARTBEAT_HEADER } from "../../../base/model/stream_headers.ts";
 import type { Clock } from "../../../base/util/clock.ts";

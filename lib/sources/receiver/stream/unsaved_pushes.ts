@@ -1,7 +1,7 @@
 /**
- * A valid push could not be saved, and was rejected. Sources do not resend a rejected push on the
- * same stream, whatever the status code, but all resend after reconnecting. This therefore closes
- * the stream after a backoff, unless a later push is saved first.
+ * A receiver rejects a valid push if it cannot save it. Sources do not resend a rejected push on
+ * the same stream, whatever the status code, but all resend after reconnecting. This file therefore
+ * closes the stream after a backoff, unless a later push is saved first.
  */
 import type { Clock } from "../../../base/util/clock.ts";
 import type { RetryBackoff } from "../../../base/util/pace.ts";

@@ -1,7 +1,8 @@
 /**
  * On a slow link, an edge's heartbeat is queued behind its large push, and the edge would take the
- * receiver for dead. While the push arrives, this answers the heartbeat in advance. Unlike a PING
- * or WINDOW_UPDATE, that answer crosses gRPC proxies, and every Pinnace release accepts it.
+ * receiver for dead. While the push arrives, this file answers the heartbeat in advance. Such an
+ * answer is called a report here. Unlike a PING or WINDOW_UPDATE, that answer crosses gRPC proxies,
+ * and every Pinnace release accepts it.
  */
 import { TRIGGER_COLLECTION } from "../../../base/model/kind.ts";
 import { requestResourcesCodec } from "../../../base/wire/messages.ts";

@@ -1,7 +1,7 @@
 /**
- * A single receiver cannot serve tunnelled endpoints while tunnels are off or its port table is
- * lost, and ambient mode keeps only one of those that share an address. This reports the three
- * cases as findings.
+ * Builds the findings for three problems with the tunnelled endpoints of a single receiver: tunnels
+ * are off, the table of tunnel ports is lost, or several endpoints share the receiver's address, of
+ * which ambient mode keeps only one.
  */
 import { listFirst } from "../../../../base/util/text.ts";
 import type { Finding } from "../../../../base/model/finding.ts";

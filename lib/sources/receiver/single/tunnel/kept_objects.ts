@@ -1,7 +1,7 @@
 /**
- * A site replaces all endpoints of a service, and the new ones get no tunnel port, as when the
- * range is used up. The service would then have no endpoint. This finds the earlier version of the
- * object, which stays served until a new endpoint has its ports.
+ * A site may replace all endpoints of a service, and the new endpoints may get no tunnel port, for
+ * example because the port range is used up. The service would then have no endpoint. This file
+ * finds the earlier version of the object, which stays served until a new endpoint has its ports.
  */
 import { keyOf } from "../../../../base/model/blocks.ts";
 import { WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";

@@ -1,8 +1,10 @@
 /**
  * Each tunnelled backend needs a port of the receiver, from the time that its site sends it until
- * no wave is served it any more. This keeps the ports of a single receiver in step with both. It
- * finds the changes (`survey.ts`), has the ports opened and saved (`port_keeper.ts`), and then puts
- * them into the served endpoints (`served_endpoints.ts`).
+ * no wave is served that backend any more. This file keeps a single receiver's ports up to date. It
+ * finds the changed backends (`survey.ts`), has their ports opened and saved (`port_keeper.ts`),
+ * and then puts the ports into the served endpoints (`served_endpoints.ts`).
+ *
+ * A stand-in is the placeholder address under which a tunnelled backend is stored.
  */
 import { type Clock, waitAtMost } from "../../../../base/util/clock.ts";
 import { systemSlices } from "../../../../base/util/slices.ts";
@@ -57,9 +59,9 @@ export class LocalRoutes implements AsyncDisposable {
   readonly #end = new AbortController();
   readonly #slices = systemSlices();
   readonly #survey = new Survey();
-  /** The hosts of the open streams, by site. */
+  /** The real backend addresses that the open streams have sent, by site. */
   readonly #streams = new Multimap<SentHosts>();
-  /** The newest set of each source, and the sources whose set the survey has not read. */
+  /** The newest objects of each source, and the sources whose objects the survey has not read. */
   readonly #offers = new Map<string, Collections>();
   #unread = new Set<string>();
   readonly #sites = new Map<string, Site>();
@@ -105,7 +107,7 @@ export class LocalRoutes implements AsyncDisposable {
     return differInStandIns(before, collections);
   }
 
-  /** Counts the hosts of a stream until the result is disposed. */
+  /** Registers the backend addresses that a stream sends, until the result is disposed. */
   addStream(hosts: SentHosts): Disposable {
     this.#streams.add(hosts.site, hosts);
     return { [Symbol.dispose]: () => this.#streams.delete(hosts.site, hosts) };
@@ -116,7 +118,9 @@ export class LocalRoutes implements AsyncDisposable {
     if (this.#survey.followServed(served)) void this.update();
   }
 
-  /** Like {@link update}, after a site has sent hosts or has another active member. */
+  /**
+   * Like {@link update}, after a site has sent backend addresses, or an HA pair has failed over.
+   */
   updateSite(site: string): Promise<void> {
     this.#dueSites.add(site);
     return this.update();
@@ -227,7 +231,10 @@ export class LocalRoutes implements AsyncDisposable {
     else this.#sites.delete(source);
   }
 
-  /** A version without a port needs its substitute until no wave is served that version. */
+  /**
+   * An object without a port needs its earlier version as a substitute, until no wave is served the
+   * object.
+   */
   #allKept(): KeptObjects {
     const all = new Map(this.#sitesWithKept.values().flatMap(({ kept }) => kept));
     if (this.#kept.size === 0) return all;

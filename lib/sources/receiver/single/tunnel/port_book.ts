@@ -1,7 +1,7 @@
 /**
- * A change at one site must not visit the tunnel ports of all others. This indexes a single
- * receiver's leases, which assign a port to a backend, and its published ports by site and by
- * stand-in.
+ * A lease assigns one of a single receiver's tunnel ports to a backend. This file indexes the
+ * leases and the published ports by site and by stand-in (a backend's placeholder address), so that
+ * a change at one site need not visit the ports of all other sites.
  */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import { Readers } from "../../../../base/util/indexes/readers.ts";
@@ -14,7 +14,10 @@ export const idOfLease: (lease: PortLease) => BackendId = cachedByIdentity(idOf)
 export class PortBook {
   readonly #byPort = new Map<number, PortLease>();
   readonly #bySite = new Multimap<PortLease>();
-  /** A backend can stay published on a port whose lease has passed to another of its role. */
+  /**
+   * The published ports, by site. A backend can stay published on a port whose lease has passed to
+   * an interchangeable backend.
+   */
   readonly #open = new Map<string, ReadonlyMap<BackendId, number>>();
   readonly #byStandIn = new Readers<string>();
 

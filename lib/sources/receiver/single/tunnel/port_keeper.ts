@@ -1,7 +1,12 @@
 /**
  * A proxy may use a tunnel port as soon as it is published, and after a restart the port must still
- * lead to the same service. This assigns the ports of a single receiver, and opens and saves each
- * one before it may be published. It closes a port only once proxies have had time to drop it.
+ * lead to the same service. This file assigns the tunnel ports of a single receiver, and opens and
+ * saves each port before it may be published. A port is closed only once proxies have had time to
+ * drop it.
+ *
+ * A lease assigns a port to a backend. Backends have the same role if they get the same traffic,
+ * and only then may a port pass directly from one to the other. A stand-in is the placeholder
+ * address under which a backend is stored.
  */
 import type { Clock } from "../../../../base/util/clock.ts";
 import { formatHostPort } from "../../../../base/util/host_port.ts";
@@ -126,7 +131,10 @@ export class PortKeeper {
     return this.#book.sitesOf(standIns);
   }
 
-  /** Returns the stand-ins for which a site has a port. Its demand must cover them. */
+  /**
+   * Returns the stand-ins for which a site has a port. The `Demand` for that site must include
+   * them.
+   */
   standInsOf(site: string): ReadonlySet<string> {
     return this.#book.standInsOf(site);
   }
@@ -295,7 +303,10 @@ export class PortKeeper {
     return { table, refused };
   }
 
-  /** A lease lacks a role if that has changed, or if 0.3.0 has stored it. */
+  /**
+   * A lease lacks a role if its backend's role has changed, or if release 0.3.0 has stored the
+   * lease.
+   */
   #confirmRoles(table: PortTable, leases: readonly PortLease[], roles: Roles, now: number): void {
     for (const lease of leases) {
       const known = this.#unconfirmed.get(lease);

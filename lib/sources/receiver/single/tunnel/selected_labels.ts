@@ -1,7 +1,8 @@
 /**
- * A tunnel port may pass from one backend to another only if both have the same _role_, which
- * depends on the labels that subsets and workload selectors match. This counts those labels across
- * several changing sets of objects, and reports the ones that become selected or cease to be.
+ * A tunnel port may pass from one backend to another only if both get the same traffic, which
+ * depends on the labels that subsets and workload selectors match. This file counts the selected
+ * labels across the objects of all sources and waves, and reports the labels that become selected
+ * or cease to be.
  */
 import type { Resource } from "../../../../base/model/resource.ts";
 import { changesOf } from "../../../../core/snapshot/changes_of.ts";

@@ -1,7 +1,9 @@
 /**
- * A stand-in address is a hash, but opening its tunnel port needs the backend's real host. This
- * remembers the hosts that one stream has sent. They are not stored, because a new stream sends all
- * its tunnelled objects again.
+ * A tunnelled endpoint is stored under a placeholder address (a stand-in), which is a hash. To open
+ * the endpoint's tunnel port, the receiver needs the backend's real IP address or DNS name, called
+ * `host` here. This file remembers the real addresses that an edge has sent on its current
+ * connection. They are not saved, because an edge sends all its tunnelled objects again when it
+ * reconnects.
  */
 import type { Resource } from "../../../../base/model/resource.ts";
 import type { DeclaredEndpoints } from "../../../../sites/tunnel/targets.ts";
@@ -30,7 +32,10 @@ export class SentHosts {
     this.site = site;
   }
 
-  /** Returns a marked object with stand-ins. Its hosts count once its push is added. */
+  /**
+   * Returns a tunnelled object with stand-ins in place of its addresses. The real addresses are
+   * listed once the object's push is passed to {@link add}.
+   */
   convert(kind: string, resource: Resource, found: DeclaredEndpoints): Resource {
     const { site } = this;
     const hosts = found.endpoints.map(({ address }) => address.toLowerCase())

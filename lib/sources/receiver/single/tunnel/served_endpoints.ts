@@ -1,7 +1,7 @@
 /**
- * Snapshots have a stand-in address for each tunnelled endpoint, which no client can dial. As the
- * last step before delivery, this replaces it by the receiver's address and the endpoint's port. An
- * endpoint without a port is left out.
+ * In a snapshot, each tunnelled endpoint has a placeholder address (a stand-in), which nobody can
+ * dial. As the last step before delivery, this file replaces the stand-in with the receiver's
+ * address and the endpoint's tunnel port. An endpoint without a port is left out.
  */
 import { runToCompletion } from "../../../../base/util/run_to_completion.ts";
 import type { Resource } from "../../../../base/model/resource.ts";

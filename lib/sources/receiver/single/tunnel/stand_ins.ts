@@ -1,9 +1,9 @@
 /**
  * A tunnelled endpoint has a private address at its site, and is served as a port of the receiver
  * that can change. A single receiver stores neither: it keeps the endpoint under a _stand-in_
- * address, a hash of its site and host. Holds, merges and pins then need not know of tunnels, and
- * an old snapshot cannot name a reused port. This creates the stand-ins, and reads the objects that
- * have them.
+ * address, a hash of its site and its real address. Holds, merges and pins then need not know of
+ * tunnels, and an old snapshot cannot name a reused port. This file creates the stand-ins, and
+ * reads the objects that have them.
  */
 import { formatHostPort } from "../../../../base/util/host_port.ts";
 import type { Resource } from "../../../../base/model/resource.ts";
@@ -35,11 +35,11 @@ export interface TunnelledObject extends DeclaredEndpoints {
   readonly backends: readonly (readonly BackendId[])[];
   /** The uses of the backends by services. The target of each is a {@link BackendId}. */
   readonly uses: readonly Use[];
-  /** The parts of the object that lead to each host, by stand-in. */
+  /** The parts of the object that lead to each backend address, by stand-in. */
   readonly hosts: ReadonlyMap<string, HostUse>;
 }
 
-/** The part of an object that leads to one host of one site. */
+/** The part of an object that leads to one backend address (not an Istio host) of one site. */
 export interface HostUse extends Pick<TunnelledObject, "backends" | "uses"> {
   readonly standIn: string;
   /** Equal for parts that need the same ports in the same roles. */

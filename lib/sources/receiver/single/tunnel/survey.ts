@@ -1,7 +1,8 @@
 /**
  * A single receiver needs ports for the tunnelled endpoints that its sources have sent, and for
- * older ones that a wave is still served. This follows both, and finds the stand-ins whose ports
- * may have to change, so that an update need not visit every site. It does no I/O.
+ * older ones that a wave is still served. This file tracks both groups of endpoints, and finds the
+ * backends whose ports may have to change, so that an update need not visit every site. Backends
+ * are identified by their placeholder addresses (stand-ins). There is no I/O here.
  */
 import { Readers } from "../../../../base/util/indexes/readers.ts";
 import { runToCompletion } from "../../../../base/util/run_to_completion.ts";
@@ -55,7 +56,7 @@ export class Survey {
     const followed = this.#sources.get(source) ?? new Followed();
     this.#sources.set(source, followed);
     const { removed, added } = yield* followed.objects.follow(collections);
-    // Every new version counts, because its endpoints need a verdict of their own.
+    // Every new version counts, because its endpoints need a decision on their ports.
     for (const { hosts } of [...removed, ...added]) this.touch(hosts.keys());
     this.#sourcesByStandIn.set(source, new Set(followed.objects.standIns()));
     yield* this.#count(followed, collections);

@@ -1,7 +1,7 @@
 /**
- * Few objects of a large set may be tunnelled, and few change at a time. This follows the
- * successive versions of a set, reads only the objects that differ, and indexes the tunnelled ones
- * by their stand-in addresses.
+ * Tracks the objects with tunnelled endpoints among the objects of one source or snapshot, and
+ * indexes them by their endpoints' placeholder addresses (stand-ins). Few objects change at a time,
+ * so only the changed objects of each new version are read.
  */
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../../base/model/blocks.ts";
@@ -71,7 +71,10 @@ export class TunnelledSet {
   }
 }
 
-/** Returns the stand-ins whose use has changed. That omits the other sites' in a shared entry. */
+/**
+ * Returns the stand-ins whose use has changed. In a shared entry, that omits the stand-ins of the
+ * unchanged sites.
+ */
 export function changedStandIns({ removed, added }: ObjectChanges): string[] {
   const describe = (objects: readonly TunnelledObject[]): Map<string, HostUse> =>
     new Map(objects.flatMap(({ hosts }) => Array.from(hosts.values(), (use) => [use.id, use])));
