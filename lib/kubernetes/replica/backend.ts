@@ -35,7 +35,7 @@ export interface ReplicaBackendOptions {
   };
 }
 
-/** How long a disconnected source's set is kept, to resume from it. Milliseconds. */
+/** How long a disconnected source's objects are kept, so that it can resume. Milliseconds. */
 const KEEP = 60_000;
 
 const CONNECTING = "it is still connecting";
