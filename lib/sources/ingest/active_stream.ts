@@ -1,7 +1,8 @@
 /**
- * A source outlives its streams, but some facts hold for only one of them, such as its blocked
- * changes and whether it has sent everything yet. This keeps those facts for the current stream,
- * and reports when it connects, syncs and disconnects.
+ * A source may connect many times, each time with a new stream. Some facts hold for only one
+ * stream, such as the blocked changes and whether the source has sent everything yet. This file
+ * keeps those facts for the current stream, and reports when the stream connects, syncs and
+ * disconnects.
  */
 import type { SourceStreamInfo } from "./source_connection.ts";
 import type { SourceContext } from "./source_context.ts";

@@ -1,8 +1,10 @@
 /**
- * A source has sent changes that cannot be served, because they are invalid, exceed its grants or
- * lose a conflict. This applies the rest of its pushes to its set, and keeps those changes to try
- * them again with each later push or review. They are not stored: the set's versions differ from
- * the source's, so it sends them again after a reconnect. There is no I/O here.
+ * Some changes of a source cannot be served, because they are invalid, exceed its grants or lose a
+ * conflict. This file applies the other changes to the source's stored objects (its set), and keeps
+ * the blocked changes to try them again with each later push or check.
+ *
+ * Blocked changes are not saved. The set's versions of those objects differ from the source's, so
+ * the source sends the changes again after a reconnect. There is no I/O here.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import type { AcceptedPush, ReceivedResource, RefusedObject, SourceSet } from "./received.ts";
@@ -42,7 +44,10 @@ export class BlockedChanges {
   private constructor(
     private readonly changes: readonly SentChange[],
     readonly objects: readonly BlockedObject[],
-    /** The changes that compete in the union, although they are not in the set. */
+    /**
+     * The changes that compete in the merge, although they are not in the set. See
+     * `placeholders.ts`.
+     */
     readonly placeholders: readonly SentObject[] = [],
   ) {}
 
@@ -138,8 +143,8 @@ export class BlockedChanges {
   }
 
   /**
-   * Adds to the set of a site's member the objects of the site that its blocked changes replace, so
-   * that a failover to it removes no service.
+   * For an edge of an HA pair: adds to its set the pair's objects that its blocked changes would
+   * replace, so that a failover to this edge removes no service.
    */
   inherit(set: SourceSet, ofSite: SourceSet, conflicts: Conflicts): AppliedPushes {
     const { collections } = addMissing(set, ofSite.collections);
@@ -173,8 +178,8 @@ export class BlockedChanges {
 
   /**
    * Takes the changes that the guard holds out of the set again, if one of them has come to lose a
-   * conflict. The union does not know of them, so another source may take their names and hosts.
-   * `accepted` is the set that is served during the hold.
+   * conflict. The merge does not know of held changes, so another source may take their names and
+   * hosts. `accepted` is the set that is served during the hold.
    */
   reopen(
     set: SourceSet,
@@ -218,7 +223,7 @@ export class BlockedChanges {
   }
 }
 
-/** A change of any policy has those that have lost their name judged again. */
+/** When any policy changes, adds the policies that have lost their name, to be judged again. */
 function withLostPolicies(
   sent: ReadonlyMap<string, SentChange>,
   set: SourceSet,
@@ -248,8 +253,8 @@ function placeholdersAmong(
 
 /**
  * Drops the outdated version of a waiting rule that is not served, or has lost or yielded its host.
- * Nothing keeps the endpoints that it needs, and it would be served as soon as its rival goes.
- * `before` is the set without the changes that have just entered it.
+ * Nothing keeps the endpoints that the outdated rule needs, and the rule would be served as soon as
+ * its rival goes. `before` is the set without the changes that have just entered it.
  */
 function withoutStrandedRules(
   set: SourceSet,
@@ -294,7 +299,7 @@ function withoutStrandedRules(
 
 /**
  * Drops the unserved version of a waiting entry whose edit leaves its hosts to other entries of the
- * set. Both would be served as soon as the rival goes.
+ * set. The old version and those entries would all be served as soon as the rival goes.
  */
 function withoutReplacedLosers(
   set: SourceSet,

@@ -1,9 +1,10 @@
 /**
- * Two sources send an `ALLOW` policy with the same name, and the loser's takes over when the
- * winner's goes. It does so even while another policy of its source is blocked, because a workload
- * without any `ALLOW` policy is open to everyone. But if the blocked one is a `DENY` policy, that
- * would admit callers that the source denies. This then lets it take over _closed_: without rules,
- * so that it admits nobody. https://istio.io/latest/docs/concepts/security/#implicit-enablement
+ * If two sources send an `ALLOW` policy with the same name, the loser's policy takes over when the
+ * winner's is removed. It takes over even while another policy of its source is blocked, because a
+ * workload without any `ALLOW` policy is open to everyone. But if the blocked policy is a `DENY`
+ * policy, the `ALLOW` policy alone would admit callers that the source denies. In that case, this
+ * file _closes_ the `ALLOW` policy: it removes the rules, so that the policy admits nobody.
+ * https://istio.io/latest/docs/concepts/security/#implicit-enablement
  */
 import { keyOf } from "../../base/model/blocks.ts";
 import { AUTHORIZATION_POLICY } from "../../base/model/kind.ts";

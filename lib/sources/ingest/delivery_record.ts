@@ -1,7 +1,8 @@
 /**
  * The merge of a single receiver, or the cluster of a replica, may not serve every object as its
- * source sent it. This records which objects of one source are blocked, altered or only tolerated,
- * and since when, for the status and for the answers to that source.
+ * source sent it. This file records which objects of one source are blocked, served with something
+ * left out (altered), or served although they exceed its grants (tolerated), and since when. The
+ * status and the answers to that source show the record.
  */
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
 import type { SourceSet } from "./received.ts";
@@ -41,7 +42,7 @@ export class DeliveryRecord {
     if (this.blocks.refusesMoreThan(before)) this.#onRefusal(this.blocks.describe());
   }
 
-  /** Takes the tolerated and the altered objects that admission has found. */
+  /** Takes the tolerated and the altered objects that the check of grants has found. */
   setTolerated(objects: readonly BlockedObject[]): void {
     this.#admitted = objects;
     this.#updateTolerated();

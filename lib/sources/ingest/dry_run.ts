@@ -1,6 +1,7 @@
 /**
  * `pinnace check` asks a receiver what it would do with an edge's objects, before the edge pushes
- * them. This judges them as a real push to a single receiver is judged, and keeps nothing.
+ * them. This file puts the objects through the checks of a real push to a single receiver, and
+ * stores nothing.
  */
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
@@ -17,7 +18,7 @@ import { emptySet, sizeProblem, withCollections } from "./source_set.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
 export interface DryRunInput {
-  /** The set that the receiver has of the source, or of its site. */
+  /** The objects that the receiver has of the source, or of its HA pair. */
   readonly stored: Collections;
   readonly grants: SourceGrants;
   readonly hosts: HostCompletion;

@@ -1,7 +1,7 @@
 /**
  * After a start without stored state, peers get no answer until the important sources have sent
- * their objects (`warmup.ts`). This derives from the configuration which sources those are, and how
- * long each is awaited.
+ * their objects (`warmup.ts`). This file derives from the configuration which sources those are,
+ * and how long each is awaited.
  */
 import { matchesSourcePattern, sourceRule } from "../../base/model/identity_pattern.ts";
 import {
@@ -41,7 +41,7 @@ export function expectedSources(rules: SourceRules): Expectation[] {
   return [...inbound, ...pulled].filter(({ limit }) => limit > 0);
 }
 
-/** Returns the sites and the allowed literal names. One member is enough to satisfy a site. */
+/** Returns the HA pairs and the allowed literal names. One edge is enough to satisfy a pair. */
 function defaultPatterns({ from, tokens }: ReceiveSettings): string[] {
   const literals = [...from.map(({ source }) => source), ...Object.keys(tokens)]
     .filter((name) => !name.includes("*"));

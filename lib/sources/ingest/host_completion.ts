@@ -1,7 +1,7 @@
 /**
  * A source's traffic rule may name a short host such as `orders`, which needs a namespace and the
- * cluster's domain. This completes such hosts. Sets are stored as received and completed when they
- * are served, so a change of the domain also applies to disconnected sources.
+ * cluster's domain. This file completes such hosts. A source's objects are stored as received and
+ * completed when they are served, so a change of the domain also applies to disconnected sources.
  */
 import { isDomain } from "../../core/convert/rules/names.ts";
 import { completeShortHosts } from "../../core/convert/short_hosts.ts";

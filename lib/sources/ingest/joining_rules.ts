@@ -1,7 +1,8 @@
 /**
- * A site adds a host to its ServiceEntry, with a traffic rule for it, and that rule loses a
+ * A site may add a host to its ServiceEntry, together with a traffic rule that then loses a
  * conflict. Normally the entry would wait for its rule. But if the entry joins another site's
- * shared host, the owner's rules apply there, so it need not wait. This finds such rules.
+ * shared host, the owner's rules apply there, so the entry need not wait. This file finds the
+ * losing rules that do not hold up their entry.
  */
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";

@@ -1,8 +1,8 @@
 /**
  * Some changes of a source lose a conflict or exceed its grants, and others depend on them, as a
- * route does on its service. This decides which changes enter the source's set, which wait, and
- * which previous versions stay served meanwhile. It does no I/O. `sources/hosts/README.md` defines
- * the words for conflicts.
+ * route does on its service. This file decides which changes enter the source's stored objects (its
+ * set), which changes wait, and which previous versions stay served meanwhile. That decision is
+ * called a judgement, and needs no I/O. `sources/hosts/README.md` defines the words for conflicts.
  */
 import {
   type BlockCause,
@@ -40,9 +40,9 @@ export interface PredictedConflict extends BlockedObject {
    * or blocks the winner.
    */
   readonly drops?: string;
-  /** The hosts that the source gives up with that version. Its rules for them go too. */
+  /** The hosts that the source gives up with the dropped version. Its rules for them go too. */
   readonly yieldedHosts?: readonly string[] | undefined;
-  /** Set if that version is a ServiceEntry that only copies the winner's. */
+  /** Set if the dropped version is a ServiceEntry that only copies the winner's. */
   readonly dropsCopy?: true | undefined;
 }
 
@@ -73,7 +73,9 @@ export interface Judgement {
   readonly kept: ReadonlyMap<string, KeptObject>;
   /** The keys in `kept` of the objects that enter the set nonetheless. */
   readonly entering?: ReadonlySet<string>;
-  /** The keys in `kept` of the policies that have lost their name, and enter it without rules. */
+  /**
+   * The keys in `kept` of the policies that have lost their name, and enter the set without rules.
+   */
   readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
@@ -81,9 +83,9 @@ export interface Judgement {
 
 /**
  * A contested object that has no served version enters the set, where it takes over as soon as its
- * rival goes. It still keeps the changes that depend on it waiting. A traffic rule that depends on a
- * change outside the set stays out too, or it would take over without that change. A security policy
- * does not, because a failover without it could open access; see `closed_policies.ts`.
+ * rival goes. The changes that depend on the object still wait. A traffic rule that depends on a
+ * change outside the set stays out too, or it would take over without that change. A security
+ * policy does not, because a failover without it could open access; see `closed_policies.ts`.
  *
  * `unyielding` has the keys of the edits that are refused, and so give up no served entry.
  */
@@ -161,7 +163,7 @@ export function judge(
     const desired = resource && complete(kind, resource);
     incumbents.push({ kind, name, delivered: undefined, desired, cause: causeOf(object) });
   }
-  // They are still stored, and would otherwise use the quota.
+  // Removed objects that had lost a conflict are still stored, and would otherwise use the quota.
   const removedLosers = lost.filter((one) => removes(sent, one.name, one.kind))
     .map((one) => ({ ...one, delivered: undefined, desired: undefined, cause: causeOf(one) }));
   // Losers in the set get the quota first. Two would otherwise evict each other at every review.

@@ -1,8 +1,8 @@
 /**
- * Whether a source's change is blocked depends on the other sources, so it must be judged again
- * when they change. Judging all sources after every change would be too slow. This records each
- * question that one judgement asks about the others, so that `review_queue.ts` can tell when an
- * answer has changed.
+ * Whether a source's change is blocked depends on the other sources, so the decision (a judgement)
+ * must be repeated when they change. Judging all sources after every change would be too slow. This
+ * file records each question that one judgement asks about the other sources, so that
+ * `review_queue.ts` can tell when an answer has changed.
  */
 import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -113,8 +113,8 @@ export class JudgementInputs {
 
   /**
    * Whether a blocked change now has another conflict or none, or its stale endpoints have other
-   * routes around them. That can depend on what other sites have sent and nothing serves, so no key
-   * stands for it. Asking costs far less than a judgement.
+   * routes around them. The answer can depend on unserved objects of other sites, which the
+   * recorded index keys do not cover. Asking costs far less than a judgement.
    */
   hasOtherConflicts(): boolean {
     const { isServed, othersFor } = this.#conflicts;

@@ -1,6 +1,6 @@
 /**
  * A source may keep objects that its grants no longer allow, or may have lost a host to another
- * source. This raises an alert for each of the two cases.
+ * source. This file raises an alert for each of the two cases.
  */
 import type { Alert } from "../../base/model/alerts.ts";
 import type { SourceStatus } from "./source_events.ts";
@@ -8,7 +8,7 @@ import { isSite } from "./source_rules.ts";
 import { plural } from "../../base/util/text.ts";
 import { explainBlock, keyOf } from "../../base/model/blocks.ts";
 
-/** The newest losses of each source that get an alert. */
+/** How many of a source's most recently lost hosts get an alert. */
 const MAX_LOSSES = 3;
 
 export function ownershipAlerts(sources: readonly SourceStatus[]): Alert[] {

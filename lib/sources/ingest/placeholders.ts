@@ -1,8 +1,11 @@
 /**
- * A new object that loses a conflict normally enters its source's set, and is served as soon as the
- * winner goes. Some must not be served on their own, such as the new half of a rename. Such an
- * object stays a blocked change, and competes in the merge only as a _placeholder_, while its
- * stream lasts. If it wins, its source is judged again before anything is published.
+ * A new object that loses a conflict is normally stored with its source's other objects (its set),
+ * and is served as soon as the winner goes. Some objects must not be served on their own, such as a
+ * renamed object whose old version is still served. This file finds those objects.
+ *
+ * Such an object stays a blocked change, and competes in the merge only as a _placeholder_, while
+ * its source is connected. If the placeholder wins, the source's changes are checked again before
+ * anything is published.
  */
 import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
@@ -18,9 +21,9 @@ export interface SentObject extends ObjectName {
 }
 
 /**
- * Returns the losers that replace a kept object, the routes for the hosts of kept objects, and the
- * rules of the entries among the first. A policy is never among them: it must be in the set, because
- * a failover without it could open access.
+ * Returns the losers that replace a kept object (a previous version that stays served), the routes
+ * for the hosts of kept objects, and the rules of the replacing entries. A policy is never
+ * returned: it must be in the set, because a failover without it could open access.
  */
 export function findPlaceholders(
   losers: readonly SentObject[],

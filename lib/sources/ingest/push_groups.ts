@@ -1,7 +1,7 @@
 /**
  * Each push has objects of one kind, but a route can only be judged together with its services and
- * subsets. This collects the pushes that belong to one change, and hands them on together, or after
- * a timeout.
+ * subsets. This file collects the pushes that belong to one change, and hands them on together, or
+ * after a timeout.
  */
 import type { Clock } from "../../base/util/clock.ts";
 import type { AcceptedPush, RejectedPush } from "./received.ts";

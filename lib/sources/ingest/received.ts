@@ -40,7 +40,7 @@ export interface RejectedPush {
   readonly message: string;
 }
 
-/** An invalid or forbidden object in a push of a source that takes verdicts. */
+/** An invalid or forbidden object in a push of a source whose objects may be refused singly. */
 export interface RefusedResource {
   /** As it was sent. It is never served. */
   readonly resource: Resource;
@@ -112,7 +112,7 @@ export interface SourceState {
   readonly sender?: string;
   /** See `rememberHosts`. Earlier releases ignore it. */
   readonly grantedHosts?: readonly string[];
-  /** The site that the source is a member of. */
+  /** The HA pair that the source belongs to. */
   readonly site?: string;
 }
 

@@ -1,7 +1,8 @@
 /**
- * A source's ServiceEntry is refused, and another source declares the same host. The first source's
- * traffic rules for that host must then not be served, but the merge cannot tell, because it never
- * sees the refused entry. This finds those rules, so that they stay out of the source's set.
+ * A source's ServiceEntry may be refused while another source declares the same host. The first
+ * source's traffic rules for that host must then not be served, but the merge cannot tell, because
+ * it never sees the refused entry. This file finds those rules, so that they are kept out of the
+ * merge.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";

@@ -1,6 +1,6 @@
 /**
- * A source whose push was rejected keeps its earlier objects, so the status must show that until it
- * is corrected. This remembers the last rejection of each kind.
+ * A source whose push was rejected keeps its earlier objects, so the status must show the rejection
+ * until the push is corrected. This file remembers the last rejection of each kind.
  */
 import { kindByType } from "../../base/model/kind.ts";
 import type { SourceStatus } from "./source_events.ts";

@@ -1,7 +1,7 @@
 /**
  * After a restart, the stored snapshot is served before the sources' files are read, and the two
- * may differ. This finds the objects that a source owned in that snapshot, so that no owner
- * changes, and rebuilds a set whose file is lost.
+ * may differ. This file finds the objects that a source owned in that snapshot, so that no owner
+ * changes, and rebuilds a source's objects from the snapshot if its file is lost.
  */
 import { limitToNames } from "./limit_set.ts";
 import type { SourceSet } from "./received.ts";

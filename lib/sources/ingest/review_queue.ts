@@ -1,7 +1,8 @@
 /**
  * A change of one source can block or unblock the objects of others, as when it gives up a host
- * that they want. Those sources then need a _review_, which judges their objects again. This finds
- * them by what their last judgement has read, and reviews them together after a short delay.
+ * that they want. Those sources then need a _review_, which checks their objects for conflicts and
+ * against their grants again. This file finds the sources by what their last check (judgement) has
+ * read, and reviews them together after a short delay.
  */
 import type { Clock } from "../../base/util/clock.ts";
 import { Readers } from "../../base/util/indexes/readers.ts";
@@ -27,7 +28,7 @@ export interface ReviewQueueOptions<Source> {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly merge: Pick<SourceMerge, "takeChanges">;
-  /** Returns the source of that name, and the members of a site. */
+  /** Returns the source of that name and, for an HA pair, its edges. */
   readonly servedAs: (name: string) => readonly Source[];
 }
 
@@ -70,8 +71,8 @@ export class ReviewQueue<Source extends Reviewed> {
   }
 
   /**
-   * Schedules a review of this source, if it has blocked objects. Any other was judged with its push,
-   * and a change of its own set cannot block it.
+   * Schedules a review of this source, if it has blocked objects. Any other source was judged with
+   * its push, and its own changes cannot block it.
    */
   changed(name: string): void {
     this.#changed.add(name);

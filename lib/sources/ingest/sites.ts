@@ -1,11 +1,11 @@
 /**
- * Several edges, such as an HA pair, can send the same services, and only one of them must be
- * served. `receive.from[].site` makes them the members of a _site_, and this chooses its active
- * member.
+ * The edges of an HA pair send the same services, and only one edge must be served. This file
+ * chooses that edge. Here a _site_ is the pair, as named by `receive.from[].site`, and its edges
+ * are its _members_ (unrelated to the members of a shared host).
  *
- * Members are stored but not served. A site is a source of its own that copies the set of its
- * active member. A failover is therefore an ordinary update: the guard checks it, and the site
- * keeps its names and hosts.
+ * The objects of members are stored but not served. A site is a source of its own that copies the
+ * objects (the set) of its active member. A failover is therefore an ordinary update: the guard
+ * checks it, and the site keeps its names and hosts.
  */
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { coversNames } from "./limit_set.ts";

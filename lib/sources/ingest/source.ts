@@ -1,8 +1,9 @@
 /**
- * A source may push objects that exceed its grants, or that conflict with another source's. This
- * takes the pushes of one source, lets the permitted changes into its set, and records the others
- * as blocked. It also tracks the source's stream, and expires a source that stays away. The base
- * class guards, publishes and saves the set.
+ * A source may push objects that exceed its grants, or that conflict with another source's.
+ * `KnownSource` takes the pushes of one source, applies the permitted changes to the source's
+ * stored objects (its set), and records the other changes as blocked. It also tracks the source's
+ * connection, and expires a source that stays away. The base class guards, publishes and saves the
+ * set. Here a _site_ is an HA pair, and its _members_ are its edges.
  */
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { AcceptedPush, RejectedPush, SourceSet, StoredSource } from "./received.ts";
@@ -356,7 +357,10 @@ export class KnownSource extends SourceResources {
     return applied;
   }
 
-  /** The changes of its set that the guard holds. A site's are those of the member that it copies. */
+  /**
+   * The changes of its set that the guard holds. The held changes of a site count for the member
+   * that it copies.
+   */
   get #heldChanges(): readonly BlockedObject[] {
     if (isSite(this.name)) return [];
     const guarded = this.#context.siteOf(this) ?? this;

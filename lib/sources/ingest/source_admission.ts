@@ -1,6 +1,7 @@
 /**
- * A valid object from a source may still exceed its grants, or conflict with another source's.
- * This applies the pushes of one source to its set, and blocks the changes that do either.
+ * A valid object from a source may still exceed its grants, or conflict with another source's. This
+ * file applies the pushes of one source to its stored objects (its set), and blocks the changes
+ * that exceed the grants or lose a conflict.
  */
 import { type Admission, admit, type Candidate } from "../grants/admission.ts";
 import type { AppliedPushes } from "./blocked_changes.ts";
@@ -25,7 +26,10 @@ export interface AdmissionInput extends AppliedPushes {
   /** Undefined if the destination judges the objects. */
   readonly conflicts: JudgementInputs | undefined;
   readonly hosts: HostCompletion;
-  /** The set that is served for the source or its site. It has the removals that are held. */
+  /**
+   * The set that is served for the source or its HA pair. It still has the objects whose removal is
+   * held.
+   */
   readonly served: SourceSet;
   /** The changes from `served` to `set` that the guard holds. */
   readonly held: readonly BlockedObject[];
@@ -34,7 +38,10 @@ export interface AdmissionInput extends AppliedPushes {
 
 export interface Admitted extends AppliedPushes, Partial<Pick<Admission, "tolerated">> {}
 
-/** Returns a push as {@link admitPushes} needs it, with the claims of its objects cached. */
+/**
+ * Returns a push as {@link admitPushes} needs it, with the input for each object's check of grants
+ * cached.
+ */
 export function* prepareAdmission(
   push: AcceptedPush,
   grants: SourceGrants,

@@ -1,7 +1,7 @@
 /**
  * Objects arrive on an edge's stream, from a pulled server or from a registry, and all are kept in
- * the table of sources (`sources.ts`). Each of them registers there and hands over its pushes
- * through these interfaces.
+ * the table of sources (`sources.ts`). This file defines the interfaces through which each source
+ * registers in that table and hands over its pushes.
  */
 import type { AcceptedPush, RefusedObject, RejectedPush, SourceSet } from "./received.ts";
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";

@@ -1,6 +1,7 @@
 /**
- * The table of sources (`sources.ts`) needs the publisher and the merge, and each source in it
- * needs the table. These interfaces say what each may call.
+ * Defines the interfaces around the table of sources (`sources.ts`): what the table needs from the
+ * publisher and from the merge, and what each source needs from the table. A source's _set_ is all
+ * its objects.
  */
 import type { Clock } from "../../base/util/clock.ts";
 import type { HoldEvent, OfferOptions } from "../../core/publish/types.ts";
@@ -21,7 +22,9 @@ export interface SourceConflicts extends OtherSources {
 
 /** The changes to the {@link SourceConflicts} of all sources, except for predictions. */
 export interface UnionChanges {
-  /** The keys under which `existingHosts` now finds something else, by the owner of that. */
+  /**
+   * The index keys whose result in `existingHosts` has changed, by the owner of the changed entry.
+   */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
   /** The sources whose objects are lost, or blocked in a cluster, in another way than before. */
   readonly sources: Iterable<string>;
@@ -76,7 +79,7 @@ export interface SourceContext<Source> extends SourceServices {
   readonly signal: AbortSignal;
   /** Called when a source has been disconnected for longer than `receive.keep`. */
   readonly expired: (source: Source) => void;
-  /** Called when the set or connection of a source changes, so that its site can be updated. */
+  /** Called when the set or connection of a source changes, so that its HA pair can be updated. */
   readonly changed: (source: Source) => void;
   /**
    * Called with the questions that a judgement of the source has asked, or undefined if it needs

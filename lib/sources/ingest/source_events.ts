@@ -52,9 +52,9 @@ export interface SourceStatus {
   readonly since: number;
   readonly address?: string;
   readonly instance?: string;
-  /** The site that the source is a member of. */
+  /** The HA pair that the source belongs to. */
   readonly site?: string;
-  /** For a site, the member whose set it follows. */
+  /** For an HA pair, the edge whose objects are served. */
   readonly activeMember?: string;
   /** The number of resources by kind. */
   readonly resources: Readonly<Record<string, number>>;

@@ -1,7 +1,8 @@
 /**
- * A source goes when the operator forgets it, when it has been away too long, or when the
- * configuration no longer allows it. This removes it from the table of sources, from the served
- * objects and from the store. Only a removal by the configuration has to pass the guard.
+ * A source is removed when the operator forgets it, when it has been away too long, or when the
+ * configuration no longer allows it. This file removes the source from the table of sources, from
+ * the served objects and from the store. Only a removal by the configuration has to pass the guard.
+ * Here a _site_ is an HA pair, and its _members_ are its edges.
  */
 import { plainCommand, type Suggest } from "../../base/util/shell.ts";
 import type { ActionOutcome } from "../../core/publish/types.ts";

@@ -1,7 +1,9 @@
 /**
- * The guard may hold a source's newest set because it loses too much, and the last accepted set
- * then stays served. This keeps both sets of one source, offers the right one to the publisher, and
- * saves them. Publishing waits for the save, so that a restart does not serve less than before.
+ * A source's _set_ is all its objects. The guard may hold the newest set because it loses too much,
+ * and the last accepted set then stays served. This file keeps both sets of one source, hands the
+ * right one to the publisher (an _offer_), and saves them. Publishing waits for the save, so that a
+ * restart does not serve less than before. Here a _site_ is an HA pair, and its _members_ are its
+ * edges.
  */
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import type { SourceSet, SourceState, StoredSource } from "./received.ts";
@@ -291,7 +293,10 @@ export abstract class SourceResources {
     return this.#saver.commit(this.#state, pause, signal);
   }
 
-  /** Call it after {@link adopt}, or one that has entered the set would lose its place in between. */
+  /**
+   * Call it after {@link adopt}, or a placeholder that has entered the set would lose its name in
+   * between.
+   */
   protected offerPlaceholders(placeholders: readonly SentObject[]): void {
     if (areSameObjects(placeholders, this.#placeholders)) return;
     this.#placeholders = placeholders;

@@ -1,7 +1,7 @@
 /**
  * A source's namespaces and grants come from `receive.from` if it connects to this instance, and
- * from `include` if it is pulled. This tells the kinds of source apart by their names, and looks up
- * the settings of each.
+ * from `include` if it is pulled. This file tells the kinds of source apart by their names, and
+ * looks up the settings of each.
  */
 import { SITE_SCHEME } from "../../base/model/fleet.ts";
 import { sourceRule } from "../../base/model/identity_pattern.ts";
@@ -36,7 +36,7 @@ export function isPulled(name: string, { kinds = ["xds"] }: Pick<SourceRules, "k
   return kinds.some((kind) => name.startsWith(`${kind}://`));
 }
 
-/** Whether the name is that of a site. */
+/** Whether the name is that of an HA pair (`receive.from[].site`). */
 export function isSite(name: string): boolean {
   return name.startsWith(SITE_SCHEME);
 }
@@ -51,7 +51,7 @@ export function isAuthenticated(namedBy: string | undefined): boolean {
   return AUTHENTICATED_METHODS.has(namedBy ?? "");
 }
 
-/** Returns the source name under which a site's resources are served and stored. */
+/** Returns the source name under which an HA pair's resources are served and stored. */
 export function siteSourceName(site: string): string {
   return SITE_SCHEME + site;
 }

@@ -2,7 +2,8 @@
  * A source is an edge that pushes to this instance, a registry or a pulled server. All its objects
  * together are its _set_, which stays served across disconnections and restarts. This is the table
  * of all sources: it restores their sets, applies their permissions and registers their streams. A
- * source that is dropped from the configuration is removed, subject to the guard.
+ * source that is dropped from the configuration is removed, subject to the guard. Here a _site_ is
+ * an HA pair, and its _members_ are its edges.
  */
 import type { Suggest } from "../../base/util/shell.ts";
 import type { ActionOutcome, Hold } from "../../core/publish/types.ts";
@@ -354,7 +355,7 @@ export class Sources implements PullConnector, AsyncDisposable {
   }
 
   /**
-   * Returns a disconnected source without resources. Evicting those keeps a client that tries many
+   * Returns a disconnected source without resources. Evicting those keeps a caller that tries many
    * names from locking others out.
    */
   #findIdle(): KnownSource | undefined {

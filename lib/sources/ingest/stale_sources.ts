@@ -1,7 +1,7 @@
 /**
- * A disconnected source's objects stay served. If it has been replaced by a source with another
- * name, they hide the new one's objects. This raises an alert for that, and for an HA pair whose
- * only connected member has not synced.
+ * A disconnected source's objects stay served. If the source has been replaced by one with another
+ * name, the old objects hide those of the new source. This file raises an alert for that case, and
+ * for an HA pair whose only connected edge has not sent all its objects yet.
  */
 import { forgetArguments, plainCommand, type Suggest } from "../../base/util/shell.ts";
 import { quote } from "../../core/convert/rules/names.ts";

@@ -1,8 +1,8 @@
 /**
  * An entry of `include` gets a new source name when its address or name is edited, which would look
- * like the loss of all its services. This finds the entry that continues the old one, so that it
- * takes over the objects. An `xds` entry is exempt, because the next server need not answer for
- * every kind.
+ * like the loss of all its services. This file finds the `include` entry that continues the old
+ * one, and can take over its objects. An `xds` entry is exempt, because the next server need not
+ * answer for every kind.
  */
 import type { SourceSettings } from "../../base/model/settings.ts";
 import { coversNames } from "./limit_set.ts";

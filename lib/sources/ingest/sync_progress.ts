@@ -1,6 +1,6 @@
 /**
  * Warm-up and the failover of an HA pair must wait until a source has sent all its objects, but no
- * protocol marks that moment. This counts a stream as synced once it has answered for every
+ * protocol marks that moment. This file counts a stream as synced once it has answered for every
  * requested kind. Some servers ignore the kinds that they lack, so silence after the ServiceEntries
  * can also end the wait.
  */

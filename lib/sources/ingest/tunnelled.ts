@@ -1,7 +1,8 @@
 /**
- * An edge marks the objects that are reached through its tunnel, and their endpoints are addresses
- * of its private network. Those must never be served, even while tunnels are off. This passes each
- * marked object to the receiver's tunnels for conversion, and refuses it if that is not possible.
+ * An edge marks the objects whose endpoints are reached through its tunnel. Those endpoints are
+ * addresses of the edge's private network, and must never be served, even while tunnels are off.
+ * This file passes each marked object to the receiver's tunnels for conversion, and refuses the
+ * object if it cannot be converted.
  */
 import type { BlockCause } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
@@ -17,13 +18,13 @@ import { refusalFor } from "../grants/remedies.ts";
 
 /** The receiver's tunnels, as the table of sources sees them. */
 export interface SourceTunnels {
-  /** `site` owns the ports: the source itself, or the site of which it is a member. */
+  /** `site` owns the ports: the source itself, or the HA pair to which it belongs. */
   open(site: string): TunnelStream;
   /** Returns the reason why a restricted source may not publish an object that is not tunnelled. */
   refusal(kind: string, resource: Resource): BlockCause | undefined;
   /** Gets the newest set, held or not, before it is published. Undefined removes it. */
   offered(source: string, collections: SourceSet["collections"] | undefined): void;
-  /** Called when a site has another active member. */
+  /** Called when another edge of an HA pair becomes the active one. */
   activeChanged(site: string): void;
 }
 
@@ -87,8 +88,8 @@ export function* screenPush(
 }
 
 /**
- * Returns the versions for a stream that resumes. Objects with stand-in addresses get none, so that
- * the source sends their real addresses again.
+ * Returns the versions for a stream that resumes. Objects that are stored with placeholder
+ * addresses get none, so that the source sends their real addresses again.
  */
 export function versionsForTunnel(set: SourceSet, collection: string): Record<string, string> {
   const versions = initialVersions(set, collection);

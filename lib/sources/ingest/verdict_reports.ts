@@ -1,7 +1,7 @@
 /**
  * MCP can only accept or reject a whole push, but a Pinnace edge also takes _verdicts_: a list of
- * its objects that are blocked. This decides when a stream is sent that list, and whether a push
- * gets an ACK or a NACK.
+ * its objects that are blocked. This file decides when a stream is sent that list, and whether a
+ * push gets an ACK or a NACK.
  */
 import type { Status } from "../../base/wire/messages.ts";
 import { Blocks } from "../../base/model/blocks.ts";

@@ -1,7 +1,8 @@
 /**
- * While the guard holds a source's newest set, both that and the accepted set must be stored, and a
- * crash must not separate them. This packs the held set into the accepted one under prefixed kinds,
- * so that one file and one journal record update both.
+ * While the guard holds a source's newest objects (the held set), they must be stored together with
+ * the last accepted objects, and a crash must not separate the two sets. This file packs the held
+ * set into the accepted set under prefixed kinds, so that one file and one journal record update
+ * both.
  */
 import type { SourceSet, SourceState } from "../received.ts";
 

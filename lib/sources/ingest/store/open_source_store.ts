@@ -1,7 +1,7 @@
 /**
  * The store's folder may be unwritable at startup, and sources must be served all the same. This
- * opens their store on disk if it can. Otherwise it keeps their sets in memory, starting with those
- * that are still readable, until the folder becomes writable.
+ * file opens the sources' store on disk if it can. Otherwise it keeps their objects in memory,
+ * starting with the files that are still readable, until the folder becomes writable.
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { Finding } from "../../../base/model/finding.ts";

@@ -1,7 +1,7 @@
 /**
  * A source's push is saved before it is published and acknowledged, but a slow or failing disk must
- * not stop either. This saves the state of one source, retries after a failure, and limits how long
- * publishing and the ACK wait.
+ * not stop the publication or the ACK. This file saves the state of one source, retries after a
+ * failure, and limits how long publishing and the ACK wait.
  */
 import type { Backoff } from "../../../base/util/backoff.ts";
 import type { Clock } from "../../../base/util/clock.ts";

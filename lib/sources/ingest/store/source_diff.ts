@@ -1,6 +1,6 @@
 /**
- * A source with many objects usually changes few of them. This computes the difference between two
- * of its sets, so that only the changes are written.
+ * A source with many objects usually changes few of them. This file computes the difference between
+ * two versions of a source's objects, so that only the changes are written.
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import type { Resource } from "../../../base/model/resource.ts";

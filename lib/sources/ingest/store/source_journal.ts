@@ -1,6 +1,7 @@
 /**
- * Rewriting a source's file for every push would be slow for a large set. This writes the file in
- * full once, and then appends each change as a record, until the records are too large.
+ * Rewriting a source's file for every push would be slow if the source has many objects. The
+ * journal writes the file in full once, and then appends each change as a record, until the records
+ * are too large.
  */
 import type { FileSystem, WritableFile } from "../../../core/store/file_system.ts";
 import type { StoreFolder } from "../../../core/store/store_folder.ts";

@@ -1,6 +1,6 @@
 /**
- * A push can have thousands of invalid objects, and its NACK has room for a few. This collects a
- * bounded list of its findings, and formats the rejection for the source's operator.
+ * A push can have thousands of invalid objects, and its NACK has room for a few. This file collects
+ * a bounded list of its findings, and formats the rejection for the source's operator.
  */
 import type { Finding } from "../../../base/model/finding.ts";
 

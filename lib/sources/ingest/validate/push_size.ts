@@ -1,6 +1,6 @@
 /**
- * A push of a few megabytes can decode to enough objects to exhaust the memory. This measures a
- * push and each object in it before any is decoded, and refuses those over the limits.
+ * A push of a few megabytes can decode to enough objects to exhaust the memory. This file measures
+ * a push and each object in it before any is decoded, and refuses those over the limits.
  */
 import {
   type DecodedSize,

@@ -1,6 +1,6 @@
 /**
- * Validating a large push would block the thread that serves peers. This sends pushes to a worker,
- * and replaces a worker that fails or hangs. Small pushes are validated in place.
+ * Validating a large push would block the thread that serves peers. This file sends pushes to a
+ * worker, and replaces a worker that fails or hangs. Small pushes are validated in place.
  */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { WorkerClient, WorkerError } from "../../../base/util/worker_client.ts";

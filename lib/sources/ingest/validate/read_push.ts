@@ -1,6 +1,6 @@
 /**
- * A source can push over MCP, delta xDS or state-of-the-world xDS. This decodes all three into one
- * form, so that validation need not know the protocol.
+ * A source can push over MCP, delta xDS or state-of-the-world xDS. This file decodes all three into
+ * one form, so that validation need not know the protocol.
  */
 import { Buffer } from "node:buffer";
 import { errorMessage } from "../../../base/util/error_message.ts";

@@ -1,7 +1,7 @@
 /**
- * A source may send objects that istiod would reject, or that lie outside its namespaces. This
+ * A source may send objects that istiod would reject, or that lie outside its namespaces. This file
  * validates each object of a push. One invalid object rejects the whole push, as MCP demands,
- * unless the source has agreed to verdicts on single objects.
+ * unless the source has agreed that objects may be refused singly.
  */
 import type { Finding } from "../../../base/model/finding.ts";
 import { isTrigger } from "../../../base/model/kind.ts";

@@ -1,7 +1,7 @@
 /**
- * An object from a source has not passed this instance's checks of its own configuration. This
- * checks its name, namespace, type and content, and encodes it again with a hash of that content as
- * its version.
+ * An object from a source has not passed the validation that local files get. This file checks the
+ * object's name, namespace, type and content, and encodes the object again with a hash of that
+ * content as its version.
  */
 import { KUBERNETES_NAME_RULES } from "../../../core/convert/rules/metadata_rules.ts";
 import { rulesOf } from "../../../core/convert/rules/kind_rules.ts";
