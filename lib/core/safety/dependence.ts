@@ -22,9 +22,7 @@ import { AUTHORIZATION_POLICY, kindByName } from "../../base/model/kind.ts";
 export interface ObjectChange extends ObjectName {
   readonly before: References | undefined;
   readonly after: References | undefined;
-  /**
-   * Set where several sources share a destination. Changes of different sources are independent.
-   */
+  /** Set if several sources share a destination. Each source's changes are independent. */
   readonly source?: string | undefined;
 }
 
@@ -36,7 +34,6 @@ const MAX_COMPARED_POLICIES = 200;
 
 type Part = "identities" | "roles" | "provides" | "needs" | "uses" | "hosts";
 
-/** The dependences among a set of changes. */
 export class Dependences<Change extends ObjectChange> {
   readonly #changes: readonly Change[];
   readonly #index = new Multimap<Change>();
@@ -100,10 +97,7 @@ export class Dependences<Change extends ObjectChange> {
     yield* this.#find(change, change.before.needs.map((one) => `subsets of ${one}`));
   }
 
-  /**
-   * Returns the changes that hold the newest version of an object: `change` itself, or the changes
-   * that take over the object's name or hosts.
-   */
+  /** Returns the changes with an object's newest version: `change`, or those that replace it. */
   newestOf(change: Change): Change[] {
     if (change.after !== undefined && !this.#passesName(change)) return [change];
     const successors = [...new Set(this.#successorsOf(change))];

@@ -21,7 +21,6 @@ const BACKEND_KINDS = ["ServiceEntry", "WorkloadEntry"];
  */
 const SHARED_BASELINE = { age: 10_000, growth: 1.1 };
 
-/** The result of checking a change. */
 export interface GuardVerdict {
   readonly pass: boolean;
   /** Resources that would be lost, recent losses included. */

@@ -48,9 +48,7 @@ export function countLosses(before: Collections, after: Collections): ReadonlyMa
 }
 
 export interface HoldOptions {
-  /**
-   * For a caller that reverts more than the blocked objects: adds the keys of the further objects.
-   */
+  /** For a caller that reverts more than the blocked objects: adds the further keys. */
   readonly widen?: (blocked: ReadonlySet<string>) => ReadonlySet<string>;
   readonly surroundings?: Surroundings | undefined;
 }

@@ -38,9 +38,7 @@ export interface ReferringSpec {
 }
 
 export interface References {
-  /**
-   * The object's name without the namespace, and its hosts or address. A rename keeps one of these.
-   */
+  /** The name without its namespace, and the hosts or address. A rename keeps one of these. */
   readonly identities: readonly string[];
   /** The `identities`, and everything else that a replacement of the object takes over. */
   readonly roles: readonly string[];

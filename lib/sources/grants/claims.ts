@@ -47,10 +47,7 @@ export interface ClaimingSpec extends SettingSpec {
 
 export interface Claims extends ObjectName {
   readonly namespace: string;
-  /**
-   * In canonical form. A ServiceEntry declares the hosts; other kinds route them or set their
-   * policy.
-   */
+  /** Canonical. A ServiceEntry declares the hosts; other kinds route them or set their policy. */
   readonly hosts: readonly string[];
   readonly addresses: readonly Range[];
   /** Whether its address is the one that `defaults.addresses: auto` gives it. */

@@ -19,9 +19,7 @@ export function rememberHosts(
   return [...earlier.filter((host) => !added.includes(host)), ...added].slice(-MAX_REMEMBERED);
 }
 
-/**
- * Adds the remembered hosts to the revoked ones. Listing a host that is still granted does no harm.
- */
+/** Adds the remembered hosts to the revoked ones. A host that is still granted is unaffected. */
 export function withEarlierHosts(grants: SourceGrants, hosts: readonly string[]): SourceGrants {
   if (hosts.length === 0) return grants;
   return { ...grants, withdrawnHosts: [...grants.withdrawnHosts ?? [], ...hosts] };

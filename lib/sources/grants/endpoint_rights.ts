@@ -25,9 +25,7 @@ const NONE: readonly RefusedBackend[] = [];
 /** Resolvers disagree on other spellings of IPv4 addresses, such as 010.1.0.1 and 0x7f.1. */
 const PLAIN_ADDRESS = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$|:/;
 
-/**
- * By list of backends, the grants under which it last passed. Each push checks all objects again.
- */
+/** The grants under which each list of backends last passed. Every push checks all objects. */
 const passedIn = cachedByIdentity((_: MeshNetwork) =>
   new WeakMap<readonly BackendAddress[], string>()
 );

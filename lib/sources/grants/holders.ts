@@ -70,8 +70,7 @@ export class HolderQueries {
   }
 
   /**
-   * Yields the holders of a wildcard that covers this host, except wildcards such as `*.com` and
-   * `*`.
+   * Yields the holders of a wildcard that covers this host, except for `*` and the like of `*.com`.
    */
   *above(host: string): Generator<Holder, void> {
     for (const wildcard of wildcardsOf(host).slice(0, -2)) yield* this.#find(wildcard);

@@ -3,10 +3,7 @@ import ipaddr from "ipaddr.js";
 
 export interface Range {
   readonly text: string;
-  /**
-   * The family (4 or 6), then the bits of the prefix. The bits of every range within this one start
-   * with these bits.
-   */
+  /** The family (4 or 6), then the prefix's bits. Every range within this one starts with them. */
   readonly bits: string;
 }
 

@@ -24,9 +24,7 @@ const FLAGS: Readonly<Record<GrantKey, string>> = {
   endpoints: "--max-endpoints",
 };
 
-/**
- * The characters of the items in one remedy, which must fit into the fleet's report of a problem.
- */
+/** The characters of the items in one remedy, which must fit into `pinnace fleet`'s report. */
 const MAX_ITEMS_LENGTH = 230;
 
 type Grant = Violation["grant"];

@@ -69,10 +69,7 @@ export interface HostPolicy<O extends Offer = Offer> {
   readonly merges: boolean;
   /** `receive.mergeSameName`. Replicas always merge entries of one name. */
   readonly mergesSameName: boolean;
-  /**
-   * Whether a withdrawn site counts in the majority that a changed definition needs. False on
-   * replicas.
-   */
+  /** Whether a withdrawn site counts in the majority for an owner's change. Not on replicas. */
   readonly withdrawnSitesVote: boolean;
   /** Set where a change of one member rebuilds the whole entry. */
   readonly bounds?: MergeBounds;

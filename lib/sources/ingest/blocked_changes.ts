@@ -44,10 +44,7 @@ export class BlockedChanges {
   private constructor(
     private readonly changes: readonly SentChange[],
     readonly objects: readonly BlockedObject[],
-    /**
-     * The changes that compete in the merge, although they are not in the set. See
-     * `placeholders.ts`.
-     */
+    /** The changes that compete in the merge, although they are not in the set. */
     readonly placeholders: readonly SentObject[] = [],
   ) {}
 

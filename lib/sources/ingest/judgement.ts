@@ -73,9 +73,7 @@ export interface Judgement {
   readonly kept: ReadonlyMap<string, KeptObject>;
   /** The keys in `kept` of the objects that enter the set nonetheless. */
   readonly entering?: ReadonlySet<string>;
-  /**
-   * The keys in `kept` of the policies that have lost their name, and enter the set without rules.
-   */
+  /** The keys in `kept` of policies that have lost their name, and enter the set without rules. */
   readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];

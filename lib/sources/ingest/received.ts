@@ -116,7 +116,6 @@ export interface SourceState {
   readonly site?: string;
 }
 
-/** A source and its resources, as stored. */
 export interface StoredSource extends SourceState {
   /**
    * Unique. For an inbound source: its certificate identity, token name, instance or address. For a
@@ -141,7 +140,6 @@ export interface SourceStore {
    * the same name must not overlap.
    */
   save(source: StoredSource): Promise<void>;
-  /** Deletes a source's stored set. */
   remove(name: string): Promise<void>;
   /** Returns a bounded list of the store's problems. */
   findings(): readonly Finding[];

@@ -14,7 +14,6 @@ import type { SourceStatus } from "./source_events.ts";
 import { isSite, siteSourceName } from "./source_rules.ts";
 import { byteLengthOf } from "./source_set.ts";
 
-/** Chooses the active member of each site. */
 export class Sites {
   readonly #sources: ReadonlyMap<string, KnownSource>;
   readonly #create: (name: string) => KnownSource;

@@ -358,8 +358,7 @@ export class KnownSource extends SourceResources {
   }
 
   /**
-   * The changes of its set that the guard holds. The held changes of a site count for the member
-   * that it copies.
+   * The changes that the guard holds. A site's held changes count for the member that it copies.
    */
   get #heldChanges(): readonly BlockedObject[] {
     if (isSite(this.name)) return [];

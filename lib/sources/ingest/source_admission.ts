@@ -26,10 +26,7 @@ export interface AdmissionInput extends AppliedPushes {
   /** Undefined if the destination judges the objects. */
   readonly conflicts: JudgementInputs | undefined;
   readonly hosts: HostCompletion;
-  /**
-   * The set that is served for the source or its HA pair. It still has the objects whose removal is
-   * held.
-   */
+  /** The set that is served for the source or its HA pair, with objects whose removal is held. */
   readonly served: SourceSet;
   /** The changes from `served` to `set` that the guard holds. */
   readonly held: readonly BlockedObject[];
@@ -38,10 +35,7 @@ export interface AdmissionInput extends AppliedPushes {
 
 export interface Admitted extends AppliedPushes, Partial<Pick<Admission, "tolerated">> {}
 
-/**
- * Returns a push as {@link admitPushes} needs it, with the input for each object's check of grants
- * cached.
- */
+/** Returns a push as {@link admitPushes} needs it, and caches what the check of grants reads. */
 export function* prepareAdmission(
   push: AcceptedPush,
   grants: SourceGrants,

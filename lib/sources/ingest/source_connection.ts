@@ -70,7 +70,6 @@ export interface SourceConnection extends Disposable {
   readonly grants?: SourceGrants;
   /** Applies the pushes of one change. Resolves when they are saved or that has failed. Never rejects. */
   take(pushes: readonly AcceptedPush[], signal: AbortSignal): Promise<TakeResult>;
-  /** Records that a push was rejected. */
   refused(result: RejectedPush): void;
 }
 

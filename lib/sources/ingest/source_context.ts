@@ -22,9 +22,7 @@ export interface SourceConflicts extends OtherSources {
 
 /** The changes to the {@link SourceConflicts} of all sources, except for predictions. */
 export interface UnionChanges {
-  /**
-   * The index keys whose result in `existingHosts` has changed, by the owner of the changed entry.
-   */
+  /** The index keys with a new result in `existingHosts`, by the owner of the changed entry. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
   /** The sources whose objects are lost, or blocked in a cluster, in another way than before. */
   readonly sources: Iterable<string>;

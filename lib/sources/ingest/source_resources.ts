@@ -293,10 +293,7 @@ export abstract class SourceResources {
     return this.#saver.commit(this.#state, pause, signal);
   }
 
-  /**
-   * Call it after {@link adopt}, or a placeholder that has entered the set would lose its name in
-   * between.
-   */
+  /** Call it after {@link adopt}, or a placeholder that enters the set would lose its place. */
   protected offerPlaceholders(placeholders: readonly SentObject[]): void {
     if (areSameObjects(placeholders, this.#placeholders)) return;
     this.#placeholders = placeholders;

@@ -60,7 +60,6 @@ export class Sources implements PullConnector, AsyncDisposable {
   readonly #reviews: ReviewQueue<KnownSource>;
   readonly #removals: SourceRemovals;
   #rules: SourceRules = { pull: [] };
-  /** The latest `firstSeen` of any source. */
   #latestFirstSeen = -Infinity;
 
   constructor(options: SourcesOptions) {
@@ -318,7 +317,6 @@ export class Sources implements PullConnector, AsyncDisposable {
     return new Map(offering.map(({ name, set }) => [name, set.collections]));
   }
 
-  /** Returns the name of a site's active member. */
   activeMember(name: string): string | undefined {
     const site = this.#sources.get(name);
     return site && this.#sites.activeOf(site)?.name;

@@ -41,7 +41,6 @@ export class SyncProgress implements Disposable {
     });
   }
 
-  /** Records an accepted push. */
   accepted(type: string): void {
     if (this.#done || !this.#missing.delete(kindByType(type)?.kind)) return;
     if (this.#missing.size === 0) return this.#finish();

@@ -55,8 +55,7 @@ export interface ClaimTable {
   /** Sets or removes a source's resource. Takes effect on the next {@link resolve}. */
   put(source: MergeSource, name: string, resource: Resource | undefined): void;
   /**
-   * Chooses the winners. `restored` is what was served before a restart, and decides who the owners
-   * are if it is given.
+   * Chooses the winners. `restored`, the set served before a restart, decides the owners if given.
    */
   resolve(restored?: Collection): ServedChanges;
   owner(name: string): MergeSource | undefined;

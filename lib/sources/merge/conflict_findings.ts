@@ -23,7 +23,6 @@ export const CONTESTED_NAME_RULE = "receive/contested-name";
 /** Several sources have ServiceEntries with different names and the same host. */
 export const CONTESTED_HOST_RULE = "receive/contested-host";
 
-/** The rules for conflicts between sources. */
 export const CONFLICT_RULES: readonly RuleInfo[] = [
   { id: CONTESTED_NAME_RULE, severity: "warning" },
   { id: CONTESTED_HOST_RULE, severity: "error" },

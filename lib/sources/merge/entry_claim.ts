@@ -38,9 +38,7 @@ const UNDECODABLE: Definition = {
   unshareable: "one of them cannot be decoded",
 };
 
-/**
- * Decodes an entry's hosts, ports, resolution, location and health. Only contested entries need it.
- */
+/** Decodes what an offer needs of an entry. Only contested entries are decoded. */
 const summarize = cachedByIdentity((resource: Resource): Summary => {
   const decoded = decodeEntry(resource);
   if (decoded === undefined) return { wanted: [UNDECODABLE], endpoints: "none" };

@@ -37,7 +37,6 @@ export class KindUnion {
     this.lost = lost;
   }
 
-  /** The merged collection. */
   get collection(): Collection {
     if (this.#edits.size === 0) return this.#collection;
     const changed = [...this.#edits.values()].flatMap((served) => served?.resource ?? []);

@@ -73,9 +73,7 @@ export class LostClaims {
   }
 }
 
-/**
- * Ignores the rival's endpoints, or every change of an endpoint would have the losers judged again.
- */
+/** Ignores the rival's endpoints, or every endpoint change would have the losers judged again. */
 function isSameLoss(a: LostClaim, b: LostClaim): boolean {
   return a.rival.source === b.rival.source && a.rival.resource.name === b.rival.resource.name &&
     a.host === b.host && isCopy(a) === isCopy(b) &&

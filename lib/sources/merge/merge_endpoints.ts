@@ -1,6 +1,4 @@
-/**
- * Builds the ServiceEntry of a shared host, by adding the members' endpoints to the owner's entry.
- */
+/** Builds a shared host's ServiceEntry, by adding the members' endpoints to the owner's entry. */
 import type { Resource } from "../../base/model/resource.ts";
 import type { ServiceEntryPort, WorkloadEntry } from "../../base/wire/messages.ts";
 import { type DecodedEntry, decodeEntry } from "../../base/wire/decode_entry.ts";
@@ -19,10 +17,7 @@ import { canonicalJson } from "../../base/util/canonical_json.ts";
 /** The endpoints of each source, the owner's first. They refer to the owner's ports. */
 export type EndpointsBySource = ReadonlyMap<MergeSource, readonly WorkloadEntry[]>;
 
-/**
- * Groups the endpoints of entries by source. The entries must agree in hosts, ports, resolution and
- * location.
- */
+/** Groups the endpoints of entries by source. The entries must pass `canMerge`. */
 export function collectEndpoints(
   first: MergeClaim,
   others: readonly MergeClaim[],

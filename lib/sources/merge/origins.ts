@@ -1,6 +1,5 @@
 /**
- * Tracks each served resource's source. Snapshots store these origins, so ownership survives a
- * restart.
+ * Tracks each served resource's source. Snapshots store the sources, so owners survive a restart.
  */
 import { MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";

@@ -25,9 +25,7 @@ export class ServedHolders {
   #domain: string | undefined;
   #changedKeys = new Map<string, Set<string>>();
 
-  /**
-   * Returns the index as `source` sees it. Each query adds the index keys that it reads to `reads`.
-   */
+  /** Returns the index as `source` sees it. Each query adds the keys that it reads to `reads`. */
   existingHostsOf(
     source: string,
     served: Served | undefined,

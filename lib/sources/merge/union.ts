@@ -56,7 +56,6 @@ const MERGE_BOUNDS: MergeBounds = { entries: 1000, bytes: 1_048_576 };
 
 const EMPTY = Collection.empty(MCP_RESOURCE_TYPE_URL);
 
-/** The merged resources of all sources. */
 export class Union {
   readonly #sources = new Map<string, MergeSource>();
   readonly #limits = new NamespaceLimits();

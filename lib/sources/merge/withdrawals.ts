@@ -78,8 +78,7 @@ export class Withdrawals implements Disposable {
   }
 
   /**
-   * Applies the current withdrawals. Call it after each publication, because a pinned or delayed
-   * wave does not get the publication.
+   * Applies the withdrawals. Call it after each publication, which pinned or delayed waves miss.
    */
   update(): void {
     const { refresh, onChanged } = this.#options;

@@ -107,8 +107,7 @@ export interface ReceiverBackend extends Admission {
   /** False if a source that has left this process may be connected to another. */
   readonly hasAllSources: boolean;
   /**
-   * Whether the objects of sources pass this process's guard, merge, snapshots, pins and tunnel
-   * ports.
+   * Whether sources' objects pass this process's guard, merge, snapshots, pins and tunnel ports.
    */
   readonly publishesSources: boolean;
   /** Replaces these settings of `receive`. */

@@ -32,10 +32,7 @@ export interface EarlyEndpoints<Own> {
 /** Returns the version of a change that will be served. */
 type ResultOf<Own> = (change: DecodedChange<Own>) => TrafficObject | undefined;
 
-/**
- * Finds the new canary endpoints of a host whose first split waits. The `wanted` entries must be in
- * the form in which their source sent them.
- */
+/** Finds the new canaries of a host whose first split waits. `wanted` must be as it was sent. */
 export function findEarlyEndpoints<Own>(
   { host, changes, unchanged }: HostChanges<Own>,
   resultOf: ResultOf<Own>,

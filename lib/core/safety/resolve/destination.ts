@@ -33,10 +33,7 @@ export interface EndpointLimits {
 }
 
 export interface Destination<Own extends Change> {
-  /**
-   * Set if objects are written one by one, so that the new endpoints of a blocked entry are served
-   * before the changes that pass.
-   */
+  /** Set if a blocked entry's new endpoints are written before the changes that pass. */
   readonly writesSingly?: boolean;
   servedOf(change: Own): Resource | undefined;
   /** Returns `change.resource` as its source sent it, if the destination serves another form. */

@@ -31,9 +31,7 @@ export interface KeepOptions {
 /** Bounds the lists that are judged, or written and refused, to find the endpoints that pass. */
 const MAX_TRIES = 16;
 
-/**
- * By newest version, the last input that left the served entry unchanged. Saves repeating the work.
- */
+/** By newest version, the last input that left the served entry unchanged. */
 const settled = new WeakMap<Resource, string>();
 
 /** Returns `served` itself if its endpoints stay as they are. */

@@ -39,9 +39,7 @@ export interface Objects {
 export interface Edit {
   readonly before: Objects;
   readonly after: Objects;
-  /**
-   * The served layout. Its endpoints and subsets are filed under the names of the wanted objects.
-   */
+  /** The served endpoints and subsets, filed under the names of the wanted objects. */
   readonly served: TrafficLayout;
   readonly wanted: TrafficLayout;
   /**

@@ -61,7 +61,6 @@ export interface TrafficLayout {
   readonly hosts: ReadonlyMap<string, "inline" | "selector">;
 }
 
-/** A set of endpoints to which routes send traffic. */
 export interface LayoutTarget {
   /** Equal for targets with the same host, subset name and labels. */
   readonly id: string;

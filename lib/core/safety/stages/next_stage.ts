@@ -35,18 +35,14 @@ export type StageName = "prepare" | "switch" | "drain";
 export interface History {
   /** The targets of the routes that were replaced a moment ago. */
   readonly lingering: readonly LayoutTarget[];
-  /**
-   * Whether a switch must still wait for the lingering targets. After an outage, the targets linger
-   * beyond that wait.
-   */
+  /** Whether a switch must still wait for `lingering`, which lasts longer after an outage. */
   readonly isDraining: boolean;
   /** Whether proxies have had the time to get the served subsets and endpoints. */
   readonly isSettled: boolean;
   /** Set if no rule can be written, so that there can be no temporary subset. */
   readonly areRulesFixed?: boolean | undefined;
   /**
-   * Set if the hosts have a served entry, even one that the layout lacks because the entry is
-   * unreadable or may not be retained.
+   * Set if the hosts have an entry, even an unreadable or unretainable one that the layout lacks.
    */
   readonly hasEntry?: boolean | undefined;
 }

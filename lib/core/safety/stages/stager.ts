@@ -16,10 +16,7 @@ import { objectsOf } from "./stage_objects.ts";
 import { withEntriesApart } from "./joined_entries.ts";
 import { hasPin } from "./temporary_routes.ts";
 
-/**
- * The pauses, as multiples of `push.stagePause`. With a temporary route, three `pinned` pauses
- * precede the switch.
- */
+/** The pauses, as multiples of `push.stagePause`. A temporary route takes three `pinned` pauses. */
 export const PAUSES = { prepare: 1, pinned: 0.6, drain: 2.5 } as const;
 
 export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {

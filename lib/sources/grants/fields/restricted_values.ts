@@ -88,10 +88,7 @@ export function unknownPathOf(kind: string): string {
   return `${kind}.unknown`;
 }
 
-/**
- * `fields` has the number and content of each field that Pinnace's protos lack. istiod may know
- * such a field.
- */
+/** `fields` has the number and content of each field that our protos lack, but istiod may know. */
 export function unknownValues(kind: string, fields: ReadonlySet<string>): RestrictedValue[] {
   if (fields.size === 0 || !isInTable(kind)) return [];
   return [{

@@ -17,7 +17,6 @@ export interface SourceDiff {
   readonly size: number;
 }
 
-/** The changes to the resources of one kind. */
 export interface KindDiff {
   readonly kind: string;
   readonly changed: readonly Resource[];

@@ -15,7 +15,6 @@ import { CHECKSUM_LENGTH, checksumOf, equalBytes } from "../../../core/store/sec
 
 const SEAL_LENGTH = 16;
 
-/** A decoded record. */
 export interface SourceRecord {
   /** A view of the file's bytes. */
   readonly content: Uint8Array;

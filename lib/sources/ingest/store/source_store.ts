@@ -42,7 +42,6 @@ export interface SourceStoreOptions {
   readonly maxSources?: number;
 }
 
-/** The state of one source's file. */
 interface FileState {
   /** The file's content. Undefined if it is unknown, which forces the next save to write. */
   source: StoredSource | undefined;

@@ -21,7 +21,6 @@ export class FairQueue<T> {
   #waiting: QueueEntry<T>[] = [];
   #now = 0;
 
-  /** The number of waiting items. */
   get size(): number {
     return this.#waiting.length;
   }

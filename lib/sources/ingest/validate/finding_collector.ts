@@ -36,7 +36,6 @@ export class FindingCollector {
     if (hasErrors) this.#rejected++;
   }
 
-  /** Whether any resource has an error. */
   get hasErrors(): boolean {
     return this.#rejected > 0;
   }

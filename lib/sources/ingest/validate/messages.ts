@@ -8,7 +8,6 @@ import type {
   ValidationResult,
 } from "../received.ts";
 
-/** Asks the worker to validate a push. */
 export interface ValidationRequest {
   readonly kind: "validate";
   readonly id: number;

@@ -44,7 +44,6 @@ export interface PushItem {
   readonly excess?: string;
 }
 
-/** A decoded push. */
 export interface Push {
   readonly head: PushHead;
   /** The kind of the resources. Undefined if the type is unknown. */

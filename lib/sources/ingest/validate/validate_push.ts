@@ -121,7 +121,6 @@ function refuseAlone(
   };
 }
 
-/** Validates a push of an unknown type. */
 function validateUnknownType(push: Push, { protocol }: ValidationOptions): ValidationResult {
   const { head } = push;
   const isTriggerPush = protocol === "mcp" && isTrigger(head.type);

@@ -31,7 +31,6 @@ const RESPONSE_TIMEOUT = 10_000;
 /** A close within this time after a request may be caused by that request. Milliseconds. */
 const CLOSE_ATTRIBUTION_WINDOW = 30_000;
 
-/** Schedules the requests of one stream. */
 export class CollectionRequester {
   readonly #options: CollectionRequesterOptions;
   #requestedAt = -Infinity;
@@ -46,7 +45,6 @@ export class CollectionRequester {
     await this.#retrySkipped(); // last, so that a close can be attributed to a retry
   }
 
-  /** Records that a collection was requested. */
   requested(): void {
     this.#requestedAt = this.#options.clock.now();
   }

@@ -28,7 +28,6 @@ export class PushResponder {
     this.#options = options;
   }
 
-  /** Acknowledges a push. */
   ack(head: PushHead): void {
     this.#nackBackoffs.get(head.type)?.reset();
     this.#settle(head);

@@ -1,7 +1,4 @@
-/**
- * Defines what one inbound MCP stream needs from its receiver, and creates the stream's state
- * machine.
- */
+/** Defines what an inbound MCP stream needs from its receiver, and creates its state machine. */
 import { hasFeature } from "../../../base/model/stream_headers.ts";
 import { McpSinkMachine } from "../../../core/protocol/mcp/sink.ts";
 import type { PushValidator } from "../../ingest/received.ts";

@@ -19,7 +19,6 @@ export interface StreamContact {
 /** An inbound stream from a source. */
 export interface ReceivedStreamInfo {
   readonly key: number;
-  /** The name of the source. */
   readonly source: string;
   readonly namedBy: NamedBy;
   /** The remote `host:port`. */

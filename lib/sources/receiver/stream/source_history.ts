@@ -28,7 +28,6 @@ const MIN_SKIP = 60_000;
 /** How long a collection is skipped if it clearly or repeatedly caused a close, in milliseconds. */
 const MAX_SKIP = 3_600_000;
 
-/** Describes how a stream ended. */
 export interface StreamEnd {
   /** Whether the source closed the stream before answering every requested collection. */
   readonly abrupt: boolean;
@@ -69,7 +68,6 @@ export class SourceHistory {
     this.#skipped.delete(collection);
   }
 
-  /** Records the end of a stream. */
   end({ abrupt, unanswered }: StreamEnd, now: number): void {
     this.#abruptEnds = abrupt ? this.#abruptEnds + 1 : 0;
     if (unanswered === undefined) this.#suspect = undefined;

@@ -12,11 +12,9 @@ export interface UnsavedPushesOptions {
   readonly retries: RetryBackoff;
   /** Aborted when the stream ends. */
   readonly signal: AbortSignal;
-  /** Closes the stream. */
   readonly end: (reason: string) => void;
 }
 
-/** The unsaved pushes of one stream. */
 export class UnsavedPushes {
   readonly #options: UnsavedPushesOptions;
   readonly #collections = new Set<string>();

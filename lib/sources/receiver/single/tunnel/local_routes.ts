@@ -118,9 +118,7 @@ export class LocalRoutes implements AsyncDisposable {
     if (this.#survey.followServed(served)) void this.update();
   }
 
-  /**
-   * Like {@link update}, after a site has sent backend addresses, or an HA pair has failed over.
-   */
+  /** Like {@link update}, after a site has sent backend addresses or has failed over. */
   updateSite(site: string): Promise<void> {
     this.#dueSites.add(site);
     return this.update();
@@ -231,10 +229,7 @@ export class LocalRoutes implements AsyncDisposable {
     else this.#sites.delete(source);
   }
 
-  /**
-   * An object without a port needs its earlier version as a substitute, until no wave is served the
-   * object.
-   */
+  /** An object without a port needs its earlier version for as long as any wave gets the object. */
   #allKept(): KeptObjects {
     const all = new Map(this.#sitesWithKept.values().flatMap(({ kept }) => kept));
     if (this.#kept.size === 0) return all;

@@ -131,10 +131,7 @@ export class PortKeeper {
     return this.#book.sitesOf(standIns);
   }
 
-  /**
-   * Returns the stand-ins for which a site has a port. The `Demand` for that site must include
-   * them.
-   */
+  /** Returns the stand-ins for which a site has a port. The site's `Demand` must include them. */
   standInsOf(site: string): ReadonlySet<string> {
     return this.#book.standInsOf(site);
   }
@@ -303,10 +300,7 @@ export class PortKeeper {
     return { table, refused };
   }
 
-  /**
-   * A lease lacks a role if its backend's role has changed, or if release 0.3.0 has stored the
-   * lease.
-   */
+  /** A lease lacks a role if the backend's role has changed, or if 0.3.0 has stored the lease. */
   #confirmRoles(table: PortTable, leases: readonly PortLease[], roles: Roles, now: number): void {
     for (const lease of leases) {
       const known = this.#unconfirmed.get(lease);

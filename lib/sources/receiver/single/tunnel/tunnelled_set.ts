@@ -71,10 +71,7 @@ export class TunnelledSet {
   }
 }
 
-/**
- * Returns the stand-ins whose use has changed. In a shared entry, that omits the stand-ins of the
- * unchanged sites.
- */
+/** Returns the stand-ins whose use has changed, and not those of a shared entry's other sites. */
 export function changedStandIns({ removed, added }: ObjectChanges): string[] {
   const describe = (objects: readonly TunnelledObject[]): Map<string, HostUse> =>
     new Map(objects.flatMap(({ hosts }) => Array.from(hosts.values(), (use) => [use.id, use])));
