@@ -11,7 +11,7 @@ import { runScript } from "./script.ts";
 
 const COPIES: Copies = {
   "deno.json": /(?<="deno run )--v8-flags=\S+/g,
-  "docs/install.md": /(?<=^ +)--v8-flags=\S+/gm,
+  "docs/reference/installation.md": /(?<=^ +)--v8-flags=\S+/gm,
 };
 
 /** Returns the new text of each file that has other flags. */

@@ -18,7 +18,6 @@ const COPIES: Copies = {
   "deno.json": JSON_FIELD,
   "package.json": JSON_FIELD,
   "packaging/helm/pinnace-receiver/Chart.yaml": /(?<=^version: |^appVersion: ")[^"\s]+/gm,
-  "packaging/helm/pinnace-receiver/README.md": IMAGE_TAG,
   "README.md": new RegExp(`${TARBALL_NAME.source}|${IMAGE_TAG.source}`, "g"),
   "docs/getting-started.md": IMAGE_TAG,
   "docs/install.md": TARBALL_NAME,

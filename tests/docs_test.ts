@@ -1,5 +1,8 @@
-import { assert, assertEquals, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { load } from "js-yaml";
+import { folder, pinnace } from "./app/cli/command.ts";
 import { helmCommands } from "./helm_manual.ts";
+import { blocks, section } from "./interop/lib/guide.ts";
 import { ROOT } from "./source_files.ts";
 
 Deno.test("docs: the ADR index lists every decision in order, under its number", () => {
@@ -16,7 +19,7 @@ Deno.test("docs: the ADR index lists every decision in order, under its number",
   });
 });
 
-Deno.test("docs: other pages have the README's eight commands, which the cluster test runs", () => {
+Deno.test("docs: the guide has the README's eight commands, which the cluster test runs", () => {
   const commandsOf = (page: string): string[] => {
     const text = Deno.readTextFileSync(`${ROOT}/${page}`);
     const blocks = [...text.matchAll(/```sh\n(.*?)\n```/gs)].map(([, block]) => block!);
@@ -24,16 +27,12 @@ Deno.test("docs: other pages have the README's eight commands, which the cluster
     return lines.slice(lines.findIndex((line) => line.startsWith("docker build")));
   };
   const path = commandsOf("README.md");
+  assertEquals(commandsOf("docs/getting-started.md"), path);
   const request = path.pop();
   assertEquals(request, "kubectl exec POD -- curl http://orders.shop.svc.cluster.local/");
   assertEquals(path.length, 8);
   // Without the flag, a Mac with Apple silicon builds an image that amd64 nodes cannot start.
   assert(path[0]!.includes(" --platform linux/amd64 "));
-  assertEquals(commandsOf("docs/getting-started.md").slice(0, 8), path);
-  assertEquals(
-    commandsOf("packaging/helm/pinnace-receiver/README.md").slice(0, 5),
-    path.slice(0, 5),
-  );
 });
 
 Deno.test("docs: one `helm` command applies all settings, so that none undoes another", () => {
@@ -44,4 +43,16 @@ Deno.test("docs: one `helm` command applies all settings, so that none undoes an
     `${ROOT}/packaging/helm/pinnace-receiver/templates/NOTES.txt`,
   );
   for (const text of [command!, notes]) assertNotMatch(text, /--set|--reuse-values/);
+});
+
+Deno.test("docs: the guide's service for a VM has the host that its request calls", async () => {
+  const guide = await section("getting-started.md", "Put a VM's service into a cluster");
+  const [meshConfig, services] = blocks(guide, "yaml");
+  assertStringIncludes(Deno.readTextFileSync(`${ROOT}/README.md`), meshConfig!);
+  // `join` writes the invitation's namespace as the default.
+  await using dir = await folder({ "pinnace.yaml": `defaults: { namespace: shop }\n${services}` });
+  const { stdout } = await pinnace("render", `${dir.path}/pinnace.yaml`);
+  const { spec } = load(stdout) as { spec: { hosts: string[]; ports: { number: number }[] } };
+  assertStringIncludes(guide, `curl http://${spec.hosts[0]}/\n`);
+  assertEquals(spec.ports.map(({ number }) => number), [80]);
 });

@@ -84,7 +84,7 @@ Deno.test("packaging: the image is built with the pinned Deno", () => {
   assertEquals(/^ARG BUILDER=.*:debian-(.*)/m.exec(container)![1], deno);
 });
 
-Deno.test("packaging: tasks, binary and docs/install.md have the same permissions", () => {
+Deno.test("packaging: tasks, binary and the manual have the same permissions", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync(`${ROOT}/deno.json`));
   const flags = (words: string) =>
     words.split(/\s+/).filter((w) => /^--(allow|deny)-/.test(w)).sort();
@@ -93,7 +93,8 @@ Deno.test("packaging: tasks, binary and docs/install.md have the same permission
   const kinds = (all: readonly string[]) => all.map((flag) => flag.split("=")[0]).sort();
   const ofServer = kinds(PERMISSIONS.filter((flag) => flag !== "--allow-run"));
   assertEquals(kinds(flags(tasks.start)), ofServer);
-  const documented = /```sh\n(deno run [^`]*)```/.exec(install)![1]!;
+  const page = Deno.readTextFileSync(`${ROOT}/docs/reference/installation.md`);
+  const documented = /```sh\n(deno run [^`]*)```/.exec(page)![1]!;
   assertEquals(kinds(flags(documented)), ofServer);
 });
 

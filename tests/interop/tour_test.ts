@@ -1,4 +1,4 @@
-/** Runs the commands of docs/getting-started.md, as written, against a real istiod. */
+/** Runs the first part of docs/getting-started.md, as written, against a real istiod. */
 import { interopTest } from "./lib/binaries.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
 
@@ -7,5 +7,5 @@ const STEPS = new URL("lib/tour_steps.ts", import.meta.url);
 interopTest(
   "tour: every command prints what the page shows",
   ["istiod"],
-  () => runInOwnNetwork(STEPS, { "pinnace.example": "127.0.0.1" }),
+  () => runInOwnNetwork(STEPS, {}),
 );

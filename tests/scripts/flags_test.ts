@@ -13,5 +13,5 @@ Deno.test("flags: new ones reach the manual and the tasks that run Pinnace, and 
   const tasksWith = (word: string) =>
     Object.keys(tasks).filter((name) => tasks[name]!.split(" ").includes(word));
   assertEquals(tasksWith(flags), ["start", "pinnace"]);
-  assertStringIncludes(updates.get("docs/install.md")!, `  ${flags} \\\n`);
+  assertStringIncludes(updates.get("docs/reference/installation.md")!, `  ${flags} \\\n`);
 });

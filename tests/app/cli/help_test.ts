@@ -101,16 +101,13 @@ const OTHER_COMMAND =
 
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
-  "docs/install.md": [
-    "--include",
+  "docs/install.md": ["--prefix", "--set"],
+  "docs/reference/installation.md": [
     "--no-healthcheck",
     "--platform",
-    "--prefix",
     "--preserve-env",
-    "--set",
     "--target",
   ],
-  "docs/getting-started.md": ["--platform"],
   "packaging/helm/pinnace-receiver/README.md": ["--set", "--values"],
 };
 

@@ -44,6 +44,10 @@ export class Terminals implements AsyncDisposable {
     return new Terminals(folder, await installPinnace(`${folder}/bin`));
   }
 
+  async save(name: string, text: string): Promise<void> {
+    await Deno.writeTextFile(`${this.#folder}/${name}`, text);
+  }
+
   /** Runs a block of commands and returns the number of command lines. */
   async run({ terminal, stops, serves, before, last }: Commands): Promise<number> {
     if (stops) await this.#stop(terminal);

@@ -1,10 +1,12 @@
 /**
- * Parses the tour in docs/getting-started.md into steps.
+ * Parses the tour, which is the part of docs/getting-started.md on one machine, into steps.
  *
  * @module
  */
 
-export type Block = Commands | Settings | Shown;
+import { section } from "./guide.ts";
+
+export type Block = Commands | SavedFile | Shown;
 
 /** An `sh` block: the commands of one terminal. */
 export interface Commands {
@@ -20,9 +22,10 @@ export interface Commands {
   readonly last: string;
 }
 
-/** A `yaml` block: the mesh configuration. */
-export interface Settings {
-  readonly kind: "settings";
+/** A `yaml` block: a file to save, whose first line is a comment with its name. */
+export interface SavedFile {
+  readonly kind: "file";
+  readonly name: string;
   readonly text: string;
 }
 
@@ -37,18 +40,14 @@ const CTRL_C = "press Ctrl-C";
 
 /** Returns the blocks in order. Throws on an unknown kind of block. */
 export async function readTour(): Promise<readonly Block[]> {
-  const text = await Deno.readTextFile(
-    new URL("../../../docs/getting-started.md", import.meta.url),
-  );
-  const tour = text.split(/^## /m).find((section) => section.startsWith("Tour:"));
-  if (tour === undefined) throw new Error('docs/getting-started.md has no section "Tour:"');
+  const tour = await section("getting-started.md", "Try it on one machine");
   return [...tour.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language, body]) => {
     const lines = body!.trimEnd().split("\n");
     switch (language) {
       case "sh":
         return commandsOf(lines);
       case "yaml":
-        return { kind: "settings", text: body! };
+        return { kind: "file", name: lines[0]!.replace("# ", ""), text: body! };
       case "text":
         return { kind: "shown", lines };
       default:
@@ -62,19 +61,12 @@ function commandsOf(lines: readonly string[]): Commands {
   if (terminal === undefined) throw new Error(`no terminal is named: ${lines[0]}`);
   const typed = lines.slice(1);
   const serves = /^pinnace --config \S+$/.test(typed.at(-1) ?? "");
-  const from = lastCommand(typed);
   return {
     kind: "commands",
     terminal: Number(terminal),
     stops: word === CTRL_C,
     serves,
-    before: typed.slice(0, from).join("\n"),
-    last: typed.slice(from).join("\n"),
+    before: typed.slice(0, -1).join("\n"),
+    last: typed.at(-1) ?? "",
   };
-}
-
-/** Returns the index of the first line of the last command, which may have a here-document. */
-function lastCommand(lines: readonly string[]): number {
-  if (lines.at(-1) !== "END") return Math.max(0, lines.length - 1);
-  return lines.findLastIndex((line) => line.endsWith("<<'END'"));
 }

@@ -1,5 +1,5 @@
 /**
- * The README's eight commands. `tests/docs_test.ts` checks that the other pages have the same.
+ * The README's eight commands. `tests/docs_test.ts` checks that the guide has the same.
  *
  * @module
  */

@@ -9,10 +9,11 @@ import { Machine } from "../requests/machine.ts";
 import { HOME } from "../requests/programs.ts";
 import { openClusterNetwork, openSiteNetwork } from "../tunnel/network.ts";
 import { joinTwoReceivers } from "./two_receivers.ts";
-import { upgradeBinary, upgradeRelease, upgradeTarball } from "./upgrades.ts";
+import { followGuide, upgradeBinary, upgradeRelease, upgradeTarball } from "./upgrades.ts";
 
 const SCENARIOS = Object.values({
   upgradeTarball,
+  followGuide,
   ...onlyInFull({ upgradeBinary, upgradeRelease, joinTwoReceivers }),
 });
 

@@ -3,13 +3,22 @@
  *
  * @module
  */
-import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertStringIncludes,
+} from "@std/assert";
 import { cp } from "node:fs/promises";
 import { dirname } from "node:path";
 import { arch } from "node:process";
+import { VERSION } from "../../../lib/base/util/version.ts";
 import { RUNTIME_FLAGS } from "../../../packaging/runtime_flags.js";
 import { until } from "../lib/wait.ts";
 import { binary } from "../lib/binaries.ts";
+import { blocks, section } from "../lib/guide.ts";
+import { LAST_RELEASE, type Release, releasePeer } from "../lib/releases.ts";
 import type { Machine } from "../requests/machine.ts";
 import { PATIENTLY } from "../requests/node.ts";
 import { write, writeScript } from "../requests/programs.ts";
@@ -38,6 +47,25 @@ export async function upgradeTarball(machine: Machine): Promise<void> {
   await assertUndone(machine, "pinnace service install", /the previous version runs again/);
 }
 
+/** Follows docs/install.md: installs the service, goes back to the last release, and upgrades. */
+export async function followGuide(machine: Machine): Promise<void> {
+  const [install] = blocks(await section("install.md", "systemd"), "sh");
+  const [upgrade] = blocks(await section("install.md", "Upgrade"), "sh");
+  const service = "[{ name: orders, ports: [80/HTTP], endpoints: [192.0.2.10] }]";
+  await write(`${machine.root}/root/pinnace.yaml`, `services: ${service}`);
+  await machine.shell(install!);
+
+  await machine.shell(`mv ${PACKAGE}/bundle current`);
+  await copyBundle(LAST_RELEASE, `${machine.root}/root/last`);
+  for (const [bundle, version] of [["last", LAST_RELEASE], ["current", VERSION]]) {
+    await machine.shell(`rm -rf ${PACKAGE}/bundle; cp -r ${bundle} ${PACKAGE}/bundle`);
+    await machine.shell(upgrade!);
+    const status = await machine.shell("pinnace status");
+    assertStringIncludes(status, `pinnace ${version}, up`);
+    assertStringIncludes(status, "saved: 1 service");
+  }
+}
+
 export async function upgradeBinary(machine: Machine): Promise<void> {
   await writeBinaries(machine);
   await write(`${machine.root}/root/pinnace.yaml`, EDGE);
@@ -62,14 +90,18 @@ export async function upgradeBinary(machine: Machine): Promise<void> {
 }
 
 export async function upgradeRelease(machine: Machine): Promise<void> {
-  const release = dirname(await Deno.realPath(binary("pinnace-0.4.0")));
-  await cp(`${release}/bundle`, `${machine.root}/root/old`, { recursive: true });
+  await copyBundle("0.4.0", `${machine.root}/root/old`);
   await write(`${machine.root}/root/pinnace.yaml`, EDGE);
   await machine.shell(`${RUN} old/main.js service install --config pinnace.yaml`);
   assertMatch(await programOf(machine), /^\/usr\/local\/lib\//);
   await machine.shell("pinnace service install");
   await assertStartedFromBin(machine);
   await machine.shell("pinnace status");
+}
+
+async function copyBundle(release: Release, target: string): Promise<void> {
+  const folder = dirname(await Deno.realPath(binary(releasePeer(release))));
+  await cp(`${folder}/bundle`, target, { recursive: true });
 }
 
 async function installWithLinkedLock(machine: Machine): Promise<void> {
