@@ -43,18 +43,17 @@ export async function measurePinnaceStart(
   return { ...first, envoyRestarted: restarted.envoyReady!, envoyAlone: alone.envoyReady! };
 }
 
-/** Measures a first start in which Deno's cache is empty too, as after an installation. */
+/** Measures a first start that neither reads nor writes a code cache, as that of the binary. */
 export async function measureUncachedStart(
   context: BenchContext,
   services: number,
 ): Promise<Figures> {
   await using pinnace = await preparePinnace(context, services);
-  const env = { DENO_DIR: await Deno.makeTempDir({ dir: context.folder }) };
   const usage = (): Figures => {
     const { cpu, peak } = usageOf(pinnace.process);
     return { uncachedCpu: cpu, uncachedPeak: peak };
   };
-  const { envoyReady, ...used } = await timePinnace(pinnace, services, usage, env);
+  const { envoyReady, ...used } = await timePinnace(pinnace, services, usage, ["--no-code-cache"]);
   return { uncachedReady: envoyReady!, ...used };
 }
 
@@ -89,10 +88,10 @@ async function timePinnace(
   pinnace: PinnaceServer,
   services: number,
   then?: WhileConnected,
-  env?: Readonly<Record<string, string>>,
+  denoFlags?: readonly string[],
 ): Promise<Figures> {
   const from = Date.now();
-  await pinnace.launch(env).expect("Pinnace is ready", () => pinnace.isReady(), LONG_WAIT);
+  await pinnace.launch(denoFlags).expect("Pinnace is ready", () => pinnace.isReady(), LONG_WAIT);
   return await timeEnvoy(from, pinnace.address, services, then);
 }
 

@@ -87,12 +87,12 @@ export class PinnaceServer implements Server {
     return this.#process!;
   }
 
-  /** Starts the process. `env` adds to its environment. */
-  launch(env: Readonly<Record<string, string>> = {}): Process {
+  /** Starts the process. `denoFlags` are further flags of `deno run`. */
+  launch(denoFlags: readonly string[] = []): Process {
     const { store } = this.#site;
     const storeFlag = store === undefined ? [] : ["--store", store];
     const args = [...this.#context.program, ...this.#configFlag, ...storeFlag];
-    return this.#process = denoRun(args, env);
+    return this.#process = denoRun([...denoFlags, ...args]);
   }
 
   /** Starts the process and waits until it is serving. */
@@ -193,15 +193,11 @@ export async function issueCertificates(
 }
 
 /** Runs a module with the same permissions as the binary. */
-export function denoRun(
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-): Process {
+export function denoRun(args: readonly string[]): Process {
   return Process.start({
     name: "pinnace",
     command: Deno.execPath(),
     args: [...DENO_RUN, ...args],
-    env,
   });
 }
 
