@@ -1,10 +1,10 @@
 /**
- * Tests Dubbo 3.2.8 behind Envoy: `tri://` calls to the sidecar's mesh port are split between
+ * Tests Dubbo behind Envoy: `tri://` calls to the sidecar's mesh port are split between
  * versions.
  */
 import { assertEquals } from "@std/assert";
 import { interopTest } from "./lib/binaries.ts";
-import { METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
+import { DUBBO_PEERS, METADATA_PORT, startConsumer, startProvider } from "./lib/dubbo.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { LocalAddresses } from "./lib/local_addresses.ts";
 import { MODES, ServedEnvoy } from "./lib/served_envoy.ts";
@@ -19,15 +19,19 @@ const TRI_PORT = 50052;
 
 const CALLS = scaled(3200, 500);
 
-for (const mode of variantsOf("sidecar", MODES)) {
+const modes = variantsOf("sidecar", MODES);
+const cases = variantsOf("Dubbo with a sidecar", DUBBO_PEERS)
+  .flatMap((peer) => modes.map((mode) => ({ peer, mode })));
+
+for (const { peer, mode } of cases) {
   interopTest(
-    `dubbo sidecar ${mode}: splits calls 80/20 and follows a new split`,
-    ["dubbo", ENVOY],
+    `${peer} sidecar ${mode}: splits calls 80/20 and follows a new split`,
+    [peer, ENVOY],
     async () => {
       await using addresses = await LocalAddresses.take(3);
       const [v1, v2, sidecar] = addresses.all as [string, string, string];
-      await using _first = await startProvider(provider("v1", v1));
-      await using _second = await startProvider(provider("v2", v2));
+      await using _first = await startProvider({ peer, ...provider("v1", v1) });
+      await using _second = await startProvider({ peer, ...provider("v2", v2) });
       const config = (split: Record<string, number>) => ({
         envoy: { bind: sidecar },
         services: [{
@@ -42,6 +46,7 @@ for (const mode of variantsOf("sidecar", MODES)) {
       });
       await using served = await ServedEnvoy.start(mode, config({ v1: 80, v2: 20 }));
       await using consumer = await startConsumer({
+        peer,
         providedBy: PROVIDER,
         hosts: { [HOST]: sidecar },
       });

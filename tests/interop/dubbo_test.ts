@@ -1,9 +1,10 @@
-/** Tests proxyless Dubbo 3.2.8 with Pinnace as its `xds://` registry. */
+/** Tests proxyless Dubbo with Pinnace as its `xds://` registry. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { interopTest } from "./lib/binaries.ts";
 import {
   Dubbo,
+  DUBBO_PEERS,
   DubboConsumer,
   METADATA_PORT,
   registryOf,
@@ -15,9 +16,7 @@ import { LocalAddresses } from "./lib/local_addresses.ts";
 import { Pinnace } from "./lib/pinnace.ts";
 import { freePort } from "./lib/ports.ts";
 import { simple } from "./lib/services.ts";
-import { onlyInFull } from "../scale.ts";
-
-const PEERS = ["dubbo"];
+import { onlyInFull, variantsOf } from "../scale.ts";
 
 /** Pause between the calls of a continuously calling consumer, in milliseconds. */
 const PACE = 5;
@@ -30,6 +29,7 @@ const STARTS = 10;
 
 function consumerOf(site: DubboSite): Promise<DubboConsumer> {
   return startConsumer({
+    peer: site.peer,
     providedBy: PROVIDER,
     registry: registryOf(site.pinnace.address),
   });
@@ -105,10 +105,7 @@ const FURTHER_SITE_TESTS: typeof SITE_TESTS = {
   async [`starts successfully ${STARTS} times in a row`](site) {
     const [a, b] = site.addresses;
     for (let start = 1; start <= STARTS; start++) {
-      await using consumer = await startConsumer({
-        providedBy: PROVIDER,
-        registry: registryOf(site.pinnace.address),
-      });
+      await using consumer = await consumerOf(site);
       await consumer.reaches(a, b);
     }
   },
@@ -126,6 +123,7 @@ const FURTHER_SITE_TESTS: typeof SITE_TESTS = {
     const [a, b] = site.addresses;
     await using neighbour = await startProvider({
       ...{ name: "neighbour", application: PROVIDER, host: a, port: TRI_PORT + 1 },
+      peer: site.peer,
       registry: registryOf(site.pinnace.address),
     });
     assert(neighbour.process.ended === undefined);
@@ -139,56 +137,58 @@ const FURTHER_SITE_TESTS: typeof SITE_TESTS = {
   },
 };
 
-interopTest("dubbo", PEERS, async (t) => {
-  await using site = await DubboSite.start();
-  const tests = { ...SITE_TESTS, ...onlyInFull(FURTHER_SITE_TESTS) };
-  for (const [name, run] of Object.entries(tests)) {
-    await site.reset();
-    await t.step(name, () => run(site));
-  }
-});
+for (const peer of variantsOf("proxyless Dubbo", DUBBO_PEERS)) {
+  interopTest(peer, [peer], async (t) => {
+    await using site = await DubboSite.start(peer);
+    const tests = { ...SITE_TESTS, ...onlyInFull(FURTHER_SITE_TESTS) };
+    for (const [name, run] of Object.entries(tests)) {
+      await site.reset();
+      await t.step(name, () => run(site));
+    }
+  });
 
-interopTest(
-  "dubbo: finds dubbo-protocol providers and their metadata on a TCP port",
-  PEERS,
-  async () => {
-    await using addresses = await LocalAddresses.take(1);
-    const [host] = addresses.all as [string];
-    const service = { name: PROVIDER, ports: ["20880/TCP"], endpoints: [host] };
-    await using pinnace = await Pinnace.start({ services: [service] });
-    const registry = registryOf(pinnace.address);
-    await using _provider = await startProvider({
-      ...{ name: "older", application: PROVIDER, host, port: 20880 },
-      ...{ protocol: "dubbo", registry },
-    });
-    await using consumer = await startConsumer({
-      ...{ providedBy: PROVIDER, registry, metadata: "endpoint" },
-    });
-    await consumer.reaches("older");
-  },
-);
+  interopTest(
+    `${peer}: finds dubbo-protocol providers and their metadata on a TCP port`,
+    [peer],
+    async () => {
+      await using addresses = await LocalAddresses.take(1);
+      const [host] = addresses.all as [string];
+      const service = { name: PROVIDER, ports: ["20880/TCP"], endpoints: [host] };
+      await using pinnace = await Pinnace.start({ services: [service] });
+      const registry = registryOf(pinnace.address);
+      await using _provider = await startProvider({
+        ...{ name: "older", application: PROVIDER, host, port: 20880 },
+        ...{ peer, protocol: "dubbo", registry },
+      });
+      await using consumer = await startConsumer({
+        ...{ peer, providedBy: PROVIDER, registry, metadata: "endpoint" },
+      });
+      await consumer.reaches("older");
+    },
+  );
 
-interopTest(
-  "dubbo: a certificate request fails with configuration advice",
-  PEERS,
-  async () => {
-    await using folder = await TempFolder.create();
-    const authority = await Authority.create("mesh");
-    const { cert, key } = await authority.issue({ names: "DNS:localhost" });
-    const tls = {
-      cert: await folder.write("tls.crt", cert),
-      key: await folder.write("tls.key", key),
-    };
-    const address = `localhost:${freePort()}`;
-    await using _pinnace = await Pinnace.start({
-      services: [],
-      listen: [{ address, tls, insecure: true }],
-    });
-    await using consumer = Dubbo.launch("Dubbo consumer", "interop.Consumer", {
-      ...{ providedBy: PROVIDER, registry: `xds://${address}`, metadata: String(METADATA_PORT) },
-    }, { env: { CA_ADDR: address } });
-    await consumer.process.expect("the advice is in its log", () => {
-      return consumer.process.text.some((line) => /UNIMPLEMENTED: .*secure=plaintext/.test(line));
-    });
-  },
-);
+  interopTest(
+    `${peer}: a certificate request fails with configuration advice`,
+    [peer],
+    async () => {
+      await using folder = await TempFolder.create();
+      const authority = await Authority.create("mesh");
+      const { cert, key } = await authority.issue({ names: "DNS:localhost" });
+      const tls = {
+        cert: await folder.write("tls.crt", cert),
+        key: await folder.write("tls.key", key),
+      };
+      const address = `localhost:${freePort()}`;
+      await using _pinnace = await Pinnace.start({
+        services: [],
+        listen: [{ address, tls, insecure: true }],
+      });
+      await using consumer = Dubbo.launch("Dubbo consumer", "interop.Consumer", {
+        ...{ providedBy: PROVIDER, registry: `xds://${address}`, metadata: String(METADATA_PORT) },
+      }, { peer, env: { CA_ADDR: address } });
+      await consumer.process.expect("the advice is in its log", () => {
+        return consumer.process.text.some((line) => /UNIMPLEMENTED: .*secure=plaintext/.test(line));
+      });
+    },
+  );
+}

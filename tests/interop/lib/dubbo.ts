@@ -1,5 +1,5 @@
 /**
- * Runs Dubbo 3.2.8 providers and consumers, with an `xds://` registry or behind a sidecar. Dubbo
+ * Runs Dubbo providers and consumers, with an `xds://` registry or behind a sidecar. Dubbo
  * expects a token at the Kubernetes path, so each process gets its own mount namespace. Requires
  * Linux and root.
  *
@@ -7,6 +7,11 @@
  */
 import { binary } from "./binaries.ts";
 import { type JsonLine, Process } from "./process.ts";
+
+/** The peers with Dubbo 3.2.8 and 3.3.7. */
+export const DUBBO_PEERS = ["dubbo", "dubbo-3.3"] as const;
+
+export type DubboPeer = typeof DUBBO_PEERS[number];
 
 /** The results of a series of calls. */
 export interface DubboTally extends JsonLine {
@@ -34,6 +39,7 @@ export function registryOf(address: string): string {
 }
 
 export interface ProviderSpec {
+  readonly peer: DubboPeer;
   /** The name that the provider responds with. */
   readonly name: string;
   readonly application: string;
@@ -50,15 +56,16 @@ export interface ProviderSpec {
 
 /** Starts a provider and waits until it accepts calls. */
 export async function startProvider(spec: ProviderSpec): Promise<Dubbo> {
-  const { name, application, host, port, protocol = "tri", metadata, registry } = spec;
+  const { peer, name, application, host, port, protocol = "tri", metadata, registry } = spec;
   return await Dubbo.start(`Dubbo provider ${name}`, "interop.Provider", {
     ...{ name, application, host, port: String(port), protocol },
     ...(metadata === undefined ? {} : { metadata: String(metadata) }),
     ...(registry === undefined ? {} : { registry }),
-  }, { env: { DUBBO_IP_TO_BIND: host } }); // also applies to the metadata service
+  }, { peer, env: { DUBBO_IP_TO_BIND: host } }); // also applies to the metadata service
 }
 
 export interface ConsumerSpec {
+  readonly peer: DubboPeer;
   /** The name of the provider application. */
   readonly providedBy: string;
   /** If absent, the consumer calls through a sidecar. */
@@ -88,6 +95,7 @@ export async function startConsumer(
 
 /** The environment of a process. */
 interface LaunchOptions {
+  readonly peer: DubboPeer;
   readonly env?: Readonly<Record<string, string>>;
   readonly hosts?: Readonly<Record<string, string>>;
 }
@@ -107,7 +115,7 @@ export class Dubbo implements AsyncDisposable {
     name: string,
     program: string,
     words: Readonly<Record<string, string>>,
-    launchOptions: LaunchOptions = {},
+    launchOptions: LaunchOptions,
   ): Promise<Dubbo> {
     const dubbo = Dubbo.launch(name, program, words, launchOptions);
     try {
@@ -126,7 +134,7 @@ export class Dubbo implements AsyncDisposable {
     name: string,
     program: string,
     words: Readonly<Record<string, string>>,
-    { env = {}, hosts = {} }: LaunchOptions = {},
+    { peer, env = {}, hosts = {} }: LaunchOptions,
   ): Dubbo {
     const folder = Deno.makeTempDirSync({ prefix: "pinnace-dubbo-" });
     const known = Object.entries(hosts).map(([host, address]) => `${address} ${host}\n`).join("");
@@ -135,7 +143,7 @@ export class Dubbo implements AsyncDisposable {
       name,
       command: "unshare",
       args: [
-        ...["--mount", "sh", "-ec", MOUNT, "sh", `${folder}/hosts`, binary("dubbo")],
+        ...["--mount", "sh", "-ec", MOUNT, "sh", `${folder}/hosts`, binary(peer)],
         ...[`-Duser.home=${folder}`, ...LOG_LEVELS, program],
         ...Object.entries(words).map(([key, value]) => `${key}=${value}`),
       ],

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Status } from "../../../lib/app/admin/status_schema.ts";
-import { Dubbo, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
+import { Dubbo, type DubboPeer, METADATA_PORT, registryOf, startProvider } from "./dubbo.ts";
 import { LocalAddresses } from "./local_addresses.ts";
 import { Pinnace, type ServiceConfig } from "./pinnace.ts";
 
@@ -19,6 +19,7 @@ export type EndpointConfig = string | Readonly<Record<string, unknown>>;
 
 /** Two providers, each of which responds with its own address. */
 export class DubboSite implements AsyncDisposable {
+  readonly peer: DubboPeer;
   readonly pinnace: Pinnace;
   readonly #addresses: LocalAddresses;
   readonly #providers: readonly Dubbo[];
@@ -26,11 +27,13 @@ export class DubboSite implements AsyncDisposable {
   #others: readonly ServiceConfig[] = [];
 
   private constructor(
+    peer: DubboPeer,
     pinnace: Pinnace,
     addresses: LocalAddresses,
     providers: readonly Dubbo[],
     service: readonly ServiceConfig[],
   ) {
+    this.peer = peer;
     this.pinnace = pinnace;
     this.#addresses = addresses;
     this.#providers = providers;
@@ -38,7 +41,7 @@ export class DubboSite implements AsyncDisposable {
   }
 
   /** Starts Pinnace and the providers. */
-  static async start(): Promise<DubboSite> {
+  static async start(peer: DubboPeer): Promise<DubboSite> {
     await using started = new AsyncDisposableStack();
     const addresses = started.use(await LocalAddresses.take(2));
     const service = [providerService(addresses.all)];
@@ -46,13 +49,13 @@ export class DubboSite implements AsyncDisposable {
     const providers = await Promise.all(addresses.all.map(async (host) => {
       return started.use(
         await startProvider({
-          ...{ name: host, application: PROVIDER, host, port: TRI_PORT },
+          ...{ peer, name: host, application: PROVIDER, host, port: TRI_PORT },
           ...{ metadata: METADATA_PORT, registry: registryOf(pinnace.address) },
         }),
       );
     }));
     started.move();
-    return new DubboSite(pinnace, addresses, providers, service);
+    return new DubboSite(peer, pinnace, addresses, providers, service);
   }
 
   /** The providers' addresses. */

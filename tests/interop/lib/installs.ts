@@ -48,6 +48,17 @@ export const NACOS: InstalledPeer = {
   run: ["java", "-cp", "@/target/classes:@/lib/hessian-4.0.63.jar:@/lib/*"],
 };
 
+function dubboPeer(binary: string, version: string): InstalledPeer {
+  return {
+    binary,
+    what: `Dubbo ${version}, provider and consumer (75 MB of libraries)`,
+    folder: "peers/dubbo",
+    ...MAVEN,
+    steps: MAVEN.steps.map((command) => [...command, `-Ddubbo.version=${version}`]),
+    run: ["java", ...QUICK_JVM, "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
+  };
+}
+
 export const INSTALLS: readonly InstalledPeer[] = [
   {
     binary: "grpc-python",
@@ -80,13 +91,8 @@ export const INSTALLS: readonly InstalledPeer[] = [
     ...MAVEN,
     run: ["java", ...QUICK_JVM, "-cp", "@/target/classes:@/lib/*", "interop.Client"],
   },
-  {
-    binary: "dubbo",
-    what: "Dubbo 3.2.8, provider and consumer (75 MB of libraries)",
-    folder: "peers/dubbo",
-    ...MAVEN,
-    run: ["java", ...QUICK_JVM, "-Xmx256m", "-cp", "@/target/classes:@/lib/*"],
-  },
+  dubboPeer("dubbo", "3.2.8"),
+  dubboPeer("dubbo-3.3", "3.3.7"),
   NACOS,
 ];
 

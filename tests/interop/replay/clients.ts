@@ -58,7 +58,8 @@ export const CLIENTS: readonly RecordedClient[] = [
   {
     file: "dubbo",
     name: "Dubbo 3.2.8",
-    start: (address) => startConsumer({ providedBy: DUBBO_TARGET, registry: registryOf(address) }),
+    start: (address) =>
+      startConsumer({ peer: "dubbo", providedBy: DUBBO_TARGET, registry: registryOf(address) }),
   },
   ...GRPC_CLIENTS.map((name) => grpc(name, GRPC_VERSIONS[name])),
 ];

@@ -18,7 +18,8 @@
     <dependency>
       <groupId>org.apache.dubbo</groupId>
       <artifactId>dubbo-xds</artifactId>
-      <version>${dubbo.version}</version>
+      <!-- Dubbo 3.3 has no such module, and works with this one. -->
+      <version>3.2.8</version>
       <exclusions>
         <!-- All of it is in the artifact above already. -->
         <exclusion>
