@@ -33,9 +33,9 @@ export const EXCEPTIONS: readonly Exception[] = [
       moment.setup.route !== "single" && !isRest(moment) && changesPolicyScope(moment, host),
   },
   {
-    page: "reference/clients.md",
+    page: "reference/traffic.md",
     sentence:
-      "Nor has one whose old and new endpoints cannot be in one entry, as with `DNS_ROUND_ROBIN`, DNS names in different localities, more than 4,096 endpoints, or a new `workloadSelector`.",
+      "The old and the new endpoints cannot be in one ServiceEntry, as with `DNS_ROUND_ROBIN`, DNS names in different localities, more than 4,096 endpoints, or a new `workloadSelector`.",
     checks: BETWEEN_WRITES,
     applies({ host }, moment) {
       const versions = versionsOf(moment, host);
@@ -46,7 +46,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     },
   },
   {
-    page: "reference/clients.md",
+    page: "reference/traffic.md",
     sentence:
       "Relabelling a subset's last endpoint in place may also fail requests for a moment, for example when two endpoints swap their versions.",
     checks: /^working: no endpoint/,

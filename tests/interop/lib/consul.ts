@@ -22,6 +22,8 @@ export interface ConsulOptions {
    * faster, keeps everything in memory and indents its JSON.
    */
   readonly durable?: boolean;
+  /** The port of the HTTP API. Defaults to a free one. */
+  readonly port?: number;
   /** Enables ACLs that deny by default. */
   readonly acl?: boolean;
   /** Opens an HTTPS port that requires a client certificate. All three are PEM. */
@@ -56,7 +58,8 @@ export class Consul implements AsyncDisposable {
   #process: Process | undefined;
 
   private constructor(folder: string, options: ConsulOptions) {
-    const [http, https, server, serf_lan] = freePorts(4) as [number, number, number, number];
+    const [free, https, server, serf_lan] = freePorts(4) as [number, number, number, number];
+    const http = options.port ?? free;
     this.url = `http://127.0.0.1:${http}`;
     this.secureUrl = `https://127.0.0.1:${https}`;
     this.#folder = folder;

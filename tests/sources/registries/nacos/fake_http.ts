@@ -12,6 +12,8 @@ export interface FakeHttpOptions {
   readonly password?: string;
   readonly contextPath?: string;
   readonly https?: Pair;
+  /** Default: a free port. */
+  readonly port?: number;
 }
 
 /** The lifetime of a token, in seconds. */
@@ -38,7 +40,7 @@ export class FakeHttp implements AsyncDisposable {
     this.#options = options;
     this.#services = services;
     this.password = options.password;
-    const at = { hostname: "127.0.0.1", port: 0, onListen() {}, ...options.https };
+    const at = { hostname: "127.0.0.1", port: options.port ?? 0, onListen() {}, ...options.https };
     this.#server = Deno.serve(at, (request) => this.#answer(request));
   }
 

@@ -64,6 +64,7 @@ export class FakeNacos implements AsyncDisposable {
 
   static async start(options: FakeOptions = {}): Promise<FakeNacos> {
     const nacos = new FakeNacos(options);
+    if (options.port !== undefined) nacos.grpcPort = options.port + 1000;
     await nacos.openGrpc();
     return nacos;
   }
