@@ -76,9 +76,9 @@ export interface WriteException extends Pick<Exception, "page" | "sentence"> {
 const INTERNALS = "contributing/internals.md";
 
 const BLOCKED_AND_AWAY = {
-  page: "reference/receiver.md",
-  sentence: "A site that was blocked, or has no endpoints, joins or takes over a host only " +
-    "while it is connected, unless its entry is identical to the last owner's.",
+  page: "reference/conflicts.md",
+  sentence: "If a site's entry was blocked or has no endpoints, that site must be connected to " +
+    "join the host or to become its owner, unless its entry is identical to the last owner's.",
 };
 
 const AGREED_AND_AWAY = {
@@ -89,7 +89,7 @@ const AGREED_AND_AWAY = {
 
 export const EXCEPTIONS = {
   withdrawnVotes: {
-    page: "reference/receiver.md",
+    page: "reference/conflicts.md",
     sentence: "Withdrawn sites are not counted when a change waits for more than half.",
     causeIn(step, host) {
       for (const shared of HOSTS) {
@@ -244,7 +244,7 @@ export const EXCEPTIONS = {
   },
   // A site that loses at only one receiver differs on both its hosts, and so does a rival for its name.
   followsOtherHost: {
-    page: "reference/receiver.md",
+    page: "reference/conflicts.md",
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     causeIn(step, host, excused) {

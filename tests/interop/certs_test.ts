@@ -63,9 +63,9 @@ Deno.test("certs: OpenSSL accepts a new CA, and an edge only as a client", async
   );
 });
 
-Deno.test("certs: the commands of docs/security.md work as written", async () => {
+Deno.test("certs: the commands of docs/reference/certificates.md work as written", async () => {
   await using root = await TempFolder.create();
-  const [commands] = blocks(await section("security.md", "pinnace certs"), "sh");
+  const [commands] = blocks(await section("reference/certificates.md", "pinnace certs"), "sh");
   const env = { PATH: await installPinnace(root.at("bin")) };
   const shell = new Deno.Command("sh", { args: ["-ec", commands!], cwd: root.path, env });
   const { code, stderr } = await shell.output();

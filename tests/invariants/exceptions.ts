@@ -53,14 +53,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     applies: ({ host, subject }, moment) => relabelsLastWorkload(moment, host, subject),
   },
   {
-    page: "security.md",
+    page: "reference/grants.md",
     sentence:
-      "In a cluster, a new `failoverPriority` waits until they are gone, also from disconnected sites.",
+      "In a cluster, a new `failoverPriority` waits until no endpoint of the host has these values, not even one of a disconnected site.",
     checks: /^fresh: (object neither served nor blocked|removed object stays)/,
     applies: (violation, moment) => awaitsOneLocality(violation, moment),
   },
   {
-    page: "reference/receiver.md",
+    page: "reference/conflicts.md",
     sentence:
       "A change of hosts, ports, resolution, location or namespace waits until more than half of the sites have it, the owner among them.",
     checks: /^history/,
@@ -79,7 +79,7 @@ export const EXCEPTIONS: readonly Exception[] = [
       }),
   },
   {
-    page: "reference/receiver.md",
+    page: "reference/conflicts.md",
     sentence: "Members that lack the change then leave the host until they have it.",
     checks: /^closed: shared object lost/,
     applies({ host }, moment) {
@@ -111,7 +111,7 @@ export const EXCEPTIONS: readonly Exception[] = [
       entriesBefore(moment, host).flatMap(hostsOf).some((one) => isInSwap(moment, one)),
   },
   {
-    page: "reference/receiver.md",
+    page: "reference/conflicts.md",
     sentence: "A conflict [blocks](safety.md#blocked-objects) the object that loses it, and an " +
       "edit that would lose keeps the previous version.",
     checks: /^history/,

@@ -92,9 +92,10 @@ export class Machine implements AsyncDisposable {
     await Deno.rename(edited, this.folder.at(path));
   }
 
-  /** Follows "Set it up" in docs/reference/receiver.md, which the recipes presume. */
+  /** Sets up the single receiver of docs/sites.md, which the recipes presume. */
   async setUp(): Promise<{ receiver: Process; edge: Process }> {
-    const [onReceiver, onEdge] = blocks(await section("reference/receiver.md", "Set it up"), "sh");
+    const task = await section("sites.md", "Run a receiver without Kubernetes access");
+    const [onReceiver, onEdge] = blocks(task, "sh");
     const [_comment, init, invite, start] = onReceiver!.split("\n");
     await this.run(init!);
     const token = tokenIn(await this.run(invite!));
