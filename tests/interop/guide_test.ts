@@ -1,5 +1,6 @@
-/** Runs the setup guide of docs/reference/receiver.md with its own host names and ports. */
+/** Follows the pages on receivers, sites and security, with their own host names and ports. */
 import { interopTest } from "./lib/binaries.ts";
+import { ENVOY } from "./lib/envoy.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
 
 /** The addresses are not loopback, so they work only if the receiver's ports are open. */
@@ -10,3 +11,8 @@ interopTest(
   ["istiod"],
   () => runInOwnNetwork(new URL("lib/guide_steps.ts", import.meta.url), HOSTS),
 );
+
+interopTest("sites guide: after each task, a sidecar reaches the sites", ["istiod", ENVOY], () => {
+  const hosts = { ...HOSTS, "proxy.example.org": "192.0.2.5", till: "192.168.1.10" };
+  return runInOwnNetwork(new URL("lib/sites_guide_steps.ts", import.meta.url), hosts);
+});

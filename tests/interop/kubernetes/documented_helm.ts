@@ -3,14 +3,19 @@
  *
  * @module
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { dump, load } from "js-yaml";
+import { dirname } from "node:path";
 import { isMapping } from "../../../lib/base/util/is_mapping.ts";
 import { documentedValues, helmCommands } from "../../helm_manual.ts";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { succeeds } from "../enrolment/bench.ts";
+import { binary } from "../lib/binaries.ts";
 import { inCheckout, type Values } from "../lib/chart.ts";
+import { blocks, section } from "../lib/guide.ts";
+import { step } from "../lib/installs.ts";
 import type { Kube } from "../lib/kube.ts";
+import { installPinnace } from "../lib/terminals.ts";
 
 const FILE = "receiver.yaml";
 
@@ -44,6 +49,21 @@ export async function followHelmManual(kube: Kube): Promise<void> {
   await run(apply);
   assertEquals(await run("helm get manifest pinnace --namespace pinnace"), before);
   assertEquals(await read(), { ...values, replicas: 3 });
+  await renewCertificate(kube, folder);
+}
+
+/** Follows docs/security.md in the folder in which `init cluster` has run. */
+async function renewCertificate(kube: Kube, folder: TempFolder): Promise<void> {
+  const [, commands] = blocks(await section("security.md", "Renew certificates"), "sh");
+  const PATH = `${dirname(binary("kubectl"))}:${await installPinnace(folder.at("bin"))}`;
+  const variables = [`PATH=${PATH}`, `KUBECONFIG=${kube.kubeconfig}`];
+  const run = (lines: string) => step(folder.path, "env", [...variables, "sh", "-ec", lines]);
+  const read = () => Deno.readTextFile(folder.at("receiver-tls/tls.crt"));
+  const before = await read();
+  await run(commands!);
+  const secret = JSON.parse(await run("kubectl -n pinnace get secret receiver-tls -o json"));
+  assertNotEquals(await read(), before);
+  assertEquals(atob(secret.data["tls.crt"]), await read());
 }
 
 /** Adds to the mappings and lists that exist, as the manual tells its reader to. */
