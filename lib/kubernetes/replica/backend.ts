@@ -23,7 +23,7 @@ import type {
   ReceiverBackend,
 } from "../../sources/receiver/backend.ts";
 import { ReplicaListing } from "./listing.ts";
-import type { ConnectedReplica, ReplicaHost, TunnelKeeper } from "./host.ts";
+import type { ConnectedReplica, ReplicaAttachment, TunnelKeeper } from "./attachment.ts";
 import type { RefusedDial } from "../../sites/fleet/refusals.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
@@ -31,7 +31,7 @@ export interface ReplicaBackendOptions {
   readonly log: Log;
   readonly receiver: {
     readonly sources: Pick<Sources, "delivered">;
-    readonly tunnelling: { readonly entrance: ReturnType<ReplicaHost["tunnel"]> } | undefined;
+    readonly tunnelling: { readonly entrance: ReturnType<ReplicaAttachment["tunnel"]> } | undefined;
   };
 }
 
@@ -40,14 +40,14 @@ const KEEP = 60_000;
 
 const CONNECTING = "it is still connecting";
 
-export class ReplicaBackend implements ReceiverBackend, ReplicaHost {
+export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
   readonly name = "replica";
   readonly hasAllSources = false;
   readonly publishesSources = false;
   readonly overrides = { keep: KEEP, warmup: 0 };
   /** The sink that writes to the cluster. */
   sink: KubernetesSinkSettings | undefined;
-  readonly tunnel: ReplicaHost["tunnel"];
+  readonly tunnel: ReplicaAttachment["tunnel"];
   readonly #options: ReplicaBackendOptions;
   readonly #keepers = new WeakMap<TunnelHub, TunnelKeeper>();
   #connected: ConnectedReplica | undefined;

@@ -34,7 +34,7 @@ import { parseLabel, relationOfLabels } from "../../core/server/session/duplicat
 import { SharedHosts } from "./shared_hosts.ts";
 import { RULES } from "../sink/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
-import type { ConnectedReplica, ReplicaHost } from "./host.ts";
+import type { ConnectedReplica, ReplicaAttachment } from "./attachment.ts";
 import { type RefusedDial, RIVAL_REFUSAL } from "../../sites/fleet/refusals.ts";
 import { SharedRefusals } from "./shared_refusals.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
@@ -47,14 +47,14 @@ const started = new WeakSet<SinkContext>();
 
 /** Runs until the cluster's signal is aborted, and rejects with its reason. */
 export async function runReplica(
-  host: ReplicaHost,
+  attachment: ReplicaAttachment,
   { name, kubernetes }: KubernetesSinkSettings,
   context: SinkContext,
   cluster: Cluster,
 ): Promise<void> {
   const isAfterOutage = started.has(context);
   started.add(context);
-  const tunnel = host.tunnel();
+  const tunnel = attachment.tunnel();
   const holder = tunnel &&
     (await import("./tunnel/tunnels.ts")).holderFor(tunnel, context);
   const { client } = cluster.resources;
@@ -78,17 +78,17 @@ export async function runReplica(
   const log = context.log.with({ sink: name });
   if (directory.problem !== undefined) log.warn(directory.problem);
   const parts = { cluster, leases, directory, liveness, select, log };
-  await using replica = new Replica(host, context, identity, parts);
+  await using replica = new Replica(attachment, context, identity, parts);
   const tunnels = { holder, ownLeases: own, isAfterOutage };
   await cluster.monitor(() => replica.startTunnels(tunnels), MAINTENANCE_INTERVAL);
   cluster.repeat(() => replica.maintain(), MAINTENANCE_INTERVAL);
   cluster.repeat(() => replica.shareRefusals(), MAINTENANCE_INTERVAL);
-  using _ = host.attach(replica);
+  using _ = attachment.attach(replica);
   context.connected(client.access.server);
   await whenAborted(cluster.signal);
   const { reason } = cluster.signal;
   // The Leases are released first, which takes a while during an outage.
-  if (!(reason instanceof DOMException)) host.failed(errorMessage(reason));
+  if (!(reason instanceof DOMException)) attachment.failed(errorMessage(reason));
   throw reason;
 }
 
@@ -112,7 +112,7 @@ function memberClaimOf(claim: LeaseClaim): LeaseClaim | undefined {
 }
 
 class Replica implements ConnectedReplica, AsyncDisposable {
-  readonly #host: ReplicaHost;
+  readonly #attachment: ReplicaAttachment;
   readonly #sink: SinkContext;
   readonly #context: ReplicaContext;
   readonly #identity: string;
@@ -127,12 +127,12 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   #reportedAccess = "";
 
   constructor(
-    host: ReplicaHost,
+    attachment: ReplicaAttachment,
     sink: SinkContext,
     identity: string,
     parts: Omit<ReplicaContext, "settings" | "tunnels" | "onProblems">,
   ) {
-    this.#host = host;
+    this.#attachment = attachment;
     this.#sink = sink;
     this.#context = {
       ...parts,
@@ -205,7 +205,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     if (!options.holder && !records.values().some(({ tunnel, port }) => tunnel ?? port)) return;
     const { ReplicaTunnels } = await import("./tunnel/tunnels.ts");
     this.#tunnels = new ReplicaTunnels(this.#context, options);
-    if (options.holder !== undefined) this.#host.keepTunnels(options.holder);
+    if (options.holder !== undefined) this.#attachment.keepTunnels(options.holder);
     this.#report();
   }
 

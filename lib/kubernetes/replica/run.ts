@@ -4,19 +4,19 @@ import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { runConnected } from "../sink/run.ts";
 import { runReplica } from "./replica.ts";
-import type { ReplicaHost } from "./host.ts";
+import type { ReplicaAttachment } from "./attachment.ts";
 
-/** Implements `Sink.run` with the arguments after `host`. */
+/** Implements `Sink.run` with the arguments after `attachment`. */
 export async function run(
-  host: ReplicaHost,
+  attachment: ReplicaAttachment,
   config: KubernetesSinkSettings,
   context: SinkContext,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await runConnected(config, context, signal, (...args) => runReplica(host, ...args));
+    await runConnected(config, context, signal, (...args) => runReplica(attachment, ...args));
   } catch (error) {
-    if (!signal.aborted) host.failed(errorMessage(error));
+    if (!signal.aborted) attachment.failed(errorMessage(error));
     throw error;
   }
 }

@@ -30,7 +30,7 @@ import { keyOf } from "../../../base/model/blocks.ts";
 import {
   type ClusterChange,
   withReferences,
-} from "../../../kubernetes/sink/live/blocked_objects.ts";
+} from "../../../kubernetes/sink/live/cluster_change.ts";
 import { ClusterDestination } from "../../../kubernetes/sink/order/cluster_destination.ts";
 import { noProgress } from "../../../kubernetes/sink/plan/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";

@@ -14,7 +14,7 @@ import { ClusterPorts } from "./ports.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { MAX_SLOW } from "../../sink/write/step_queue.ts";
 import { mustRecord, timeToNextWrite } from "./holding.ts";
-import type { TunnelKeeper } from "../host.ts";
+import type { TunnelKeeper } from "../attachment.ts";
 import type { ReplicaLease } from "../replica_lease.ts";
 import { handOver } from "./hand_over.ts";
 import { servedBox } from "./served_box.ts";

@@ -11,7 +11,7 @@ import { namespaceOf } from "../../../base/model/resource.ts";
 import { Dependences, type ObjectChange } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ChangeSet, type Outline, type Selections } from "../../../core/safety/loss_rules.ts";
-import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import {
   type DesiredObject,
   isGone,

@@ -11,7 +11,7 @@ import { removed } from "../../../core/safety/dependence.ts";
 import { claimsOfResource } from "../../../sources/grants/claims.ts";
 import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { withReferences } from "../live/blocked_objects.ts";
+import { withReferences } from "../live/cluster_change.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
 import {
   type ClusterPlan,

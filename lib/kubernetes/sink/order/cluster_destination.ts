@@ -17,7 +17,7 @@ import type {
 import { ROUTE } from "../../../core/safety/resolve/host_changes.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { Kept } from "../../../core/safety/resolve/resolve.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import { ruleKey, splitKey, workloadsKey } from "../live/index_keys.ts";
 import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";

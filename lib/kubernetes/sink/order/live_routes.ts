@@ -14,7 +14,7 @@ import {
   type TrafficObject,
   unmetNeeds,
 } from "../../../core/safety/resolve/needs.ts";
-import { withReferences } from "../live/blocked_objects.ts";
+import { withReferences } from "../live/cluster_change.ts";
 import { ClusterDestination, type ClusterView } from "./cluster_destination.ts";
 import { splitKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";

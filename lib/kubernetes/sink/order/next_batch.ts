@@ -14,7 +14,7 @@ import { renderResource } from "../../../core/convert/render.ts";
 import { Dependences } from "../../../core/safety/dependence.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { subsetLabels, type TrafficSpec } from "../../../core/safety/resolve/needs.ts";
-import { withReferences } from "../live/blocked_objects.ts";
+import { withReferences } from "../live/cluster_change.ts";
 import { encodeLive } from "../live/live_resources.ts";
 import type { LiveRoutes } from "./live_routes.ts";
 import { firstPhase, followsRoutes, losesPlacement, ROUTE_KIND } from "./phases.ts";

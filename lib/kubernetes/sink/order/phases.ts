@@ -9,7 +9,7 @@ import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { isOfRegistry, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { added, removed } from "../../../core/safety/dependence.ts";
-import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import type { Departure } from "../plan/departure.ts";
 import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
 import type { Change } from "../write/retries.ts";

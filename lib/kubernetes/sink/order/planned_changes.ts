@@ -6,7 +6,7 @@
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import { blockCauseOf, RULES, type SinkProblem } from "../findings.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { ClusterPlan } from "../plan/plan.ts";

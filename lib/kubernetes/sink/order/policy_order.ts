@@ -12,7 +12,7 @@ import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import { encodeLive } from "../live/live_resources.ts";
 import { isGone, type LiveObject } from "../live/objects.ts";
 import { list } from "../live/spec_summary.ts";

@@ -14,7 +14,7 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { added, removed } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource, subsetsAmong } from "../../../core/safety/references.ts";
-import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import { workloadsKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";

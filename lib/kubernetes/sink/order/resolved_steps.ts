@@ -7,7 +7,7 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
-import { withReferences } from "../live/blocked_objects.ts";
+import { withReferences } from "../live/cluster_change.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
 import { removalDeferred, type SinkProblem } from "../findings.ts";
 import { positionOf } from "./phases.ts";

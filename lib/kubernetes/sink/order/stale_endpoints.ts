@@ -10,7 +10,7 @@ import {
   hasStaleEndpoints,
   joinSuccessors,
 } from "../../../core/safety/resolve/listed_endpoints.ts";
-import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import { configuredPorts, foldEntry, resourceOfLive } from "../live/live_resources.ts";
 import { isGone, type LiveObject, parentOf, selectsGenerated } from "../live/objects.ts";

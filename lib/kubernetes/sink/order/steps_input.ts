@@ -3,7 +3,7 @@
  * decision on its deletions, and the results of earlier requests.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../../../base/model/blocks.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";
 import type { SinkProblem } from "../findings.ts";

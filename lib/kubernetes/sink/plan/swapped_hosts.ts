@@ -8,7 +8,7 @@ import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { added, removed } from "../../../core/safety/dependence.ts";
 import { exceedsTotalWeight } from "../../../core/snapshot/endpoints.ts";
 import { temporaryName } from "../../../core/safety/stages/objects.ts";
-import { withReferences } from "../live/blocked_objects.ts";
+import { withReferences } from "../live/cluster_change.ts";
 import { isWithdrawn, workloadsKey } from "../live/index_keys.ts";
 import { encodeLive, foldEntry } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";

@@ -7,7 +7,7 @@ import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { type TrafficSpec, withTraffic } from "../../../core/safety/resolve/needs.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ROUTE, RULE, STAGED_KINDS } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
 import { type WriteStep, writeStep } from "../plan/step.ts";

@@ -5,7 +5,7 @@
 import { type BlockedObject, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { keyOfObject } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import type { Cluster } from "../live/cluster.ts";
 import { RULES } from "../findings.ts";
 import type { OwnerPlan } from "../plan/planner.ts";

@@ -5,7 +5,7 @@
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import { blockCauseOf } from "../findings.ts";
 import type { Write } from "../plan/plan.ts";
 import { type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";

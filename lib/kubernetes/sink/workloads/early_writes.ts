@@ -1,7 +1,7 @@
 /** Delays the WorkloadEntries that are generated for a new ServiceEntry while it waits. No I/O. */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import type { ClusterChange } from "../live/blocked_objects.ts";
+import type { ClusterChange } from "../live/cluster_change.ts";
 import type { WriteStep } from "../plan/step.ts";
 
 /** Returns the ServiceEntry that the WorkloadEntry of a step was generated for. */

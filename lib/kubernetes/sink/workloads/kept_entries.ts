@@ -14,7 +14,7 @@ import {
   type KeptEntry,
   type NewestVersion,
 } from "../../../core/safety/resolve/kept_entry.ts";
-import { type ClusterChange, withReferences } from "../live/blocked_objects.ts";
+import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
 import { isGone, type LiveObject, ownerLabel, summarizeDesired } from "../live/objects.ts";
 import { ownedObjects } from "../plan/plan.ts";
 import type { ShapeInput } from "./changes.ts";

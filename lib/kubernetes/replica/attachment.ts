@@ -1,6 +1,6 @@
 /**
  * A replica reconnects to the API server after each outage. These are the interfaces between the
- * part that outlives those connections (`ReplicaHost`) and the part that lasts for one.
+ * part that outlives those connections (`ReplicaAttachment`) and the part that lasts for one.
  */
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
@@ -17,7 +17,7 @@ export interface ConnectedReplica
 /** Publishes the tunnels of a replica. It outlives each connection to the cluster. */
 export type TunnelKeeper = Pick<ReceiverBackend, "placementOf" | "handOver" | "whyNotReady">;
 
-export interface ReplicaHost {
+export interface ReplicaAttachment {
   /** Returns undefined while tunnels are off. The hub outlives the restarts of the sink. */
   readonly tunnel: () => { readonly hub: TunnelHub; readonly settings: TunnelSettings } | undefined;
   /** Passes arriving sources to this replica until the result is disposed. */
