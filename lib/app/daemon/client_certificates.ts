@@ -14,11 +14,14 @@ import { type LocalCertificate, tlsPaths } from "../../core/net/tls/tls_files.ts
 import { BACKDATE, expiryWarning } from "../../base/model/certificate_expiry.ts";
 import { hasEnrolledCertificate } from "../../core/net/tls/enrolled.ts";
 import { expiryPrefix } from "../../base/model/wire_phrases.ts";
+import type { Path } from "../../base/util/value_path.ts";
 
 /** One use of a client certificate, with the absolute paths of its files. */
 export interface ClientUse {
   /** `sink NAME`, `pull URL`, `verify N` or `webhook`. */
   readonly use: string;
+  /** The setting that has the files. */
+  readonly path: Path;
   readonly files: TlsFiles;
 }
 
@@ -30,17 +33,22 @@ export function clientUses(
   { sinks, pull, verify = [], webhook }: Settings,
   folder: string,
 ): ClientUse[] {
-  const usesOf = (use: string, tls: ClientTlsSettings | undefined): ClientUse[] => {
+  const usesOf = (use: string, path: Path, tls: ClientTlsSettings | undefined): ClientUse[] => {
     const expanded = tls && expandTls(tls, { folder });
     const files = expanded?.ok ? expanded.tls.files : undefined;
-    return files !== undefined && mayHaveClientCertificate(files) ? [{ use, files }] : [];
+    return files !== undefined && mayHaveClientCertificate(files) ? [{ use, path, files }] : [];
   };
   return [
-    ...sinks.flatMap(({ name, tls }) => usesOf(`sink ${name}`, tls)),
-    ...pull.flatMap(({ url, tls }) => usesOf(`pull ${url}`, tls)),
-    ...verify.flatMap(({ tls }, index) => usesOf(`verify ${index + 1}`, tls)),
-    ...usesOf("webhook", webhook?.tls),
+    ...sinks.flatMap(({ name, tls }, index) => usesOf(sinkUse(name), ["sinks", index, "tls"], tls)),
+    ...pull.flatMap(({ url, tls }) => usesOf(`pull ${url}`, ["include"], tls)),
+    ...verify.flatMap(({ tls }, index) => usesOf(`verify ${index + 1}`, ["verify"], tls)),
+    ...usesOf("webhook", ["alerts"], webhook?.tls),
   ];
+}
+
+/** Returns the {@link ClientUse.use} of a sink. */
+export function sinkUse(name: string): string {
+  return `sink ${name}`;
 }
 
 function mayHaveClientCertificate(files: TlsFiles): boolean {

@@ -25,6 +25,7 @@ import type { Collection } from "../../core/snapshot/collection.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
 import type { StateFile } from "../../core/store/state_file.ts";
 import { ALERT_AFTER } from "./sink_manager.ts";
+import { waveSubject } from "../../base/model/wire_phrases.ts";
 
 /** The waiting objects that are remembered for each source. */
 const MAX_PER_SOURCE = 50;
@@ -124,7 +125,7 @@ export class IstiodWatch implements Disposable {
         "no proxy, and wait for istiod to reconnect; check that it runs and can reach this " +
         "instance; if it is gone for good, " +
         `run: ${this.#options.suggest(...forgetArguments(ISTIOD))}`;
-      return [{ kind: "istiodGone", subject: `wave ${wave}`, since, message }];
+      return [{ kind: "istiodGone", subject: waveSubject(wave), since, message }];
     });
   }
 

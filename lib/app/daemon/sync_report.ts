@@ -4,7 +4,7 @@ import type { Sync, SyncObstacle } from "../admin/sync_schema.ts";
 import { formatFinding } from "../../base/model/finding.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
-import { lagPrefix } from "../../base/model/wire_phrases.ts";
+import { lagPrefix, waveSubject } from "../../base/model/wire_phrases.ts";
 import { truncate, withoutPrefix } from "../../base/util/text.ts";
 import { FILE_MOUNT_RULE, findStaleMount } from "../../core/config/files/file_mounts.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
@@ -156,7 +156,7 @@ export function* waveObstacles(
       `run: ${admin("snapshots", "unpin")}`;
     return yield { kind: "pinned", subject: pin.snapshot, message };
   }
-  const subject = `wave ${waves[at]!.wave}`;
+  const subject = waveSubject(waves[at]!.wave);
   // With `push.rollback`, a wave that rejects a change loses it again.
   const cause = waves[at]!.parked?.rolledBack ? waves[at] : waves[at - 1];
   const why = cause === undefined ? "" : `: wave ${cause.wave} ${describeDelay(cause, admin)}`;

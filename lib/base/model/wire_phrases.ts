@@ -130,6 +130,16 @@ export function lagPrefix(address: string): string {
   return `${address}: `;
 }
 
+/** Returns the subject of an alert or a delay that concerns a wave. */
+export function waveSubject(wave: number): string {
+  return `wave ${wave}`;
+}
+
+/** Returns the number in a {@link waveSubject}. */
+export function waveIn(subject: string): string {
+  return subject.replace("wave ", "");
+}
+
 /** Returns the start of a certificate's problem that consists only in its end date. */
 export function expiryPrefix(subject: string, verb: "expired" | "expires"): string {
   return `the certificate ${subject} ${verb} on `;

@@ -7,6 +7,7 @@ import type { Pin, RolloutPlan } from "./plan.ts";
 import type { SaverStatus } from "../store/saver.ts";
 import type { Phase, StopReason, Wave } from "./wave.ts";
 import type { Alert } from "../../base/model/alerts.ts";
+import { waveSubject } from "../../base/model/wire_phrases.ts";
 
 /** Milliseconds that a wave can wait for responses before it raises an alert. */
 export const STALLED_AFTER = 60_000;
@@ -130,7 +131,7 @@ function* waveAlerts(
     readonly awaited: readonly Member[];
   },
 ): Iterable<Alert> {
-  const subject = `wave ${wave}`;
+  const subject = waveSubject(wave);
   const promote = (...flags: string[]) =>
     suggest("snapshots", "promote", "--wave", String(wave), ...flags);
   const rejecting = members.filter((member) => refusalOf(member) !== undefined);

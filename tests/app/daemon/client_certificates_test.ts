@@ -54,10 +54,12 @@ Deno.test("client certificates: lists the sinks and pulls that may present one",
   assertEquals(clientUses(settings, "/etc/pinnace"), [
     {
       use: "sink proving",
+      path: ["sinks", 3, "tls"],
       files: { kind: "files", cert: "/etc/pinnace/a.crt", key: "/etc/pinnace/a.key" },
     },
     {
       use: "pull xds://hub.example:15010",
+      path: ["include"],
       files: { kind: "folder", folder: "/etc/pinnace/hub" },
     },
   ]);

@@ -120,6 +120,8 @@ Deno.test("wire phrases: what commands read in the admin API", () => {
   assertEquals(phrases.expiryPrefix("CN=a", "expired"), "the certificate CN=a expired on ");
   // Read since 0.5.0.
   assertEquals(phrases.deadBackendPrefix("a:80"), "cannot connect to a:80: ");
+  assertEquals(phrases.waveSubject(2), "wave 2");
+  assertEquals(phrases.waveIn("wave 2"), "2");
   assertEquals(phrases.BLOCK_LIST_PHRASES, {
     noun: "object",
     blocked: "blocked",

@@ -25,6 +25,7 @@ import { type AlertKind, ALERTS, ISTIOD } from "../../../base/model/alerts.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
 import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
+import { waveIn } from "../../../base/model/wire_phrases.ts";
 
 export interface PageProblem {
   /** Set if the problem is a firing alert. */
@@ -271,7 +272,7 @@ function actionFor(
     purpose,
     command: adminCommand(status, ...args),
   });
-  const promote = ["snapshots", "promote", "--wave", subject?.replace("wave ", "") ?? ""];
+  const promote = ["snapshots", "promote", "--wave", waveIn(subject ?? "")];
   switch (kind) {
     case "held": {
       // The subject is a source's name, the ID of a sink's hold, or absent for the files.

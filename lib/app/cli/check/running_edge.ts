@@ -12,7 +12,7 @@ import { AdminError, requestAdmin } from "../admin/client.ts";
 import { describeMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
 import { isPipe } from "../input/paths.ts";
-import { deadBackendPrefix } from "../../../base/model/wire_phrases.ts";
+import { deadBackendPrefix, waveIn } from "../../../base/model/wire_phrases.ts";
 
 interface Found {
   readonly located: Located;
@@ -95,7 +95,7 @@ export class RunningEdge {
 /** An obstacle names only the first wave that lacks the files. The later ones lack them too. */
 function holdsBack({ kind, subject = "" }: SyncObstacle, wave: number): boolean {
   if (kind !== "wave") return HOLDING_BACK.includes(kind);
-  return wave >= Number(subject.replace("wave ", ""));
+  return wave >= Number(waveIn(subject));
 }
 
 async function unlessUnreachable<T>(ask: () => Promise<T>): Promise<T | undefined> {

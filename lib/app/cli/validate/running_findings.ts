@@ -3,7 +3,6 @@
  * no peer. Each comes from the code that the daemon uses; this file only places them.
  */
 import { systemClock } from "../../../base/util/clock.ts";
-import type { Path } from "../../../base/util/value_path.ts";
 import { toFinding, warning } from "../../../core/config/problem.ts";
 import { expandAddress } from "../../../core/config/settings/expand_address.ts";
 import { ClientCertificates, clientUses } from "../../daemon/client_certificates.ts";
@@ -88,19 +87,13 @@ async function certificateFindings(settings: Settings, folder: string): Promise<
   const uses = clientUses(settings, folder);
   const signal = AbortSignal.timeout(READ_TIMEOUT);
   const certificates = await ClientCertificates.read(uses, systemClock, signal);
+  const paths = new Map(uses.map(({ use, path }) => [use, path]));
   const soon = Date.now() + EXPIRES_SOON;
   const expiring = certificates.filter(({ problem, notAfter }) => !problem && notAfter! <= soon);
   return expiring.flatMap((one) =>
     expiryConditions(one, Date.now())
-      .map(({ message }) => warning("config/files", pathOfUse(one.use, settings), message))
+      .map(({ message }) => warning("config/files", paths.get(one.use)!, message))
   );
-}
-
-function pathOfUse(use: string, { sinks }: Settings): Path {
-  const index = sinks.findIndex(({ name }) => use === `sink ${name}`);
-  if (index >= 0) return ["sinks", index, "tls"];
-  if (use.startsWith("pull ")) return ["include"];
-  return [use.startsWith("verify ") ? "verify" : "alerts"];
 }
 
 /** Each top-level setting is in only one of the main files. */

@@ -23,6 +23,7 @@ import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
 import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
 import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
+import { sinkUse } from "../client_certificates.ts";
 
 /** An entry of `include` whose server is unreachable. */
 export interface Outage {
@@ -75,7 +76,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
     .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
   const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));
-  const certificate = state.certificates.find(({ use }) => use === `sink ${audience.sink}`);
+  const certificate = state.certificates.find(({ use }) => use === sinkUse(audience.sink));
 
   const problems: SiteProblem[] = [];
   let omitted = unlistedBlocks;
