@@ -1,6 +1,8 @@
 /**
- * A replica reconnects to the API server after each outage. These are the interfaces between the
- * part that outlives those connections (`ReplicaAttachment`) and the part that lasts for one.
+ * A replica keeps listening for edges and carrying tunnels while the API server is down, but builds
+ * its view of the cluster anew for each connection to that server. The part that stays is a
+ * `ReplicaAttachment`. The part for one connection is a `ConnectedReplica`, which attaches itself
+ * there to be given the edges that arrive.
  */
 import type { TunnelSettings } from "../../base/model/tunnel.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";

@@ -1,6 +1,8 @@
 /**
- * Renews a source's Lease while this replica holds it, and keeps its annotations current. It also
- * notices when the Lease is lost, or when an operator confirms a held deletion there.
+ * Only the replica that has a source's Lease may write that source's objects. This file renews the
+ * Lease while the source is connected here, and keeps its annotations current. It also notices when
+ * another replica has taken the Lease, and when a user has confirmed a mass deletion by annotating
+ * it.
  */
 import { TokenBucket } from "../../base/util/token_bucket.ts";
 import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
@@ -17,7 +19,7 @@ import {
 /** The rate of writes for changed annotations. Constant changes cost no more than renewals. */
 const WRITE_RATE = { burst: 3, perSecond: 1000 / RENEW_INTERVAL };
 
-/** The time that is left of a long duration when it is renewed, in milliseconds. */
+/** A Lease with a long duration is renewed this many milliseconds before it expires. */
 const RENEW_MARGIN = 120_000;
 
 type KeeperContext = Pick<ReplicaContext, "cluster" | "leases" | "directory" | "liveness">;

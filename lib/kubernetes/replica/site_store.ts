@@ -1,7 +1,10 @@
 /**
- * Keeps the records of invited sites in Leases, and the enrolment CA in a Secret. Commands create
- * the Secret with the operator's credentials. A replica therefore needs only to read that one
- * Secret, and no chart upgrade or GitOps sync replaces it.
+ * Replicas have no disk, so this file keeps what they know about invited sites in the cluster. Each
+ * site's grants and certificates (its record) are in a Lease, with a copy in a ConfigMap for
+ * backups. The CA that signs the sites' certificates is in a Secret.
+ *
+ * Commands such as `pinnace invite` create that Secret with the user's own credentials. A replica
+ * therefore needs only to read it, and no chart upgrade or GitOps sync replaces it.
  */
 import { monotonicClock } from "../../base/util/clock.ts";
 import { type Profile, profileSchema } from "../../sites/enrol/profile.ts";

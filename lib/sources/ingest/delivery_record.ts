@@ -1,8 +1,8 @@
 /**
- * The merge of a single receiver, or the cluster of a replica, may not serve every object as its
- * source sent it. This file records which objects of one source are blocked, served with something
- * left out (altered), or served although they exceed its grants (tolerated), and since when. The
- * status and the answers to that source show the record.
+ * A receiver cannot always serve an object as its source sent it. This file records which objects
+ * of one source are blocked, served with something left out (altered), or served although they
+ * exceed its grants (tolerated), and since when. The status and the answers to that source show the
+ * record.
  */
 import { type BlockedObject, Blocks } from "../../base/model/blocks.ts";
 import type { SourceSet } from "./received.ts";

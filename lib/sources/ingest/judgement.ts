@@ -70,6 +70,7 @@ export interface Conflicts extends Pick<Surroundings, "othersFor"> {
 }
 
 export interface Judgement {
+  /** The objects whose change is not served, by key, each with its cause. */
   readonly kept: ReadonlyMap<string, KeptObject>;
   /** The keys in `kept` of the objects that enter the set nonetheless. */
   readonly entering?: ReadonlySet<string>;
@@ -80,10 +81,13 @@ export interface Judgement {
 }
 
 /**
- * A contested object that has no served version enters the set, where it takes over as soon as its
- * rival goes. The changes that depend on the object still wait. A traffic rule that depends on a
- * change outside the set stays out too, or it would take over without that change. A security
- * policy does not, because a failover without it could open access; see `closed_policies.ts`.
+ * Decides for each `sent` change whether it is served, only stored, or left to wait.
+ *
+ * A new object that loses a conflict is stored without being served, so that it takes over as soon
+ * as the winner goes. The changes that depend on the object still wait. A traffic rule that depends
+ * on a change that is not stored is not stored either, or it would take over without that change. A
+ * security policy is stored, because a failover without it could open access; see
+ * `closed_policies.ts`.
  *
  * `unyielding` has the keys of the edits that are refused, and so give up no served entry.
  */

@@ -1,7 +1,8 @@
 /**
  * Only the owner of a host decides its DestinationRules and VirtualServices. This file removes the
  * other sources' rules for that host before the merge, and records a removed rule as blocked if the
- * owner has no equal rule.
+ * owner has no equal rule. It also sets aside a route to a subset that no longer exists, because
+ * the source's DestinationRule has lost its name to another source's.
  */
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";

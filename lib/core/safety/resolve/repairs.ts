@@ -1,6 +1,7 @@
 /**
- * Blocking one change can leave a route with a subset that is undefined or empty. This file chooses
- * the repair that delays the least: a further change waits, or a removed endpoint stays.
+ * Suppose that an edit adds the subset `green` and a route to it, and the subset is blocked. The
+ * route must then wait too, or requests would fail. For one such subset (a need), this file chooses
+ * the remedy that delays the least: a further change waits, or a removed endpoint stays.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -33,6 +34,7 @@ export interface Repair<Own> {
   readonly retain?: readonly Own[];
 }
 
+/** Returns what else must wait or stay so that the subset of `need` exists, and has an endpoint. */
 export function findRepair<Own>(
   need: Need,
   { changes, unchanged }: HostChanges<Own>,

@@ -1,7 +1,8 @@
 /**
- * During a staged edit or a rename, an endpoint may be served twice, with its old and with its new
- * labels. This file gives each of these versions (forms) an id of its own, so that the next stage
- * can keep both.
+ * When an edit changes an endpoint's label from `blue` to `green`, a stage lists that address
+ * twice, once with each label, because the old route needs the one and the new route the other.
+ * Stages identify an endpoint by its address and ports, so the two copies (forms) would collide.
+ * This file gives each form an id of its own, so that the next stage can keep both.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";

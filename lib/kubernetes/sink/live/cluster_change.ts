@@ -1,7 +1,7 @@
 /**
- * A change must wait if it depends on a blocked change. To find such dependences, this reads what
- * an object provides and needs (hosts, subsets and so on), both in the cluster and in its wanted
- * version. No I/O.
+ * Describes the change of one object in a cluster by what the object provides and needs (hosts,
+ * subsets and so on), before and after. From that, other code finds the changes that depend on a
+ * blocked one, and must wait with it. No I/O.
  */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import { isGone, type LiveObject } from "./objects.ts";

@@ -35,6 +35,7 @@ interface Decision {
   readonly waiting: readonly PlannedChange[];
 }
 
+/** Divides the `planned` changes into the requests to send now, and the objects that must wait. */
 export function resolveSteps(
   planned: readonly Planned[],
   generated: readonly WriteStep[],

@@ -1,6 +1,8 @@
 /**
- * An edit that changes a route is applied in stages, so that no request fails. These helpers tell
- * which changes of a plan may need stages, which are blocked, and what a stage may delete. No I/O.
+ * An edit that changes a route is applied in stages, so that no request fails. Each stage has its
+ * own list of writes and deletions (a plan), and so has the final state. These functions compare
+ * the two: they find the changes that need stages, and keep a stage from deleting an object, or
+ * from passing it to another site, unless the final state may too. No I/O.
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
@@ -39,8 +41,9 @@ export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectNa
 }
 
 /**
- * Returns the rules whose changes may need stages. New rules without a route change no traffic.
- * Routes alone need none either, unless their subsets `mayBePrepared` only a moment ago.
+ * Returns the DestinationRules and VirtualServices whose changes may need stages. A new rule without
+ * a route changes no traffic. Routes alone need no stages either, unless their subsets
+ * `mayBePrepared` only a moment ago.
  */
 export function* changedRules(
   planned: OwnerPlan,
@@ -85,9 +88,9 @@ export function lastingBlocks(
 }
 
 /**
- * Applies the guard's review of the wanted state to the plan of a stage. `free` are the keys of the
- * objects that stages replace. Such an object may be deleted for a while, if its name is to pass to
- * another host.
+ * Lets a stage delete only what the mass-deletion guard allows for the final state (its `review`),
+ * and the objects that stages replace, whose keys are `free`. Such an object may be deleted for a
+ * while, if its name is to pass to another host.
  */
 export function reviewOfStage(
   review: Review,

@@ -1,8 +1,10 @@
 /**
  * A single receiver answers a push once it is saved, but a replica must wait for its cluster, which
  * may block some objects. This file sends the ACK or NACK for each accepted push of one MCP stream
- * at the right time. An edge of 0.2.0 learns of blocked objects only from NACKs, so such an edge is
- * asked to push again when its blocked objects change.
+ * at the right time.
+ *
+ * An edge that runs Pinnace 0.2.0 learns of blocked objects only from a NACK, and a NACK must
+ * answer a push. So such an edge is asked to push again when its blocked objects change.
  */
 import type { Status } from "../../../base/wire/messages.ts";
 import type { Delivery } from "../backend.ts";
