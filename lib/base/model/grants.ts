@@ -1,4 +1,4 @@
-/** The rights of a source within its namespaces and kinds. docs/security.md explains each. */
+/** The rights of a source within its namespaces and kinds. docs/reference/grants.md explains each. */
 
 export interface Grants {
   /** Patterns of namespaces that `namespaces` allows only if it names them exactly. */

@@ -40,6 +40,11 @@ export const RECONNECT_PHRASES = {
 /** The status of a second stream from one edge process. The ID of the first stream follows. */
 export const DUPLICATE_STREAM_PHRASE = "this source is already connected by stream";
 
+/** Returns the status for a message above the size limit, in the words of grpc-js. Sizes are bytes. */
+export function describeTooLarge(size: number, limit: number): string {
+  return `Received message larger than max (${size} vs ${limit})`;
+}
+
 /** The answers to an enrolment request have no code. */
 export const ENROLMENT_PHRASES = {
   revoked: "is revoked",

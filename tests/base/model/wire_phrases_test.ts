@@ -35,6 +35,10 @@ Deno.test("wire phrases: requests to reconnect, read since 0.3.0", () => {
   });
 });
 
+Deno.test("wire phrases: a message that is too large, read since 0.1.0", () => {
+  assertEquals(phrases.describeTooLarge(2, 1), "Received message larger than max (2 vs 1)");
+});
+
 Deno.test("wire phrases: a duplicate stream, read since 0.2.0", () => {
   assertEquals(phrases.DUPLICATE_STREAM_PHRASE, "this source is already connected by stream");
 });

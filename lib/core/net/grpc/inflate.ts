@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { createUnzip, gunzipSync } from "node:zlib";
 import { Semaphore } from "../../../base/util/semaphore.ts";
 import { STATUS_CODES } from "./push_stream.ts";
-import { describeTooLarge } from "./too_large.ts";
+import { describeTooLarge } from "../../../base/model/wire_phrases.ts";
 
 /** A message of at most this size, in bytes, is inflated at once. */
 const SMALL_SIZE = 65_536;

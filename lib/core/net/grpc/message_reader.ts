@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import type { PayloadReader } from "../http2/inbound_data.ts";
 import { GRPC_PREFIX_LENGTH } from "./pieces.ts";
-import { describeTooLarge } from "./too_large.ts";
+import { describeTooLarge } from "../../../base/model/wire_phrases.ts";
 
 /** A message's buffer is at most this many times as large as the part that has arrived. */
 const GROWTH = 8;

@@ -1,9 +1,4 @@
-/** Words and recognizes the error for a message that exceeds the size limit of either side. */
-
-/** Returns the text that grpc-js has for a message of this size, in bytes. */
-export function describeTooLarge(size: number, limit: number): string {
-  return `Received message larger than max (${size} vs ${limit})`;
-}
+/** Recognizes the error for a message that exceeds the size limit of either side. */
 
 /** Returns the error with its remedy, or undefined if it is another error. */
 export function explainTooLarge(failure: string): string | undefined {

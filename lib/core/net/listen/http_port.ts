@@ -34,7 +34,8 @@ const FILE_SHARE = 1 / 8;
 
 const REFUSAL_BODY = JSON.stringify({ error: "too many connections (limits.adminConnections)" });
 const REFUSAL = "HTTP/1.1 503 Service Unavailable\r\nconnection: close\r\nretry-after: 1\r\n" +
-  `content-type: application/json\r\ncontent-length: ${REFUSAL_BODY.length}\r\n\r\n${REFUSAL_BODY}`;
+  `content-type: application/json\r\n` +
+  `content-length: ${new TextEncoder().encode(REFUSAL_BODY).length}\r\n\r\n${REFUSAL_BODY}`;
 
 /** Timeouts for receiving the request and for sending the response, in milliseconds. */
 const TIMEOUTS = { request: 10_000, answer: 70_000 };

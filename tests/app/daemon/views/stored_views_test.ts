@@ -1,4 +1,10 @@
-import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import {
+  assert,
+  assertAlmostEquals,
+  assertEquals,
+  assertNotEquals,
+  assertStrictEquals,
+} from "@std/assert";
 import {
   BYTES_PER_MS,
   READ_TIMEOUT,
@@ -306,7 +312,8 @@ Deno.test("stored views: are saved between changes, and at a limited rate", asyn
   await change("10.0.5", 0);
   while (savedAt.length < 1) await run.clock.advance(100);
   await change("10.0.6", rest + 2 * SAVE_AFTER);
-  assertEquals(savedAt[1] - savedAt[0], rest + SAVE_AFTER);
+  // The pause is a fraction that follows from the size of the file, so the sum may be rounded.
+  assertAlmostEquals(savedAt[1] - savedAt[0], rest + SAVE_AFTER, 1e-6);
   assertEquals(pathsOf(disk).length, 1);
 
   await using afterCrash = await ViewRun.start(disk, world("10.0.6"));
