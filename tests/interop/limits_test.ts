@@ -1,5 +1,5 @@
 /**
- * Exceeds every limit in docs/reference/commands.md at a listener and at the receiver, using grpc-go or the
+ * Exceeds every limit in docs/reference/limits.md at a listener and at the receiver, using grpc-go or the
  * framer of x/net/http2. Meanwhile, changes flow from Istio's MCP source through both ports to an
  * xDS client, and neither peer may be affected.
  */

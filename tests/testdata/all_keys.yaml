@@ -260,7 +260,7 @@ envoy:
 watch:
   poll: 5s                       # interval for comparing file content
 
-# See docs/reference/commands.md.
+# See docs/reference/limits.md.
 limits:
   file: 32MiB                    # largest included file
   message: 16MiB                 # largest message accepted from a peer

@@ -1,4 +1,4 @@
-/** The exported metrics. docs/reference/commands.md describes each one, and a test keeps the two in sync. */
+/** The exported metrics. docs/reference/metrics.md describes each one, and a test keeps the two in sync. */
 import { BOUND_NAMES, type LimitName } from "../../base/model/bounds.ts";
 import { addGauges, type MeteredSource, type MetricSources } from "./gauges.ts";
 import { Meters, type ReadSamples } from "./meters.ts";

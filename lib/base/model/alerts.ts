@@ -1,4 +1,4 @@
-/** The kinds of alert, which docs/operations.md describes. */
+/** The kinds of alert, which docs/reference/monitoring.md describes. */
 
 interface AlertKindInfo {
   /** The rules in packaging/monitoring/alerts.yaml use the same values. */

@@ -1,4 +1,4 @@
-/** The limits on peers: the keys of `limits` that docs/reference/commands.md describes. */
+/** The limits on peers: the keys of `limits` that docs/reference/limits.md describes. */
 
 /** Times are in milliseconds, sizes in bytes, and rates per second and connection. */
 export interface Bounds {

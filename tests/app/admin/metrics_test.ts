@@ -108,14 +108,13 @@ function exercise(metrics: Metrics): void {
   metrics.saveFailed();
 }
 
-Deno.test("metrics: docs/reference/commands.md documents exactly the exported metrics", async () => {
+Deno.test("metrics: docs/reference/metrics.md documents exactly the exported metrics", async () => {
   await using metrics = new Metrics(sources());
   exercise(metrics);
   const text = await metrics.render();
   const named = [...text.matchAll(/^# HELP (\S+) /gm)].map(([, name]) => name!);
-  const docs = await Deno.readTextFile("docs/reference/commands.md");
-  const section = docs.split("\n## Metrics\n")[1]!.split("\n## ")[0]!;
-  const explained = [...section.matchAll(/^\| `(\w+)` +\|/gm)].map(([, name]) => name!);
+  const docs = await Deno.readTextFile("docs/reference/metrics.md");
+  const explained = [...docs.matchAll(/^\| `(\w+)` +\|/gm)].map(([, name]) => name!);
   assertEquals(named.toSorted(), explained.toSorted());
 });
 

@@ -71,7 +71,7 @@ Deno.test("help: suggests a misspelt topic", async () => {
 
 Deno.test("help: the reference lists every command and subcommand", () => {
   const reference = Deno.readTextFileSync("docs/reference/commands.md");
-  const rows = reference.split("\n## Commands\n")[1]!.split("\n#")[0]!.split("\n");
+  const rows = reference.split("\n#")[0]!.split("\n");
   const missing = allCommands().slice(1).filter((command) => {
     const start = new RegExp(`^\\| \\[?\`${wordsOf(command)[0]}\``);
     return !rows.some((row) => start.test(row) && row.includes(`\`${command.name()}\``));

@@ -133,7 +133,7 @@ function keysOf(schema: unknown): string[] {
 }
 
 Deno.test("docs: the pages with key tables mention every schema key", () => {
-  const text = ["config", "registries", "health-checks", "commands"].map((name) =>
+  const text = ["config", "registries", "health-checks", "limits"].map((name) =>
     Deno.readTextFileSync(new URL(`docs/reference/${name}.md`, ROOT))
   ).join();
   const isThere = (key: string) => new RegExp(`[\`.\\]]${key}[\`.[]`).test(text);
