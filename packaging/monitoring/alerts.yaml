@@ -28,6 +28,8 @@ groups:
             tests the connection step by step. For the reason,
             run: pinnace status --admin {{ $labels.instance }}
 
+            See "An edit does not arrive" in docs/incidents.md.
+
       # Pinnace has already waited for a minute.
       - alert: PinnaceIstiodGone
         expr: pinnace_alerts{kind="istiodGone"} > 0
@@ -48,6 +50,8 @@ groups:
             The mesh cannot reach the site's services. For the reason,
             run: pinnace status --admin {{ $labels.instance }}
 
+            See "A site is disconnected" in docs/incidents.md.
+
       - alert: PinnaceHeld
         expr: pinnace_alerts{kind="held"} > 0
         labels: { severity: critical }
@@ -56,6 +60,8 @@ groups:
           description: >-
             Later changes from the same source are blocked until it is undone or confirmed. For
             the command that confirms it, run: pinnace status --admin {{ $labels.instance }}
+
+            See "An edit does not arrive" in docs/incidents.md.
 
       - alert: PinnaceConfigIncomplete
         expr: pinnace_alerts{kind="configIncomplete"} > 0
@@ -77,6 +83,8 @@ groups:
             Each file with an error keeps its last good content. For the command that lists the errors,
             run: pinnace status --admin {{ $labels.instance }}
 
+            See "An edit does not arrive" in docs/incidents.md.
+
       - alert: PinnaceCertificateExpiring
         expr: 0 < pinnace_certificate_not_after_seconds - time() < 7 * 86400
         for: 5m
@@ -96,6 +104,8 @@ groups:
             New connections fail. Replace its files; no restart is needed.
             To see how to renew one that Pinnace issued, run: pinnace certs renew --help
 
+            See "A certificate has expired" in docs/incidents.md.
+
       - alert: PinnaceStoreFailing
         expr: |
           pinnace_alerts{kind=~"notDurable|storeUnwritable|saveFailed|saveSlow|rolloutUnsaved"} > 0
@@ -106,6 +116,8 @@ groups:
           description: >-
             It keeps serving, but a restart may lose changes. Check the disk and its permissions.
             For the error, run: pinnace status --admin {{ $labels.instance }}
+
+            See "The disk is full" in docs/incidents.md.
 
       - alert: PinnaceStateLost
         expr: pinnace_alerts{kind=~"restoreFailed|rolloutLost"} > 0
@@ -196,6 +208,8 @@ groups:
             Peers get no configuration changes until `pinnace snapshots unpin`. For the snapshot,
             run: pinnace status --admin {{ $labels.instance }}
 
+            See "A release must be undone" in docs/incidents.md.
+
   - name: pinnace-health-checks
     rules:
       - alert: PinnaceFailingOpen
@@ -250,6 +264,8 @@ groups:
             `pinnace cluster remove`. Run: pinnace fleet --kubeconfig ~/.kube/config --state disconnected
             {{- end }}
 
+            For a site, see "A site is disconnected" in docs/incidents.md.
+
       - alert: PinnaceSiteError
         expr: max by (cluster, namespace, job, source) (pinnace_site_error) == 1
         for: 5m
@@ -259,6 +275,8 @@ groups:
           description: >-
             Its services may be out of date. With the receiver's --admin or --kubeconfig,
             run: pinnace fleet --state error
+
+            See "An edit does not arrive" in docs/incidents.md.
 
       - alert: PinnaceSiteTunnelDown
         expr: max by (cluster, namespace, job, source) (pinnace_site_tunnel_up) == 0
@@ -270,6 +288,8 @@ groups:
             Connections through it fail. With the receiver's --admin or --kubeconfig,
             run: pinnace fleet
 
+            See "A site is disconnected" in docs/incidents.md.
+
       - alert: PinnaceSiteCertificateExpiring
         expr: max by (cluster, namespace, job, source) (pinnace_site_certificate_expiring) == 1
         for: 5m
@@ -279,6 +299,8 @@ groups:
           description: >-
             The site needs a valid one to reconnect. With the receiver's --admin or --kubeconfig,
             run: pinnace fleet --search certificate
+
+            See "A certificate has expired" in docs/incidents.md.
 
       - alert: PinnaceFleetIncomplete
         expr: max by (cluster, namespace, job) (pinnace_fleet_incomplete) == 1
@@ -373,6 +395,8 @@ groups:
           description: >-
             The resources are served, but a restart may lose them. Check the disk. For the error,
             run: pinnace status --admin {{ $labels.instance }}
+
+            See "The disk is full" in docs/incidents.md.
 
       - alert: PinnaceSourceDenied
         expr: increase(pinnace_sources_denied_total[15m]) > 0

@@ -129,7 +129,7 @@ Deno.test("prometheus: the rules and the dashboard work on an edge and a receive
     // The alert of a site names no instance, so its command needs the operator's flags.
     for (const { annotations } of found.filter(({ labels }) => "instance" in labels)) {
       assert(!/<no value>|<error|\{\{/.test(Object.values(annotations).join()));
-      const words = /run: pinnace (.+)$/.exec(annotations.description!)![1]!.split(" ");
+      const words = /run: pinnace (.+)$/m.exec(annotations.description!)![1]!.split(" ");
       const { command, args } = processLaunch();
       const { stdout, stderr } = await new Deno.Command(command, {
         args: [...args, ...words],

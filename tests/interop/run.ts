@@ -91,6 +91,7 @@ const BACKGROUND = [
   "tcp_port",
   "file_mount",
   "guide",
+  "incidents",
   "kinds_everywhere",
   "sparse",
   "tour",

@@ -1,0 +1,349 @@
+/**
+ * Causes each incident of docs/incidents.md, checks the answers that the page quotes, and applies
+ * the remedy. A sidecar of istiod shows the recovery.
+ *
+ * @module
+ */
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { Consul } from "../lib/consul.ts";
+import { Envoy } from "../lib/envoy.ts";
+import { sendOne } from "../lib/load.ts";
+import { HttpUpstream } from "../lib/upstreams.ts";
+import { until } from "../lib/wait.ts";
+import { Machine, tokenIn } from "../recipes/machine.ts";
+import { Deployment, ORDERS, type Place } from "./deployment.ts";
+import { Incident } from "./page.ts";
+
+/** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
+const SIDECAR = {
+  id: "sidecar~10.9.9.9~web-1.web~web.svc.cluster.local",
+  metadata: { NAMESPACE: "web", ISTIO_VERSION: "1.31.0", INTERCEPTION_MODE: "NONE" },
+};
+
+const HOST = "orders.shop.svc.cluster.local";
+
+/** The page asks for this flag without systemd. Only commands that change something need it here. */
+const CONFIG = "--config pinnace.yaml";
+
+/** Only replicas give this answer. `requests/pings.ts` causes it in a cluster. */
+const ANSWERS_OF_REPLICAS = ["DNS capture is off"];
+
+const incidents = await Incident.readAll();
+const request = incidents.get("A request gets 503")!;
+const name = incidents.get("A name does not resolve")!;
+const edit = incidents.get("An edit does not arrive")!;
+const vanished = incidents.get("A service has vanished")!;
+const disconnected = incidents.get("A site is disconnected")!;
+const certificate = incidents.get("A certificate has expired")!;
+const disk = incidents.get("The disk is full")!;
+const release = incidents.get("A release must be undone")!;
+const registry = incidents.get("A registry's service is missing")!;
+const start = incidents.get("Pinnace does not start")!;
+
+await using machine = await Machine.create();
+await using stack = new AsyncDisposableStack();
+const deployment = await Deployment.prepare(machine);
+await machine.run("mkdir -p fra/data && mount -t tmpfs -o size=2m tmpfs fra/data");
+stack.defer(async () => void await machine.run("umount --lazy fra/data"));
+await deployment.start("fra");
+const istiod = stack.use(await machine.startIstiod());
+stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
+
+/** Repeats the first command of an incident until it gives these answers. */
+function ask(incident: Incident, place: Place, ...answers: string[]): Promise<string> {
+  return askWith(incident.commands[0]!, incident, place, ...answers);
+}
+
+function askWith(
+  command: string,
+  incident: Incident,
+  place: Place,
+  ...answers: string[]
+): Promise<string> {
+  return deployment.repeat(place, command, (output) => incident.assertAnswers(output, answers));
+}
+
+function call(host: string): Promise<string> {
+  return sendOne({ url: "http://127.0.0.1:80/", host });
+}
+
+async function reaches(backend: string, host = HOST): Promise<void> {
+  await until(`${backend} answers for ${host}`, async () => await call(host) === backend);
+}
+
+async function fails(reason: string, host = HOST): Promise<void> {
+  await until(`${host} fails`, () => assertRejects(() => call(host), Error, reason));
+}
+
+function backend(name: string, hostname: string): HttpUpstream {
+  return stack.use(new HttpUpstream({ name, hostname, port: 8080 }));
+}
+
+async function requestGets503(): Promise<void> {
+  await fails("503");
+  await ask(request, "receiver", "the backend is dead");
+  // This network namespace has no route to the address.
+  await deployment.setServices({ ...ORDERS, tunnel: false, endpoints: ["198.51.100.7"] });
+  await ask(request, "receiver", "there is no route to it");
+  await deployment.setServices({ ...ORDERS, tunnel: false });
+  await ask(request, "receiver", "refuses this port");
+
+  const blue = backend("blue", "192.0.2.10");
+  await deployment.setServices(ORDERS);
+  await ask(request, "receiver", "passed");
+  await reaches("blue");
+  const before = blue.requests;
+  await deployment.repeat("receiver", request.commands[1]!, (out) => assertMatch(out, /HTTP 200/));
+  assertEquals(blue.requests > before, true);
+}
+
+async function nameDoesNotResolve(): Promise<void> {
+  await deployment.setServices({ ...ORDERS, name: "order" });
+  const output = await ask(name, "receiver", "knows of no site or file that declares it");
+  assertStringIncludes(output, "did you mean order.shop.svc.cluster.local?");
+
+  await deployment.setServices({ ...ORDERS, exportTo: ["."] });
+  const answers = ["sidecars see it only in these namespaces", "cannot read the settings"];
+  await ask(name, "receiver", ...answers);
+  await fails("");
+  await deployment.setServices({ ...ORDERS, exportTo: [".", "web"] });
+  await reaches("blue");
+}
+
+async function hostLacksGrant(): Promise<void> {
+  const host = "pay.example.org";
+  await deployment.setServices(ORDERS, { ...ORDERS, name: "pay", hosts: [host] });
+  await ask(edit, "fra", "BLOCKED", "rejected", "SINKS", "behind");
+  assertStringIncludes(await deployment.run("receiver", edit.inline("pinnace fleet fra")), host);
+  await askWith(
+    request.commands[0]!.replace("orders", "pay"),
+    request,
+    "receiver",
+    "failed at delivery",
+  );
+  const ping = name.commands[0]!.replace(HOST, host);
+  const output = await askWith(ping, name, "receiver", "needs a grant");
+  await deployment.run("receiver", /`(pinnace grant .*)`/.exec(output)![1]!);
+  await reaches("blue", host);
+}
+
+async function serviceVanishes(): Promise<void> {
+  await deployment.setServices(ORDERS);
+  await fails("", "pay.example.org");
+  const output = await ask(vanished, "fra", "(by pinnace.yaml)");
+  const [removal, before] = output.split("\n");
+  assertMatch(removal!, /^\w{16} {2}\S+Z {2}1 resource {2}published {2}removed shop\/pay \(by /);
+  const list = `${vanished.commands[0]} ${CONFIG}`;
+  await askWith(list, vanished, "receiver", "(by spiffe://pinnace.local/edge/fra)");
+  const diff = vanished.inline("pinnace snapshots diff ID").replace("ID", before!.slice(0, 8));
+  await deployment.repeat("fra", diff, (out) => assertMatch(out, /^- ServiceEntry shop\/pay /m));
+
+  await deployment.setServices(ORDERS, { ...ORDERS, name: "pay", hosts: ["pay.example.org"] });
+  await reaches("blue", "pay.example.org");
+}
+
+async function fileIsInvalid(): Promise<void> {
+  await deployment.setServices({ ...ORDERS, prots: [] });
+  await ask(edit, "fra", "FINDINGS", "error");
+  await reaches("blue", "pay.example.org");
+  await deployment.setServices(ORDERS);
+  await fails("", "pay.example.org");
+}
+
+async function removalIsHeld(): Promise<void> {
+  const many = Array.from(
+    { length: 30 },
+    (_, at) => ({ ...ORDERS, name: `s${at}`, tunnel: false }),
+  );
+  const host = "s0.shop.svc.cluster.local";
+  await deployment.setServices(ORDERS, ...many);
+  await reaches("blue", host);
+  await deployment.setServices(ORDERS);
+  const atSite = await ask(edit, "fra", "alert: held");
+  await deployment.run("fra", /pinnace snapshots confirm .*/.exec(atSite)![0]);
+  const atReceiver = await deployment.repeat("fra", edit.commands[0]!, (output) => {
+    assertMatch(output, /receiver +held/);
+    edit.assertAnswers(output, ["BLOCKED", "held"]);
+  });
+  await reaches("blue", host);
+  const [confirm] = /pinnace snapshots confirm \w+/.exec(atReceiver)!;
+  await deployment.run("receiver", `${confirm} ${CONFIG}`);
+  await fails("", host);
+}
+
+async function registryLacksService(): Promise<void> {
+  await using consul = await Consul.start();
+  const stock = { service: "stock", id: "stock-1", address: "192.0.2.10", port: 8080 };
+  const host = "stock.service.consul";
+  await consul.register(stock);
+  const entry = `{ consul: "http://127.0.0.1:1", services: [stok], port: 80, grace: 1s }`;
+  await deployment.addSetting(`include: [${entry}]`);
+  await ask(registry, "fra", "FAILED");
+  await machine.edit("fra/pinnace.yaml", /http:\/\/127\.0\.0\.1:1/, consul.url);
+  assertEquals((await ask(registry, "fra", "passed")).includes(host), false);
+  await machine.edit("fra/pinnace.yaml", /\[stok\]/, "[stock]");
+  assertStringIncludes(await ask(registry, "fra", "passed"), host);
+  await reaches("blue", host);
+
+  await consul.register({ ...stock, status: "critical" });
+  await fails("503", host);
+  const ping = request.commands[0]!.replace("orders", host);
+  await askWith(ping, request, "receiver", "no endpoint is served");
+  await consul.deregister(stock);
+  await deployment.repeat("fra", vanished.commands[0]!, (output) => {
+    vanished.assertAnswers(/removed shop\/stock.*/.exec(output)![0], ["(by consul://…)"]);
+  });
+  await consul.register(stock);
+  await reaches("blue", host);
+  await machine.edit("fra/pinnace.yaml", /^include:.*/m, "include: []");
+  await fails("", host);
+}
+
+async function diskFails(): Promise<void> {
+  await deployment.repeat(
+    "fra",
+    `cat /dev/zero >> data/ballast || ${disk.commands[0]}`,
+    (output) => {
+      const [alert] = /^alert: .*/m.exec(output)!;
+      disk.assertAnswers(alert, ["alert: storeUnwritable", "No space left on device"]);
+    },
+  );
+  await deployment.setServices(ORDERS, { ...ORDERS, name: "cart" });
+  await reaches("blue", "cart.shop.svc.cluster.local");
+  await machine.run("rm fra/data/ballast");
+  await machine.run("mount --bind fra/data fra/data && mount -o remount,bind,ro fra/data");
+  await deployment.setServices(ORDERS);
+  await ask(disk, "fra", "Read-only file system");
+  await machine.run("umount fra/data");
+  await deployment.repeat("fra", disk.commands[0]!, (output) => {
+    assertMatch(output, /, saved: 1 service;/);
+    assertEquals(output.includes("alert:"), false, output);
+  });
+}
+
+async function startFails(): Promise<void> {
+  await askWith(`pinnace ${CONFIG}`, start, "fra", "is in use by process");
+  await machine.folder.write("other.yaml", "services: [\n");
+  await askWith("pinnace --config ../other.yaml", start, "fra", "nothing to serve");
+  await machine.folder.write("other.yaml", "services: []\n");
+  await askWith("pinnace --config ../other.yaml", start, "fra", "the port is already in use");
+  await machine.edit("other.yaml", /^/, "admin: 127.0.0.1:15214\n");
+  await using _other = await machine.serve("pinnace --config other.yaml");
+}
+
+/** Leaves the receiver and the edge stopped. */
+async function receiverIsUnreachable(): Promise<void> {
+  const check = disconnected.commands[1]!;
+  await deployment.stop("receiver");
+  await ask(edit, "fra", "SINKS", "waiting");
+  await deployment.stop("fra");
+  await askWith(check, disconnected, "fra", "failed at TCP");
+  await machine.edit("fra/pinnace.yaml", /address: receiver\./, "address: reciever.");
+  await askWith(check, disconnected, "fra", "failed at DNS");
+  await machine.edit("fra/pinnace.yaml", /address: reciever\./, "address: receiver.");
+}
+
+/** Replaces a certificate with one that expired four days ago. A running server would ignore it. */
+async function expire(folder: string, flags = ""): Promise<void> {
+  await machine.run(`faketime -f -5d pinnace certs renew ${folder} --days 1 ${flags}`);
+}
+
+/** Starts the receiver. */
+async function receiverCertificateExpires(): Promise<void> {
+  await expire("receiver/tls");
+  await deployment.start("receiver");
+  const output = await ask(certificate, "fra", "the server's certificate expired");
+  disconnected.assertAnswers(output, ["failed at TLS"]);
+  await machine.run(certificate.commands[1]!);
+  await askWith(disconnected.commands[1]!, disconnected, "fra", "passed");
+}
+
+async function edgeIsStopped(): Promise<void> {
+  assertMatch(await deployment.run("receiver", disconnected.commands[0]!), /^fra .* disconnected/m);
+  await ask(request, "receiver", "is disconnected");
+
+  await deployment.stop("receiver");
+  await machine.run("rm -r receiver/data/snapshots receiver/data/received");
+  const expect = '  expect: ["spiffe://pinnace.local/edge/fra"]\n  warmup: unlimited';
+  await machine.edit("receiver/pinnace.yaml", /^receive:.*/m, `$&\n${expect}`);
+  await deployment.start("receiver");
+  await askWith(`${edit.commands[0]} ${CONFIG}`, edit, "receiver", "not serving");
+}
+
+/** Starts the edge. */
+async function invitedCertificateExpires(): Promise<void> {
+  const enrolmentCa = "receiver/data/sites/enrolment-ca.pem";
+  await expire("fra/tls", `--ca ${enrolmentCa} --ca-key ${enrolmentCa}`);
+  await ask(certificate, "fra", "a running edge renews it");
+  await deployment.start("fra");
+  await ask(request, "receiver", "passed");
+  await reaches("blue");
+}
+
+async function copiedCertificateExpires(): Promise<void> {
+  const check = `cd ams\n${certificate.commands[0]}`;
+  await machine.run("pinnace init edge ams --receiver receiver.example.org");
+  await expire("ams/tls");
+  certificate.assertAnswers((await machine.attempt(check)).output, ["copy it back"]);
+  const renew = certificate.inline("pinnace certs renew tls.crt");
+  await machine.run(`cp ams/tls/tls.crt .\n${renew}\nmv tls.crt ams/tls/\n${check}`);
+}
+
+async function siteIsRevoked(): Promise<void> {
+  const [, check, invite, join] = disconnected.commands;
+  await deployment.run("receiver", `pinnace revoke fra --remove --wait ${CONFIG}`);
+  await fails("");
+  const fleet = vanished.inline("pinnace fleet fra");
+  assertMatch(await deployment.run("receiver", fleet), /^State: +revoked/m);
+  await askWith(check!, disconnected, "fra", "your certificate is revoked");
+  const token = tokenIn(await deployment.run("receiver", `${invite} ${CONFIG}`));
+  await machine.run(join!.replace("TOKEN", token));
+  await reaches("blue");
+}
+
+async function releaseIsUndone(): Promise<void> {
+  const [list, pin, unpin, wait] = release.commands;
+  backend("green", "192.0.2.11");
+  await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.11"] });
+  await reaches("green");
+  const [changed, before] = (await deployment.run("fra", list!)).split("\n");
+  assertStringIncludes(changed!, `${release.inline("changed")} shop/orders`);
+  await deployment.run("fra", `${pin!.replace("ID", before!.slice(0, 8))} ${CONFIG}`);
+  await reaches("blue");
+  await ask(edit, "fra", "alert: pinned");
+
+  backend("mended", "192.0.2.12");
+  await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.12"] });
+  await deployment.run("fra", `${unpin} ${CONFIG}\n${wait}`);
+  await reaches("mended");
+}
+
+async function routeIsStaged(): Promise<void> {
+  const endpoints = [
+    { address: "192.0.2.12", labels: { version: "v1" } },
+    { address: "192.0.2.11", labels: { version: "v2" } },
+  ];
+  await deployment.setServices({ ...ORDERS, endpoints, split: { v1: 0, v2: 100 } });
+  await ask(edit, "fra", "BLOCKED", "staged");
+  await reaches("green");
+}
+
+await requestGets503();
+await nameDoesNotResolve();
+await hostLacksGrant();
+await serviceVanishes();
+await fileIsInvalid();
+await registryLacksService();
+await diskFails();
+await startFails();
+await removalIsHeld();
+await receiverIsUnreachable();
+await receiverCertificateExpires();
+await edgeIsStopped();
+await invitedCertificateExpires();
+await copiedCertificateExpires();
+await siteIsRevoked();
+await releaseIsUndone();
+await routeIsStaged();
+
+assertEquals([...incidents.values()].flatMap(({ unseen }) => unseen), ANSWERS_OF_REPLICAS);
