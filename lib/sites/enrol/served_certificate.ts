@@ -1,17 +1,22 @@
 /** Predicts which sites will refuse the receiver's certificate when they next connect. */
 import type { EnrolledSite } from "../fleet/fleet.ts";
+import { EXPIRED_RECEIVER, UNTRUSTED_RECEIVER } from "../fleet/untrusted_receiver.ts";
+import { parseCertificate } from "../../core/net/tls/x509/certificate.ts";
 import { trustStore, verifyChain } from "../../core/net/tls/x509/verify_chain.ts";
 import type { Profile } from "./profile.ts";
 import { sha256, type SiteRecord } from "./record.ts";
 
 export class ServedCertificate {
+  /** If set, no CA verifies the certificate, and the remedy is to renew it. */
+  readonly hasExpired: boolean;
   readonly #cas: string;
   /** Computed once, because every site is compared with it each second. */
   readonly #digest: string;
   /** The CAs, as PEM, that do not verify the certificate. Most sites share theirs. */
   readonly #distrusting: ReadonlySet<string>;
 
-  private constructor(cas: string, distrusting: ReadonlySet<string>) {
+  private constructor(cas: string, distrusting: ReadonlySet<string>, hasExpired: boolean) {
+    this.hasExpired = hasExpired;
     this.#cas = cas;
     this.#digest = sha256(cas);
     this.#distrusting = distrusting;
@@ -32,7 +37,7 @@ export class ServedCertificate {
       const fault = await verifyChain(trustStore(chain), { ca, role: "server", now });
       if (fault !== undefined) distrusting.add(ca);
     }
-    return new ServedCertificate(cas, distrusting);
+    return new ServedCertificate(cas, distrusting, endOf(chain) < now);
   }
 
   /** False for a site whose CAs are unknown, such as one that has not started since it joined. */
@@ -44,8 +49,14 @@ export class ServedCertificate {
 
   /** Returns the records for the fleet, with the verdict of each. */
   assess(records: readonly SiteRecord[]): EnrolledSite[] {
-    return records.map((one) =>
-      this.isUntrustedBy(one) ? { ...one, distrustsReceiver: true } : one
-    );
+    const receiverProblem = this.hasExpired ? EXPIRED_RECEIVER : UNTRUSTED_RECEIVER;
+    return records.map((one) => this.isUntrustedBy(one) ? { ...one, receiverProblem } : one);
   }
+}
+
+/** Returns when the first certificate of a chain expires, or infinity if it cannot be read. */
+function endOf(chain: string): number {
+  const [der] = trustStore(chain);
+  const leaf = der && parseCertificate(der);
+  return typeof leaf === "object" ? leaf.validity.notAfter.getTime() : Infinity;
 }

@@ -20,7 +20,6 @@ import { SharedHostIndex } from "./shared_hosts.ts";
 import { sourcesUnder } from "./dns_names.ts";
 import { refusalProblems } from "./refusals.ts";
 import { reportedAndObserved, withOwnRemedies } from "./remedies.ts";
-import { UNTRUSTED_RECEIVER } from "./untrusted_receiver.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
 export interface EnrolledSite {
@@ -29,8 +28,8 @@ export interface EnrolledSite {
   readonly invitation?: { readonly expires: number; readonly grants?: ListedGrants } | undefined;
   readonly credential?: { readonly issued: number; readonly expires: number } | undefined;
   readonly revoked?: { readonly at: number; readonly isUnknown?: boolean | undefined } | undefined;
-  /** Set if no CA that the site has confirmed verifies the receiver's certificate. */
-  readonly distrustsReceiver?: boolean;
+  /** Set if the site would refuse the receiver's certificate at its next connection. */
+  readonly receiverProblem?: SiteProblem;
 }
 
 /**
@@ -137,7 +136,7 @@ function assess(
   const expires = presented && (contact.report?.certificateExpires ?? presented);
   const lifetime = credential && credential.expires - credential.issued;
   const problems = errorsFirst([
-    ...record?.distrustsReceiver ? [UNTRUSTED_RECEIVER] : [],
+    ...record?.receiverProblem ? [record.receiverProblem] : [],
     ...refusalProblems(contact),
     ...withdrawals,
     ...reportedAndObserved(contact),

@@ -7,6 +7,8 @@ const MAX_NAMES = 5;
 const REMEDY = "serve a valid certificate from the earlier CA, with both CAs in ca.crt, until " +
   "`pinnace sites list` shows that all sites have confirmed them";
 
+const RENEWAL = "renew it with `pinnace certs renew`, and do not restart the receiver before that";
+
 export const UNTRUSTED_RECEIVER: SiteProblem = {
   kind: "alert",
   severity: "error",
@@ -15,9 +17,18 @@ export const UNTRUSTED_RECEIVER: SiteProblem = {
   remedy: REMEDY,
 };
 
+export const EXPIRED_RECEIVER: SiteProblem = {
+  kind: "alert",
+  severity: "error",
+  message: "the receiver's certificate has expired, so the site cannot connect again",
+  remedy: RENEWAL,
+};
+
 /** Returns the message of the alert. */
-export function describeDistrust(names: readonly string[]): string {
+export function describeDistrust(names: readonly string[], hasExpired: boolean): string {
   const sites = listFirst(names, MAX_NAMES);
-  return `these sites cannot connect again, because no CA that they have confirmed verifies ` +
-    `the receiver's certificate: ${sites}; ${REMEDY}`;
+  const cause = hasExpired
+    ? `the receiver's certificate has expired: ${sites}; ${RENEWAL}`
+    : `no CA that they have confirmed verifies the receiver's certificate: ${sites}; ${REMEDY}`;
+  return `these sites cannot connect again, because ${cause}`;
 }

@@ -5,7 +5,10 @@ import { confirm } from "../../../lib/sites/enrol/confirmed_cas.ts";
 import { sha256, type SiteRecord } from "../../../lib/sites/enrol/record.ts";
 import { ServedCertificate } from "../../../lib/sites/enrol/served_certificate.ts";
 import { buildFleet } from "../../../lib/sites/fleet/fleet.ts";
-import { UNTRUSTED_RECEIVER } from "../../../lib/sites/fleet/untrusted_receiver.ts";
+import {
+  EXPIRED_RECEIVER,
+  UNTRUSTED_RECEIVER,
+} from "../../../lib/sites/fleet/untrusted_receiver.ts";
 import type { Settings } from "../../../lib/base/model/settings.ts";
 import { Authority, DAY, LONG_AGO, stamp, TempFolder } from "../../core/net/tls/certificates.ts";
 
@@ -94,4 +97,8 @@ Deno.test("served certificate: the fleet and the alert follow the receiver's fil
   assertEquals<unknown>(await serve("damaged", next.cert, 3), warned);
   assertMatch(trust.alerts(records, 4)[0]!.message, /certificate: fra; serve/);
   assertEquals<unknown>(await serve(fromOld, both, 5), quiet);
+
+  const expired = await old.issue({ from: LONG_AGO, to: stamp(-DAY) });
+  assertEquals((await serve(expired.cert, both, 6)).problems, [EXPIRED_RECEIVER]);
+  assertMatch(trust.alerts(records, 7)[0]!.message, /has expired: fra; renew it/);
 });

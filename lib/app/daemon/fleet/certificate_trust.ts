@@ -28,7 +28,8 @@ export class CertificateTrust {
     const affected = records.filter((record) => this.#served?.isUntrustedBy(record));
     this.#since = affected.length === 0 ? undefined : this.#since ?? now;
     if (this.#since === undefined) return [];
-    const message = describeDistrust(affected.map(({ source }) => shortName(source)).sort());
+    const names = affected.map(({ source }) => shortName(source)).sort();
+    const message = describeDistrust(names, this.#served!.hasExpired);
     return [{ kind: "certificateUntrusted", since: this.#since, message }];
   }
 }
