@@ -58,5 +58,5 @@ export class ServedCertificate {
 function endOf(chain: string): number {
   const [der] = trustStore(chain);
   const leaf = der && parseCertificate(der);
-  return typeof leaf === "object" ? leaf.validity.notAfter.getTime() : Infinity;
+  return typeof leaf === "object" ? Number(leaf.fields.validity.notAfter.getTime()) : Infinity;
 }
