@@ -130,7 +130,7 @@ receive:
   from:                          # default: every source, every namespace
     - "spiffe://example.org/edge/*"
     - { source: edge-lab, namespaces: [lab, "test-*"], kinds: [ServiceEntry] }
-    - source: edge-shop          # grants; see docs/security.md
+    - source: edge-shop          # grants; see docs/reference/grants.md
       exceptNamespaces: [istio-system, "kube-*"]
       confined: true             # like an invited site: only default hosts, and what follows
       hosts: ["*.shop.example.org"]
