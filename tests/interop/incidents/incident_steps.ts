@@ -34,6 +34,7 @@ const name = incidents.get("A name does not resolve")!;
 const edit = incidents.get("An edit does not arrive")!;
 const vanished = incidents.get("A service has vanished")!;
 const disconnected = incidents.get("A site is disconnected")!;
+const down = incidents.get("The receiver is down")!;
 const certificate = incidents.get("A certificate has expired")!;
 const disk = incidents.get("The disk is full")!;
 const release = incidents.get("A release must be undone")!;
@@ -46,6 +47,7 @@ const deployment = await Deployment.prepare(machine);
 await machine.run("mkdir -p fra/data && mount -t tmpfs -o size=2m tmpfs fra/data");
 stack.defer(async () => void await machine.run("umount --lazy fra/data"));
 await deployment.start("fra");
+await ask(request, "receiver", "no sink or connected client gets it");
 const istiod = stack.use(await machine.startIstiod());
 stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
 
@@ -235,6 +237,7 @@ async function startFails(): Promise<void> {
 async function receiverIsUnreachable(): Promise<void> {
   const check = disconnected.commands[1]!;
   await deployment.stop("receiver");
+  await askWith(`${down.commands[0]} ${CONFIG}`, down, "receiver", "cannot reach Pinnace");
   await ask(edit, "fra", "SINKS", "waiting");
   await deployment.stop("fra");
   await askWith(check, disconnected, "fra", "failed at TCP");
@@ -261,13 +264,17 @@ async function receiverCertificateExpires(): Promise<void> {
 async function edgeIsStopped(): Promise<void> {
   assertMatch(await deployment.run("receiver", disconnected.commands[0]!), /^fra .* disconnected/m);
   await ask(request, "receiver", "is disconnected");
+  const forget = disconnected.inline("pinnace sources forget fra");
+  await deployment.run("receiver", `${forget} ${CONFIG}`);
+  await fails("502");
 
   await deployment.stop("receiver");
   await machine.run("rm -r receiver/data/snapshots receiver/data/received");
   const expect = '  expect: ["spiffe://pinnace.local/edge/fra"]\n  warmup: unlimited';
   await machine.edit("receiver/pinnace.yaml", /^receive:.*/m, `$&\n${expect}`);
   await deployment.start("receiver");
-  await askWith(`${edit.commands[0]} ${CONFIG}`, edit, "receiver", "not serving");
+  const output = await askWith(`${edit.commands[0]} ${CONFIG}`, edit, "receiver", "not serving");
+  down.assertAnswers(output, ["not serving"]);
 }
 
 /** Starts the edge. */
@@ -308,7 +315,17 @@ async function releaseIsUndone(): Promise<void> {
   await reaches("green");
   const [changed, before] = (await deployment.run("fra", list!)).split("\n");
   assertStringIncludes(changed!, `${release.inline("changed")} shop/orders`);
-  await deployment.run("fra", `${pin!.replace("ID", before!.slice(0, 8))} ${CONFIG}`);
+  const id = before!.slice(0, 8);
+  const diff = release.inline("pinnace snapshots diff ID").replace("ID", id);
+  await deployment.repeat("fra", diff, (out) => assertMatch(out, /192\.0\.2\.11/));
+
+  const [, atReceiver] = (await deployment.run("receiver", `${list} ${CONFIG}`)).split("\n");
+  await deployment.run("receiver", `${pin!.replace("ID", atReceiver!.slice(0, 8))} ${CONFIG}`);
+  await reaches("blue");
+  await deployment.run("receiver", `${unpin} ${CONFIG}`);
+  await reaches("green");
+
+  await deployment.run("fra", `${pin!.replace("ID", id)} ${CONFIG}`);
   await reaches("blue");
   await ask(edit, "fra", "alert: pinned");
 

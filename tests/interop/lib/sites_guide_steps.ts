@@ -21,10 +21,18 @@ import { tinyproxy } from "./tinyproxy.ts";
 import { HttpUpstream } from "./upstreams.ts";
 import { until } from "./wait.ts";
 
-/** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
+/**
+ * istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. It needs a label,
+ * as every injected pod has, or istiod ignores failover priorities for it.
+ */
 const SIDECAR = {
   id: "sidecar~10.9.9.9~web-1.shop~shop.svc.cluster.local",
-  metadata: { NAMESPACE: "shop", ISTIO_VERSION: "1.31.0", INTERCEPTION_MODE: "NONE" },
+  metadata: {
+    LABELS: { app: "web" },
+    NAMESPACE: "shop",
+    ISTIO_VERSION: "1.31.0",
+    INTERCEPTION_MODE: "NONE",
+  },
 };
 
 const RECEIVER = "receiver/pinnace.yaml";
@@ -150,6 +158,16 @@ async function connectThroughProxy(): Promise<void> {
   await stop(edge);
 }
 
+/** Leaves `lis` as the preferred site. */
+async function preferOneSite(): Promise<void> {
+  for (const site of ["ams", "lis"]) {
+    const located = `endpoints: [{ address: $1, locality: eu/${site} }]`;
+    const keys = `${located}\n    failover: [eu/lis, eu/ams]`;
+    await machine.edit(`${site}/pinnace.yaml`, /endpoints: \[(192\.0\.2\.3\d)\]/, keys);
+  }
+  await assertAnswers(POS, "lis");
+}
+
 async function serveOneName(): Promise<void> {
   const { sh: [grants, fleet], yaml: [, services] } = await task(
     "sites.md",
@@ -162,6 +180,7 @@ async function serveOneName(): Promise<void> {
   await assertAnswers(POS, "ams");
   await addServices("lis", services!.replace("192.0.2.30", "192.0.2.31"));
   await assertAnswers(POS, "ams lis");
+  await preferOneSite();
   await atLis.end();
   // Three checks must fail, which takes long at the default interval.
   await machine.edit("lis/pinnace.yaml", /tcp: true/, "tcp: true, interval: 1s");

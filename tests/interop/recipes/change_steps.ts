@@ -93,6 +93,15 @@ async function addServiceThroughCopy(): Promise<void> {
   await assertAnswers(BILLING, "12");
 }
 
+async function limitNamespaces(): Promise<void> {
+  const [services] = await change("Offer a service to only some namespaces", "yaml");
+  await using _first = backend(10);
+  await save(services!.replace('".", ', ""));
+  await assertGone(ORDERS);
+  await save(services!);
+  await assertAnswers(ORDERS, "10");
+}
+
 async function drainAndRemove(): Promise<void> {
   const title = "Take a backend out for maintenance";
   const [services] = await change(title, "yaml");
@@ -132,6 +141,11 @@ async function checkHealth(): Promise<void> {
   await assertAnswers(ORDERS, "10");
   assertMatch(await machine.run(status!), /^HEALTH\b.*192\.0\.2\.11.*500/ms);
   isHealthy = true;
+  await assertAnswers(ORDERS, "10 11");
+
+  isHealthy = false;
+  await assertAnswers(ORDERS, "10");
+  await save(services!.replace(/healthCheck: .*/, "healthCheck: false"));
   await assertAnswers(ORDERS, "10 11");
 }
 
@@ -193,6 +207,7 @@ await addServiceThroughCopy();
 await drainAndRemove();
 await checkHealth();
 await failOver();
+await limitNamespaces();
 await useSeveralFiles();
 await sendToOneCluster();
 await followRegistries();
