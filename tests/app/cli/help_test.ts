@@ -102,6 +102,7 @@ const OTHER_COMMAND =
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
   "docs/install.md": ["--prefix", "--set"],
+  "docs/recipes.md": ["--export", "--inventory", "--list"],
   "docs/reference/installation.md": [
     "--no-healthcheck",
     "--platform",

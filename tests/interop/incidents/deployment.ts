@@ -51,6 +51,10 @@ export class Deployment {
     assertEquals((await server.end()).code, 0);
   }
 
+  log(place: Place): string {
+    return this.#servers.get(place)!.text.join("\n");
+  }
+
   /** Runs a command that must succeed. */
   run(place: Place, command: string): Promise<string> {
     return this.machine.run(`cd ${place}\n${command}`);

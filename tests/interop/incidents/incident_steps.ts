@@ -36,6 +36,8 @@ const vanished = incidents.get("A service has vanished")!;
 const disconnected = incidents.get("A site is disconnected")!;
 const down = incidents.get("The receiver is down")!;
 const certificate = incidents.get("A certificate has expired")!;
+const tunnel = incidents.get("Connections through the tunnel break")!;
+const churn = incidents.get("Endpoints keep changing")!;
 const disk = incidents.get("The disk is full")!;
 const release = incidents.get("A release must be undone")!;
 const registry = incidents.get("A registry's service is missing")!;
@@ -201,6 +203,45 @@ async function registryLacksService(): Promise<void> {
   await fails("", host);
 }
 
+/** Closing a socket that has unread data resets the connection. */
+async function resetEachRequest(listener: Deno.Listener): Promise<void> {
+  for await (const connection of listener) {
+    await connection.read(new Uint8Array(1));
+    connection.close();
+  }
+}
+
+async function connectionsEnd(): Promise<void> {
+  const logs = (answer: string, cause: () => Promise<unknown>) =>
+    until(`the edge logs ${answer}`, async () => {
+      await cause();
+      tunnel.assertAnswers(deployment.log("fra"), [answer]);
+      return true;
+    }, { every: 500 });
+  await deployment.addSetting(tunnel.inline("log: { connections: true }"));
+  const listener = Deno.listen({ hostname: "192.0.2.13", port: 8080 });
+  const resetting = resetEachRequest(listener);
+  await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.13"] });
+  await logs("outcome=reset", () => fails("503"));
+  listener.close();
+  await resetting;
+  await logs("outcome=failed", () => fails("503"));
+
+  const closing = { headers: { connection: "close", "x-who": "closing" } };
+  await using _closing = Deno.serve(listener.addr, () => new Response("", closing));
+  await logs("outcome=closed", () => reaches("closing"));
+}
+
+async function endpointsChange(): Promise<void> {
+  const endpoints = ["192.0.2.10", "192.0.2.13"];
+  const healthCheck = { tcp: true, interval: "1s" };
+  await deployment.setServices({ ...ORDERS, endpoints, healthCheck });
+  const output = await ask(churn, "fra", "HEALTH", "CHANGES");
+  assertMatch(output, /^CHANGES\n.*\n(.*\n)*?.* pinnace\.yaml$/m);
+  await deployment.setServices(ORDERS);
+  await reaches("blue");
+}
+
 async function diskFails(): Promise<void> {
   await deployment.repeat(
     "fra",
@@ -258,6 +299,15 @@ async function receiverCertificateExpires(): Promise<void> {
   const output = await ask(certificate, "fra", "the server's certificate expired");
   disconnected.assertAnswers(output, ["failed at TLS"]);
   await machine.run(certificate.commands[1]!);
+  await askWith(disconnected.commands[1]!, disconnected, "fra", "passed");
+}
+
+async function receiverHasForeignCertificate(): Promise<void> {
+  await machine.run("cp -r receiver/tls original && pinnace certs ca other-ca");
+  await machine.run("pinnace certs issue foreign receiver.example.org --server --ca other-ca");
+  await machine.run("cp foreign/tls.* receiver/tls/");
+  await ask(certificate, "fra", "signed by a CA that is not in");
+  await machine.run("cp original/tls.* receiver/tls/");
   await askWith(disconnected.commands[1]!, disconnected, "fra", "passed");
 }
 
@@ -351,11 +401,14 @@ await hostLacksGrant();
 await serviceVanishes();
 await fileIsInvalid();
 await registryLacksService();
+await connectionsEnd();
+await endpointsChange();
 await diskFails();
 await startFails();
 await removalIsHeld();
 await receiverIsUnreachable();
 await receiverCertificateExpires();
+await receiverHasForeignCertificate();
 await edgeIsStopped();
 await invitedCertificateExpires();
 await copiedCertificateExpires();

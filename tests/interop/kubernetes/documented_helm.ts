@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertNotEquals, assertNotMatch } from "@std/assert";
 import { dump, load } from "js-yaml";
 import { dirname } from "node:path";
 import { isMapping } from "../../../lib/base/util/is_mapping.ts";
@@ -49,21 +49,46 @@ export async function followHelmManual(kube: Kube): Promise<void> {
   await run(apply);
   assertEquals(await run("helm get manifest pinnace --namespace pinnace"), before);
   assertEquals(await read(), { ...values, replicas: 3 });
-  await renewCertificate(kube, folder);
+
+  const shell = await workstation(kube, folder);
+  await renewCertificate(shell, folder);
+  await grantAndRevoke(shell);
 }
 
-/** Follows docs/security.md in the folder in which `init cluster` has run. */
-async function renewCertificate(kube: Kube, folder: TempFolder): Promise<void> {
-  const [, commands] = blocks(await section("security.md", "Renew certificates"), "sh");
+type Shell = (lines: string) => Promise<string>;
+
+/** Returns a shell in the folder in which `init cluster` has run. */
+async function workstation(kube: Kube, folder: TempFolder): Promise<Shell> {
   const PATH = `${dirname(binary("kubectl"))}:${await installPinnace(folder.at("bin"))}`;
   const variables = [`PATH=${PATH}`, `KUBECONFIG=${kube.kubeconfig}`];
-  const run = (lines: string) => step(folder.path, "env", [...variables, "sh", "-ec", lines]);
+  return (lines) => step(folder.path, "env", [...variables, "sh", "-ec", lines]);
+}
+
+async function securityCommands(title: string): Promise<string[]> {
+  return blocks(await section("security.md", title), "sh");
+}
+
+async function renewCertificate(run: Shell, folder: TempFolder): Promise<void> {
+  const [, commands] = await securityCommands("Renew certificates");
   const read = () => Deno.readTextFile(folder.at("receiver-tls/tls.crt"));
   const before = await read();
   await run(commands!);
   const secret = JSON.parse(await run("kubectl -n pinnace get secret receiver-tls -o json"));
   assertNotEquals(await read(), before);
   assertEquals(atob(secret.data["tls.crt"]), await read());
+}
+
+async function grantAndRevoke(run: Shell): Promise<void> {
+  const [grant, narrow, replace] = await securityCommands("Let a site declare more");
+  const [revoke] = await securityCommands("Cut off a stolen edge");
+  const context = (await run("kubectl config current-context")).trim();
+  await run("pinnace invite fra --namespace till");
+  await run(grant!);
+  assertMatch(await run(narrow!), /orders\.example\.org/);
+  await run(replace!.replace("CONTEXT", context));
+  assertNotMatch(await run("pinnace sites list"), /orders\.example\.org/);
+  await run(revoke!.replace("CONTEXT", context));
+  assertMatch(await run("pinnace sites list"), /fra .*revoked/);
 }
 
 /** Adds to the mappings and lists that exist, as the manual tells its reader to. */

@@ -50,7 +50,8 @@ async function task(page: string, title: string): Promise<{ sh: string[]; yaml: 
 
 /** Runs commands with the flag that the pages prescribe for a single receiver. */
 function manage(commands: string): Promise<string> {
-  return machine.run(commands.replace(/^pinnace .*/gm, `$& --config ${RECEIVER}`));
+  const local = commands.replaceAll(" --context CONTEXT", "");
+  return machine.run(local.replace(/^pinnace .*/gm, `$& --config ${RECEIVER}`));
 }
 
 async function untilShown(command: string, pattern: RegExp): Promise<void> {

@@ -17,8 +17,7 @@ export const envoySchema = mapping({
   portOffset: z.int(OFFSET_RANGE).min(0, OFFSET_RANGE).max(65534, OFFSET_RANGE)
     .describe("Offset added to a service port to get its listener port.").default(0),
   trustedCa: text(
-    "CA bundle on the Envoy's machine, used to verify the endpoints of services " +
-      "with `subjectAltNames`.",
+    "CA bundle on the Envoy's machine, for upstream TLS that names no CA of its own.",
   ).default("/etc/ssl/certs/ca-certificates.crt"),
 }).describe("Settings for Envoys that connect to Pinnace directly.").transform(
   toModel<EnvoySettings>(),
