@@ -14,6 +14,7 @@ export type Case = readonly [
   name: string,
   input: string | Uint8Array | undefined,
   outcome: readonly string[] | RegExp,
+  otherFiles?: Readonly<Record<string, string>>,
 ];
 
 export interface Inventory {
@@ -36,6 +37,17 @@ const FIRST = "cart,80:8080/HTTP,192.0.2.40\n";
 const ROWS = `${FIRST}cart,80:8080/HTTP,192.0.2.41\n`;
 const TABLE = HEADER + ROWS;
 const CART = ["cart 80/HTTP 192.0.2.40 8080", "cart 80/HTTP 192.0.2.41 8080"];
+const NOT_ADDRESSES = [
+  "TBD",
+  "DHCP",
+  "NULL",
+  "n.a.",
+  "192.0.2.300",
+  "192.0.2.x",
+  "192.0.2.xxx",
+  "192.0.2.10-20",
+  "192.0.2.5O",
+];
 
 export const CSV: Inventory = {
   heading: "CSV",
@@ -81,17 +93,33 @@ export const CSV: Inventory = {
     ["no header, with semicolons", ROWS.replaceAll(",", ";"), /machines\.csv: it has no header/],
     ["two columns of ports", `name,port,port,address\n`, /machines\.csv:1: .* column 'port'/],
     ["a cut-off address", TABLE.slice(0, -2), /machines\.csv: cut off/],
-    ["a cut-off row", `${TABLE}pay,80`, /machines\.csv:4: '' is not an address/],
+    ["a cut-off row", `${TABLE}pay,80`, /machines\.csv:4: '' is not an IP address/],
     ["an open quote", `${HEADER}"${ROWS}`, /machines\.csv:3: a quote/],
     ["a further cell", `${TABLE}pay,80,192.0.2.1,192.0.2.2\n`, /machines\.csv:4: .* more cells/],
     ["a port of one endpoint", `${TABLE}cart,9090,192.0.2.40\n`, /\.41 has no row for port 9090/],
     ["two protocols", `${TABLE}cart,80,192.0.2.42\n`, /machines\.csv:4: .* another protocol/],
-    ["equal names", `${TABLE}a_b,80,a\na-b,80,b\n`, /machines\.csv:5: a-b and a_b both give a-b/],
-    ["no name", `${TABLE},80,192.0.2.1\n`, /machines\.csv:4: '' cannot be the name/],
+    ["equal names", `${TABLE}a_b,80,a.lan\na-b,80,b.lan\n`, /csv:5: a-b and a_b both give a-b/],
+    ["no name", `${TABLE},80,192.0.2.1\n`, /machines\.csv:4: the name is blank/],
     ["a long name", `${TABLE}${"a".repeat(64)},80,a\n`, /machines\.csv:4: .* cannot be the name/],
-    ["a wrong protocol", `${TABLE}pay,80/HTPP,a\n`, /machines\.csv:4: '80\/HTPP' is not a port/],
-    ["a high port", `${TABLE}pay,80:80800,a\n`, /machines\.csv:4: 80:80800 is not from 1/],
-    ["a wrong address", `${TABLE}pay,80,192.0.2.300\n`, /machines\.csv:4: .* is not an address/],
+    [
+      "a wrong protocol",
+      `${TABLE}pay,80/HTPP,a.lan\n`,
+      /csv:4: '80\/HTPP' is not .*http\|.*\|redis/,
+    ],
+    ["a high port", `${TABLE}pay,80:80800,a.lan\n`, /machines\.csv:4: 80:80800 is not from 1/],
+    ...NOT_ADDRESSES.map((address): Case => [
+      `the address ${address}`,
+      `${TABLE}pay,80,${address}\n`,
+      new RegExp(`machines.csv:4: '${address}' is not an IP address or full DNS name`),
+    ]),
+    ["a name that starts with a number", `${HEADER}time,123/UDP,0.ntp.example\n`, [
+      "time 123/UDP 0.ntp.example 123",
+    ]],
+    [
+      "a column of namespaces",
+      "name,Namespace,port,address\napi,prod,80,192.0.2.1\napi,test,80,192.0.2.2\n",
+      /machines\.csv:1: the column 'namespace' is not supported/,
+    ],
   ],
 };
 
@@ -99,6 +127,11 @@ const HOSTS = "web1 ansible_host=192.0.2.30\n192.0.2.31\n";
 const VARIABLES = "[web:vars]\npinnace_port=80:8080/HTTP\n";
 const GROUP = `[web]\n${HOSTS}${VARIABLES}`;
 const WEB = ["web 80/HTTP 192.0.2.30 8080", "web 80/HTTP 192.0.2.31 8080"];
+const PARENT = `${GROUP}[web:children]\ncanary\n`;
+
+function canary(port: string): string {
+  return `[canary]\n192.0.2.31\n[canary:vars]\npinnace_port=${port}\n`;
+}
 
 export const ANSIBLE: Inventory = {
   heading: "Ansible",
@@ -117,7 +150,7 @@ export const ANSIBLE: Inventory = {
     ],
     [
       "inherited addresses, two ports, and hosts in two services",
-      "[node_exporter]\nweb1\ndb\n[node_exporter:vars]\npinnace_port=9100/HTTP, 22\n" +
+      "[node_exporter]\nweb1\ndb\n[node_exporter:vars]\npinnace_port=9100/HTTP, 22/TCP\n" +
       `[all:vars]\nansible_host=2001:db8::1\n[web]\n192.0.2.31 ansible_host=192.0.2.31\n${GROUP}`,
       [
         ...WEB,
@@ -129,23 +162,64 @@ export const ANSIBLE: Inventory = {
     ],
     [
       "target ports of a host and a child group",
-      `${GROUP}[web]\na pinnace_port=80:81/HTTP\n[web:children]\nnew\n[new]\nb\n` +
+      `${GROUP}[web]\na.lan pinnace_port=80:81/HTTP\n[web:children]\nnew\n[new]\nb.lan\n` +
       "[new:vars]\npinnace_port=80:82/HTTP\n",
-      [...WEB, "web 80/HTTP a 81", "web 80/HTTP b 82", "new 80/HTTP b 82"],
+      [...WEB, "web 80/HTTP a.lan 81", "web 80/HTTP b.lan 82", "new 80/HTTP b.lan 82"],
     ],
+    ["ansible_ssh_host", GROUP.replace("ansible_host", "ansible_ssh_host"), WEB],
+    [
+      "a host in two child groups",
+      `[web:children]\ncanary\nfra\n[fra]\n${HOSTS}${VARIABLES}${canary("80:9090/HTTP")}`,
+      [WEB[0]!, "web 80/HTTP 192.0.2.31 9090", "canary 80/HTTP 192.0.2.31 9090"],
+    ],
+    [
+      "a host in two services with the same port",
+      GROUP + canary("80:9090/HTTP"),
+      [...WEB, "canary 80/HTTP 192.0.2.31 9090"],
+    ],
+    [
+      "target ports that Ansible's precedence does not decide",
+      `${PARENT}${canary("80:9090/HTTP")}[ssh]\n192.0.2.31\n[z:children]\nssh\n` +
+      "[ssh:vars]\npinnace_port=22/TCP\n",
+      /group web: host 192\.0\.2\.31: its groups disagree on port 80/,
+    ],
+    ["a child without a protocol", PARENT + canary("80:9090"), /group canary: '80:9090' is not a/],
+    ["a child with another protocol", PARENT + canary("80:9090/TCP"), /port 80 has two protocols/],
+    [
+      "a port that YAML reads in base 60",
+      `${GROUP}[dns]\n192.0.2.53\n`,
+      /group dns: '63233' is not a port such as 80:8080\/HTTP/,
+      { "group_vars/dns.yml": "pinnace_port: 1053:53\n" },
+    ],
+    [
+      "a port in group_vars, and export in ansible.cfg",
+      `${GROUP}[dns]\nns1\n`,
+      [...WEB, "dns 1053/UDP 192.0.2.53 53"],
+      {
+        "group_vars/dns.yml": "pinnace_port: 1053:53/UDP\nansible_host: 192.0.2.53\n",
+        "ansible.cfg": "[inventory]\nexport=True\n",
+      },
+    ],
+    ["an alias without an address", `${GROUP}[web]\nweb3\n`, /host web3: 'web3' is not an IP/],
     ["a missing file", undefined, /No such file.*hosts\.ini/],
     ["an empty file", "", /hosts\.ini: it lists no services/],
     ["UTF-16", utf16(GROUP), /hosts\.ini: save it as UTF-8/],
     ["a BOM", `\ufeff${GROUP}`, /hosts\.ini: save it as UTF-8/],
     ["a syntax error", `${GROUP}[db:hosts_]\n`, /hosts\.ini:6/],
-    ["a cut-off port", GROUP.slice(0, -8), /hosts\.ini: cut off/],
+    ["a cut-off port", GROUP.slice(0, -8), /hosts\.ini: group web: '80:80' is not a port/],
+    ["a cut-off address", `${VARIABLES}[web]\n${HOSTS}`.slice(0, -2), /hosts\.ini: cut off/],
     ["an empty group", `[web]\n${VARIABLES}`, /hosts\.ini: group web: it has no hosts/],
-    ["a port for all", `${GROUP}[all:vars]\npinnace_port=22\n`, /hosts\.ini: group all: set/],
-    ["a port of one host", `db pinnace_port=5432\n${GROUP}`, /hosts\.ini: host db: none of its/],
-    ["a template", `${GROUP}[web]\na ansible_host={{ip}}\n`, /host a: '{{ip}}' is not an address/],
+    ["a port for all", `${GROUP}[all:vars]\npinnace_port=22/TCP\n`, /hosts\.ini: group all: set/],
+    [
+      "a port of one host",
+      `db pinnace_port=5432/TCP\n${GROUP}`,
+      /hosts\.ini: host db: none of its/,
+    ],
+    ["a template", `${GROUP}[web]\na ansible_host={{ip}}\n`, /host a: templates .* not expanded/],
+    ["a template in a port", GROUP.replace("8080", "{{ port }}"), /web: templates .* not expanded/],
     [
       "equal names",
-      `${GROUP}[Web]\na\n[Web:vars]\npinnace_port=80\n`,
+      `${GROUP}[Web]\na.lan\n[Web:vars]\npinnace_port=80/TCP\n`,
       /hosts\.ini: group web: web and Web both give web/i,
     ],
   ],
@@ -167,21 +241,36 @@ export const FILE_SD: Inventory = {
   cases: [
     ["a BOM", `\ufeff${JOB}\r\n`, SEARCH],
     ["UTF-16", utf16(JOB), SEARCH],
+    ["the scheme http", JOB.replace('"job"', '"__scheme__":"http","job"'), SEARCH],
+    [
+      "the scheme https",
+      JOB.replace('"job"', '"__scheme__":"https","job"'),
+      /1: only the __scheme__/,
+    ],
     [
       "one job in several entries",
-      targets(["node_exporter", "[2001:db8::1]:9100"], ["node_exporter", "a:1", "a:2", "a:2"]),
-      ["2001:db8::1 9100", "a 1", "a 2"].map((target) => `node-exporter 80/HTTP ${target}`),
+      targets(["node_exporter", "[2001:db8::1]:9100"], [
+        "node_exporter",
+        "a.lan:1",
+        "a.lan:2",
+        "a.lan:2",
+      ]),
+      ["2001:db8::1 9100", "a.lan 1", "a.lan 2"].map((target) => `node-exporter 80/HTTP ${target}`),
     ],
     ["a missing file", undefined, /No such file.*file_sd\.json/],
     ["an empty file", "", /file_sd\.json: it is not complete JSON/],
     ["an empty list", "[]", /file_sd\.json: it lists no services/],
     ["a cut-off file", JOB.slice(0, -3), /file_sd\.json: .* line 1 column/],
-    ["no job", targets([undefined, "a:1"]), /file_sd\.json: entry 1: it has no label 'job'/],
+    ["no job", targets([undefined, "a.lan:1"]), /file_sd\.json: entry 1: it has no label 'job'/],
     ["no targets", '[{"labels": {"job": "a"}}]', /file_sd\.json: entry 1: .* no list of targets/],
-    ["an empty job", targets(["a", "a:1"], ["b"]), /file_sd\.json: job b: it has no targets/],
+    ["an empty job", targets(["a", "a.lan:1"], ["b"]), /file_sd\.json: job b: it has no targets/],
     ["no port", targets(["a", "192.0.2.50"]), /entry 1: '192\.0\.2\.50' is not HOST:PORT/],
     ["IPv6 without brackets", targets(["a", "2001:db8::1:80"]), /entry 1: .* is not HOST:PORT/],
-    ["a wrong host", targets(["a", "web_1:80"]), /entry 1: 'web_1' is not an address/],
-    ["equal names", targets(["a_b", "a:1"], ["a-b", "b:1"]), /entry 2: a-b and a_b both give/],
+    ["a wrong host", targets(["a", "web_1:80"]), /entry 1: 'web_1' is not an IP address/],
+    [
+      "equal names",
+      targets(["a_b", "a.lan:1"], ["a-b", "b.lan:1"]),
+      /entry 2: a-b and a_b both give/,
+    ],
   ],
 };
