@@ -95,6 +95,11 @@ export const CSV: Inventory = {
     ["a cut-off address", TABLE.slice(0, -2), /machines\.csv: cut off/],
     ["a cut-off row", `${TABLE}pay,80`, /machines\.csv:4: '' is not an IP address/],
     ["an open quote", `${HEADER}"${ROWS}`, /machines\.csv:3: a quote/],
+    [
+      "ditto marks that enclose a row",
+      'name,port,address,note\na,80,192.0.2.1,"\nb,80,192.0.2.2,"\n',
+      /machines\.csv:3: a quote spans rows/,
+    ],
     ["a further cell", `${TABLE}pay,80,192.0.2.1,192.0.2.2\n`, /machines\.csv:4: .* more cells/],
     ["a port of one endpoint", `${TABLE}cart,9090,192.0.2.40\n`, /\.41 has no row for port 9090/],
     ["two protocols", `${TABLE}cart,80,192.0.2.42\n`, /machines\.csv:4: .* another protocol/],
@@ -188,7 +193,7 @@ export const ANSIBLE: Inventory = {
     [
       "a port that YAML reads in base 60",
       `${GROUP}[dns]\n192.0.2.53\n`,
-      /group dns: '63233' is not a port such as 80:8080\/HTTP/,
+      /group dns: '63233' is not a port with a protocol/,
       { "group_vars/dns.yml": "pinnace_port: 1053:53\n" },
     ],
     [
