@@ -103,8 +103,8 @@ function withoutLabelsOf(
 
 /**
  * Gives each of `targets` that has no endpoint the endpoints that it selects in `source`. If that
- * relabels the last endpoint of a `routed` target, the routed target is refilled too. If that
- * fails, the first target stays empty.
+ * relabels the last endpoint of another of them, or of a `routed` target, that target is refilled
+ * too. If a routed target would still be empty, the first target stays empty instead.
  */
 export function refill(
   endpoints: LayoutEndpoints,
@@ -116,12 +116,13 @@ export function refill(
   for (const target of targets) {
     if (hasMember(target, result)) continue;
     const working = routed.filter((other) => hasMember(other, result));
+    const atRisk = [...working, ...targets.filter((other) => hasMember(other, result))];
     const filled = new Map(result);
     const restored = new Set([target]);
     for (const next of restored) {
       const members = membersOf(next, source).filter((id) => !source.get(id)!.isFixed);
       for (const id of members) filled.set(id, source.get(id)!);
-      for (const other of working) if (!hasMember(other, filled)) restored.add(other);
+      for (const other of atRisk) if (!hasMember(other, filled)) restored.add(other);
     }
     if (working.every((other) => hasMember(other, filled))) result = filled;
   }

@@ -371,6 +371,19 @@ Deno.test("stages: a second edit at any moment keeps every route working", () =>
   );
 });
 
+Deno.test("stages: a second edit just after a switch leaves every old subset an endpoint", () => {
+  const first: Release = {
+    endpoints: { 1: "blue", 3: "red", 5: "blue" },
+    split: { old: 1, red: 1 },
+    subsets: { old: "blue", red: "red" },
+  };
+  const last: Release = { endpoints: { 3: "blue" }, split: { blue: 100 } };
+  const destination = edit(first, { endpoints: { 5: "blue" } }).wait(1200);
+  destination.edit(objectsOf(last)).wait(20_000);
+  assertEquals(destination.served, objectsOf(last));
+  assertWorking(destination.history);
+});
+
 Deno.test("stages: services that an edit joins get no requests for each other's old endpoints", () => {
   const other = "stock.shop.internal";
   const stock = objectsOf({ name: "stock", endpoints: { 9: "" }, entry: { hosts: [other] } });
