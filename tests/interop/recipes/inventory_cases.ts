@@ -171,6 +171,7 @@ export const ANSIBLE: Inventory = {
       "[new:vars]\npinnace_port=80:82/HTTP\n",
       [...WEB, "web 80/HTTP a.lan 81", "web 80/HTTP b.lan 82", "new 80/HTTP b.lan 82"],
     ],
+    ["a short host name", `${GROUP}[web]\nweb2\n`, [...WEB, "web 80/HTTP web2 8080"]],
     ["ansible_ssh_host", GROUP.replace("ansible_host", "ansible_ssh_host"), WEB],
     [
       "a host in two child groups",
@@ -205,7 +206,7 @@ export const ANSIBLE: Inventory = {
         "ansible.cfg": "[inventory]\nexport=True\n",
       },
     ],
-    ["an alias without an address", `${GROUP}[web]\nweb3\n`, /host web3: 'web3' is not an IP/],
+    ["a mistyped address", `${GROUP}[web]\n192.0.2.3O\n`, /'192.0.2.3O' is not an IP/],
     ["a missing file", undefined, /No such file.*hosts\.ini/],
     ["an empty file", "", /hosts\.ini: it lists no services/],
     ["UTF-16", utf16(GROUP), /hosts\.ini: save it as UTF-8/],
@@ -246,6 +247,11 @@ export const FILE_SD: Inventory = {
   cases: [
     ["a BOM", `\ufeff${JOB}\r\n`, SEARCH],
     ["UTF-16", utf16(JOB), SEARCH],
+    [
+      "a short host name",
+      JOB.replace("192.0.2.51", "node1"),
+      SEARCH.map((one) => one.replace("192.0.2.51", "node1")),
+    ],
     ["the scheme http", JOB.replace('"job"', '"__scheme__":"http","job"'), SEARCH],
     [
       "the scheme https",
