@@ -213,7 +213,11 @@ interopTest(
       await Deno.rename(sites, `${sites}.away`);
       await Deno.writeTextFile(sites, "");
       await until("it is refused", async () => /cannot be checked/.test(await bench.check("fra")));
-      assertMatch(await succeeds("status", ...config), /cannot read the site records/);
+      // A scan that the rename has interrupted reports missing records instead.
+      await until(
+        "the status names the cause",
+        async () => /cannot read the site records/.test(await succeeds("status", ...config)),
+      );
       await Deno.remove(sites);
       await Deno.rename(`${sites}.away`, sites);
       await until("it is accepted", async () => await bench.check("fra") === "accepted");

@@ -316,7 +316,8 @@ async function edgeIsStopped(): Promise<void> {
   await ask(request, "receiver", "is disconnected");
   const forget = disconnected.inline("pinnace sources forget fra");
   await deployment.run("receiver", `${forget} ${CONFIG}`);
-  await fails("502");
+  // The sidecar closes its port with the last service.
+  await fails("Connection refused");
 
   await deployment.stop("receiver");
   await machine.run("rm -r receiver/data/snapshots receiver/data/received");

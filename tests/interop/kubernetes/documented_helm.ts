@@ -82,12 +82,14 @@ async function grantAndRevoke(run: Shell): Promise<void> {
   const [grant, narrow, replace] = await securityCommands("Let a site declare more");
   const [revoke] = await securityCommands("Cut off a stolen edge");
   const context = (await run("kubectl config current-context")).trim();
+  const fillIn = (command: string) =>
+    command.replace("CONTEXT", context).replace(/--namespace \w+/, "--namespace till");
   await run("pinnace invite fra --namespace till");
-  await run(grant!);
+  await run(fillIn(grant!));
   assertMatch(await run(narrow!), /orders\.example\.org/);
-  await run(replace!.replace("CONTEXT", context));
+  await run(fillIn(replace!));
   assertNotMatch(await run("pinnace sites list"), /orders\.example\.org/);
-  await run(revoke!.replace("CONTEXT", context));
+  await run(fillIn(revoke!));
   assertMatch(await run("pinnace sites list"), /fra .*revoked/);
 }
 

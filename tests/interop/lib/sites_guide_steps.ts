@@ -160,17 +160,15 @@ async function connectThroughProxy(): Promise<void> {
 }
 
 /** Leaves `lis` as the preferred site. */
-async function preferOneSite(): Promise<void> {
-  for (const site of ["ams", "lis"]) {
-    const located = `endpoints: [{ address: $1, locality: eu/${site} }]`;
-    const keys = `${located}\n    failover: [eu/lis, eu/ams]`;
-    await machine.edit(`${site}/pinnace.yaml`, /endpoints: \[(192\.0\.2\.3\d)\]/, keys);
-  }
+async function preferOneSite(rule: string): Promise<void> {
+  const labelled = "[{ address: $1, labels: { role: primary } }]";
+  await machine.edit("lis/pinnace.yaml", /\[(192\.0\.2\.31)\]/, labelled);
+  for (const site of ["ams", "lis"]) await machine.edit(`${site}/pinnace.yaml`, /$/, rule);
   await assertAnswers(POS, "lis");
 }
 
 async function serveOneName(): Promise<void> {
-  const { sh: [grants, fleet], yaml: [, services] } = await task(
+  const { sh: [grants, fleet], yaml: [, services, rule] } = await task(
     "sites.md",
     "Serve one name from many sites",
   );
@@ -181,7 +179,7 @@ async function serveOneName(): Promise<void> {
   await assertAnswers(POS, "ams");
   await addServices("lis", services!.replace("192.0.2.30", "192.0.2.31"));
   await assertAnswers(POS, "ams lis");
-  await preferOneSite();
+  await preferOneSite(rule!);
   await atLis.end();
   // Three checks must fail, which takes long at the default interval.
   await machine.edit("lis/pinnace.yaml", /tcp: true/, "tcp: true, interval: 1s");

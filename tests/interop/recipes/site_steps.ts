@@ -159,7 +159,8 @@ async function takeInventories(): Promise<void> {
   backend("51", 51, 8081);
   await machine.run("mkdir fra/services");
   await machine.edit("fra/pinnace.yaml", /^services:/m, `${include}services:`);
-  const commands = await recipe(title, "sh");
+  // `inventory_test.ts` runs the download.
+  const [_download, ...commands] = await recipe(title, "sh");
   for (const command of commands) await machine.run(`cd fra\n${command}`);
   await assertAnswers("web", "30 31");
   await assertAnswers("cart", "40 41");
