@@ -11,6 +11,7 @@ import { connectTcp } from "../../core/net/dial/tcp.ts";
 import { completeClientTls, secureClient } from "../../core/net/tls/client_tls.ts";
 import { certificatesToPem } from "../../core/net/tls/pem.ts";
 import { peerChain } from "../../core/net/tls/runtime_handle.ts";
+import { isReset } from "../../core/net/tls/tls_errors.ts";
 import { certificatesOf } from "../../core/net/tls/tls_files.ts";
 import { verifyChain } from "../../core/net/tls/x509/verify_chain.ts";
 import { EnrolError, RefusalError, type Setback, TransientError } from "./error.ts";
@@ -133,6 +134,8 @@ async function exchange(
     throw new TransientError(setback, answer.message, answer.hint);
   } catch (error) {
     if (error instanceof EnrolError) throw error;
+    // A receiver at its connection limit may reset the connection before it is reported as open.
+    if (proxy === undefined && isReset(error)) setback = "unanswered";
     // A server under load may close a connection, but does not change its protocol or certificate.
     const isWrongServer = error instanceof ConnectError &&
       !["closed", "handshake"].includes(error.code);

@@ -1,5 +1,8 @@
 /** The parts of `pinnace join` that need no receiver. */
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
+import net from "node:net";
+import { once } from "node:events";
+import { fetchCa } from "../../../lib/sites/enrol/client.ts";
 import { stepsAfterJoin } from "../../../lib/app/cli/sites/after_join.ts";
 import {
   EnrolError,
@@ -68,4 +71,15 @@ Deno.test("join: waits long for a busy receiver, briefly for none, and not after
   assertEquals(await attemptsWith(failure("unanswered")), 9);
   assertEquals(await attemptsWith(failure("busy")), 81);
   assertEquals(await attemptsWith(failure("unreachable"), failure("busy")), 162);
+});
+
+Deno.test("join: a reset shows that the receiver is there, however early it comes", async () => {
+  await using server = net.createServer((socket) => socket.resetAndDestroy());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const route = { host: "127.0.0.1", port: server.address().port };
+  for (let attempt = 0; attempt < 20; attempt++) {
+    const fetch = () => fetchCa(route, "", new AbortController().signal);
+    const error = await assertRejects(fetch, TransientError);
+    assertEquals(error.setback, "unanswered", error.message);
+  }
 });
