@@ -124,6 +124,7 @@ async function staysConfined(s, sinks, clusterIstiod) {
   const objects = hostileObjects([...hosts, "a.local"], `own.${s.name}.svc.cluster.local`, address);
   const selector = ([kind, spec]) => `${kind} ${spec.host ?? spec.hosts}`.toLowerCase();
   const rounds = fc.uniqueArray(objects, { minLength: 12, maxLength: 20, selector });
+  const withTls = new Set();
   for (const [round, all] of fc.sample(rounds, { seed: SEED, numRuns: scaled(12, 2) }).entries()) {
     const texts = all.map(([kind, spec], at) => manifest(kind, s.name, `bad-${at}`, spec));
     await site.writeFile("istio.yaml", texts.join("---\n"));
@@ -136,13 +137,14 @@ async function staysConfined(s, sinks, clusterIstiod) {
         (await inMesh()).filter(({ metadata }) => metadata.name === `db-${round}`).length === 3,
     );
     await site.behind(/blocked/);
-    // The files are valid, so the only error is the one for a blocked rule that has TLS.
-    const withTls = all.flatMap(([kind], at) =>
-      kind === "DestinationRule" ? [`${s.name}/bad-${at}`] : []
-    );
+    // The files are valid. The only error is for an entry whose namesake is a blocked rule with TLS,
+    // which the edge may still have from an earlier round.
+    for (const [at, [kind]] of all.entries()) {
+      if (kind === "DestinationRule") withTls.add(`${s.name}/bad-${at}`);
+    }
     const errors = (await site.status()).findings
       .filter(({ severity }) => severity === "error")
-      .filter(({ rule, subject }) => rule !== "sink/not-encrypted" || !withTls.includes(subject));
+      .filter(({ rule, subject }) => rule !== "sink/not-encrypted" || !withTls.has(subject));
     assertEquals(errors, []);
     assertEquals(await ofOthers(), before);
   }
