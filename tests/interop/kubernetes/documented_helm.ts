@@ -90,7 +90,7 @@ async function grantAndRevoke(run: Shell): Promise<void> {
   await run(fillIn(replace!));
   assertNotMatch(await run("pinnace sites list"), /orders\.example\.org/);
   await run(fillIn(revoke!));
-  assertMatch(await run("pinnace sites list"), /fra .*revoked/);
+  assertMatch(await run("pinnace sites list"), /fra: revoked/);
 }
 
 /** Adds to the mappings and lists that exist, as the manual tells its reader to. */
