@@ -80,20 +80,22 @@ Deno.test("system CAs: caches the file until it changes", async () => {
 });
 
 Deno.test("small file: reads a pipe only on request, up to the limit", async () => {
-  const folder = await Deno.makeTempDir();
-  const path = `${folder}/pipe`;
+  await using folder = await TempFolder.create();
+  const makePipe = async (name: string) => {
+    const path = folder.at(name);
+    assert((await new Deno.Command("mkfifo", { args: [path] }).output()).success);
+    return path;
+  };
+  // Each read has its own pipe. A child that another test forks holds the previous reader's
+  // descriptor until it executes, so a second writer could end before the second reader opens.
   const read = async (text: string) => {
+    const path = await makePipe(text);
     const writer = new Deno.Command("sh", { args: ["-c", 'printf "$1" > "$0"', path, text] });
     return (await Promise.all([readSmallFile(path, 8, { pipes: true }), writer.output()]))[0];
   };
-  try {
-    await new Deno.Command("mkfifo", { args: [path] }).output();
-    assertEquals((await readSmallFile(path, 8)).ok, false);
-    assertEquals(await read("secret"), { ok: true, text: "secret" });
-    assertEquals((await read("more than eight")).ok, false);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+  assertEquals((await readSmallFile(await makePipe("unread"), 8)).ok, false);
+  assertEquals(await read("secret"), { ok: true, text: "secret" });
+  assertEquals((await read("more than eight")).ok, false);
 });
 
 Deno.test("small file: a denied read names the owner, the mode and the remedy", async () => {
