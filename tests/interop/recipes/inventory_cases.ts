@@ -145,6 +145,19 @@ export const ANSIBLE: Inventory = {
   result: "services/ansible.json",
   example: WEB,
   cases: [
+    ...["pinnace_ports", "pinace_port", "pinnace_prot", "pinnace-port", "PINNACE_PORT"].map((
+      key,
+    ): Case => [
+      `the variable ${key}`,
+      `${GROUP}[db]\n192.0.2.32\n[db:vars]\n${key}=5432/TCP\n`,
+      new RegExp(`group db: ${key} is not read; did you mean pinnace_port`),
+    ]),
+    [
+      "a misspelt variable on a host",
+      `${GROUP}[web]\n192.0.2.32 pinnace_ports=80:81/HTTP\n`,
+      /host 192\.0\.2\.32: pinnace_ports is not read/,
+    ],
+    ["other variables about Pinnace", `${GROUP}pinnace_host=a\npinnace_admin_port=1\n`, WEB],
     [
       "child groups, with CRLF",
       `[fra]\n${HOSTS}[eu:children]\nfra\n[web:children]\neu\n${VARIABLES}`.replaceAll(
