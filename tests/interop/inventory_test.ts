@@ -204,6 +204,12 @@ Deno.test("inventory: the Ansible script reads YAML, into the site's namespace",
   assertEquals(await run(site, script), { code: 0, output: "" });
   await assertRenders(site, ["web 80/HTTP 192.0.2.7 81"]);
   assertMatch((await pinnace("render", site.at("pinnace.yaml"))).stdout, /namespace: shop\n/);
+
+  const misplaced = "db:\n  hosts: { 192.0.2.8: }\n  pinnace_port: 5432/TCP\n";
+  await Deno.writeTextFile(site.at("hosts.yml"), misplaced, { append: true });
+  const { code, output } = await run(site, script);
+  assertEquals(code, 1);
+  assertMatch(output, /Skipping.*pinnace_port/s);
 });
 
 Deno.test("inventory: the crontab converts only a complete download", async () => {
@@ -238,4 +244,8 @@ Deno.test("inventory: the crontab converts only a complete download", async () =
   await assertRenders(site, CSV.example);
   assertEquals(await download("200 OK", table), { code: 0, output: "" });
   await assertRenders(site, [...CSV.example, "db 5432/TCP 192.0.2.51 5432"]);
+
+  // The same length, without a final newline.
+  assertEquals((await download("200 OK", table.replace(".51\n", ".151"))).code, 0);
+  await assertRenders(site, [...CSV.example, "db 5432/TCP 192.0.2.151 5432"]);
 });

@@ -56,6 +56,17 @@ export const CSV: Inventory = {
   result: "services/csv.json",
   example: CART,
   cases: [
+    [
+      "a column for the protocol",
+      "name,port,address,Protocol\ncart,80,192.0.2.40,HTTP\ndb,5432,192.0.2.41,\n",
+      ["cart 80/HTTP 192.0.2.40 80", "db 5432/TCP 192.0.2.41 5432"],
+    ],
+    [
+      "a column for the target port",
+      "name,port,address,Target Port\ncart,80/HTTP,192.0.2.40,8080\n",
+      /:1: the column 'target port' is not supported/,
+    ],
+    ["a title of two cells", `Servers,May\n${TABLE}`, /:1: the header .* is \['Servers', 'May'\]/],
     ["semicolons", TABLE.replaceAll(",", ";"), CART],
     ["tabs in UTF-16", utf16(TABLE.replaceAll(",", "\t")), CART],
     ["a BOM and CRLF", `\ufeff${TABLE.replaceAll("\n", "\r\n")}`, CART],
@@ -92,7 +103,7 @@ export const CSV: Inventory = {
     ["no header", ROWS, /machines\.csv:1: the header must have one column 'name'/],
     ["no header, with semicolons", ROWS.replaceAll(",", ";"), /machines\.csv: it has no header/],
     ["two columns of ports", `name,port,port,address\n`, /machines\.csv:1: .* column 'port'/],
-    ["a cut-off address", TABLE.slice(0, -2), /machines\.csv: cut off/],
+    ["a cut-off address", TABLE.slice(0, -2), /machines\.csv: it may be cut off/],
     ["a cut-off row", `${TABLE}pay,80`, /machines\.csv:4: '' is not an IP address/],
     ["an open quote", `${HEADER}"${ROWS}`, /machines\.csv:3: a quote/],
     [
@@ -157,6 +168,22 @@ export const ANSIBLE: Inventory = {
       `${GROUP}[web]\n192.0.2.32 pinnace_ports=80:81/HTTP\n`,
       /host 192\.0\.2\.32: pinnace_ports is not read/,
     ],
+    [
+      "a misspelt ansible_host",
+      `${GROUP}[web]\nweb2 anisble_host=192.0.2.32\n`,
+      /host web2: anisble_host is not read; did you mean ansible_host/,
+    ],
+    [
+      "a host that was appended to the variables",
+      `${GROUP}web3 ansible_host=192.0.2.32\n`,
+      /group web: 'web3 ansible_host' stands under :vars/,
+    ],
+    [
+      "child groups without :children",
+      `[fra]\n${HOSTS}[web]\nfra\n${VARIABLES}`,
+      /host fra: it is a group; list it under \[web:children\]/,
+    ],
+    ["localhost", `${GROUP}[web]\nlocalhost\n`, /host localhost: localhost names no machine/],
     ["other variables about Pinnace", `${GROUP}pinnace_host=a\npinnace_admin_port=1\n`, WEB],
     [
       "child groups, with CRLF",
@@ -226,7 +253,11 @@ export const ANSIBLE: Inventory = {
     ["a BOM", `\ufeff${GROUP}`, /hosts\.ini: save it as UTF-8/],
     ["a syntax error", `${GROUP}[db:hosts_]\n`, /hosts\.ini:6/],
     ["a cut-off port", GROUP.slice(0, -8), /hosts\.ini: group web: '80:80' is not a port/],
-    ["a cut-off address", `${VARIABLES}[web]\n${HOSTS}`.slice(0, -2), /hosts\.ini: cut off/],
+    [
+      "a cut-off address",
+      `${VARIABLES}[web]\n${HOSTS}`.slice(0, -2),
+      /hosts\.ini: it may be cut off/,
+    ],
     ["an empty group", `[web]\n${VARIABLES}`, /hosts\.ini: group web: it has no hosts/],
     ["a port for all", `${GROUP}[all:vars]\npinnace_port=22/TCP\n`, /hosts\.ini: group all: set/],
     [
@@ -258,6 +289,7 @@ export const FILE_SD: Inventory = {
   result: "services/file_sd.json",
   example: SEARCH,
   cases: [
+    ["localhost", targets(["node", "localhost:9100"]), /entry 1: localhost names no machine/],
     ["a BOM", `\ufeff${JOB}\r\n`, SEARCH],
     ["UTF-16", utf16(JOB), SEARCH],
     [
