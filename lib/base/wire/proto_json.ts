@@ -101,13 +101,13 @@ const WELL_KNOWN: ReadonlyMap<string, Writer> = new Map<string, Writer>([
 function jsonOf(type: protobuf.Type, message: Fields, depth: Depth): Json {
   const wellKnown = WELL_KNOWN.get(nameOf(type));
   if (wellKnown !== undefined) return wellKnown(message, depth);
-  const fields = type.fieldsArray.flatMap((field): [string, Json][] => {
+  const json: Record<string, Json> = {};
+  for (const field of type.fieldsArray) {
     const value = message[field.name];
-    return value === undefined || isDefault(field, value)
-      ? []
-      : [[field.name, fieldJson(field, value, depth)]];
-  });
-  return Object.fromEntries(fields);
+    if (value === undefined || isDefault(field, value)) continue;
+    json[field.name] = fieldJson(field, value, depth);
+  }
+  return json;
 }
 
 function fieldJson(field: protobuf.Field, value: unknown, depth: Depth): Json {
