@@ -164,9 +164,13 @@ export class IstiodWatch implements Disposable {
   #connected(session: SessionInfo): void {
     if (this.#streams.has(session)) return;
     const { wave } = session;
-    // An istiod in a wave that had none may be an absent one that `peers` has moved.
-    if (!this.#absences.has(wave) && !this.#hasStream(wave)) this.#absences.clear();
+    const wasAbsent = this.#absences.has(wave);
+    const wasServed = this.#hasStream(wave);
     this.#streams.add(session);
+    // An update visits every stream, and thousands can connect at once.
+    if (wasServed && !wasAbsent) return;
+    // An istiod in a wave that had none may be an absent one that `peers` has moved.
+    if (!wasAbsent) this.#absences.clear();
     this.#update();
   }
 

@@ -229,3 +229,22 @@ Deno.test("istiod watch: a site waits while its receiver has lost istiod", async
   await until("the site is in sync", async () => (await syncOf()).synced);
   assertEquals((await edge.status()).sinks[0].behind, undefined);
 });
+
+Deno.test("istiod watch: a stream that joins or leaves a served wave does not visit the others", async () => {
+  const STREAMS = 1000;
+  const { watch } = await new Bench().start({ "a/1": "x" });
+  let reads = 0;
+  const sessions = Array.from({ length: STREAMS }, () => ({
+    kind: "istio",
+    protocol: "mcp",
+    isAnswered: true,
+    get wave() {
+      reads++;
+      return 1;
+    },
+  }));
+  for (const session of sessions) watch.observer.event(session, { kind: "opened" });
+  for (const session of sessions) watch.observer.closed(session);
+  assert(watch.isMissing);
+  assert(reads < 10 * STREAMS, `${reads} reads`);
+});
