@@ -4,7 +4,7 @@
  * @module
  */
 import "../../no_kubeconfig.ts";
-import { AbortWaitError, until, type WaitOptions } from "./wait.ts";
+import { AbortWaitError, DEADLINE, until, type WaitOptions } from "./wait.ts";
 
 export interface ProcessSpec {
   /** The name used in error messages. */
@@ -25,6 +25,9 @@ export type JsonLine = Readonly<Record<string, unknown>>;
 /** The maximum number of output lines kept per process. */
 const MAX_LINES = 20_000;
 
+/** The time in milliseconds between SIGTERM and SIGKILL, when a process is disposed. */
+const STOP_GRACE = 10_000;
+
 /** The environment variables that child processes inherit. */
 const INHERITED_ENV = [
   ...["PATH", "HOME", "DENO_DIR", "XDG_CACHE_HOME", "TMPDIR"],
@@ -34,7 +37,7 @@ const INHERITED_ENV = [
   ...["SystemRoot", "LOCALAPPDATA", "TEMP"], // Windows cannot open a socket without SystemRoot
 ];
 
-/** A running process. Disposing it sends SIGTERM, then SIGKILL after 10 s. */
+/** A running process. Disposing it sends SIGTERM, and then SIGKILL if need be. */
 export class Process implements AsyncDisposable {
   static readonly #running = new Set<Process>();
   readonly name: string;
@@ -149,7 +152,7 @@ export class Process implements AsyncDisposable {
   }
 
   /** Waits at most `deadline` milliseconds for the process to exit. */
-  async end(deadline = 10_000): Promise<Deno.CommandStatus> {
+  async end(deadline = DEADLINE): Promise<Deno.CommandStatus> {
     const status = await this.expect("the process exits", () => this.#status, { deadline });
     await this.#drained;
     await this.#stdin.close().catch(() => {});
@@ -168,7 +171,7 @@ export class Process implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.signal("SIGTERM");
     try {
-      await this.end();
+      await this.end(STOP_GRACE);
     } catch {
       this.signal("SIGKILL");
       await this.end();
