@@ -5,6 +5,8 @@
  * @module
  */
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import net from "node:net";
+
 import { Consul } from "../lib/consul.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { sendOne } from "../lib/load.ts";
@@ -203,12 +205,10 @@ async function registryLacksService(): Promise<void> {
   await fails("", host);
 }
 
-/** Closing a socket that has unread data resets the connection. */
-async function resetEachRequest(listener: Deno.Listener): Promise<void> {
-  for await (const connection of listener) {
-    await connection.read(new Uint8Array(1));
-    connection.close();
-  }
+/** A `Deno.Conn` cannot reset a connection, because closing it first sends an ordinary end. */
+function resetAtRequest(socket: net.Socket): void {
+  socket.on("error", () => {}); // the edge may end the connection first
+  socket.once("data", () => socket.resetAndDestroy());
 }
 
 async function connectionsEnd(): Promise<void> {
@@ -219,16 +219,17 @@ async function connectionsEnd(): Promise<void> {
       return true;
     }, { every: 500 });
   await deployment.addSetting(tunnel.inline("log: { connections: true }"));
-  const listener = Deno.listen({ hostname: "192.0.2.13", port: 8080 });
-  const resetting = resetEachRequest(listener);
-  await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.13"] });
+  const address = { hostname: "192.0.2.13", port: 8080 };
+  const resetting = net.createServer(resetAtRequest).listen(address.port, address.hostname);
+  await deployment.setServices({ ...ORDERS, endpoints: [address.hostname] });
   await logs("outcome=reset", () => fails("503"));
-  listener.close();
-  await resetting;
+  assertStringIncludes(deployment.log("fra"), 'reason="reset by the backend"');
+  await resetting[Symbol.asyncDispose]();
+
   await logs("outcome=failed", () => fails("503"));
 
   const closing = { headers: { connection: "close", "x-who": "closing" } };
-  await using _closing = Deno.serve(listener.addr, () => new Response("", closing));
+  await using _closing = Deno.serve(address, () => new Response("", closing));
   await logs("outcome=closed", () => reaches("closing"));
 }
 
