@@ -212,6 +212,26 @@ Deno.test("inventory: the Ansible script reads YAML, into the site's namespace",
   assertMatch(output, /Skipping.*pinnace_port/s);
 });
 
+Deno.test("inventory: the Ansible script refuses a group that stands twice in YAML", async () => {
+  await using site = await createSite();
+  const group = (host: string) =>
+    `web:\n  hosts:\n    ${host}:\n  vars: { pinnace_port: 80/HTTP }\n`;
+  await site.write("hosts.yml", group("192.0.2.7") + group("192.0.2.8"));
+  const script = printed(ANSIBLE, "sh").replace('INPUT = "hosts.ini"', 'INPUT = "hosts.yml"');
+  const { code, output } = await run(site, script);
+  assertEquals(code, 1);
+  assertMatch(output, /duplicate\s+(dict|mapping)\s+key/);
+});
+
+Deno.test("inventory: the Ansible script prints each of Ansible's warnings once", async () => {
+  await using site = await createSite();
+  const inventory = "[web]\nweb ansible_host=192.0.2.7\n[web:vars]\npinnace_port=80/HTTP\n";
+  await site.write("hosts.ini", inventory);
+  const { code, output } = await convert(site, ANSIBLE);
+  assertEquals(code, 0, output);
+  assertEquals(output.match(/both group and host with same name/g)?.length, 1, output);
+});
+
 Deno.test("inventory: the crontab converts only a complete download", async () => {
   await using site = await createSite();
   await Deno.symlink(".", site.at("fra"));
