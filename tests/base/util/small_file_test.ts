@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { denial, readSmallFile } from "../../../lib/base/util/small_file.ts";
 import { readSystemCas } from "../../../lib/core/net/tls/system_roots.ts";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
+import { makeFifo } from "../../fifo.ts";
 
 Deno.test("small file: allocates for the file's size, not for the limit", async () => {
   await using folder = await TempFolder.create();
@@ -81,19 +82,15 @@ Deno.test("system CAs: caches the file until it changes", async () => {
 
 Deno.test("small file: reads a pipe only on request, up to the limit", async () => {
   await using folder = await TempFolder.create();
-  const makePipe = async (name: string) => {
-    const path = folder.at(name);
-    assert((await new Deno.Command("mkfifo", { args: [path] }).output()).success);
-    return path;
-  };
+
   // Each read has its own pipe. A child that another test forks holds the previous reader's
   // descriptor until it executes, so a second writer could end before the second reader opens.
   const read = async (text: string) => {
-    const path = await makePipe(text);
+    const path = makeFifo(folder.at(text));
     const writer = new Deno.Command("sh", { args: ["-c", 'printf "$1" > "$0"', path, text] });
     return (await Promise.all([readSmallFile(path, 8, { pipes: true }), writer.output()]))[0];
   };
-  assertEquals((await readSmallFile(await makePipe("unread"), 8)).ok, false);
+  assertEquals((await readSmallFile(makeFifo(folder.at("unread")), 8)).ok, false);
   assertEquals(await read("secret"), { ok: true, text: "secret" });
   assertEquals((await read("more than eight")).ok, false);
 });

@@ -5,6 +5,7 @@ import { PLAIN_CONVERTER } from "./testdata/plain_converter.ts";
 import { TempFolder } from "./testdata/temp_folder.ts";
 import { Case, seedOf, service, services } from "./testdata/load_case.ts";
 import { basename } from "node:path";
+import { makeFifo } from "../../fifo.ts";
 import { stub } from "../../stub.ts";
 import { fullTest } from "../../scale.ts";
 
@@ -589,7 +590,7 @@ Deno.test("load: rejects a 50 MB main file", () => {
 
 Deno.test("load: does not block on a FIFO", () => {
   using conf = new Case({ "c.yaml": "include: [pipe]\n" + services("a") });
-  new Deno.Command("mkfifo", { args: [conf.folder.at("pipe")] }).outputSync();
+  makeFifo(conf.folder.at("pipe"));
   conf.load();
   assertMatch(conf.findings()[0]!, /pipe.*is not a regular file/);
 });

@@ -1,5 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
+import { makeFifo } from "../../../fifo.ts";
 import { freePort } from "../../../interop/lib/ports.ts";
 import { Process } from "../../../interop/lib/process.ts";
 import { fullTest } from "../../../scale.ts";
@@ -43,7 +44,7 @@ for (const [signal, code] of [["SIGTERM", 0], ["SIGUSR1", 1], ["SIGUSR2", 1]] as
       };
       await logged("snapshots are kept");
       await serve(2);
-      assert((await new Deno.Command("mkfifo", { args: [`${dir.path}/pipe`] }).output()).success);
+      makeFifo(`${dir.path}/pipe`);
       await serve(3); // found by polling
       await serve(4);
       pinnace.signal(signal);

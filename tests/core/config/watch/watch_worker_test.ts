@@ -5,6 +5,7 @@ import { ConfigWatcher, type FsEvents } from "../../../../lib/core/config/watch/
 import { watchInWorker } from "../../../../lib/core/config/watch/watch_worker.ts";
 import { PLAIN_CONVERTER } from "../testdata/plain_converter.ts";
 import { TempFolder } from "../testdata/temp_folder.ts";
+import { makeFifo } from "../../../fifo.ts";
 import { HANG } from "../../../hang.ts";
 import { stub } from "../../../stub.ts";
 
@@ -82,7 +83,7 @@ Deno.test({
     await watching.until("loaded a\n");
     folder.write("c.yaml", text("b"));
     await watching.until("loaded b\n");
-    await makePipe(folder.at("pipe"));
+    makeFifo(folder.at("pipe"));
     folder.write("c.yaml", text("c"));
     await watching.until("loaded c\n"); // Polling finds this change, and the worker is replaced.
     folder.write("c.yaml", text("d"));
@@ -106,7 +107,7 @@ Deno.test({
       folder.write("c.yaml", text("b"));
       return watching.output.includes("loaded b\n");
     }, () => watching.output);
-    await makePipe(folder.at("pipe"));
+    makeFifo(folder.at("pipe"));
     await delay(300);
     await watching.send("close");
     let before = "";
@@ -118,11 +119,6 @@ Deno.test({
     assert(!before.includes("ended"), "Deno is fixed; the worker can be removed");
   },
 });
-
-async function makePipe(path: string): Promise<void> {
-  const { success } = await new Deno.Command("mkfifo", { args: [path] }).output();
-  assert(success);
-}
 
 const realWorker = () =>
   new Worker(new URL("../testdata/watching_worker.ts", import.meta.url), { type: "module" });
