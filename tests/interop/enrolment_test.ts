@@ -151,7 +151,7 @@ interopTest(
         const name = `killed-${step}`;
         const args = bench.joinArguments(await bench.invite(name), name);
         await using join = start(args, killedAt(step, name));
-        const { success, signal } = await join.end(60_000);
+        const { success, signal } = await join.end();
         if (success && step > 0) break;
         assertEquals(signal, "SIGKILL", join.describe());
         await succeeds(...args);
@@ -249,7 +249,7 @@ interopTest(
           ...killed,
           env: { ...killed.env, ...later.env },
         });
-        assertEquals((await first.end(60_000)).signal, "SIGKILL");
+        assertEquals((await first.end()).signal, "SIGKILL");
         await logged(receiver, /site renewed.*edge\/fra/);
         await using edge = start(bench.config("fra"), later);
         await logged(edge, /renewed the certificate/);

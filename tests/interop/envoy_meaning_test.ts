@@ -52,7 +52,7 @@ interopTest(
         );
       });
     }
-    await compare.end(60_000);
+    await compare.end();
     const sum = (count: (report: Report) => number) =>
       reports.reduce((n, one) => n + count(one), 0);
     const [probes, reached] = [sum((one) => one.probes), sum((one) => one.reached)];

@@ -4,7 +4,6 @@ import { freePorts } from "../../interop/lib/ports.ts";
 import { Process } from "../../interop/lib/process.ts";
 import { Authority, TempFolder } from "../../core/net/tls/certificates.ts";
 import { Running } from "./running.ts";
-import { DEADLINE } from "../../interop/lib/wait.ts";
 import { processLaunch } from "../../program.ts";
 import { fullTest } from "../../scale.ts";
 
@@ -88,7 +87,7 @@ fullTest("exposed ports: a changed variable cannot expose a stored plaintext por
     cwd,
     env: { HOST: NON_LOOPBACK },
   });
-  assertEquals((await moved.end(DEADLINE)).code, 1);
+  assertEquals((await moved.end()).code, 1);
   assertMatch(
     String(moved.objects.at(-1)?.msg),
     /^cannot listen on \$\{HOST\}:0: plaintext on a non-loopback address .*`insecure: true` to allow plaintext; change `listen` in the configuration$/,

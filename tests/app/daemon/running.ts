@@ -123,7 +123,7 @@ export class Running implements AsyncDisposable {
   /** Sends the signal and waits for the exit. */
   async end(signal: Deno.Signal): Promise<Deno.CommandStatus> {
     this.process.signal(signal);
-    const status = await this.process.end(DEADLINE);
+    const status = await this.process.end();
     this.#process = undefined;
     return status;
   }

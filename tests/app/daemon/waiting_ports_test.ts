@@ -3,7 +3,6 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { freePorts } from "../../interop/lib/ports.ts";
 import { Authority, TempFolder } from "../../core/net/tls/certificates.ts";
 import { quickLaunch, Running } from "./running.ts";
-import { DEADLINE } from "../../interop/lib/wait.ts";
 import { fullTest } from "../../scale.ts";
 
 const SERVICE = "services:\n  - name: orders\n    ports: [443/GRPC]\n    endpoints: [192.0.2.1]\n";
@@ -50,7 +49,7 @@ fullTest("waiting ports: startup fails if there is no other port and no sink", a
   await using running = await Running.prepare(quickLaunch());
   await configure(running, `{ address: "127.0.0.1:0", tls: "${running.folder}/none" }`);
   running.launch();
-  assertEquals((await running.process.end(DEADLINE)).code, 1);
+  assertEquals((await running.process.end()).code, 1);
   assertMatch(
     String(running.process.objects.at(-1)?.msg),
     /^cannot listen on 127\.0\.0\.1:0 with TLS: .*none does not exist; .*; check `listen` in the configuration$/,

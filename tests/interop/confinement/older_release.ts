@@ -27,7 +27,7 @@ export async function keepsNewGrants(): Promise<void> {
   assertEquals(await bench.check("fra"), "accepted");
   const host = ["--host", "pay.example.org"];
   await using grant = start(["grant", "fra", ...host, ...config], releaseLaunch("0.3.0"));
-  assertEquals((await grant.end(60_000)).code, 0);
+  assertEquals((await grant.end()).code, 0);
 
   const listed = await succeeds("sites", "list", ...config);
   assertStringIncludes(listed, [...host, ...NEW_GRANTS].join(" "));

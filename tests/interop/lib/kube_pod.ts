@@ -144,7 +144,7 @@ export class Pod implements AsyncDisposable {
   /** Runs `pinnace COMMAND` with the container's own arguments, and returns its output. */
   async exec(...command: readonly string[]): Promise<string> {
     await using process = this.#run([...command, ...this.#container.args]);
-    if (!(await process.end(60_000)).success) throw new Error(process.describe());
+    if (!(await process.end()).success) throw new Error(process.describe());
     return process.text.join("\n");
   }
 

@@ -93,7 +93,7 @@ function setServices(yaml: string): Promise<void> {
 
 async function stop(server: Process): Promise<void> {
   server.signal("SIGINT");
-  assertEquals((await server.end(DEADLINE)).code, 0);
+  assertEquals((await server.end()).code, 0);
 }
 
 async function releaseWithSplit(): Promise<void> {
