@@ -82,7 +82,6 @@ Deno.test("system CAs: caches the file until it changes", async () => {
 
 Deno.test("small file: reads a pipe only on request, up to the limit", async () => {
   await using folder = await TempFolder.create();
-
   // Each read has its own pipe. A child that another test forks holds the previous reader's
   // descriptor until it executes, so a second writer could end before the second reader opens.
   const read = async (text: string) => {

@@ -6,7 +6,6 @@
  */
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import net from "node:net";
-
 import { Consul } from "../lib/consul.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { sendOne } from "../lib/load.ts";
@@ -222,10 +221,11 @@ async function connectionsEnd(): Promise<void> {
   const address = { hostname: "192.0.2.13", port: 8080 };
   const resetting = net.createServer(resetAtRequest).listen(address.port, address.hostname);
   await deployment.setServices({ ...ORDERS, endpoints: [address.hostname] });
-  await logs("outcome=reset", () => fails("503"));
-  assertStringIncludes(deployment.log("fra"), 'reason="reset by the backend"');
+  await logs("outcome=reset", async () => {
+    await fails("503");
+    assertStringIncludes(deployment.log("fra"), 'reason="reset by the backend"');
+  });
   await resetting[Symbol.asyncDispose]();
-
   await logs("outcome=failed", () => fails("503"));
 
   const closing = { headers: { connection: "close", "x-who": "closing" } };
