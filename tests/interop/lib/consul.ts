@@ -107,13 +107,13 @@ export class Consul implements AsyncDisposable {
   /** Sends a signal, and waits until the process has exited. */
   async stop(signal: Deno.Signal = "SIGKILL"): Promise<void> {
     this.process.signal(signal);
-    await this.process.end();
+    await this.process.end(30_000);
   }
 
   /** Does as `consul leave`, and waits until the process has exited. */
   async leave(): Promise<void> {
     await this.call("PUT", "agent/leave").catch(() => {}); // it may exit before it answers
-    await this.process.end();
+    await this.process.end(30_000);
   }
 
   /** Calls `/v1/PATH` with all permissions, and returns the JSON response. */

@@ -136,7 +136,7 @@ export async function drainReplica(world: World): Promise<void> {
   );
   echo.socket.end("last");
   await echo.expect("lastbye");
-  assertEquals((await process.end()).code, 0);
+  assertEquals((await process.end(30_000)).code, 0);
   await servedBy("merged", "ams:8080", "fra:8080");
 }
 
