@@ -193,6 +193,8 @@ Deno.test("inventory: another order of ports is no change", async () => {
   }
 });
 
+const YAML_SCRIPT = printed(ANSIBLE, "sh").replace('INPUT = "hosts.ini"', 'INPUT = "hosts.yml"');
+
 Deno.test("inventory: the Ansible script reads YAML, into the site's namespace", async () => {
   await using site = await createSite();
   await site.write("pinnace.yaml", `defaults: { namespace: shop }\n${blocks(RECIPES, "yaml")[0]}`);
@@ -200,14 +202,13 @@ Deno.test("inventory: the Ansible script reads YAML, into the site's namespace",
     "hosts.yml",
     "web:\n  hosts:\n    web1: { ansible_host: 192.0.2.7 }\n  vars: { pinnace_port: 80:81/HTTP }\n",
   );
-  const script = printed(ANSIBLE, "sh").replace('INPUT = "hosts.ini"', 'INPUT = "hosts.yml"');
-  assertEquals(await run(site, script), { code: 0, output: "" });
+  assertEquals(await run(site, YAML_SCRIPT), { code: 0, output: "" });
   await assertRenders(site, ["web 80/HTTP 192.0.2.7 81"]);
   assertMatch((await pinnace("render", site.at("pinnace.yaml"))).stdout, /namespace: shop\n/);
 
   const misplaced = "db:\n  hosts: { 192.0.2.8: }\n  pinnace_port: 5432/TCP\n";
   await Deno.writeTextFile(site.at("hosts.yml"), misplaced, { append: true });
-  const { code, output } = await run(site, script);
+  const { code, output } = await run(site, YAML_SCRIPT);
   assertEquals(code, 1);
   assertMatch(output, /Skipping.*pinnace_port/s);
 });
@@ -217,8 +218,7 @@ Deno.test("inventory: the Ansible script refuses a group that stands twice in YA
   const group = (host: string) =>
     `web:\n  hosts:\n    ${host}:\n  vars: { pinnace_port: 80/HTTP }\n`;
   await site.write("hosts.yml", group("192.0.2.7") + group("192.0.2.8"));
-  const script = printed(ANSIBLE, "sh").replace('INPUT = "hosts.ini"', 'INPUT = "hosts.yml"');
-  const { code, output } = await run(site, script);
+  const { code, output } = await run(site, YAML_SCRIPT);
   assertEquals(code, 1);
   assertMatch(output, /duplicate\s+(dict|mapping)\s+key/);
 });
