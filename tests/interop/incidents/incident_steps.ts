@@ -32,6 +32,7 @@ const ANSWERS_OF_REPLICAS = ["DNS capture is off"];
 const incidents = await Incident.readAll();
 const request = incidents.get("A request gets 503")!;
 const name = incidents.get("A name does not resolve")!;
+const callers = incidents.get("Only some callers reach a service")!;
 const edit = incidents.get("An edit does not arrive")!;
 const vanished = incidents.get("A service has vanished")!;
 const disconnected = incidents.get("A site is disconnected")!;
@@ -110,9 +111,26 @@ async function nameDoesNotResolve(): Promise<void> {
   await deployment.setServices({ ...ORDERS, exportTo: ["."] });
   const answers = ["sidecars see it only in these namespaces", "cannot read the settings"];
   await ask(name, "receiver", ...answers);
+  await ask(callers, "receiver", "sidecars see it only in these namespaces");
   await fails("");
   await deployment.setServices({ ...ORDERS, exportTo: [".", "web"] });
   await reaches("blue");
+}
+
+async function sidecarOmitsNamespace(): Promise<void> {
+  const sidecar = {
+    apiVersion: "networking.istio.io/v1",
+    kind: "Sidecar",
+    metadata: { name: "default", namespace: "web" },
+    spec: { egress: [{ hosts: ["./*"] }] },
+  };
+  await deployment.setServices(ORDERS);
+  await machine.edit("receiver/pinnace.yaml", /$/, `---\n${JSON.stringify(sidecar)}\n`);
+  await fails("Connection refused");
+  await ask(callers, "receiver", "passed");
+  await machine.edit("receiver/pinnace.yaml", /"\.\/\*"/, `$&, "${callers.inline("shop/*")}"`);
+  await reaches("blue");
+  await machine.edit("receiver/pinnace.yaml", /^---\n.*\n/m, "");
 }
 
 async function hostLacksGrant(): Promise<void> {
@@ -350,7 +368,8 @@ async function copiedCertificateExpires(): Promise<void> {
 
 async function siteIsRevoked(): Promise<void> {
   const [, check, invite, join] = disconnected.commands;
-  await deployment.run("receiver", `pinnace revoke fra --remove --wait ${CONFIG}`);
+  const revoke = disconnected.inline("pinnace revoke fra --remove --wait");
+  await deployment.run("receiver", `${revoke} ${CONFIG}`);
   await fails("");
   const fleet = vanished.inline("pinnace fleet fra");
   assertMatch(await deployment.run("receiver", fleet), /^State: +revoked/m);
@@ -399,6 +418,7 @@ async function routeIsStaged(): Promise<void> {
 
 await requestGets503();
 await nameDoesNotResolve();
+await sidecarOmitsNamespace();
 await hostLacksGrant();
 await serviceVanishes();
 await fileIsInvalid();
