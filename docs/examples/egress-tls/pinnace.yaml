@@ -1,2 +1,2 @@
-# A service's `tls` key generates such rules. See "Call a provider" in ../../recipes.md.
+# A service's `tls` key generates such rules. See "Call a provider" in ../../changes.md.
 include: [istio.yaml]
