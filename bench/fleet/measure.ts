@@ -31,6 +31,9 @@ const EDITS = 60;
 /** Milliseconds. One heartbeat of an edge, and a multiple of both renewal intervals. */
 const IDLE = 30_000;
 
+/** A replica frees memory about 100 s after its last work, which doubles the CPU of that window. */
+const IDLE_WINDOWS = 3;
+
 /** The windows in which the CPU time of each kind of event is measured. */
 const ROUNDS = 5;
 
@@ -137,7 +140,7 @@ async function measureGrowth(
   const edits = await timeEdits(large.fleet, small.fleet);
   await small.fleet.add(sites.tenth.slice(FEW_EDGES));
 
-  const [tenth, whole] = await Promise.all([measureIdle(small, IDLE), measureIdle(large, IDLE)]);
+  const [tenth, whole] = await Promise.all([measureIdle(small), measureIdle(large)]);
   const edit = await compareCosts(editsOfFew(small.fleet), editsOfFew(large.fleet), ROUNDS);
   const service = await compareCosts(newServices(small), newServices(large), ROUNDS);
   return {
@@ -186,7 +189,7 @@ async function measureReleasedWrites(
     return { ...site, services: [], usesTunnel: false, pair };
   }));
   await fleet.join(empty);
-  return (await measureIdle({ cluster, fleet }, IDLE / 3)).writes;
+  return (await measureWindow({ cluster, fleet }, IDLE / 3)).writes;
 }
 
 async function measureSiteGrowth(fleet: SimulatedFleet, sized: readonly Site[]): Promise<number> {
@@ -234,8 +237,20 @@ async function timeEdits(fleet: SimulatedFleet, few: SimulatedFleet) {
   return { time, growth: time / median(times.get(few)!) };
 }
 
-/** Returns the writes a second of all replicas, and the usage of the one that needs the most. */
-async function measureIdle({ cluster, fleet: { receivers } }: Deployment, duration: number) {
+/** The writes a second of all replicas, and the usage of the one that needs the most. */
+type IdleUse = Readonly<Record<"writes" | "core" | "memory" | "peak", number>>;
+
+/** The CPU is the median of several windows. The other figures are those of the first. */
+async function measureIdle(deployment: Deployment): Promise<IdleUse> {
+  const windows: IdleUse[] = [];
+  while (windows.length < IDLE_WINDOWS) windows.push(await measureWindow(deployment, IDLE));
+  return { ...windows[0]!, core: median(windows.map(({ core }) => core)) };
+}
+
+async function measureWindow(
+  { cluster, fleet: { receivers } }: Deployment,
+  duration: number,
+): Promise<IdleUse> {
   const from = performance.now();
   const { length: writes } = await cluster.writes();
   const before = receivers.usages();
