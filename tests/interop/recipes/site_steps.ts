@@ -176,6 +176,7 @@ async function backUp(): Promise<void> {
     return /file changed as we read it|File removed before/.test(outcome.output) ? false : outcome;
   });
   assertEquals(code, 0, output);
+  assertEquals(await machine.run("stat --format %a receiver.tgz"), "600\n");
 }
 
 async function loseReceiver(): Promise<void> {

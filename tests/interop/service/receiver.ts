@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Incident } from "../incidents/page.ts";
 import { blocks, section } from "../lib/guide.ts";
 import { until } from "../lib/wait.ts";
@@ -11,25 +11,29 @@ import type { Machine } from "../requests/machine.ts";
 import { PATIENTLY } from "../requests/node.ts";
 
 const CHECK = "pinnace check fra/pinnace.yaml";
+const VARIABLES = "/etc/pinnace/environment";
 
 export async function restoreReceiver(machine: Machine): Promise<void> {
   const recipe = await section("recipes.md", "Back up and restore");
-  const [_backUpFolder, restoreAll, unpackParts, backUp, install] = blocks(recipe, "sh");
+  const [_backUpFolder, restoreAll, unpackParts, backUp, restoreService] = blocks(recipe, "sh");
   const [unpackAll] = restoreAll!.split("\n");
   await machine.shell("pinnace init receiver --host 127.0.0.1");
-  await machine.shell(install!);
+  await machine.shell("pinnace service install --config receiver/pinnace.yaml");
+  await machine.shell(`echo REGION=eu >> ${VARIABLES}`);
   const invitation = await machine.shell("pinnace invite fra --namespace shop --output json");
   await machine.shell(`pinnace join ${JSON.parse(invitation).token} --dir fra`);
   assertStringIncludes(await machine.shell(CHECK), "passed");
   // The recipe says to run `tar` again if the receiver saves a file meanwhile.
   await until("tar has read unchanged files", () => machine.shell(backUp!).then(() => true));
+  assertEquals((await machine.shell("stat --format %a receiver.tgz")).trim(), "600");
 
   for (const unpack of [unpackAll, unpackParts]) {
     await machine.shell("pinnace service uninstall");
     await machine.shell("rm -r receiver /etc/pinnace /var/lib/pinnace");
     await machine.shell(unpack!);
-    await machine.shell(install!);
+    await machine.shell(restoreService!);
     assertStringIncludes(await machine.shell(CHECK), "passed");
+    assertStringIncludes(await machine.shell(`cat ${VARIABLES}`), "REGION=eu");
   }
   await renewCertificate(machine);
 }
