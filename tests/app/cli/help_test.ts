@@ -97,10 +97,11 @@ Deno.test("help: no example needs `&&` or a continued line, which Windows PowerS
 
 /** Matches a command of another program, up to the end of its line or its part of a pipeline. */
 const OTHER_COMMAND =
-  /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|helm|npm|podman|kubectl|systemctl) [^|&;\n]*/g;
+  /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|helm|npm|podman|kubectl|systemctl|tar) [^|&;\n]*/g;
 
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
+  "docs/getting-started.md": ["--service-cluster-ip-range"],
   "docs/install.md": ["--prefix", "--set"],
   "docs/recipes.md": ["--export", "--inventory", "--list"],
   "docs/reference/installation.md": [
@@ -109,6 +110,7 @@ const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
     "--preserve-env",
     "--target",
   ],
+  "docs/sites.md": ["--preserve-env"],
   "packaging/helm/pinnace-receiver/README.md": ["--set", "--values"],
 };
 
