@@ -116,10 +116,12 @@ async function besideOldReplica(s: Scenario): Promise<void> {
   oldProxy.cutWatches();
   await fails(/STILL BE CONNECTED/, ...revoke, "--timeout", "3s");
   held.release();
+  // Until the old replica has caught up, the next hint would name it too.
+  await succeeds(...revoke);
   const reconnect = proxy.fail();
   const hint =
     /STILL BE CONNECTED.*\n.*replica current has not.*kubectl --kubeconfig \S+ --context /;
-  await fails(hint, ...revoke, "--timeout", "2s");
+  await fails(hint, ...revoke, "--timeout", "5s");
   reconnect();
   await succeeds(...revoke);
   const fleet = JSON.parse(await succeeds("fleet", "hel", "-o", "json", ...sites.receiverFlags));
