@@ -1,12 +1,6 @@
 /** Implements `pinnace revoke`. */
 import { dirname, join } from "node:path";
-import { systemClock } from "../../../../base/util/clock.ts";
-import { LEASE_SECONDS } from "../../../../kubernetes/replica/lease_rules.ts";
 import type { Connection } from "../../cluster/connection.ts";
-import { takeInventory } from "../../cluster/inventory.ts";
-import { leasesOf } from "../../cluster/leases.ts";
-import { removeOwner } from "../../cluster/remove.ts";
-import type { Screens } from "../../output/terminal.ts";
 import { exists } from "../../certs/write_files.ts";
 import { adviceIfUnknown } from "../unknown_site.ts";
 import type { Revocation } from "../../../../sites/enrol/applied.ts";
@@ -23,6 +17,7 @@ import {
   sourceNamed,
   withReceiver,
 } from "../receiver.ts";
+import { removeFromCluster } from "./remove.ts";
 import { pendingAtReplicas } from "./replicas.ts";
 import { pendingAtSingle } from "./single.ts";
 import { type Pending, waitForReceivers } from "./wait.ts";
@@ -108,21 +103,4 @@ async function ownersOf(
   const contacts = await listContacts(resources.client, target.leaseNamespace!, signal)
     .catch((error) => hasStatus(error, 403) ? [] : Promise.reject(error));
   return sourcesUnder(source, contacts);
-}
-
-/** Waits until the site's replica has released its Lease, or it has expired. */
-async function removeFromCluster(
-  source: string,
-  cluster: Connection,
-  screens: Screens,
-): Promise<void> {
-  for (let seconds = 0; seconds < 2 * LEASE_SECONDS; seconds++) {
-    const leases = await leasesOf(cluster, source);
-    if (!leases.some(({ holder }) => holder !== undefined)) break;
-    await systemClock.sleep(1000, cluster.signal);
-  }
-  const { owners, warnings } = await takeInventory(cluster, source);
-  const isGone = warnings.length === 0 && !owners.some(({ name }) => name === source);
-  if (isGone) await screens.out.write(linesToText([`${source} has no objects.`]));
-  else await removeOwner(source, { yes: true }, cluster, screens);
 }
