@@ -30,6 +30,7 @@ export interface ApiObject {
     readonly managedFields?: readonly ManagedFields[];
   };
   readonly spec?: Readonly<Record<string, unknown>>;
+  readonly status?: unknown;
 }
 
 /** The objects of one kind in one namespace, or in all if `namespace` is empty. */

@@ -46,10 +46,16 @@ export function desiredOf(resources: readonly Resource[]) {
 }
 
 /** The resource as the cluster has it after `owner` applied it. `metadata` overrides fields. */
-export function stored(resource: Resource, owner = "edge", metadata: object = {}): LiveObject {
+export function stored(
+  resource: Resource,
+  owner = "edge",
+  metadata: object = {},
+  status?: object,
+): LiveObject {
   const manifest = manifestOf(resource, owner);
   return summarizeLive("ServiceEntry", {
     ...manifest,
+    status,
     metadata: {
       ...manifest.metadata,
       namespace: manifest.metadata.namespace!,

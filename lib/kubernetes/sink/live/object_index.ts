@@ -135,7 +135,7 @@ function isAtLeast(
   return /^\d+$/.test(a + b) && (a.length === b.length ? a > b : a.length > b.length);
 }
 
-/** Ignores the version, which also changes with `status`. */
+/** Ignores the version, which also changes with parts of `status` that the sink does not read. */
 function isSameState(a: LiveObject, b: LiveObject): boolean {
   if (a.digest !== b.digest) return false;
   if (a.resourceVersion === b.resourceVersion) return a.isTerminating === b.isTerminating;

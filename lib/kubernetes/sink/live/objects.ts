@@ -12,7 +12,8 @@ import { type ApiObject, type ManagedFields, SERVICE } from "../../api/resources
 import { findInvalidMetadata } from "./metadata_limits.ts";
 import { SELECTOR_KEY, type SpecSummary, summarizeSpec } from "./spec_summary.ts";
 import { type Placement, PLACEMENT_KEY, type PlannedObject, unplace } from "./placement.ts";
-import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { type WaypointBinding, waypointBindingOf } from "./waypoint_binding.ts";
 
 export const FIELD_MANAGER = "pinnace";
 
@@ -71,6 +72,8 @@ export interface LiveObject extends Content {
   readonly tunnel?: Placement;
   /** The `subjectAltNames` that an entry has for its tunnels. `spec` leaves them out. */
   readonly addedNames?: readonly string[];
+  /** What istiod reports of an entry's waypoint. It changes without any write of the sink. */
+  readonly waypoint?: WaypointBinding;
 }
 
 const NONE: StringMap = {};
@@ -114,6 +117,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     labels,
     annotation,
   });
+  const waypoint = kind === SERVICE_ENTRY ? waypointBindingOf(object.status) : undefined;
   return {
     kind,
     name: intern(`${metadata.namespace}/${metadata.name}`),
@@ -132,6 +136,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     ...summarizeSpec(kind, spec),
     ...(tunnel && { tunnel }),
     ...(addedNames && { addedNames }),
+    ...(waypoint && { waypoint }),
   };
 }
 
