@@ -22,8 +22,8 @@ testRoute("Envoy directly", [ENVOY]);
 testRoute("a sidecar, by xds://", SIDECAR);
 testRoute("a sidecar, by Kubernetes", [...SIDECAR, ...KUBE_PEERS]);
 
-const INVITED: readonly RouteName[] = ["invited sites", "invited sites of a 0.5.0 receiver"];
+const INVITED: readonly RouteName[] = ["invited sites", "invited sites of a 0.6.0 receiver"];
 
 for (const route of variantsOf("the receiver of providers", INVITED)) {
-  testRoute(route, [...SIDECAR, releasePeer("0.5.0")]);
+  testRoute(route, [...SIDECAR, releasePeer("0.6.0")]);
 }

@@ -18,7 +18,12 @@ import { folder, pinnace } from "../cli/command.ts";
 import { assertRecordsAreWhole, Sites } from "../../interop/fixtures/sites.ts";
 import { CHECKED, REMOVED_TARGET, STAGES } from "../../interop/fixtures/unfinished.ts";
 import { freePort } from "../../interop/lib/ports.ts";
-import { RELEASES, STAGING_RELEASES, TUNNEL_RELEASES } from "../../interop/lib/releases.ts";
+import {
+  ISTIOD_WATCH_RELEASES,
+  RELEASES,
+  STAGING_RELEASES,
+  TUNNEL_RELEASES,
+} from "../../interop/lib/releases.ts";
 import { fullTest } from "../../scale.ts";
 import { quickLaunch, Running } from "./running.ts";
 import { served } from "./served.ts";
@@ -154,5 +159,16 @@ for (const release of STAGING_RELEASES) {
     const permitted = new PermittedTargets(retained.of(sink).get());
     assertEquals(permitted.lookUp(REMOVED_TARGET), { mayBeLocal: true });
     assertEquals(permitted.all, targets);
+  });
+}
+
+for (const release of ISTIOD_WATCH_RELEASES) {
+  fullTest(`released stores: ${release} keeps a change waiting for istiod`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { start } = await unpack(archiveOf(release), stack);
+    const { admin, store } = await start("waiting");
+    const { code, stdout } = await pinnace("ping", "web", "--admin", admin, "--store", store);
+    assertEquals(code, 1);
+    assertMatch(stdout, /FAILED +delivery +no istiod or Pilot is connected/);
   });
 }

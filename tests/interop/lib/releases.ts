@@ -19,6 +19,7 @@ export const RELEASES = {
   "0.3.0": "438388650dac4444ed2b8fe6104363b66e167036",
   "0.4.0": "c1553369d7b899a6ac9a51a8c904dbdd1283774d",
   "0.5.0": "094c8b8dc917bf1b6ff37a26d2872c50044163fd",
+  "0.6.0": "8de32fbf9a96354c929183a3adc7247172c74e02",
 } as const;
 
 export type Release = keyof typeof RELEASES;
@@ -50,6 +51,9 @@ export const TUNNEL_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(releas
 
 /** The releases that store stages, retained tunnel targets, waiting endpoints and offers. */
 export const STAGING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.5.0"));
+
+/** The releases that store which changes wait for an istiod that has disconnected. */
+export const ISTIOD_WATCH_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.6.0"));
 
 export interface ReleasePeer extends Peer {
   readonly commit: string;

@@ -91,7 +91,7 @@ export const ROUTES = {
 
   "invited sites": invitedBy("pinnace"),
 
-  "invited sites of a 0.5.0 receiver": invitedBy(binary(releasePeer("0.5.0"))),
+  "invited sites of a 0.6.0 receiver": invitedBy(binary(releasePeer("0.5.0"))),
 } satisfies Record<string, Route>;
 
 export type RouteName = keyof typeof ROUTES;
