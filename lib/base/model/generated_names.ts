@@ -1,5 +1,6 @@
 /** The names of the Istio objects generated from a service, for code that must find them. */
-import { type NamingInput, type Service, TRAFFIC_KEYS } from "./service.ts";
+import type { NamingInput } from "./service.ts";
+import { generates } from "./traffic_keys.ts";
 
 /** The kinds that are generated from services. */
 export const GENERATED_KINDS = ["ServiceEntry", "VirtualService", "DestinationRule"] as const;
@@ -24,24 +25,14 @@ const MAX_NAME_LENGTH = 253;
 export function generatedNames(
   service: NamingInput,
 ): Readonly<Record<GeneratedKind, readonly string[]>> {
-  const { name, hosts, subsets, failover, tls } = service;
+  const { name, hosts } = service;
   return {
     ServiceEntry: [name],
     VirtualService: routedHosts(service).map((one) => one.name),
-    DestinationRule: (subsets ?? failover ?? tls) === undefined
-      ? []
-      : hosts.map((_host, index) => index === 0 ? name : numberedName(name, index)),
+    DestinationRule: generates(service, "DestinationRule")
+      ? hosts.map((_host, index) => index === 0 ? name : numberedName(name, index))
+      : [],
   };
-}
-
-/** Whether the service has a key that generates a VirtualService or a DestinationRule. */
-export function hasTrafficKeys(service: Omit<NamingInput, "name" | "hosts">): boolean {
-  return TRAFFIC_KEYS.some((key) => service[key] !== undefined);
-}
-
-/** Whether the service has a key that needs routes. */
-export function hasRouteKeys(service: Pick<Service, "split" | "timeout" | "retries">): boolean {
-  return (service.split ?? service.timeout ?? service.retries) !== undefined;
 }
 
 /**
@@ -49,7 +40,7 @@ export function hasRouteKeys(service: Pick<Service, "split" | "timeout" | "retri
  * one, unless `tls` gives each its own name to verify.
  */
 export function routedHosts(service: NamingInput): readonly RoutedHosts[] {
-  if (!hasRouteKeys(service)) return [];
+  if (!generates(service, "VirtualService")) return [];
   const { name, hosts, split, tls, coveredHosts = [] } = service;
   // The user's own VirtualService may have the service's name.
   const nameAt = (index: number): string =>

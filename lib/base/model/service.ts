@@ -65,8 +65,26 @@ export interface ServiceRetries {
   readonly backoff?: number;
 }
 
+/** The keys that generate traffic rules. Each needs a row in `traffic_keys.ts`. */
+export interface TrafficSettings {
+  /** The endpoint labels of each subset, keyed by subset name. */
+  readonly subsets?: Readonly<Record<string, Readonly<Record<string, string>>>>;
+  /** Weights, keyed by names from `subsets`. If absent, traffic is not split by subset. */
+  readonly split?: Readonly<Record<string, number>>;
+  /**
+   * Localities (`region`, `region/zone` or `region/zone/subzone`) in order of preference. Endpoints
+   * in none of them come last. If absent, there is no preference.
+   */
+  readonly failover?: readonly string[];
+  /** How proxies encrypt on the plaintext ports. */
+  readonly tls?: ServiceTls;
+  /** The time limit of an HTTP request, in whole milliseconds. 0 means none. */
+  readonly timeout?: number;
+  readonly retries?: ServiceRetries;
+}
+
 /** A normalised service. */
-export interface Service {
+export interface Service extends TrafficSettings {
   readonly name: string;
   readonly namespace: string;
   readonly hosts: readonly string[];
@@ -83,36 +101,24 @@ export interface Service {
   readonly annotations: Readonly<Record<string, string>>;
   /** Additional names for direct xDS clients. */
   readonly aliases: readonly string[];
-  /** The endpoint labels of each subset, keyed by subset name. */
-  readonly subsets?: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** Weights, keyed by names from `subsets`. If absent, traffic is not split by subset. */
-  readonly split?: Readonly<Record<string, number>>;
-  /**
-   * Localities (`region`, `region/zone` or `region/zone/subzone`) in order of preference. Endpoints
-   * in none of them come last. If absent, there is no preference.
-   */
-  readonly failover?: readonly string[];
   /** Draining endpoints are used too if the share in service (0 to 1) is below this. Default 0. */
   readonly minHealthy?: number;
-  /** How proxies encrypt on the plaintext ports. */
-  readonly tls?: ServiceTls;
-  /** The time limit of an HTTP request, in whole milliseconds. 0 means none. */
-  readonly timeout?: number;
-  readonly retries?: ServiceRetries;
   /** The hosts that a VirtualService of the service's file routes. None is generated for them. */
   readonly coveredHosts?: readonly string[];
   /** Set only on local services that have something to check. It is not part of a ServiceEntry. */
   readonly healthCheck?: HealthCheck;
 }
 
-/** The keys that generate a VirtualService or a DestinationRule. */
-export const TRAFFIC_KEYS = ["subsets", "split", "failover", "tls", "timeout", "retries"] as const;
-
 /** The fields of a service that determine the names of its objects. */
-export type NamingInput = Pick<
-  Service,
-  "name" | "hosts" | "coveredHosts" | (typeof TRAFFIC_KEYS)[number]
->;
+export type NamingInput = TrafficSettings & Pick<Service, "name" | "hosts" | "coveredHosts">;
+
+/**
+ * The fields from which traffic rules are generated. It is narrower than a service, so that a new
+ * key cannot reach a rule without being one of the {@link TrafficSettings}.
+ */
+export type RuleInput =
+  & NamingInput
+  & Pick<Service, "ports" | "exportTo" | "subjectAltNames" | "minHealthy">;
 
 /** The fields of a service or a ServiceEntry manifest that can conflict with other services. */
 export type ServiceOutline =

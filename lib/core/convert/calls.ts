@@ -1,6 +1,6 @@
 /** Converts a service's `tls`, `timeout` and `retries` to the fields of Istio's traffic rules. */
 import { isOriginated, plaintextPorts, serverNames } from "../../base/model/origination.ts";
-import type { Service, ServiceTls } from "../../base/model/service.ts";
+import type { RuleInput, ServiceTls } from "../../base/model/service.ts";
 import { durationOf } from "../../base/wire/duration.ts";
 import type { ClientTLSSettings, HTTPRoute, TrafficPolicy } from "../../base/wire/istio.ts";
 import type { Partially } from "../../base/wire/messages.ts";
@@ -12,7 +12,7 @@ import type { Partially } from "../../base/wire/messages.ts";
  */
 export function withOrigination(
   policy: Partially<TrafficPolicy> | undefined,
-  service: Service,
+  service: RuleInput,
   host: string,
 ): Partially<TrafficPolicy> | undefined {
   const ports = plaintextPorts(service.ports);
@@ -25,7 +25,7 @@ export function withOrigination(
 }
 
 export function toClientTls(
-  service: Service,
+  service: RuleInput,
   tls: ServiceTls,
   host: string,
 ): Partially<ClientTLSSettings> {
@@ -43,7 +43,7 @@ export function toClientTls(
 
 /** Returns the fields of an HTTP route that the service's keys set. */
 export function toRouteLimits(
-  { timeout, retries }: Pick<Service, "timeout" | "retries">,
+  { timeout, retries }: Pick<RuleInput, "timeout" | "retries">,
 ): Partially<Pick<HTTPRoute, "timeout" | "retries">> {
   // Istio refuses a timeout of 0, and has none by default.
   const limit = timeout ? { timeout: durationOf(timeout) } : {};

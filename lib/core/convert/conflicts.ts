@@ -5,12 +5,9 @@
 import type { Conflict, ObjectClaims } from "../../base/model/conversion.ts";
 import { isVisibleTo } from "../../base/model/audience.ts";
 import { isOriginated } from "../../base/model/origination.ts";
-import {
-  GENERATED_KINDS,
-  generatedNames,
-  hasTrafficKeys,
-} from "../../base/model/generated_names.ts";
-import { type NamingInput, type Service } from "../../base/model/service.ts";
+import { GENERATED_KINDS, generatedNames } from "../../base/model/generated_names.ts";
+import type { NamingInput, Service } from "../../base/model/service.ts";
+import { type TrafficKey, trafficKeysOf } from "../../base/model/traffic_keys.ts";
 import type { RuleInfo } from "./rules/rule.ts";
 
 export const CONFLICT_RULES = [
@@ -148,20 +145,20 @@ function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]):
     detail: ` with port ${port}`,
     hint: "list the endpoints of both in one, or give each its own host or port",
   }));
-  if (overlaps.length > 0 || !indexes.some((index) => hasTrafficRules(claimants[index]!))) {
-    return overlaps;
-  }
-  const detail = ", and `subsets`, `split`, `failover`, `tls`, `timeout` and `retries` " +
-    "need all ports of a host in one service";
-  return [{ among: indexes, detail, hint: "remove those keys, or give each its own host" }];
+  const keys = new Set(indexes.flatMap((index) => keysOf(claimants[index]!)));
+  if (overlaps.length > 0 || keys.size === 0) return overlaps;
+  const quoted = Array.from(keys, (key) => `\`${key}\``).join(" and ");
+  const verb = keys.size === 1 ? "needs" : "need";
+  const detail = `, and ${quoted} ${verb} all ports of a host in one service`;
+  return [{ among: indexes, detail, hint: `remove ${quoted}, or give each its own host` }];
 }
 
 function portsOf(claims: Claims): Service["ports"] {
   return "kind" in claims ? claims.outline?.ports ?? [] : claims.ports;
 }
 
-function hasTrafficRules(claims: Claims): boolean {
-  return !("kind" in claims) && hasTrafficKeys(claims);
+function keysOf(claims: Claims): readonly TrafficKey[] {
+  return "kind" in claims ? [] : trafficKeysOf(claims);
 }
 
 /** Returns `Kind namespace/name` of each object that a claimant is or generates; at least one. */

@@ -5,6 +5,7 @@
 import { audienceOf, isVisibleTo } from "../../base/model/audience.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { ServiceOutline, ServicePort } from "../../base/model/service.ts";
+import { trafficKeysOf } from "../../base/model/traffic_keys.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { groupPortsByRouteType } from "./traffic.ts";
 import {
@@ -49,7 +50,7 @@ function lossOf(
   rules: readonly Written[],
   targetOf: TargetFinder,
 ): Loss | undefined {
-  const keys = (["split", "timeout", "retries"] as const).filter((key) => key in service);
+  const keys = trafficKeysOf(service, "VirtualService");
   const ports = groupPortsByRouteType(service.ports);
   for (const key of keys) {
     const follows = (route: Route, from: Written): boolean =>

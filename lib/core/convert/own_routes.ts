@@ -4,7 +4,7 @@
  */
 import { isVisibleTo } from "../../base/model/audience.ts";
 import type { OwnRoutes, ServiceFinding } from "../../base/model/conversion.ts";
-import { hasRouteKeys } from "../../base/model/generated_names.ts";
+import { generates } from "../../base/model/traffic_keys.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { ServiceOutline } from "../../base/model/service.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
@@ -41,7 +41,7 @@ export function ownRoutes(
   const covering = findCovering(virtualServices.map(writtenOf), byHost, targetOf);
   const findings: ServiceFinding[] = [];
   const coveredHosts = services.map((service, index) => {
-    const rules = hasRouteKeys(service) ? covering.get(service) : undefined;
+    const rules = generates(service, "VirtualService") ? covering.get(service) : undefined;
     const lost = rules && lostKeyWarning(service, rules, targetOf);
     if (lost !== undefined) findings.push({ service: index, finding: lost });
     return service.hosts.filter((host) => rules?.has(host));
@@ -111,7 +111,7 @@ function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
   };
   const http = spec.http.map((route) => {
     const service = targetOf(route, written);
-    if (service === undefined || !hasRouteKeys(service)) return route;
+    if (service === undefined || !generates(service, "VirtualService")) return route;
     const { timeout, retries } = toRouteLimits(service);
     return {
       ...withSplit(route),

@@ -4,7 +4,7 @@
  * deterministic.
  */
 import { generatedNames, type RoutedHosts, routedHosts } from "../../base/model/generated_names.ts";
-import type { Endpoint, Service, ServicePort } from "../../base/model/service.ts";
+import type { Endpoint, RuleInput, ServicePort } from "../../base/model/service.ts";
 import type {
   DestinationRule,
   Partially,
@@ -27,7 +27,7 @@ export interface NamedRule<Message> {
  * `endpoints` are the endpoints served to the mesh.
  */
 export function toDestinationRules(
-  service: Service,
+  service: RuleInput,
   endpoints: readonly Endpoint[],
 ): readonly NamedRule<DestinationRule>[] {
   const { hosts, subsets = {} } = service;
@@ -48,7 +48,7 @@ export function toDestinationRules(
 }
 
 /** Returns the VirtualServices for `split`, `timeout` and `retries`; none if no port is routable. */
-export function toVirtualServices(service: Service): readonly NamedRule<VirtualService>[] {
+export function toVirtualServices(service: RuleInput): readonly NamedRule<VirtualService>[] {
   return routedHosts(service).flatMap((routed) => {
     const message = toVirtualService(service, routed);
     return message === undefined ? [] : [{ name: routed.name, message }];
@@ -56,7 +56,7 @@ export function toVirtualServices(service: Service): readonly NamedRule<VirtualS
 }
 
 function toVirtualService(
-  service: Service,
+  service: RuleInput,
   routed: RoutedHosts,
 ): Partially<VirtualService> | undefined {
   const { split, ports } = service;
@@ -129,6 +129,6 @@ function distinctHosts(hosts: readonly string[]): readonly string[] {
  * Returns the service's `exportTo` with `~` replaced by `.`. Only a ServiceEntry may use `~`, and
  * rules for a hidden service affect no other namespace.
  */
-function exportToOf({ exportTo }: Service): readonly string[] {
+function exportToOf({ exportTo }: RuleInput): readonly string[] {
   return exportTo.map((entry) => entry === "~" ? "." : entry);
 }

@@ -5,19 +5,24 @@
 import type { ServiceFinding } from "../../base/model/conversion.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { ServiceOutline } from "../../base/model/service.ts";
+import {
+  generates,
+  policyKeysOf,
+  type RuleKind,
+  type TrafficKey,
+  trafficKeysOf,
+} from "../../base/model/traffic_keys.ts";
 import { formatNames, quote } from "./rules/names.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 
 /** The traffic rules of a wildcard host also apply to other services. */
 export const WILDCARD_RULE: RuleInfo = { id: "pinnace/traffic-wildcard", severity: "warning" };
 
-type Key = "split" | "timeout" | "retries" | "tls" | "failover";
-
-/** The keys whose rule a covered host inherits, and those that give it such a rule of its own. */
-const INHERITED: readonly { readonly keys: readonly Key[]; readonly own: readonly Key[] }[] = [
-  { keys: ["split", "timeout", "retries"], own: ["split", "timeout", "retries"] },
-  { keys: ["tls", "failover"], own: ["tls", "failover", "split"] },
-];
+/** For each kind of rule, the keys that change how the hosts that inherit it are called. */
+const INHERITED: Readonly<Record<RuleKind, (service: ServiceOutline) => TrafficKey[]>> = {
+  VirtualService: (service) => trafficKeysOf(service, "VirtualService"),
+  DestinationRule: policyKeysOf,
+};
 
 /**
  * For each wildcard host with a generated rule, reports the matching services that have no rule of
@@ -26,8 +31,8 @@ const INHERITED: readonly { readonly keys: readonly Key[]; readonly own: readonl
 export function checkWildcards(services: readonly ServiceOutline[]): ServiceFinding[] {
   if (!services.some(({ hosts }) => hosts.some((host) => host.startsWith("*.")))) return [];
   const found = new Map<string, WildcardOwner>();
-  for (const { keys, own } of INHERITED) {
-    for (const wildcard of findCovering(services, keys, own)) {
+  for (const kind of Object.keys(INHERITED) as RuleKind[]) {
+    for (const wildcard of findCovering(services, kind)) {
       // One finding suffices if both kinds of rule reach the same services.
       found.getOrInsert(
         `${wildcard.index} ${wildcard.hostIndex} ${[...wildcard.covered]}`,
@@ -43,12 +48,11 @@ export function checkWildcards(services: readonly ServiceOutline[]): ServiceFind
 
 function findCovering(
   services: readonly ServiceOutline[],
-  keys: readonly Key[],
-  own: readonly Key[],
+  kind: RuleKind,
 ): WildcardOwner[] {
   const wildcards = new Map<string, WildcardOwner>();
   services.forEach((service, index) => {
-    const key = keys.find((one) => service[one] !== undefined);
+    const [key] = INHERITED[kind](service);
     if (key === undefined) return;
     service.hosts.forEach((host, hostIndex) => {
       if (host.startsWith("*.")) {
@@ -58,7 +62,7 @@ function findCovering(
   });
   if (wildcards.size === 0) return [];
   for (const service of services) {
-    if (own.some((key) => service[key] !== undefined)) continue;
+    if (generates(service, kind)) continue;
     for (const host of service.hosts) {
       longestWildcard(host.toLowerCase(), wildcards)?.covered.add(
         `${service.namespace}/${service.name}`,
@@ -73,7 +77,7 @@ interface WildcardOwner {
   readonly index: number;
   readonly hostIndex: number;
   /** The key that generates the rule. */
-  readonly key: Key;
+  readonly key: TrafficKey;
   readonly covered: Set<string>;
 }
 

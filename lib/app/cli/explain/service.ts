@@ -5,6 +5,7 @@ import { type Finding, isProblem } from "../../../base/model/finding.ts";
 import { hasLabels, honoursDrain } from "../../../base/model/in_service.ts";
 import { REVISION_LABEL } from "../../../base/model/resource.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
+import { trafficKeysOf } from "../../../base/model/traffic_keys.ts";
 import type { ClientKind } from "../../../base/model/settings.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { CatalogueBuilder } from "../../../core/view/catalogue.ts";
@@ -154,21 +155,14 @@ function describeEndpoint(
   };
 }
 
-/** The service keys that generate each kind of object other than the ServiceEntry. */
-const SOURCE_KEYS = {
-  VirtualService: ["split", "timeout", "retries"],
-  DestinationRule: ["subsets", "split", "failover", "tls"],
-} as const;
-
 function describeObject(
   { kind, resource, file, service: owner }: ConfigObject,
   { key, service }: KnownService,
 ): Explanation["objects"][number] {
-  const keys: readonly (keyof Service)[] = owner === key && Object.hasOwn(SOURCE_KEYS, kind)
-    ? SOURCE_KEYS[kind as keyof typeof SOURCE_KEYS]
-    : [];
+  const isGeneratedRule = owner === key &&
+    (kind === "VirtualService" || kind === "DestinationRule");
+  const madeOf = isGeneratedRule ? trafficKeysOf(service, kind) : [];
   const { name, version, bytes } = resource;
-  const madeOf = keys.filter((one) => service[one] !== undefined);
   return { kind, name, bytes: bytes.length, version, file, madeOf };
 }
 

@@ -2,6 +2,7 @@
 import { compact } from "../../../base/util/compact.ts";
 import type { Problem } from "../problem.ts";
 import type { Service, ServiceOutline, ServiceRecord } from "../../../base/model/service.ts";
+import { trafficKeysOf } from "../../../base/model/traffic_keys.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { GeneratedResource } from "../../../base/model/conversion.ts";
 import type { Finding } from "../../../base/model/finding.ts";
@@ -61,8 +62,8 @@ export class LoadedService {
 }
 
 function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
-  const { subsets, split, failover, workloadSelector, healthCheck } = service;
-  const { tls, timeout, retries, coveredHosts } = service;
+  const { workloadSelector, healthCheck, coveredHosts } = service;
+  const traffic = trafficKeysOf(service).map((key) => [key, shared(service[key])]);
   return {
     name: service.name,
     namespace: service.namespace,
@@ -73,12 +74,7 @@ function summaryOf(service: Service, expectsTunnel: boolean): ServiceSummary {
     ports: shared(service.ports),
     labels: shared(service.labels),
     resolution: service.resolution,
-    ...(subsets && { subsets }),
-    ...(split && { split }),
-    ...(failover && { failover }),
-    ...(tls && { tls: shared(tls) }),
-    ...(timeout !== undefined && { timeout }),
-    ...(retries && { retries: shared(retries) }),
+    ...Object.fromEntries(traffic),
     ...(coveredHosts && { coveredHosts }),
     ...(workloadSelector && { workloadSelector }),
     ...(healthCheck && { healthCheck: shared(healthCheck) }),

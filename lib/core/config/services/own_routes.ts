@@ -1,6 +1,6 @@
 /** Joins the services of one file with the VirtualServices in it. See `core/convert/own_routes.ts`. */
 import type { ServiceFinding } from "../../../base/model/conversion.ts";
-import { hasRouteKeys } from "../../../base/model/generated_names.ts";
+import { generates } from "../../../base/model/traffic_keys.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Converter } from "../converter.ts";
 import type { WithPath } from "../problem.ts";
@@ -24,7 +24,9 @@ export function withOwnRoutes(
   const routes = manifests.map(({ value }) => value).filter(({ kind }) =>
     kind === "VirtualService"
   );
-  if (routes.length === 0 || !services.some(({ summary }) => hasRouteKeys(summary))) {
+  if (
+    routes.length === 0 || !services.some(({ summary }) => generates(summary, "VirtualService"))
+  ) {
     return { services, manifests, findings: [] };
   }
   const { resources, coveredHosts, findings } = converter.ownRoutes(

@@ -1,6 +1,7 @@
 /** Checks whether a service's traffic settings can be expressed in Istio. */
 import type { Finding } from "../../../base/model/finding.ts";
-import { type Service, TRAFFIC_KEYS } from "../../../base/model/service.ts";
+import type { Service } from "../../../base/model/service.ts";
+import { trafficKeysOf } from "../../../base/model/traffic_keys.ts";
 import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
 import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
@@ -13,7 +14,7 @@ const trafficHost: TrafficRule = {
   id: "pinnace/traffic-host",
   severity: "error",
   check: (service) => {
-    const keys = TRAFFIC_KEYS.filter((key) => service[key] !== undefined);
+    const keys = trafficKeysOf(service);
     if (keys.length === 0) return [];
     const quoted = keys.map((key) => `\`${key}\``).join(" and ");
     return service.hosts.flatMap((host, index) =>

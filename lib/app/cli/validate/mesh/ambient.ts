@@ -9,6 +9,12 @@ import type { Finding } from "../../../../base/model/finding.ts";
 import { shortHostDomain } from "../../../../base/model/full_host.ts";
 import { isOriginated } from "../../../../base/model/origination.ts";
 import { supplierOf } from "../../../../base/model/supplied_hosts.ts";
+import type { TrafficSettings } from "../../../../base/model/service.ts";
+import {
+  TRAFFIC_KEYS,
+  type TrafficKey,
+  trafficKeysOf,
+} from "../../../../base/model/traffic_keys.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entries.ts";
 
@@ -42,18 +48,17 @@ function hasWaypoint({ labels }: ValidatedEntry): boolean {
 function* checkTraffic(entry: ValidatedEntry): Iterable<Problem> {
   if (isManifest(entry.owner) || hasWaypoint(entry)) return;
   const { service } = entry.owner;
-  // A split implies subsets, which need no finding of their own.
-  for (const key of [service.split ? "split" : "subsets", "failover"] as const) {
-    if (service[key] === undefined) continue;
-    const message = `without a waypoint, ambient mode ignores \`${key}\` and uses all endpoints`;
+  for (const key of trafficKeysOf(service)) {
+    // A split implies subsets, which need no finding of their own.
+    if (key === "subsets" && service.split !== undefined) continue;
+    const message = `without a waypoint, ambient mode ignores \`${key}\`${outcomeOf(key, service)}`;
     yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
   }
-  for (const key of ["tls", "timeout", "retries"] as const) {
-    if (service[key] === undefined) continue;
-    const outcome = key === "tls" && isOriginated(service.tls) ? " and sends plaintext" : "";
-    const message = `without a waypoint, ambient mode ignores \`${key}\`${outcome}`;
-    yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
-  }
+}
+
+function outcomeOf(key: TrafficKey, { tls }: TrafficSettings): string {
+  if (TRAFFIC_KEYS[key].choosesEndpoints) return " and uses all endpoints";
+  return key === "tls" && isOriginated(tls) ? " and sends plaintext" : "";
 }
 
 function* checkExport(exportTo: readonly string[]): Iterable<Problem> {

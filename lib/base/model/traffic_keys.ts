@@ -1,0 +1,48 @@
+/** The keys of a service that generate a VirtualService or a DestinationRule. */
+import type { TrafficSettings } from "./service.ts";
+
+export type TrafficKey = keyof TrafficSettings;
+
+export type RuleKind = "VirtualService" | "DestinationRule";
+
+interface TrafficKeyRow {
+  /** The kinds of rule that a service with this key generates. */
+  readonly kinds: readonly RuleKind[];
+  /** Whether it writes the DestinationRule's `trafficPolicy`, of which Istio uses one per host. */
+  readonly setsPolicy: boolean;
+  /** Whether it decides which endpoints get a request. */
+  readonly choosesEndpoints: boolean;
+}
+
+/** Messages list the keys in this order. */
+export const TRAFFIC_KEYS: Readonly<Record<TrafficKey, TrafficKeyRow>> = {
+  subsets: { kinds: ["DestinationRule"], setsPolicy: false, choosesEndpoints: true },
+  split: {
+    kinds: ["VirtualService", "DestinationRule"],
+    setsPolicy: false,
+    choosesEndpoints: true,
+  },
+  failover: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: true },
+  tls: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
+  timeout: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
+  retries: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
+};
+
+const ALL_KEYS = Object.keys(TRAFFIC_KEYS) as readonly TrafficKey[];
+
+/** Returns the traffic keys that a service has. With `kind`, only those that generate such a rule. */
+export function trafficKeysOf(service: TrafficSettings, kind?: RuleKind): TrafficKey[] {
+  return ALL_KEYS.filter((key) =>
+    service[key] !== undefined && (kind === undefined || TRAFFIC_KEYS[key].kinds.includes(kind))
+  );
+}
+
+/** Returns the keys of a service that write the `trafficPolicy` of its DestinationRule. */
+export function policyKeysOf(service: TrafficSettings): TrafficKey[] {
+  return trafficKeysOf(service).filter((key) => TRAFFIC_KEYS[key].setsPolicy);
+}
+
+/** Whether the service has a key that asks for a rule of this kind. */
+export function generates(service: TrafficSettings, kind: RuleKind): boolean {
+  return trafficKeysOf(service, kind).length > 0;
+}
