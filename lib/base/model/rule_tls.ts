@@ -8,12 +8,15 @@ interface Policy {
   };
 }
 
+interface TrafficPolicy extends Policy {
+  readonly portLevelSettings?: readonly (Policy & { readonly port?: { number?: number } })[];
+}
+
 /** The fields of a DestinationRule, as a decoded message or as Istio's JSON has them. */
 export interface TlsRule {
   readonly host?: string;
-  readonly trafficPolicy?: Policy & {
-    readonly portLevelSettings?: readonly (Policy & { readonly port?: { number?: number } })[];
-  };
+  readonly trafficPolicy?: TrafficPolicy;
+  readonly subsets?: readonly { readonly name?: string; readonly trafficPolicy?: TrafficPolicy }[];
 }
 
 /**
@@ -25,9 +28,11 @@ export function originatedBy({ trafficPolicy }: TlsRule, number: number): Servic
   return originationOf(own ?? trafficPolicy);
 }
 
-/** Whether the rule encrypts on any port. */
-export function originatesTls({ trafficPolicy }: TlsRule): boolean {
-  return [trafficPolicy, ...trafficPolicy?.portLevelSettings ?? []].some(originationOf);
+/** Whether the rule turns on TLS for any port or subset. The mesh's own mutual TLS counts too. */
+export function makesCallersEncrypt(rule: TlsRule): boolean {
+  return [rule, ...rule.subsets ?? []]
+    .flatMap(({ trafficPolicy }) => [trafficPolicy, ...trafficPolicy?.portLevelSettings ?? []])
+    .some((policy) => (policy?.tls?.mode ?? "DISABLE") !== "DISABLE");
 }
 
 function originationOf({ tls }: Policy = {}): ServiceTls | undefined {

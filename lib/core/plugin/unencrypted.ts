@@ -4,7 +4,7 @@ import { BLOCK_CODES, type BlockedObject, explainBlock, keyOf } from "../../base
 import type { Finding } from "../../base/model/finding.ts";
 import { generatorsOf } from "../../base/model/generated_names.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import { originatesTls } from "../../base/model/rule_tls.ts";
+import { makesCallersEncrypt } from "../../base/model/rule_tls.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
@@ -91,5 +91,5 @@ function blockedTlsRules(destination: DeliveringSink): readonly BlockedObject[] 
 }
 
 function hasTls(rule: Resource | undefined): boolean {
-  return rule !== undefined && originatesTls(decodeObject(RULE, rule).spec);
+  return rule !== undefined && makesCallersEncrypt(decodeObject(RULE, rule).spec);
 }
