@@ -43,6 +43,11 @@ export function ruleKey(host: string): string {
   return `rule ${host.toLowerCase()}`;
 }
 
+/** Finds a namespace's rules of one kind by one of their `ruledHosts`. */
+export function ruledHostKey(kind: string, namespace: string, host: string): string {
+  return `ruled ${kind} ${namespace} ${host}`;
+}
+
 /** Finds the VirtualServices that route to subsets of this host, which is in lower case. */
 export function splitKey(host: string): string {
   return `split ${host}`;
@@ -96,6 +101,9 @@ export function indexKeysOf(live: LiveObject): string[] {
     keys.push(selectorLabelKey(`${key}=${value}`));
   }
   if (rule !== undefined) keys.push(ruleKey(rule.host), ...rule.labels.map(subsetLabelKey));
+  for (const host of live.ruledHosts ?? []) {
+    keys.push(ruledHostKey(live.kind, namespaceOf(name), host));
+  }
   for (const host of live.splitHosts ?? []) keys.push(splitKey(host));
   if (selectedAs !== undefined) keys.push(workloadsKey(namespaceOf(name), selectedAs));
   if (live.owner !== undefined && live.isDns) keys.push(dnsEntriesKey(live.owner));

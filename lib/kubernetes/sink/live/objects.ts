@@ -13,6 +13,8 @@ import { findInvalidMetadata } from "./metadata_limits.ts";
 import { SELECTOR_KEY, type SpecSummary, summarizeSpec } from "./spec_summary.ts";
 import { type Placement, PLACEMENT_KEY, type PlannedObject, unplace } from "./placement.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { outlineRule } from "./rule_outline.ts";
 import { type WaypointBinding, waypointBindingOf } from "./waypoint_binding.ts";
 
 export const FIELD_MANAGER = "pinnace";
@@ -53,6 +55,8 @@ export interface LiveObject extends Content {
   readonly name: string;
   /** `spec` as JSON. Kept only for objects that have an owner. */
   readonly spec: string;
+  /** The `RuleOutline` as JSON, for a DestinationRule or VirtualService without an owner. */
+  readonly outline?: string;
   readonly uid: string;
   readonly resourceVersion: string;
   readonly generation: number;
@@ -117,6 +121,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     labels,
     annotation,
   });
+  const isForeignRule = owner === undefined && RULE_KINDS.includes(kind);
   const waypoint = kind === SERVICE_ENTRY ? waypointBindingOf(object.status) : undefined;
   return {
     kind,
@@ -134,6 +139,7 @@ export function summarizeLive(kind: string, object: ApiObject): LiveObject {
     labels: owner === undefined ? NONE : planned,
     annotations: owner === undefined ? NONE : annotations,
     ...summarizeSpec(kind, spec),
+    ...(isForeignRule && { outline: JSON.stringify(outlineRule(spec)) }),
     ...(tunnel && { tunnel }),
     ...(addedNames && { addedNames }),
     ...(waypoint && { waypoint }),

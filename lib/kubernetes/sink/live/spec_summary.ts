@@ -11,8 +11,9 @@ import { isOpaque } from "../../../base/model/opaque_protocol.ts";
 import { canSelectWorkloads, hasSharedAddress } from "../../../base/model/shared_address.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { intern, internValues } from "../../../base/util/intern.ts";
-import { bareHost } from "../../../base/model/full_host.ts";
+import { bareHost, hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
+import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
 import { isPlaced } from "../../../core/safety/dns_placement.ts";
 
 /** The label by which an entry selects its generated WorkloadEntries. Registrants cannot set it. */
@@ -48,6 +49,8 @@ export interface SpecSummary {
   /** Whether such a WorkloadEntry, or every endpoint of a ServiceEntry, has {@link UNHEALTHY_LABEL}. */
   readonly isUnhealthy?: boolean;
   readonly rule?: RuleSummary;
+  /** The hosts, in lower case, of a DestinationRule, or of a VirtualService for the mesh's callers. */
+  readonly ruledHosts?: readonly string[];
   /** The hosts to whose subsets a VirtualService routes, in lower case. */
   readonly splitHosts?: readonly string[];
   /** The subsets to which a VirtualService sends traffic. */
@@ -65,6 +68,8 @@ interface RuleSummary {
   readonly serverNames?: readonly string[];
   /** Set if it has `failoverPriority` anywhere. */
   readonly hasPriorities?: true;
+  /** Set if it makes callers encrypt, on any port or subset. */
+  readonly encrypts?: true;
 }
 
 type Spec = NonNullable<ApiObject["spec"]>;
@@ -84,9 +89,12 @@ export function summarizeSpec(kind: string, spec: Spec = {}): SpecSummary {
     if (typeof selectedAs !== "string") return { ...plain, workloadLabels: labels as StringMap };
     return { ...plain, selectedAs: intern(selectedAs), isUnhealthy: UNHEALTHY_LABEL in labels };
   }
-  if (kind === "VirtualService") return { ...plain, ...summarizeRoute(spec) };
+  if (kind === "VirtualService") {
+    const ruledHosts = isForMesh(spec) ? hostsOfRuleSpec(spec).map(intern) : NO_HOSTS;
+    return { ...plain, ruledHosts, ...summarizeRoute(spec) };
+  }
   if (kind !== "DestinationRule") return plain;
-  return { ...plain, rule: summarizeRule(spec) };
+  return { ...plain, ruledHosts: hostsOfRuleSpec(spec).map(intern), rule: summarizeRule(spec) };
 }
 
 function summarizeEntry(spec: Spec, digest: string): SpecSummary {
@@ -133,12 +141,16 @@ function summarizeRule(spec: Spec): RuleSummary {
     .filter(({ mode }) => mode === "SIMPLE" || mode === "MUTUAL")
     .filter((tls) => !tls.insecureSkipVerify && list(tls.subjectAltNames).length === 0)
     .map(({ sni = "" }) => String(sni));
+  const encrypts = child(policies, "tls").some((tls) =>
+    makesCallersEncrypt({ trafficPolicy: { tls } })
+  );
   return {
     host: String(spec.host),
     labels,
     ...(subsets.length > 0 && { subsets: subsets.map(({ name }) => intern(String(name))) }),
     ...(serverNames.length > 0 && { serverNames }),
     ...(hasPriorities(spec) && { hasPriorities: true }),
+    ...(encrypts && { encrypts }),
   };
 }
 
@@ -156,6 +168,11 @@ function summarizeRoute(
   const hosts = subsetsOf(routes.flat()).map(({ host }) => host);
   if (hosts.length === 0) return {};
   return { splitHosts: [...new Set(hosts)], routedSubsets: subsetsOf(routes.flatMap(withTraffic)) };
+}
+
+/** Whether a VirtualService, or a condition of its routes, applies to callers other than gateways. */
+export function isForMesh({ gateways }: Spec): boolean {
+  return list(gateways).length === 0 || list(gateways).includes("mesh");
 }
 
 export function list(value: unknown): readonly unknown[] {

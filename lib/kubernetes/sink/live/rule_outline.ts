@@ -1,0 +1,75 @@
+/**
+ * Reduces a DestinationRule or VirtualService to the fields that decide whether a service's keys
+ * apply. The index keeps only these of the rules that Pinnace does not manage. It trusts no field's
+ * type.
+ */
+import { canonicalJson } from "../../../base/util/canonical_json.ts";
+import { isMapping } from "../../../base/util/is_mapping.ts";
+import type { ApiObject } from "../../api/resources.ts";
+import { isForMesh, list, mappings } from "./spec_summary.ts";
+
+export type Fields = NonNullable<ApiObject["spec"]>;
+
+const ROUTE_TYPES = ["http", "tls", "tcp"] as const;
+
+/** A route of a VirtualService, without the conditions that select its requests. */
+export interface RouteOutline {
+  readonly type: (typeof ROUTE_TYPES)[number];
+  /** Undefined if it applies to every port. */
+  readonly ports: readonly number[] | undefined;
+  readonly destinations: readonly DestinationOutline[];
+  readonly timeout: unknown;
+  readonly retries: unknown;
+}
+
+export interface DestinationOutline {
+  /** Empty for all endpoints. */
+  readonly subset: string;
+  readonly weight: number;
+}
+
+export interface RuleOutline {
+  readonly exportTo: readonly string[];
+  /** Whether a DestinationRule applies only to the callers that its `workloadSelector` selects. */
+  readonly isSelective: boolean;
+  readonly trafficPolicy: Fields | undefined;
+  readonly subsets: readonly Fields[];
+  /** The distinct routes of a VirtualService that apply to callers in the mesh. */
+  readonly routes: readonly RouteOutline[];
+}
+
+export function outlineRule(spec: Fields): RuleOutline {
+  const routes = ROUTE_TYPES.flatMap((type) =>
+    mappings(spec[type]).flatMap((route) => outlineRoute(type, route) ?? [])
+  );
+  return {
+    exportTo: list(spec.exportTo).map(String),
+    isSelective: isMapping(spec.workloadSelector),
+    trafficPolicy: isMapping(spec.trafficPolicy) ? spec.trafficPolicy : undefined,
+    subsets: mappings(spec.subsets),
+    routes: [...new Map(routes.map((route) => [canonicalJson(route), route])).values()],
+  };
+}
+
+/** Returns undefined for a route that applies only at gateways. */
+function outlineRoute(type: RouteOutline["type"], route: Fields): RouteOutline | undefined {
+  const conditions = mappings(route.match);
+  const ofMesh = conditions.filter(isForMesh);
+  if (conditions.length > 0 && ofMesh.length === 0) return undefined;
+  const hasPorts = ofMesh.length > 0 && ofMesh.every(({ port }) => port);
+  const targets = mappings(route.route);
+  const destinations = targets
+    .map(({ destination, weight = 0 }) => ({
+      subset: isMapping(destination) ? String(destination.subset ?? "") : "",
+      // Istio ignores the weight of a route's only destination.
+      weight: targets.length === 1 ? 1 : Number(weight),
+    }))
+    .filter(({ weight }) => weight > 0);
+  return {
+    type,
+    ports: hasPorts ? ofMesh.map(({ port }) => Number(port)) : undefined,
+    destinations,
+    timeout: route.timeout,
+    retries: route.retries,
+  };
+}
