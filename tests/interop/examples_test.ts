@@ -78,7 +78,9 @@ class ServedExample implements AsyncDisposable {
     papers: KeyPair | undefined,
     change: (text: string) => string,
   ): Promise<void> {
-    const [to, listener] = [freePort(), freePort()];
+    const to = freePort();
+    // Envoy adds one offset to all ports, and an example may have 443 besides 80.
+    const [listener] = freePortsWithOffset(1, 443 - 80) as [number];
     for (const [address, name] of Object.entries(upstreams)) {
       const hostname = address.replace("192.0.2.", "127.0.0.");
       this.#parts.use(new HttpUpstream({ name, hostname, port: to }, papers));

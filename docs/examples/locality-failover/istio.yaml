@@ -24,4 +24,9 @@ spec:
         # Clients in region eu fail over to region us first, then to ap.
         failover: [{ from: eu, to: us }]
     # Istio requires outlier detection for locality failover.
-    outlierDetection: { consecutive5xxErrors: 3, interval: 10s, baseEjectionTime: 30s }
+    outlierDetection:
+      consecutive5xxErrors: 3
+      interval: 10s
+      baseEjectionTime: 30s
+      # The default of 10% ejects nothing among fewer than ten endpoints.
+      maxEjectionPercent: 100
