@@ -77,6 +77,6 @@ Deno.test("localities: failover is between regions and needs outlier detection",
   const trafficPolicy = { loadBalancer: { localityLbSetting: { failoverPriority: ["tier"] } } };
   assertEquals(findingsFor("DestinationRule", { host: "api.example.com", trafficPolicy }), [
     `warning istio/failover-outlier-detection ${AT}: failover has no effect without outlier ` +
-    "detection → add `outlierDetection` to the policy",
+    "detection → add `outlierDetection: { consecutive5xxErrors: 5, maxEjectionPercent: 100 }`",
   ]);
 });

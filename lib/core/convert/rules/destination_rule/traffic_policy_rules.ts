@@ -138,7 +138,7 @@ const failover: Rule<DestinationRule> = {
       report({
         path: ["trafficPolicy", "loadBalancer", name],
         message: "failover has no effect without outlier detection",
-        hint: "add `outlierDetection` to the policy",
+        hint: "add `outlierDetection: { consecutive5xxErrors: 5, maxEjectionPercent: 100 }`",
       });
     }
   },
