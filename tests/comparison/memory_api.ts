@@ -148,7 +148,7 @@ export class MemoryApi {
     return isDeepStrictEqual(before, next) ? before : this.#store(target, next);
   }
 
-  /** An apply removes the labels and annotations of the one before, and keeps those of patches. */
+  /** An apply removes the labels and annotations of the one before, and keeps those of patches, and the status. */
   #apply(target: Target, object: Json): Json {
     const before = this.#find(target);
     const { uid, resourceVersion: _, ...metadata } = object.metadata;
@@ -162,7 +162,7 @@ export class MemoryApi {
       metadata[field] = { ...Object.fromEntries(others), ...metadata[field] };
     }
     metadata.managedFields = withManager(before, target, "Apply");
-    const next = { ...object, metadata };
+    const next = { ...object, metadata, ...(before?.status && { status: before.status }) };
     const stored = before === undefined ? this.#create(target, next) : this.#update(target, next);
     if (!target.query.has("dryRun")) this.#applied.set(stored.metadata.uid, object.metadata);
     return stored;

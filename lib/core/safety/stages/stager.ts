@@ -19,6 +19,13 @@ import { hasPin } from "./temporary_routes.ts";
 /** The pauses, as multiples of `push.stagePause`. A temporary route takes three `pinned` pauses. */
 export const PAUSES = { prepare: 1, pinned: 0.6, drain: 2.5 } as const;
 
+/**
+ * Istio's default `drainDuration`, in milliseconds. A waypoint has its routes inside its listener,
+ * so an open connection keeps a replaced route for that long.
+ * https://github.com/istio/istio/issues/46145
+ */
+export const WAYPOINT_DRAIN_TIME = 45_000;
+
 export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed" | "hasEntry"> {
   readonly now: number;
   /** `push.stagePause`, in milliseconds. */
@@ -29,6 +36,8 @@ export interface StageOptions extends Surroundings, Pick<History, "areRulesFixed
   readonly recoversAt?: number | undefined;
   /** The subsets to which other owners route. Their routes get the time to follow the edit. */
   readonly routedByOthers?: readonly SubsetName[] | undefined;
+  /** Set if istiod reports that an entry of the group is bound to a waypoint. */
+  readonly hasWaypoint?: boolean | undefined;
 }
 
 export interface RunningStage {
@@ -37,6 +46,8 @@ export interface RunningStage {
   readonly objects: readonly StagedObject[];
   /** When a pause ends. Infinity if the stage only waits for its objects to be served. */
   readonly due: number;
+  /** Whether it waits for a waypoint to close the connections that have a replaced route. */
+  readonly awaitsWaypoint: boolean;
 }
 
 interface Lingering {
@@ -45,6 +56,8 @@ interface Lingering {
   readonly drainsAt: number;
   /** Until when the target's subset and endpoints stay. */
   readonly until: number;
+  /** Whether `until` includes {@link WAYPOINT_DRAIN_TIME}. */
+  readonly awaitsWaypoint: boolean;
 }
 
 interface Memory {
@@ -103,11 +116,11 @@ export class Stager {
 
     const routed = targetsOf(edit.served);
     const isResumed = options.isResumed === true && known.length === 0;
-    // A service that is removed or revoked in the middle of its stages goes at once.
-    const earlier = [...known.flatMap((one) => one.lingering), ...this.#endedFor(group, now)];
+    const earlier = [...this.#endedFor(group, now), ...known.flatMap((one) => one.lingering)];
     const replaced = known.length > 0
       ? known.flatMap((one) => one.routed)
       : unknownTargetsOf(edit.served, options);
+    // A service that is removed or revoked in the middle of its stages goes at once.
     const lingering = lingeringBeside(routed, earlier, replaced, options)
       .filter(({ target }) => edit.wanted.routes.length > 0 || edit.wanted.hosts.has(target.host));
     const wanted = {
@@ -152,7 +165,9 @@ export class Stager {
     for (const host of group.hosts) this.#byHost.set(host, memory);
     const ends = [settlesAt, ...lingering.flatMap(({ drainsAt, until }) => [drainsAt, until])]
       .filter((time) => time > now);
-    return { name: stage.name, objects, due: Math.min(...ends) };
+    const onlyLingers = stage.name === "drain" || (stage.name === "prepare" && settlesAt <= now);
+    const awaitsWaypoint = onlyLingers && lingering.some((one) => one.awaitsWaypoint);
+    return { name: stage.name, objects, due: Math.min(...ends), awaitsWaypoint };
   }
 
   forget(hosts: Iterable<string>): void {
@@ -214,22 +229,43 @@ function unknownTargetsOf({ subsets }: TrafficLayout, options: StageOptions): La
 
 /**
  * Returns the replaced targets that proxies may still use once `routed` are served. The pause for
- * `replaced` starts now.
+ * `replaced` starts now. Of several records of one target, the last counts.
  */
 function lingeringBeside(
   routed: readonly LayoutTarget[],
   earlier: readonly Lingering[],
   replaced: readonly LayoutTarget[],
-  { now, pause, recoversAt = now }: StageOptions,
+  options: StageOptions,
 ): Lingering[] {
-  const isPinned = hasPin(routed, "old");
-  const drainsAt = now + pause * (isPinned ? PAUSES.pinned : PAUSES.drain);
-  // What a temporary route replaces has the labels that the switch, which may be a repair, changes.
-  const until = isPinned ? drainsAt : drainsAt + Math.max(0, recoversAt - now);
+  const linger = hasPin(routed, "old") ? lingerBehindPin : lingerAfterSwitch;
   const ids = new Set(routed.map(({ id }) => id));
-  const all = [...earlier, ...replaced.map((target) => ({ target, drainsAt, until }))]
-    .filter((one) => one.until > now && !ids.has(one.target.id));
+  const all = [...earlier, ...replaced.map((target) => linger(target, options))]
+    .filter((one) => one.until > options.now && !ids.has(one.target.id));
   return [...new Map(all.map((one) => [one.target.id, one])).values()];
+}
+
+/** A recovery or a waypoint keeps the target for longer, but does not delay the next switch. */
+function lingerAfterSwitch(
+  target: LayoutTarget,
+  { now, pause, recoversAt = now, hasWaypoint = false }: StageOptions,
+): Lingering {
+  const drainsAt = now + pause * PAUSES.drain;
+  const recovery = Math.max(0, recoversAt - now);
+  const until = drainsAt + recovery + (hasWaypoint ? WAYPOINT_DRAIN_TIME : 0);
+  return { target, drainsAt, until, awaitsWaypoint: hasWaypoint };
+}
+
+/**
+ * What a temporary route replaces has the labels that the switch, which may be a repair, changes.
+ * So the switch waits for a waypoint only if requests could fail, which takes a subset.
+ */
+function lingerBehindPin(
+  target: LayoutTarget,
+  { now, pause, hasWaypoint = false }: StageOptions,
+): Lingering {
+  const awaitsWaypoint = hasWaypoint && target.name !== "";
+  const until = now + pause * PAUSES.pinned + (awaitsWaypoint ? WAYPOINT_DRAIN_TIME : 0);
+  return { target, drainsAt: until, until, awaitsWaypoint };
 }
 
 /**

@@ -10,6 +10,7 @@ import { type TrafficSpec, withTraffic } from "../../../core/safety/resolve/need
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { ROUTE, RULE, STAGED_KINDS } from "../../../core/safety/stages/objects.ts";
 import type { ClusterChange } from "../live/cluster_change.ts";
+import type { ObjectIndex } from "../live/object_index.ts";
 import type { LiveObject } from "../live/objects.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
 import { type WriteStep, writeStep } from "../plan/step.ts";
@@ -43,24 +44,33 @@ export function removalsOf({ plan }: OwnerPlan, { removable }: Review): ObjectNa
 /**
  * Returns the DestinationRules and VirtualServices whose changes may need stages. A new rule without
  * a route changes no traffic. Routes alone need no stages either, unless their subsets
- * `mayBePrepared` only a moment ago.
+ * `mayBePrepared` only a moment ago. But a waypoint keeps a replaced route for so long that the next
+ * edit may remove its subsets, so the stages must learn of that route.
  */
 export function* changedRules(
   planned: OwnerPlan,
   review: Review,
   mayBePrepared: boolean,
+  objects: ObjectIndex,
 ): Generator<void, ObjectName[]> {
   const { plan: { writes }, workloads } = planned;
   const changes = [...writes, ...review.removable.map((live) => ({ ...live, live }))]
     .filter(({ kind }) => STAGED_KINDS.includes(kind));
   const hasOthers = workloads.steps.length > 0 || changes.some(({ kind }) => kind !== ROUTE);
-  if (!hasOthers && !mayBePrepared) return [];
+  const relevant = hasOthers || mayBePrepared
+    ? changes
+    : changes.filter(({ live }) => hasWaypoint(live?.splitHosts ?? [], objects));
   const rules: ObjectName[] = [];
-  for (const one of changes) {
+  for (const one of relevant) {
     if (one.kind === ROUTE ? movesTraffic(one) : one.kind === RULE && one.live) rules.push(one);
     yield;
   }
   return rules;
+}
+
+/** Whether istiod reports a waypoint for an entry with one of these hosts, whoever owns the entry. */
+export function hasWaypoint(hosts: readonly string[], objects: ObjectIndex): boolean {
+  return hosts.some((host) => objects.find(host).values().some((one) => one.waypoint?.isBound));
 }
 
 /** Whether the change of a route is more than one of weights or settings. */

@@ -16,7 +16,7 @@ import { type RunningStage, Stager } from "../../../core/safety/stages/stager.ts
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { OwnerPlan } from "../plan/planner.ts";
 import type { WriteStep } from "../plan/step.ts";
-import { changedRules, lastingBlocks, writesOf } from "./changes.ts";
+import { changedRules, hasWaypoint, lastingBlocks, writesOf } from "./changes.ts";
 import { type ClusterGroup, type Confirmed, type Goal, Survey } from "./survey.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
@@ -55,7 +55,9 @@ export class ClusterStages {
     this.#isFirst = false;
     const { recoversAt } = goal;
     const mayBePrepared = isFirst && recoversAt === undefined;
-    const changed = pause > 0 ? yield* changedRules(goal.planned, goal.review, mayBePrepared) : [];
+    const changed = pause > 0
+      ? yield* changedRules(goal.planned, goal.review, mayBePrepared, this.#objects)
+      : [];
     const seeds = new Set([...this.#stager.hosts, ...changed.map(keyOf)]);
     const survey = seeds.size > 0
       ? yield* Survey.of(goal, this.#objects, this.#confirmed)
@@ -72,7 +74,14 @@ export class ClusterStages {
       const isResumed = isFirst || group.keys.some(isUnblocked);
       const stage = isAbandoned || group.served.length === 0
         ? undefined
-        : this.#stager.next(group, { ...group, now, pause, isResumed, recoversAt });
+        : this.#stager.next(group, {
+          ...group,
+          now,
+          pause,
+          isResumed,
+          recoversAt,
+          hasWaypoint: hasWaypoint(group.hosts, this.#objects),
+        });
       const found = stage && { group: this.#withUnusedNames(group, stage), stage };
       if (found !== undefined && isWritable(found)) staged.push(found);
       else this.#stager.forget(group.hosts);
