@@ -81,6 +81,8 @@ export interface TrafficSettings {
   /** The time limit of an HTTP request, in whole milliseconds. 0 means none. */
   readonly timeout?: number;
   readonly retries?: ServiceRetries;
+  /** Istio's TrafficPolicy as written, in Istio's JSON. `base/wire/traffic_policy.ts` reads it. */
+  readonly trafficPolicy?: Readonly<Record<string, unknown>>;
 }
 
 /** A normalised service. */

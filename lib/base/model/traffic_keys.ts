@@ -26,6 +26,7 @@ export const TRAFFIC_KEYS: Readonly<Record<TrafficKey, TrafficKeyRow>> = {
   tls: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
   timeout: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
   retries: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
+  trafficPolicy: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
 };
 
 const ALL_KEYS = Object.keys(TRAFFIC_KEYS) as readonly TrafficKey[];

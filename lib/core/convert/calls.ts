@@ -1,28 +1,9 @@
 /** Converts a service's `tls`, `timeout` and `retries` to the fields of Istio's traffic rules. */
-import { isOriginated, plaintextPorts, serverNames } from "../../base/model/origination.ts";
+import { isOriginated, serverNames } from "../../base/model/origination.ts";
 import type { RuleInput, ServiceTls } from "../../base/model/service.ts";
 import { durationOf } from "../../base/wire/duration.ts";
-import type { ClientTLSSettings, HTTPRoute, TrafficPolicy } from "../../base/wire/istio.ts";
+import type { ClientTLSSettings, HTTPRoute } from "../../base/wire/istio.ts";
 import type { Partially } from "../../base/wire/messages.ts";
-
-/**
- * Adds TLS origination for one host to `policy`, the host's other settings. A port's settings inherit
- * nothing, so each repeats those.
- * https://istio.io/latest/docs/reference/config/networking/destination-rule/#TrafficPolicy
- */
-export function withOrigination(
-  policy: Partially<TrafficPolicy> | undefined,
-  service: RuleInput,
-  host: string,
-): Partially<TrafficPolicy> | undefined {
-  const ports = plaintextPorts(service.ports);
-  if (service.tls === undefined || ports.length === 0) return policy;
-  const tls = toClientTls(service, service.tls, host);
-  return {
-    ...policy,
-    portLevelSettings: ports.map(({ number }) => ({ ...policy, port: { number }, tls })),
-  };
-}
 
 export function toClientTls(
   service: RuleInput,

@@ -12,7 +12,7 @@
 import { prioritiesOf } from "../../base/model/in_service.ts";
 import { FAILOVER_LABEL } from "../../base/model/generated_names.ts";
 import type { Endpoint, Service } from "../../base/model/service.ts";
-import type { Partially, TrafficPolicy } from "../../base/wire/messages.ts";
+import type { OutlierDetection, Partially, TrafficPolicy } from "../../base/wire/messages.ts";
 
 /** Consecutive connection failures before an endpoint is ejected. This is Envoy's default. */
 const EJECTION_THRESHOLD = 5;
@@ -41,11 +41,10 @@ export function withFailoverLabels(
 /** Returns the policy that prioritizes the served endpoints, or undefined if all rank highest. */
 export function failoverPolicy(
   endpoints: readonly Endpoint[],
-  { failover, minHealthy = 0 }: Pick<Service, "failover" | "minHealthy">,
+  service: Pick<Service, "failover" | "minHealthy">,
 ): Partially<TrafficPolicy> | undefined {
-  const last = Math.max(0, ...prioritiesOf(endpoints, failover));
+  const last = Math.max(0, ...prioritiesOf(endpoints, service.failover));
   if (last === 0) return undefined;
-  const minHealthPercent = Math.round(minHealthy * 100);
   return {
     loadBalancer: {
       localityLbSetting: {
@@ -53,14 +52,25 @@ export function failoverPolicy(
         failoverPriority: labelNames(last).map((name) => `${name}=${LABEL_VALUE}`),
       },
     },
-    outlierDetection: {
-      maxEjectionPercent: 100,
-      ...(minHealthPercent === 0 ? {} : { minHealthPercent }),
-      consecutiveGatewayErrors: { value: 0 },
-      consecutive5xxErrors: { value: 0 },
-      splitExternalLocalOriginErrors: true,
-      consecutiveLocalOriginFailures: { value: EJECTION_THRESHOLD },
-    },
+    outlierDetection: withFailoverDefaults({}, service),
+  };
+}
+
+/** Completes the fields that the user has written with the outlier detection of `failover`. */
+export function withFailoverDefaults(
+  written: Partially<OutlierDetection>,
+  { minHealthy = 0 }: Pick<Service, "minHealthy">,
+): Partially<OutlierDetection> {
+  // Istio refuses a count of connection failures unless they are counted apart from responses.
+  const countsApart = written.splitExternalLocalOriginErrors ?? true;
+  return {
+    maxEjectionPercent: 100,
+    minHealthPercent: Math.round(minHealthy * 100),
+    consecutiveGatewayErrors: { value: 0 },
+    consecutive5xxErrors: { value: 0 },
+    splitExternalLocalOriginErrors: true,
+    ...(countsApart && { consecutiveLocalOriginFailures: { value: EJECTION_THRESHOLD } }),
+    ...written,
   };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Converts a service's traffic settings to Istio objects: one DestinationRule per host for subsets,
- * failover and TLS, and VirtualServices for weights, timeouts and retries. The output is
+ * Converts a service's traffic settings to Istio objects: one DestinationRule per host for subsets
+ * and the traffic policy, and VirtualServices for weights, timeouts and retries. The output is
  * deterministic.
  */
 import { generatedNames, type RoutedHosts, routedHosts } from "../../base/model/generated_names.ts";
@@ -11,9 +11,9 @@ import type {
   RouteDestination,
   VirtualService,
 } from "../../base/wire/messages.ts";
-import { toRouteLimits, withOrigination } from "./calls.ts";
-import { failoverPolicy } from "./failover.ts";
+import { toRouteLimits } from "./calls.ts";
 import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
+import { toTrafficPolicy } from "./traffic_policy.ts";
 import { covers } from "../../base/model/wildcard.ts";
 
 /** A rule and its name without the namespace. */
@@ -31,11 +31,10 @@ export function toDestinationRules(
   endpoints: readonly Endpoint[],
 ): readonly NamedRule<DestinationRule>[] {
   const { hosts, subsets = {} } = service;
-  const failover = failoverPolicy(endpoints, service);
   const names = Object.keys(subsets).sort();
   return generatedNames(service).DestinationRule.flatMap((name, index) => {
     const host = hosts[index]!;
-    const trafficPolicy = withOrigination(failover, service, host);
+    const trafficPolicy = toTrafficPolicy(service, endpoints, host);
     if (names.length === 0 && trafficPolicy === undefined) return [];
     const message = {
       host,

@@ -10,6 +10,7 @@ import type { RuleInfo } from "../../../lib/core/convert/rules/rule.ts";
 import { ALIAS_RULE } from "../../../lib/core/convert/aliases.ts";
 import { DRAIN_RULE } from "../../../lib/core/convert/drain.ts";
 import { TRAFFIC_RULES } from "../../../lib/core/convert/rules/traffic_rules.ts";
+import { POLICY_KEY_RULES } from "../../../lib/core/convert/rules/policy_key_rules.ts";
 import { TCP_PORT_RULE } from "../../../lib/core/convert/cross_service.ts";
 import { KEYS_LOST_RULE } from "../../../lib/core/convert/lost_route_keys.ts";
 import { SHARED_HOST_RULE } from "../../../lib/core/convert/shared_hosts.ts";
@@ -32,6 +33,7 @@ export const RULES: readonly RuleInfo[] = [
       KEYS_LOST_RULE,
       WILDCARD_RULE,
       ...TRAFFIC_RULES,
+      ...POLICY_KEY_RULES,
       ...ANALYSIS_RULES,
       ...MANIFEST_RULES,
     ].map(({ id, severity }) => [id, { id, severity }]),

@@ -23,6 +23,10 @@ const ADDRESS_KEY = /^(?:host|hostname|ip|url|addresses)$/;
 /** Keys that other tools use for a health check. */
 const CHECK_KEY = /^(?:health|(?:health[-_]?)?checks?|(?:readiness|liveness)?probe)$/i;
 
+/** The fields of Istio's TrafficPolicy that are no keys of a service. */
+const POLICY_FIELD =
+  /^(?:connectionPool|loadBalancer|outlierDetection|portLevelSettings|proxyProtocol|retryBudget)$/;
+
 /** Returns `problems` with better hints for the misplaced keys of `service`, as written. */
 export function withKeyAdvice(
   service: unknown,
@@ -69,6 +73,7 @@ function serviceKey(service: Mapping, key: string): string | undefined {
   if (isHost) return `${into("hosts")}, the names that clients call; backends go in \`endpoints\``;
   if (key === "endpoint" || key === "port") return into(`${key}s`);
   if (CHECK_KEY.test(key)) return "write `healthCheck`, as in `healthCheck: { http: /healthz }`";
+  if (POLICY_FIELD.test(key)) return "move it under `trafficPolicy`";
   if (key === "alias") return into("aliases");
   if (key === "selector") return "rename it to `workloadSelector`, with the labels under `labels`";
   if (key === "protocol" || key === "targetPort") {

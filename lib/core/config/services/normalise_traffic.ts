@@ -2,6 +2,7 @@
 import { didYouMean } from "../../../base/model/describe.ts";
 import { hasLabels, isWithin } from "../../../base/model/in_service.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
+import { isMapping } from "../../../base/util/is_mapping.ts";
 import { nearest } from "../../../base/util/nearest.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import { type Problem, problem, warning } from "../problem.ts";
@@ -11,7 +12,10 @@ import { parseFraction } from "./traffic_schema.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
-export type TrafficFields = Pick<Service, "subsets" | "split" | "failover" | "minHealthy">;
+export type TrafficFields = Pick<
+  Service,
+  "subsets" | "split" | "failover" | "minHealthy" | "trafficPolicy"
+>;
 
 export interface NormalisedTraffic {
   readonly fields: TrafficFields;
@@ -26,7 +30,7 @@ export function normaliseTraffic(
   input: ServiceInput,
   endpoints: readonly Endpoint[] | undefined,
 ): NormalisedTraffic {
-  const { failover, minHealthy } = input;
+  const { failover, minHealthy, trafficPolicy } = input;
   const split = input.split === undefined ? undefined : splitWeights(input.split);
   const subsets = subsetsOf(input);
   const fields = {
@@ -34,6 +38,7 @@ export function normaliseTraffic(
     ...(split === undefined ? {} : { split: sorted(split.weights) }),
     ...(failover === undefined ? {} : { failover }),
     ...(minHealthy === undefined ? {} : { minHealthy: parseFraction(minHealthy) }),
+    ...(trafficPolicy === undefined ? {} : { trafficPolicy: sortedDeeply(trafficPolicy) }),
   };
   return {
     fields,
@@ -173,6 +178,13 @@ function withParents(locality: string): string[] {
 
 function noEffect(path: Path, message: string, hint?: string): Problem {
   return warning("config/never", path, message, hint);
+}
+
+function sortedDeeply<Value>(value: Value): Value {
+  if (Array.isArray(value)) return value.map(sortedDeeply) as Value;
+  if (!isMapping(value)) return value;
+  const entries = Object.entries(sorted(value)).map(([key, one]) => [key, sortedDeeply(one)]);
+  return Object.fromEntries(entries);
 }
 
 /** Returns the map with its keys in sorted order. */

@@ -5,7 +5,14 @@ import { expandable, mapping, portNumber, text, texts } from "../settings/fields
 import { advised } from "../settings/traits.ts";
 import { retriesSchema, timeoutSchema, tlsSchema } from "./call_schema.ts";
 import { healthCheckSchema } from "./health_schema.ts";
-import { failoverSchema, minHealthySchema, splitSchema, subsetsSchema } from "./traffic_schema.ts";
+import {
+  failoverSchema,
+  minHealthySchema,
+  POLICY_EXAMPLE,
+  splitSchema,
+  subsetsSchema,
+  trafficPolicySchema,
+} from "./traffic_schema.ts";
 import {
   addressAdvice,
   endpointsAdvice,
@@ -159,6 +166,7 @@ export const serviceSchema = mapping({
   tls: tlsSchema.optional(),
   timeout: timeoutSchema.optional(),
   retries: retriesSchema.optional(),
+  trafficPolicy: advised(trafficPolicySchema, mappingAdvice(POLICY_EXAMPLE)).optional(),
   healthCheck: healthCheckSchema.describe(
     "Checks the endpoints and withdraws those that fail. `false` turns off defaults.healthCheck.",
   ).optional(),

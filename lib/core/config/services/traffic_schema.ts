@@ -1,4 +1,4 @@
-/** The schemas of a service's traffic settings: `subsets`, `split`, `failover` and `minHealthy`. */
+/** The schemas of `subsets`, `split`, `failover`, `minHealthy` and `trafficPolicy`. */
 import * as z from "zod";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { rules } from "../settings/fields.ts";
@@ -80,6 +80,14 @@ export const failoverSchema = rules(
     "Localities in order of preference. Traffic goes to the first one that has endpoints. " +
       "Endpoints in unlisted localities are used last.",
   );
+
+export const POLICY_EXAMPLE = "{ connectionPool: { tcp: { connectTimeout: 1s } } }";
+
+/** `trafficPolicy`. The converter checks its fields, as it does those of a manifest. */
+export const trafficPolicySchema = z.record(z.string(), z.unknown()).describe(
+  `The trafficPolicy of an Istio DestinationRule, such as ${POLICY_EXAMPLE}. ` +
+    "It is combined with `tls` and `failover`.",
+);
 
 const FRACTION_RANGE = "must be a fraction from 0 to 1, or a percentage from 0% to 100%";
 

@@ -28,7 +28,7 @@ import {
   type SpecByKind,
   specCodec,
 } from "../../../base/wire/istio.ts";
-import { type JsonProblem, readIstioJson } from "../../../base/wire/istio_json.ts";
+import { readIstioJson } from "../../../base/wire/istio_json.ts";
 import { decode, encode, WireError } from "../../../base/wire/codec.ts";
 import type { ServiceEntry } from "../../../base/wire/messages.ts";
 import { ENCODING_RULE } from "../convert.ts";
@@ -52,6 +52,7 @@ import {
 } from "../rules/rule.ts";
 import { checkKeptHosts, completeShortHosts, SHORT_SNI_RULE } from "../short_hosts.ts";
 import { identifyKind } from "./identify.ts";
+import { JSON_RULES, jsonFinding } from "./json_findings.ts";
 import { type ParsedMetadata, readMetadata } from "./object_metadata.ts";
 import { encodeResource, type Metadata } from "../../../base/wire/encode_resource.ts";
 import { temporary } from "../../../base/wire/slabs.ts";
@@ -60,12 +61,7 @@ import { temporary } from "../../../base/wire/slabs.ts";
 const KIND_RULE: RuleInfo = { id: "pinnace/manifest-kind", severity: "error" };
 /** Kubernetes would reject the metadata. */
 const METADATA_RULE: RuleInfo = { id: "pinnace/manifest-metadata", severity: "error" };
-/** The manifest has an unknown field, which Istio would ignore. */
-const UNKNOWN_RULE: RuleInfo = { id: "pinnace/unknown-field", severity: "error" };
-/** Mutually exclusive fields are set, and Istio would use only one. */
-const CONFLICT_RULE: RuleInfo = { id: "pinnace/fields-conflict", severity: "error" };
-/** Istio would fail to parse a value. */
-const VALUE_RULE: RuleInfo = { id: "istio/value", severity: "error" };
+const UNKNOWN_RULE = JSON_RULES["unknown-field"];
 
 /** A weight is set to 0, which Istio cannot distinguish from an unset weight. */
 const WEIGHT_RULE: RuleInfo = { id: "pinnace/weight-zero", severity: "warning" };
@@ -75,9 +71,7 @@ const UNHEALTHY_RULE: RuleInfo = { id: "pinnace/workload-unhealthy", severity: "
 export const MANIFEST_RULES: readonly RuleInfo[] = [
   KIND_RULE,
   METADATA_RULE,
-  UNKNOWN_RULE,
-  CONFLICT_RULE,
-  VALUE_RULE,
+  ...Object.values(JSON_RULES),
   WEIGHT_RULE,
   UNHEALTHY_RULE,
   SHORT_SNI_RULE,
@@ -147,7 +141,7 @@ function convertBody(
   const { message, problems } = readIstioJson(kind.message, spec ?? {});
   const findings = [
     ...head.findings,
-    ...problems.map((problem) => jsonFinding(problem, spec, name)),
+    ...problems.map((problem) => jsonFinding(problem, name, ROOTS.spec)),
     ...toFindings(WEIGHT_RULE, name, ROOTS.spec, zeroWeights(kindName, spec)),
   ];
   if (message === undefined) return { ...identity, hosts: [], findings };
@@ -242,12 +236,6 @@ function runKindRules(
   return withoutReplaced(rules, runRules(rules, { ...subject, spec }, { roots: ROOTS }))
     // The metadata rule already reports a missing name.
     .filter(({ rule }) => rule !== "pinnace/name" || subject.metadata.name !== "");
-}
-
-function jsonFinding(problem: JsonProblem, spec: unknown, name: string): Finding {
-  const rule = { "unknown-field": UNKNOWN_RULE, value: VALUE_RULE, conflict: CONFLICT_RULE };
-  const path: Path = spec === undefined ? [] : [...ROOTS.spec, ...problem.path];
-  return toFinding(rule[problem.kind], name, [], { ...problem, path });
 }
 
 function unknownKeys(manifest: Readonly<Record<string, unknown>>): RuleViolation[] {

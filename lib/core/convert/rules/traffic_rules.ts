@@ -6,6 +6,7 @@ import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.t
 import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";
+import { checkPolicyKey } from "./policy_key_rules.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleViolation, toFinding } from "./rule.ts";
 import { ENVOY_RULE } from "./envoy_rule.ts";
 import { MAX_HOST_AND_SUBSET, rejectLongHost } from "../envoy_limits/values.ts";
@@ -110,7 +111,7 @@ export const TRAFFIC_RULES: readonly TrafficRule[] = [
 /** Validates a service's traffic settings. Finding paths are relative to the service. */
 export function checkTraffic(service: Service): Finding[] {
   const subjectName = `${service.namespace}/${service.name}`;
-  return TRAFFIC_RULES.flatMap((rule) => {
+  const findings = TRAFFIC_RULES.flatMap((rule) => {
     const problems = rule.check(service);
     const more = problems.length - MAX_FINDINGS_PER_RULE;
     const shown = problems.slice(0, MAX_FINDINGS_PER_RULE).map((problem) =>
@@ -118,4 +119,5 @@ export function checkTraffic(service: Service): Finding[] {
     );
     return more > 0 ? [...shown, overflowFinding(rule, subjectName, more)] : shown;
   });
+  return [...findings, ...checkPolicyKey(service)];
 }
