@@ -32,7 +32,7 @@ import { createTelemetry } from "./telemetry/telemetry.ts";
 
 export interface DaemonOptions
   extends
-    Pick<ConfigStateOptions, "config" | "records">,
+    Pick<ConfigStateOptions, "config" | "records" | "endings">,
     Pick<ConfigFollowerOptions, "ownsProcess" | "earlyWorker">,
     IntakeOptions,
     DeliveryOptions {
@@ -156,7 +156,8 @@ export class Parts implements ReportedParts {
       publisher: this.intake.publisher,
       seed: () => {
         const snapshot = cache.current?.snapshot;
-        return snapshot && makeSeed(snapshot, snapshot.settings);
+        if (snapshot === undefined) return undefined;
+        return { ...makeSeed(snapshot, snapshot.settings), endings: configState.endings };
       },
       settings: () => state.settings,
       serving: () => cache.current !== undefined,

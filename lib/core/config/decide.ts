@@ -257,7 +257,8 @@ class Decider {
     const { content, outline } = body;
     if (errors.size > 0 || content === undefined || outline === undefined) return undefined;
     const isWhole = this.#isWhole(file);
-    const refusal = checkTruncation({ file, content, outline, isWhole, declared });
+    const { previous } = this.#input;
+    const refusal = checkTruncation({ file, content, outline, isWhole, declared, previous });
     if (refusal === undefined) return content;
     this.#addFinding(refusal);
     return undefined;

@@ -31,3 +31,8 @@ export function differingItems(
 ): [removed: Item[], added: Item[]] {
   return differing(itemsOf(before), itemsOf(after));
 }
+
+/** Decodes the record from which a snapshot restores the item. */
+export function recordOf({ record }: Item): unknown {
+  return JSON.parse(new TextDecoder().decode(record.bytes));
+}

@@ -30,7 +30,7 @@ import type { LoadResult, Seed } from "./worker/messages.ts";
 import { pathsOf } from "./cross_file_checks.ts";
 import type { LoadedManifest } from "./services/manifests.ts";
 import { hasVanished } from "./files/missing_files.ts";
-import { lackingOf, unfinishedOf, unusableResult } from "./load_result.ts";
+import { endingsOf, lackingOf, unfinishedOf, unusableResult } from "./load_result.ts";
 import { tryShortcut } from "./shortcut.ts";
 import type { Path } from "../../base/util/value_path.ts";
 import { recordsOf } from "./worker/seed.ts";
@@ -121,7 +121,7 @@ export class ConfigReader {
     const records = recordsOf(seed);
     const files = new Set([...records.services, ...records.manifests].map(({ file }) => file));
     this.#stored = { files, include: seed.settings.include.join() };
-    this.#files.seed(records, shortHostDomain(seed.settings.defaults));
+    this.#files.seed(records, shortHostDomain(seed.settings.defaults), seed.endings);
     this.#causes.seed(records, seed.settings);
   }
 
@@ -316,6 +316,7 @@ export class ConfigReader {
       ...lacking,
       ...(vanished && { vanished }),
       settings: decision.settings,
+      endings: endingsOf(decision),
       changes: this.#sent.changes(contents),
       causes: this.#causes.next(decision.choices, decision.settings),
       watch,

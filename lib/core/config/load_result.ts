@@ -1,6 +1,9 @@
 /** Builds the parts of a {@link LoadResult} that do not depend on earlier loads. */
 import type { Finding } from "../../base/model/finding.ts";
 import type { Decision } from "./decide.ts";
+import { hashOf } from "./files/digest.ts";
+import type { FileEndings } from "./files/endings.ts";
+import { CUT_OFF } from "./truncation.ts";
 import type { LoadResult, LoadStats } from "./worker/messages.ts";
 
 /** Returns the result of a load that produced no configuration. */
@@ -36,4 +39,16 @@ export function lackingOf({ refused, includeFailed }: Decision): Pick<LoadResult
   const files = refused.filter(({ effective }) => effective === undefined).map(({ name }) => name);
   const lacking = includeFailed ? [...files, "`include`"] : files;
   return lacking.length === 0 ? {} : { lacking };
+}
+
+/** Call it after the decision has been committed. */
+export function endingsOf({ present, refused, findings }: Decision): FileEndings {
+  const unended = present.filter(({ hadNewline }) => !hadNewline);
+  const refusals = findings.filter(({ rule }) => rule === CUT_OFF);
+  const paths = new Set(refusals.map(({ position }) => position?.file));
+  const cutOff = refused.filter(({ path }) => paths.has(path));
+  return {
+    unended: unended.map(({ name }) => name),
+    refused: cutOff.map(({ name, bytes }) => ({ name, hash: hashOf(bytes!) })),
+  };
 }

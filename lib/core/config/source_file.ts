@@ -10,6 +10,7 @@ import type { DefaultSettings } from "../../base/model/settings.ts";
 import { checkInput } from "./check.ts";
 import type { Converter } from "./converter.ts";
 import type { Environment } from "./settings/expand.ts";
+import { type FileEnding, UNKNOWN_ENDING } from "./files/endings.ts";
 import type { ConfigFile } from "./files/files.ts";
 import {
   type LoadedManifest,
@@ -27,6 +28,7 @@ import type { Path } from "../../base/util/value_path.ts";
 import { type Problem, toFinding, type WithPath } from "./problem.ts";
 import {
   boundBytes,
+  endsWithNewline,
   equal,
   type FileBytes,
   type FileInfo,
@@ -125,14 +127,22 @@ export class SourceFile implements ConfigFile {
   /** The seeded content, until it is converted on first use or replaced. */
   #seed: FileSeed;
   #seedFindings: readonly Finding[] = [];
+  #ending: FileEnding;
 
-  /** `seed` is the file's last published content from before the first load. */
-  constructor(file: ConfigFile, main: boolean, context: ReadContext, seed: FileSeed = NO_SEED) {
+  /** `seed` and `ending` describe the file's last published content from before the first load. */
+  constructor(
+    file: ConfigFile,
+    main: boolean,
+    context: ReadContext,
+    seed: FileSeed = NO_SEED,
+    ending: FileEnding = UNKNOWN_ENDING,
+  ) {
     this.path = file.path;
     this.name = file.name;
     this.main = main;
     this.#context = context;
     this.#seed = seed;
+    this.#ending = ending;
   }
 
   /** The last good content. */
@@ -146,6 +156,7 @@ export class SourceFile implements ConfigFile {
     this.#effective = content;
     this.#seed = NO_SEED;
     this.#seedFindings = [];
+    this.#ending = UNKNOWN_ENDING;
   }
 
   /** Returns whether `content` is the effective content, by identity. */
@@ -156,6 +167,17 @@ export class SourceFile implements ConfigFile {
   /** The bytes that the effective content was parsed from; undefined if it came from a seed. */
   get effectiveBytes(): Uint8Array | undefined {
     return this.#effective?.bytes;
+  }
+
+  /** Whether the last good content is known to have ended with a newline. */
+  get hadNewline(): boolean {
+    const bytes = this.effectiveBytes;
+    return bytes === undefined ? this.#ending.hadNewline : endsWithNewline(bytes);
+  }
+
+  /** The hash of bytes that an earlier process refused as cut off, until newer content applies. */
+  get refusedHash(): string | undefined {
+    return this.#ending.refusedHash;
   }
 
   /** The numbers of items in effect. Reading them does not convert a seed. */

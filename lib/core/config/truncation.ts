@@ -3,13 +3,17 @@
  * good content. `validate` has no such content, so each problem here must carry its whole remedy.
  */
 import type { Finding } from "../../base/model/finding.ts";
+import type { Settings } from "../../base/model/settings.ts";
 import { plural } from "../../base/util/text.ts";
-import { isPrefix, lostFinalNewline } from "./files/read_file.ts";
-import { differingItems, itemsOf, keyOf, resourceKeysOf } from "./items.ts";
+import { hashOf } from "./files/digest.ts";
+import { endsWithNewline, isPrefix } from "./files/read_file.ts";
+import { differingItems, type Item, itemsOf, keyOf, recordOf, resourceKeysOf } from "./items.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { FileContent, Outline, SourceFile } from "./source_file.ts";
 import { lossBetween } from "./watch/content_loss.ts";
 import { TRUNCATION_REMEDIES } from "../../base/model/wire_phrases.ts";
+
+export const CUT_OFF = "config/cut-off";
 
 /** The error for a configuration that lost its `include`. */
 export const INCLUDE_GONE: Problem = problem(
@@ -24,16 +28,19 @@ export interface Save {
   readonly file: SourceFile;
   readonly content: FileContent;
   readonly outline: Outline;
-  /** Whether the file was renamed into place, so that no writer can have stopped halfway. */
+  /** Whether the file was renamed into place after its last write. */
   readonly isWhole: boolean;
   /** Returns the keys of the resources that all files declare now, this one included. */
   readonly declared: () => ReadonlySet<string>;
+  /** The settings in effect or stored. */
+  readonly previous: Settings | undefined;
 }
 
 /** Returns the reason not to use the save, or undefined if there is none. */
 export function checkTruncation(save: Save): Finding | undefined {
   if (save.file.isEffective(save.content)) return undefined;
-  return checkServicesKey(save) ?? checkManifests(save) ?? checkEnd(save);
+  return checkServicesKey(save) ?? checkManifests(save) ?? checkNewline(save) ??
+    checkBlankKey(save) ?? checkRefusedBefore(save);
 }
 
 /** Returns whether a file may drop `services` or `include` without an empty list in its place. */
@@ -62,37 +69,90 @@ function checkManifests({ file, outline, isWhole, declared }: Save): Finding | u
   return refusal(file, "config/manifests-gone", message, TRUNCATION_REMEDIES.manifests);
 }
 
-function checkEnd(save: Save): Finding | undefined {
-  const { file, content, outline, isWhole } = save;
-  // Content from the store has no bytes, and converting it would slow down the start.
+/** A rename is no proof of a whole file here: `rsync -P` and many scripts also rename a part. */
+function checkNewline(save: Save): Finding | undefined {
+  const { file, content } = save;
+  const bytes = content.bytes!;
+  // This comes first, because converting the content from the store would slow down the start.
+  if (!file.hadNewline || endsWithNewline(bytes)) return undefined;
+  const { newline } = TRUNCATION_REMEDIES;
+  if (lacksEndOf(file.effectiveBytes, bytes)) {
+    return cutOff(file, "it ends partway through its previous content", newline);
+  }
+  if (removesResource(save) || removesInclude(save)) {
+    return cutOff(file, "it lost a resource and its final newline", newline);
+  }
+  if (shortensLastService(save)) {
+    return cutOff(file, "it lost endpoints of its last service and its final newline", newline);
+  }
+  return undefined;
+}
+
+function checkBlankKey({ file, content, outline, isWhole }: Save): Finding | undefined {
   const oldBytes = file.effectiveBytes;
   if (isWhole || oldBytes === undefined) return undefined;
   const bytes = content.bytes!;
-  const cutOff = (how: string, hint: string): Finding =>
-    refusal(file, "config/cut-off", `file looks truncated: ${how}`, hint);
-  if (lostFinalNewline(bytes, oldBytes)) {
-    const { newline } = TRUNCATION_REMEDIES;
-    if (isPrefix(bytes, oldBytes) && !isBlank(oldBytes.subarray(bytes.length))) {
-      return cutOff("it ends partway through its previous content", newline);
-    }
-    if (removesResource(save)) return cutOff("it lost a resource and its final newline", newline);
-  }
   // Generated manifests often end with a blank key, such as `status:`.
   if (!outline.endsWithDocument || bytes.length >= oldBytes.length) return undefined;
   const key = finalBlankKey(bytes); // its value would count as `{}`
   if (key === undefined || key === finalBlankKey(oldBytes)) return undefined;
   if (lossBetween(file.effective!, content) === "none") return undefined;
-  return cutOff(`it got shorter and ends after \`${key}:\``, TRUNCATION_REMEDIES.blankKey);
+  return cutOff(file, `it got shorter and ends after \`${key}:\``, TRUNCATION_REMEDIES.blankKey);
 }
 
-/** Returns whether a resource is in no file any more, or `include` has lost an entry. */
+/** The store lacks the previous bytes, so not every refusal can be worked out again at a start. */
+function checkRefusedBefore({ file, content }: Save): Finding | undefined {
+  const bytes = content.bytes!;
+  if (file.refusedHash === undefined || file.refusedHash !== hashOf(bytes)) return undefined;
+  const { blankKey, newline } = TRUNCATION_REMEDIES;
+  const remedy = endsWithNewline(bytes) ? blankKey : newline;
+  return cutOff(file, "it has not changed since it was refused before the restart", remedy);
+}
+
+/** Returns whether `bytes` are a prefix of `oldBytes` that lacks more than white space. */
+function lacksEndOf(oldBytes: Uint8Array | undefined, bytes: Uint8Array): boolean {
+  if (oldBytes === undefined) return false;
+  return isPrefix(bytes, oldBytes) && !isBlank(oldBytes.subarray(bytes.length));
+}
+
+/** Returns whether a resource of the file is in no file any more. */
 function removesResource({ file, content, declared }: Save): boolean {
-  const before = file.effective!;
-  const includeCount = ({ settings }: FileContent): number =>
-    [settings?.include ?? []].flat().length;
-  if (includeCount(content) < includeCount(before)) return true;
-  const [removed] = differingItems(before, content);
+  const [removed] = differingItems(file.effective, content);
   return removed.flatMap(resourceKeysOf).some((key) => !declared().has(key));
+}
+
+/** Returns whether `include` has lost an entry. */
+function removesInclude({ file, content, previous }: Save): boolean {
+  const count = includeCount(content);
+  if (file.effectiveBytes !== undefined) return count < includeCount(file.effective!);
+  // The store does not say which file had the key. If it is gone, `config/include-gone` decides.
+  if (previous === undefined || content.settings?.include === undefined) return false;
+  return count < previous.include.length + previous.pull.length;
+}
+
+function includeCount({ settings }: FileContent): number {
+  return [settings?.include ?? []].flat().length;
+}
+
+/** Returns whether the file's last service, in either form, has fewer endpoints than before. */
+function shortensLastService({ file, content, outline }: Save): boolean {
+  const entries = content.manifests.map(({ value }) => value)
+    .filter(({ kind }) => kind === "ServiceEntry");
+  const [service, entry] = [content.services.at(-1), entries.at(-1)];
+  const last = outline.endsWithDocument ? service ?? entry : entry ?? service;
+  if (last === undefined) return false;
+  const before = itemsOf(file.effective).find((item) => keyOf(item) === keyOf(last));
+  return before !== undefined && endpointCount(last) < endpointCount(before);
+}
+
+function endpointCount(item: Item): number {
+  if ("service" in item) return item.service.endpoints.length;
+  const { object } = recordOf(item) as { object: { spec?: { endpoints?: unknown[] | null } } };
+  return object.spec?.endpoints?.length ?? 0;
+}
+
+function cutOff(file: SourceFile, how: string, hint: string): Finding {
+  return refusal(file, CUT_OFF, `file looks truncated: ${how}`, hint);
 }
 
 function refusal({ path }: SourceFile, rule: string, message: string, hint: string): Finding {

@@ -103,6 +103,16 @@ export const RETAINED_STATE: StateFormat = {
   damagedHint: "the tunnel carries only the endpoints that are published now",
 };
 
+/** How the configuration's files ended. The list has one item. */
+export const FILES_STATE: StateFormat = {
+  file: "files.state",
+  name: "pinnace-files",
+  format: 1,
+  key: "endings",
+  description: "the record of how the configuration's files end",
+  damagedHint: "this start does not notice a file that is cut off",
+};
+
 export type HealthFile = StateFile<unknown>;
 export type WarmupMarker = StateFile<string>;
 

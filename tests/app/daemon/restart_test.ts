@@ -94,6 +94,27 @@ fullTest("restart: holds an emptied folder of any size until its files are back"
   await waitForState(edge, 4, []);
 });
 
+fullTest("restart: refuses a file that was cut before or during the stop", async () => {
+  const whole = `${many(2)}  - name: last\n    ports: [80]\n    endpoints:\n      - 192.0.2.101\n`;
+  await using edge = await withFolder({ "a.yaml": whole });
+  const refusesCut = () =>
+    until("the refusal", async () => {
+      const { findings } = await edge.status();
+      return findings.some(({ rule }: { rule: string }) => rule === "config/cut-off");
+    }, { deadline: 20_000 });
+  put(edge, "a.yaml", whole.slice(0, -"01\n".length));
+  await refusesCut();
+  for (const whileStopped of [undefined, many(1).trimEnd()]) {
+    await edge.end("SIGTERM");
+    if (whileStopped !== undefined) put(edge, "a.yaml", whileStopped);
+    await edge.run();
+    await refusesCut();
+    await waitForState(edge, 3, []);
+  }
+  put(edge, "a.yaml", many(1));
+  await waitForState(edge, 1, []);
+});
+
 fullTest("restart: keeps withholding if a broken file has no stored copy", async () => {
   const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
   await using edge = await withFolder(files, "", processLaunch());

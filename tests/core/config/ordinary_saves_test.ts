@@ -1,11 +1,5 @@
 /** What `validate` accepts, a running instance applies, or refuses as docs/reference/safety.md says. */
 import { assert, assertEquals } from "@std/assert";
-import { istioConverter } from "../../../lib/app/daemon/config/converter.ts";
-import type { Finding } from "../../../lib/base/model/finding.ts";
-import { ConfigReader } from "../../../lib/core/config/load.ts";
-import type { WriteState } from "../../../lib/core/config/watch/watch_messages.ts";
-import { WriteTracker } from "../../../lib/core/config/watch/write_tracker.ts";
-import { makeSeed } from "../../../lib/core/config/worker/seed.ts";
 import fc from "../../fast_check.ts";
 import { runs } from "../../scale.ts";
 import {
@@ -19,12 +13,10 @@ import {
   START,
   textOf,
 } from "./testdata/everyday_edits.ts";
-import { TempFolder } from "./testdata/temp_folder.ts";
-
-const converter = istioConverter();
+import { Instance, servedBy, WRITERS } from "./testdata/saving_instance.ts";
 
 const style = fc.record({
-  writer: fc.constantFrom("editor", "git", "rename", "stopped"),
+  writer: fc.constantFrom(...WRITERS),
   hasNewline: fc.boolean(),
   hasCrlf: fc.constantFrom(false, false, true),
   hasBom: fc.constantFrom(false, false, true),
@@ -37,79 +29,6 @@ const PLAIN: Style = { writer: "editor", hasNewline: true, hasCrlf: false, hasBo
 function styled(text: string, { hasNewline, hasCrlf, hasBom }: Style): string {
   const ended = hasNewline ? text : text.trimEnd();
   return (hasBom ? "\ufeff" : "") + (hasCrlf ? ended.replaceAll("\n", "\r\n") : ended);
-}
-
-function servedBy({ services, manifests }: ConfigReader): string[] {
-  return [...services.flatMap(({ resources }) => resources), ...manifests]
-    .map(({ kind, resource }) => `${kind} ${resource.name} ${resource.version}`).sort();
-}
-
-/** The loader of a running instance, with a manual clock. */
-class Instance implements Disposable {
-  readonly folder = new TempFolder();
-  readonly texts = new Map<string, string>();
-  reader: ConfigReader;
-  #now = 0;
-  #settings: Parameters<typeof makeSeed>[1] | undefined;
-
-  constructor(files: Record<string, string>) {
-    for (const [name, text] of Object.entries(files)) this.#write(name, text, "editor");
-    this.reader = this.#start();
-    assertEquals(this.#settle(new Map()), []);
-  }
-
-  /** Saves the files, and returns the errors that remain after every wait. */
-  save(files: Record<string, string>, writer: Style["writer"]): Finding[] {
-    const writes = new Map<string, WriteState>();
-    for (const [name, text] of Object.entries(files)) {
-      this.#write(name, text, writer);
-      writes.set(this.folder.at(name), writer === "rename" ? "replacedClosed" : "closed");
-    }
-    if (writer !== "stopped") return this.#settle(writes);
-    const { services, manifests } = this.reader;
-    const records = {
-      services: services.map(({ record }) => record),
-      manifests: manifests.map(({ record }) => record),
-    };
-    this.reader = this.#start();
-    this.reader.seed(makeSeed(records, this.#settings!));
-    return this.#settle(new Map());
-  }
-
-  /** Asserts that it serves what a command that reads the files once, such as `render`, gets. */
-  assertCurrent(): void {
-    const fresh = new ConfigReader(this.folder.at(MAIN), { converter, hostName: "test" });
-    assert(fresh.load().ok, "the files are valid");
-    assertEquals(servedBy(this.reader), servedBy(fresh));
-  }
-
-  [Symbol.dispose](): void {
-    this.folder[Symbol.dispose]();
-  }
-
-  #start(): ConfigReader {
-    const writes = new WriteTracker(() => this.#now);
-    return new ConfigReader(this.folder.at(MAIN), { converter, hostName: "test", writes });
-  }
-
-  #write(name: string, text: string, writer: Style["writer"]): void {
-    this.texts.set(name, text);
-    if (writer === "git") this.folder.remove(name);
-    if (writer === "rename") this.folder.replace(name, text);
-    else this.folder.write(name, text);
-  }
-
-  #settle(writes: ReadonlyMap<string, WriteState>): Finding[] {
-    let result = this.reader.load({ writes, isComplete: true });
-    for (let waits = 0; result.unfinished !== undefined; waits++) {
-      assert(waits < 3, "the wait ends");
-      this.#now += result.unfinished.wait;
-      result = this.reader.load();
-    }
-    this.#now += 10_000;
-    this.#settings = result.settings ?? this.#settings;
-    return result.findings.filter(({ severity }) => severity === "error");
-  }
 }
 
 interface Change {
@@ -130,9 +49,10 @@ function documentedRefusals({ before, after, oldText, newText, file, writer }: C
   const mayDropKey = isWhole && /^kind: /m.test(newText);
   const lostNewline = oldText.endsWith("\n") && !newText.endsWith("\n");
   const lostInclude = file === MAIN && before.include === "folder" && after.include !== "folder";
-  const isCut = lostHere.length > 0 || lostInclude || oldText.startsWith(newText);
+  const isPrefix = writer !== "stopped" && oldText.startsWith(newText);
+  const isCut = lostHere.length > 0 || lostInclude || isPrefix;
   const refusals = {
-    "config/cut-off": !isWhole && writer !== "stopped" && lostNewline && isCut,
+    "config/cut-off": lostNewline && isCut,
     "config/services-gone": !mayDropKey && !newText.includes("services:") &&
       lostHere.some(({ form }) => form === "service"),
     "config/manifests-gone": !isWhole && lostHere.length > 0 && newText.includes("# apiVersion"),
@@ -212,9 +132,14 @@ const OTHER = "{ apiVersion: v1, kind: Service }\n";
 const CASES: Record<string, [string, string, string?, string?]> = {
   "adds a service without a final newline": [A, AB.trimEnd()],
   "drops only the final CRLF": [A.replaceAll("\n", "\r\n"), A.trimEnd().replaceAll("\n", "\r\n")],
-  "removes a service and the final newline": [AB, B.trimEnd(), "config/cut-off"],
+  "removes a service and the final newline": [AB, B.trimEnd(), "config/cut-off", "config/cut-off"],
   "removes a service, with no final newline before": [AB.trimEnd(), A.trimEnd()],
-  "cuts off the last value": [`${A}instance: edge\n`, `${A}instance: ed`, "config/cut-off"],
+  "cuts off the last value": [
+    `${A}instance: edge\n`,
+    `${A}instance: ed`,
+    "config/cut-off",
+    "config/cut-off",
+  ],
   "leaves a blank key": [`${A}push:\n  quiet: 1s\n`, `${A}push:\n`, "config/cut-off"],
   "removes the last manifest": [`${A}---\n${RULE}`, A],
   "leaves only another API's object": [`${OTHER}---\n${RULE}`, OTHER, "config/manifests-gone"],

@@ -14,6 +14,7 @@ import type { StoredIstiod } from "../../daemon/istiod_watch.ts";
 import type { StoredStages } from "../../../core/rollout/stages/stored.ts";
 import { RolloutStore } from "../../../core/rollout/rollout_store.ts";
 import { ConfigRecordStore, type StoredConfigRecord } from "../../../core/store/config_record.ts";
+import type { FileEndings } from "../../../core/config/files/endings.ts";
 import type { CacheFolder } from "../../../core/store/cache_folder.ts";
 import { freeingWhenFull } from "../../../core/store/freeing_file_system.ts";
 import { disk } from "../../../core/store/file_system.ts";
@@ -33,6 +34,7 @@ import { onReload, onStop } from "../interrupt.ts";
 import { startReclaiming } from "./reclaim.ts";
 import { chooseStore, type StoreFlags } from "./store_choice.ts";
 import {
+  FILES_STATE,
   FLEET_STATE,
   HEALTH_STATE,
   type HealthFile,
@@ -110,6 +112,7 @@ interface Stores extends AsyncDisposable {
   readonly tunnelPorts: StateFile<PortLease>;
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
+  readonly endings: StateFile<FileEndings>;
   readonly warmup: WarmupMarker;
 }
 
@@ -154,11 +157,13 @@ async function openStores(flags: StoreFlags, log: Log): Promise<Stores> {
   });
   const views = new StateFile<UsedView>(VIEWS_STATE, place, { files, onFinding, mayWrite });
   const records = new ConfigRecordStore(place, files, mayWrite);
+  const endings = new StateFile<FileEndings>(FILES_STATE, place, { files, onFinding, mayWrite });
   const warmup = new StateFile<string>(WARMUP_STATE, place, { files, onFinding, mayWrite });
   if (record?.copied) await warmup.save([]); // peers may have newer data than a backup
   const others = {
     sources,
     records,
+    endings,
     rollouts,
     health,
     fleet,

@@ -1,6 +1,7 @@
 /** Tracks whether the local configuration is complete or held, and updates {@link ConfigRecord}. */
 import { relative } from "node:path";
 import { readDigest } from "../../../core/config/files/digest.ts";
+import type { FileEndings } from "../../../core/config/files/endings.ts";
 import { haveSameValues } from "../../../core/config/settings/used_variables.ts";
 import { VERSION } from "../../../base/util/version.ts";
 import type { DigestResult, LoadResult } from "../../../core/config/worker/messages.ts";
@@ -20,10 +21,12 @@ import {
 } from "../../../core/store/config_record.ts";
 import type { SnapshotCache } from "../../../core/snapshot/cache.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { StateFile } from "../../../core/store/state_file.ts";
 import type { StoredSnapshot } from "../../../core/store/store.ts";
 import { type NamespaceRecord, withNamespaces } from "../../../core/plugin/sink_host.ts";
 import { contentHash } from "../../../base/wire/hash.ts";
 import type { Alert } from "../../../base/model/alerts.ts";
+import { StoredEndings } from "./stored_endings.ts";
 
 /** Hashes only speed up the next start, so they are recorded once edits pause. Milliseconds. */
 const HASH_AFTER = 1000;
@@ -40,6 +43,7 @@ export interface ConfigStateOptions {
   /** The record found at startup. */
   readonly record: StoredConfigRecord | undefined;
   readonly records: ConfigRecordStore;
+  readonly endings: StateFile<FileEndings>;
   readonly cache: SnapshotCache;
   readonly publisher: Publisher;
   readonly digest: () => Promise<DigestResult | undefined>;
@@ -54,6 +58,7 @@ export interface ConfigStateOptions {
 export class ConfigState implements AsyncDisposable {
   readonly #options: ConfigStateOptions;
   readonly #saver: Saver<{ readonly id: string }>;
+  readonly #endings: StoredEndings;
   #record: ConfigRecord;
   /** Whether a load has had content for every file, in this process or an earlier one. */
   #complete = false;
@@ -81,6 +86,7 @@ export class ConfigState implements AsyncDisposable {
       outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
+    this.#endings = new StoredEndings(options.endings);
     this.#saver = new Saver(records, monotonicClock, {
       saved: () => {},
       saveFailed: (_id, _error, { failures, message }) => {
@@ -97,6 +103,11 @@ export class ConfigState implements AsyncDisposable {
   /** Whether the last load used every file as it is on disk. */
   get isClean(): boolean {
     return this.#cleanLoad !== undefined;
+  }
+
+  /** How the files of the last usable load ended, in this process or an earlier one. */
+  get endings(): FileEndings | undefined {
+    return this.#endings.current;
   }
 
   /** The namespaces that sinks have written to. */
@@ -150,6 +161,7 @@ export class ConfigState implements AsyncDisposable {
 
   /** Binds the store to this configuration. */
   async begin(restored: StoredSnapshot | undefined): Promise<void> {
+    await this.#endings.restore();
     const { snapshot: stored, superseded = false } = restored ?? {};
     const { record, withhold } = this.#options;
     const instance = record?.instance ?? stored?.settings.instance ?? this.defaultInstance;
@@ -177,7 +189,8 @@ export class ConfigState implements AsyncDisposable {
   }
 
   /** Called after the publisher has applied a load. */
-  loaded({ id, ok, usable, lacking, unfinished, settings }: LoadResult): void {
+  loaded({ id, ok, usable, lacking, unfinished, settings, endings }: LoadResult): void {
+    if (endings !== undefined) this.#endings.update(endings);
     this.#settings = settings ?? this.#settings;
     this.#cleanLoad = ok && unfinished === undefined ? id : undefined;
     clearTimeout(this.#timer);

@@ -25,7 +25,8 @@ const MAX_FILE_SIZE = 256 * 1024 * 1024;
 /** The limits for reading files before their settings are parsed. */
 export const UNPARSED_LIMITS: ReadLimits = { file: MAX_FILE_SIZE, left: MAX_FILE_SIZE };
 
-const hashOf = cachedByIdentity<Uint8Array, string>(sha256);
+/** Returns the SHA-256 of bytes in hex. They must not be modified later. */
+export const hashOf: (bytes: Uint8Array) => string = cachedByIdentity<Uint8Array, string>(sha256);
 
 /** Hashes files in the order given. Their bytes must not be modified later. */
 export function digestOf(files: Iterable<DigestInput>): ConfigDigest {

@@ -1,6 +1,7 @@
 /** Tracks a configuration's files across loads, and reads each file at most once per load. */
 import { resolve } from "node:path";
 import type { Capture } from "./capture.ts";
+import { endingsByName, type FileEnding, type FileEndings } from "./endings.ts";
 import { FileMounts } from "./file_mounts.ts";
 import type { ConfigFile } from "./files.ts";
 import { checkSize, type ReadLimits } from "./read_file.ts";
@@ -41,6 +42,7 @@ export class FileSet {
   /** The value of `#limits` whose files the ring has. */
   #ringOf: unknown;
   #seeds: ReadonlyMap<string, FileSeed> = new Map();
+  #endingOf: ((name: string) => FileEnding) | undefined;
 
   constructor(context: ReadContext) {
     this.#context = context;
@@ -50,7 +52,8 @@ export class FileSet {
    * Sets the last published content of each file, for use by the next load. `domain` is the suffix
    * that completed its short hosts.
    */
-  seed({ services, manifests }: SeedRecords, domain: string): void {
+  seed({ services, manifests }: SeedRecords, domain: string, endings?: FileEndings): void {
+    this.#endingOf = endingsByName(endings);
     const servicesByFile = Map.groupBy(services, ({ file }) => file);
     const objects = Map.groupBy(manifests, ({ file }) => file);
     const files = new Set([...servicesByFile.keys(), ...objects.keys()]);
@@ -138,6 +141,7 @@ export class FileSet {
     for (const { name } of gone) this.#files.delete(name);
     for (const file of keep) file.release();
     this.#seeds = new Map();
+    this.#endingOf = undefined;
     this.#spare.clear();
     this.#capture = undefined;
     this.#scope = "all";
@@ -190,7 +194,7 @@ export class FileSet {
     const [replaced, spare] = [this.#files.get(name), this.#spare.get(name)];
     const source = spare?.main === main
       ? spare
-      : new SourceFile(file, main, this.#context, this.#seeds.get(name));
+      : new SourceFile(file, main, this.#context, this.#seeds.get(name), this.#endingOf?.(name));
     this.#spare.delete(name);
     this.#files.set(name, source);
     this.#undo?.push(() => {

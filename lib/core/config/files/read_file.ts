@@ -112,9 +112,8 @@ function checkValueCount(bytes: Uint8Array): Problem | undefined {
 
 const NEWLINE = 10;
 
-/** Returns whether `before` ends with a newline, and `bytes` does not. */
-export function lostFinalNewline(bytes: Uint8Array, before: Uint8Array): boolean {
-  return bytes.at(-1) !== NEWLINE && before.at(-1) === NEWLINE;
+export function endsWithNewline(bytes: Uint8Array): boolean {
+  return bytes.at(-1) === NEWLINE;
 }
 
 /** Returns whether `whole` starts with `bytes`. */

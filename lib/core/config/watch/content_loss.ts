@@ -1,7 +1,7 @@
 /** Compares two contents of a file, to find what the later one takes away. */
 import type { Resource } from "../../../base/model/resource.ts";
-import { differingItems, type Item, keyOf } from "../items.ts";
-import { equal, isPrefix, lostFinalNewline } from "../files/read_file.ts";
+import { differingItems, type Item, keyOf, recordOf } from "../items.ts";
+import { endsWithNewline, equal, isPrefix } from "../files/read_file.ts";
 import type { FileContent } from "../source_file.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -46,7 +46,7 @@ export function lossBetween(before: FileContent, after: FileContent): "none" | "
 
 function endsMidLine(before: FileContent, after: FileContent): boolean {
   if (before.bytes === undefined || after.bytes === undefined) return false;
-  return lostFinalNewline(after.bytes, before.bytes);
+  return endsWithNewline(before.bytes) && !endsWithNewline(after.bytes);
 }
 
 /**
@@ -117,10 +117,6 @@ function isKept(before: unknown, after: unknown): boolean {
   }
   const entries = new Set(after.map((entry) => JSON.stringify(entry)));
   return before.every((entry) => entries.has(JSON.stringify(entry)));
-}
-
-function recordOf({ record }: Item): unknown {
-  return JSON.parse(new TextDecoder().decode(record.bytes));
 }
 
 /** Returns whether any key or list index of `before`, at any depth, is missing from `after`. */

@@ -6,6 +6,7 @@ import type { Finding } from "../../../base/model/finding.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import type { KnownFiles } from "../files/capture.ts";
 import type { ConfigDigest } from "../files/digest.ts";
+import type { FileEndings } from "../files/endings.ts";
 import type { UsedVariables } from "../settings/used_variables.ts";
 import type { Events } from "../watch/watch_messages.ts";
 
@@ -100,6 +101,7 @@ export interface Seed {
   readonly services: PackedRecords;
   /** One ManifestRecord per manifest object. */
   readonly manifests: PackedRecords;
+  readonly endings?: FileEndings | undefined;
 }
 
 /** JSON records, concatenated into one transferable buffer. */
@@ -143,6 +145,8 @@ export interface LoadResult {
   readonly vanished?: boolean;
   /** Absent if `usable` is false. */
   readonly settings?: Settings;
+  /** For the seed of the next start. Absent if `usable` is false. */
+  readonly endings?: FileEndings;
   /**
    * Changes since the last result, by kind, such as `ServiceEntry`. The kinds `Service` and
    * `Manifest` have a JSON ServiceRecord or ManifestRecord as each body.
