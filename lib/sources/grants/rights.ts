@@ -98,6 +98,11 @@ function isLimited({ namespaces, exceptNamespaces, confined }: SourceGrants): bo
     (namespaces.length > 0 && !namespaces.includes("*"));
 }
 
+/** Returns the item of `hosts` that grants exactly this host. There, `*` is a pattern. */
+function grantItemFor(host: string): string {
+  return host === "*" ? "**" : host;
+}
+
 /** The rights of a source in one judgement. It remembers what it has read from `existing`. */
 export class Rights {
   readonly #grants: SourceGrants;
@@ -176,56 +181,75 @@ export class Rights {
     return undefined;
   }
 
+  /** `isDeclared` tells whether the source serves an entry for the host. */
   *#checkHost(host: string, claims: Claims, isDeclared: boolean): Generator<Violation, void> {
-    if (this.#hosts.includes(host) && host !== "*") return;
-    const { confined, hosts } = this.#grants;
+    if (this.#hosts.includes(grantItemFor(host))) return; // granted by name, whoever else has it
+    const ungranted = this.#findMissingGrant(host, claims);
+    if (ungranted !== undefined) yield ungranted;
+    const unowned = this.#findOtherOwner(host, claims, isDeclared) ??
+      this.#findMissingEntry(host, claims, isDeclared);
+    if (unowned !== undefined) yield unowned;
+  }
+
+  /** Checks the name of a host against the grants, whoever has the host now. */
+  #findMissingGrant(host: string, claims: Claims): Violation | undefined {
+    const { confined, hosts, withdrawnHosts = [] } = this.#grants;
     const { domain } = this.#existing;
-    const grant = ["hosts", host === "*" ? "**" : host] as const;
-    if (host === "*" && this.#hosts.includes("**")) return;
-    const isGranted = matchesAny(this.#hosts, host);
+    const grant = ["hosts", grantItemFor(host)] as const;
     const namespace = serviceNamespaceOf(host, domain);
-    const mayNameServices = matchesAny(
-      this.#hosts.filter((one) => one.endsWith(SERVICE_DOMAIN)),
-      host,
-    );
-    if (namespace !== undefined && !this.#mayWrite(namespace) && !mayNameServices) {
+    if (namespace !== undefined && !this.#mayWrite(namespace) && !this.#mayNameServices(host)) {
       const reason = `its host ${host} names Services outside the source's namespaces`;
-      yield { reason, grant, variant: "otherNamespace", isHostWithdrawn: true };
-    } else if (
-      (confined || hosts) && !isGranted &&
-      !isDefaultHost(host, namespace ?? claims.namespace, domain)
-    ) {
+      return { reason, grant, variant: "otherNamespace", isHostWithdrawn: true };
+    }
+    if (!confined && hosts === undefined) return undefined; // its hosts are not limited
+    if (matchesAny(this.#hosts, host)) return undefined; // granted by a pattern
+    if (!isDefaultHost(host, namespace ?? claims.namespace, domain)) {
       const allowed = allowedHosts(this.#grants, claims.namespace, domain);
       const reason = `its host ${host} needs a grant: ${allowed}`;
-      yield { reason, grant, variant: "ungranted", isHostWithdrawn: true };
-    } else if (confined && !isGranted && isDottedServiceHost(host)) {
+      return { reason, grant, variant: "ungranted", isHostWithdrawn: true };
+    }
+    if (confined && isDottedServiceHost(host)) {
       // 0.3.0 served such a host without a grant.
-      const withdrawn = (this.#grants.withdrawnHosts ?? []).map((one) =>
-        canonicalHost(one, domain)
-      );
+      const withdrawn = withdrawnHosts.map((one) => canonicalHost(one, domain));
       const reason = `its host ${host} has more than one label before its namespace`;
-      yield { reason, grant, variant: "dotted", isHostWithdrawn: matchesAny(withdrawn, host) };
+      return { reason, grant, variant: "dotted", isHostWithdrawn: matchesAny(withdrawn, host) };
     }
-    if (!isLimited(this.#grants) && hosts === undefined) return;
-    const isEntry = claims.kind === SERVICE_ENTRY;
+    return undefined;
+  }
+
+  /** Checks that no Kubernetes Service, and no entry of another owner, has the host. */
+  #findOtherOwner(host: string, { kind }: Claims, isDeclared: boolean): Violation | undefined {
+    if (!isLimited(this.#grants) && this.#grants.hosts === undefined) return undefined;
+    const { isLocal, ownerOf } = this.#existing;
+    const isEntry = kind === SERVICE_ENTRY;
     const rival = this.#rivalsFor(host, isEntry, isDeclared)
-      .find(({ isService }) => !(isService && mayNameServices));
-    if (rival !== undefined) {
-      const whose = rival.isService ? "a Kubernetes Service" : "another owner";
-      const isLocal = rival.hosts.includes(host) && this.#existing.isLocal?.(rival);
-      const isOwnership = rival.isService || isLocal || !(isEntry || isDeclared);
-      yield {
-        reason: `its host ${host} belongs to ${whose}`,
-        grant,
-        variant: rival.isService ? "ofService" : "ofOtherOwner",
-        isOwnership,
-        isHostLost: isEntry,
-        isHostWithdrawn: rival.hosts.includes(host) && this.#existing.ownerOf(rival) === "source",
-      };
-    } else if (confined && !isEntry && !isDeclared && !mayNameServices) {
-      const reason = `the source serves no entry for its host ${host}`;
-      yield { reason, grant, variant: "undeclared", isOwnership: true };
-    }
+      .find(({ isService }) => !(isService && this.#mayNameServices(host)));
+    if (rival === undefined) return undefined;
+    const hasSameHost = rival.hosts.includes(host);
+    const isRuleWithoutEntry = !isEntry && !isDeclared;
+    const whose = rival.isService ? "a Kubernetes Service" : "another owner";
+    return {
+      reason: `its host ${host} belongs to ${whose}`,
+      grant: ["hosts", grantItemFor(host)],
+      variant: rival.isService ? "ofService" : "ofOtherOwner",
+      isOwnership: rival.isService || (hasSameHost && isLocal?.(rival)) || isRuleWithoutEntry,
+      isHostLost: isEntry,
+      isHostWithdrawn: hasSameHost && ownerOf(rival) === "source",
+    };
+  }
+
+  /** A confined source may have rules only for the hosts of its own entries. */
+  #findMissingEntry(host: string, { kind }: Claims, isDeclared: boolean): Violation | undefined {
+    if (!this.#grants.confined || kind === SERVICE_ENTRY || isDeclared) return undefined;
+    if (this.#mayNameServices(host)) return undefined; // a Kubernetes Service has no entry
+    const reason = `the source serves no entry for its host ${host}`;
+    const grant = ["hosts", grantItemFor(host)] as const;
+    return { reason, grant, variant: "undeclared", isOwnership: true };
+  }
+
+  /** Whether a pattern within the domain of Kubernetes Services grants the host. */
+  #mayNameServices(host: string): boolean {
+    return matchesAny(this.#hosts.filter((one) => one.endsWith(SERVICE_DOMAIN)), host);
   }
 
   *#rivalsFor(host: string, isEntry: boolean, isDeclared: boolean): Generator<Holder, void> {
@@ -234,12 +258,13 @@ export class Rights {
     for (const holder of holders.ofHost(host)) {
       const owner = ownerOf(holder);
       if (owner === "self") continue;
-      // The rules for conflicts and merging decide between entries with the very same host.
       const isContest = isEntry && owner === "source" && holder.hosts.includes(host) &&
         !host.endsWith(SERVICE_DOMAIN);
       const isShared = this.#mayWrite(holder.namespace) &&
         (owner === "none" || isEntry || isDeclared);
-      if (confined || !(isContest || isShared)) yield holder;
+      if (!confined && isContest) continue; // the rules for conflicts and merging decide
+      if (!confined && isShared) continue; // the source may write to that namespace
+      yield holder;
     }
     for (const one of this.#foreignAbove(host)) if (!one.hosts.includes(host)) yield one;
   }

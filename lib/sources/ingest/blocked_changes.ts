@@ -21,15 +21,8 @@ import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { KeptObject } from "../../core/safety/resolve/resolve_set.ts";
 import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../core/safety/resolve/host_index.ts";
-import {
-  type Conflicts,
-  judge,
-  type Judgement,
-  refusedHostsOf,
-  removes,
-  resourceOf,
-  type SentChange,
-} from "./judgement.ts";
+import { judge, type Judgement, refusedHostsOf } from "./judgement.ts";
+import { type Conflicts, removes, resourceOf, type SentChange } from "./judgement_terms.ts";
 
 export interface AppliedPushes {
   readonly set: SourceSet;

@@ -8,7 +8,7 @@ import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { ExistingHosts } from "../grants/rights.ts";
 import type { TrafficObject } from "../../core/safety/resolve/needs.ts";
-import type { Conflicts } from "./judgement.ts";
+import type { Conflicts } from "./judgement_terms.ts";
 
 /** The queries that a judgement can make about the other sources. */
 export interface OtherSources

@@ -5,7 +5,7 @@
  */
 import { type Admission, admit, type Candidate } from "../grants/admission.ts";
 import type { AppliedPushes } from "./blocked_changes.ts";
-import type { Conflicts } from "./judgement.ts";
+import type { Conflicts } from "./judgement_terms.ts";
 import type { JudgementInputs, OtherSources } from "./judgement_inputs.ts";
 import { limitTo } from "./limit_set.ts";
 import { isRestricted, type SourceGrants } from "../grants/rights.ts";
