@@ -33,6 +33,11 @@ export interface CheckResults {
   counters(): CheckCounters;
 }
 
+/** Takes the checked endpoints of one service. */
+export function nonePasses(endpoints: readonly EndpointHealth[]): boolean {
+  return endpoints.length > 0 && endpoints.every(({ state }) => state === "unhealthy");
+}
+
 /** Returns an endpoint's state and its consequence in a few words. */
 export function describeHealth(one: EndpointHealth): string {
   const { state, withdrawn, failures, dampedUntil, blocked } = one;

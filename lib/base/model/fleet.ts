@@ -23,6 +23,8 @@ export interface SiteProblem {
   readonly line?: number | undefined;
   readonly column?: number | undefined;
   readonly remedy?: string | undefined;
+  /** Set for `health` if every checked endpoint of the service is unhealthy. Since 0.7.0. */
+  readonly nonePasses?: true | undefined;
   /** Set in the fleet if the message is the site's own. The remedy is always the receiver's. */
   readonly isReported?: true | undefined;
 }

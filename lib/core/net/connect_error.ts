@@ -30,17 +30,21 @@ export class ConnectError extends Error {
   readonly remedy: string | undefined;
   /** The message without the advice that it has for a log. */
   readonly detail: string;
+  /** With `wrongName`, the DNS names that the certificate has. */
+  readonly names: readonly string[];
 
   constructor(readonly code: ConnectCode, detail: string, options: ConnectErrorOptions = {}) {
     super(options.advice === undefined ? detail : `${detail}; ${options.advice}`, options);
     this.remedy = options.remedy;
     this.detail = detail;
+    this.names = options.names ?? [];
   }
 }
 
 export interface ConnectErrorOptions extends ErrorOptions {
   readonly remedy?: string | undefined;
   readonly advice?: string | undefined;
+  readonly names?: readonly string[];
 }
 
 /** Finds a {@link ConnectError} among an error and its causes. */

@@ -100,6 +100,7 @@ export function readProblem(value: unknown): SiteProblem | undefined {
     ...(line > 0 && { line }),
     ...(column > 0 && { column }),
     ...(remedy && { remedy }),
+    ...(value["nonePasses"] === true && { nonePasses: true }),
   };
 }
 

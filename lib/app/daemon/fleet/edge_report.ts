@@ -2,7 +2,7 @@
  * Builds an edge's report for one receiver. Only configuration errors have free text from the edge.
  * All other messages are fixed, so that they hold no secret and stay the same while a fault lasts.
  */
-import type { AilingService, CheckResults } from "../../admin/checks.ts";
+import { type AilingService, type CheckResults, nonePasses } from "../../admin/checks.ts";
 import type { StatusCertificate } from "../../admin/status.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural } from "../../../base/util/text.ts";
@@ -166,7 +166,8 @@ function healthProblem(
   { name, unhealthy, isFailingOpen }: AilingService,
   checks: Pick<CheckResults, "endpoints">,
 ): SiteProblem {
-  const first = checks.endpoints(name).find(({ state }) => state === "unhealthy");
+  const endpoints = checks.endpoints(name);
+  const first = endpoints.find(({ state }) => state === "unhealthy");
   const example = first &&
     `${formatHostPort(first.address, first.port)}${causeOf(first.lastError ?? "")}`;
   const parts = [
@@ -180,6 +181,7 @@ function healthProblem(
     subject: name,
     message: parts.filter(Boolean).join(""),
     remedy: REMEDIES.health,
+    ...(nonePasses(endpoints) && { nonePasses: true }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Decides for `ping --path` which host an endpoint is called as, and with which TLS. Does no I/O. */
+/** Decides for `ping` which host an endpoint is called as, and with which TLS. Does no I/O. */
 import { matchesPattern } from "../../../base/util/pattern.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { listedNames, serverNames, tlsFilesOf } from "../../../base/model/origination.ts";
@@ -6,8 +6,9 @@ import { originatedBy } from "../../../base/model/rule_tls.ts";
 import type { Service, ServiceTls } from "../../../base/model/service.ts";
 import type { ClientTlsSettings } from "../../../base/model/settings.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
-import type { CheckTarget } from "../../health/target.ts";
-import type { Delivered, ServedEndpoint } from "./destination.ts";
+import { type CheckTarget, hostOfCheck } from "../../health/target.ts";
+import { type Delivered, onEachPort, type ServedEndpoint } from "./destination.ts";
+import type { HandshakeFault } from "./report.ts";
 
 export interface CalledEndpoint extends ServedEndpoint {
   readonly call: PingCall;
@@ -15,6 +16,8 @@ export interface CalledEndpoint extends ServedEndpoint {
 
 export interface PingCall {
   readonly host: string;
+  /** Set if `host` is made up, because the service has only wildcards and no name was given. */
+  readonly isGuess?: boolean;
   readonly tls?: Handshake | undefined;
 }
 
@@ -23,13 +26,18 @@ export interface Handshake {
   readonly proxyNames?: NonNullable<CheckTarget["proxyNames"]>;
   /** The first that can be read here is used. Without one, the certificate is not verified. */
   readonly choices: readonly ClientTlsSettings[];
-  /** Whether callers refuse a certificate that `choices` refuse. */
-  readonly isStrict: boolean;
+  /** The faults that callers may not see, as they may trust other CAs or verify less. */
+  readonly doubtful: readonly HandshakeFault[];
   /** Whether the proxy presents a certificate. */
   readonly isMutual: boolean;
+  /** Whether it is left out unless there is a request to send. */
+  readonly needsPath: boolean;
 }
 
 export const SYSTEM_TRUST: ClientTlsSettings = { files: { kind: "files" } };
+
+/** Replaces the `*` of a wildcard host. */
+const GUESSED_LABEL = "pinnace-ping";
 
 /** Returns the argument of `ping` as a host, if it is one of the service's. */
 export function hostIn(query: string, { hosts }: Service): string | undefined {
@@ -38,17 +46,83 @@ export function hostIn(query: string, { hosts }: Service): string | undefined {
   return isOwn && !host.startsWith("*") ? host : undefined;
 }
 
+/** Whether requests go to whichever name under a wildcard host the caller has asked for. */
+export function leadsToCalledHost({ hosts, resolution }: Service): boolean {
+  return ["NONE", "DYNAMIC_DNS"].includes(resolution) && hosts.some((one) => one.startsWith("*"));
+}
+
+/** Returns the served endpoints. If {@link leadsToCalledHost}, that host is the endpoint. */
+export function endpointsFor(query: string, delivered: Delivered): readonly ServedEndpoint[] {
+  const { service, endpoints, origins: [origin] } = delivered;
+  const address = hostIn(query, service);
+  if (endpoints.length > 0 || address === undefined || !leadsToCalledHost(service)) {
+    return endpoints;
+  }
+  const endpoint = {
+    address,
+    ports: {},
+    labels: {},
+    network: "",
+    locality: "",
+    serviceAccount: "",
+  };
+  return onEachPort(endpoint, service)
+    .map((one) => ({ ...one, origin: origin!, leavesMachine: false }));
+}
+
 export function callOf(endpoint: ServedEndpoint, delivered: Delivered, query: string): PingCall {
   const { address, servicePort } = endpoint;
   const { service, declared } = delivered;
-  const named = hostIn(query, service) ?? service.hosts.find((one) => !one.startsWith("*"));
-  // Without endpoints, each host leads to itself.
-  const isOwnHost = service.endpoints.length === 0 && service.hosts.includes(address);
-  const host = isOwnHost ? address : named ?? address;
-  if (servicePort.protocol === "HTTPS") return { host, tls: callersHandshake(declared) };
-  const rule = ruleOf(isOwnHost ? address : named ?? service.hosts[0]!, delivered);
+  const known = knownHost(address, delivered, query);
+  const wildcard = service.hosts.find((one) => one.startsWith("*."));
+  const host = known ?? wildcard?.replace("*", GUESSED_LABEL) ?? address;
+  const call = { host, isGuess: known === undefined && wildcard !== undefined };
+  if (servicePort.protocol === "HTTPS") return { ...call, tls: callersHandshake(declared) };
+  const rule = ruleOf(known ?? wildcard ?? service.hosts[0]!, delivered);
   const tls = rule && originatedBy(rule.spec, servicePort.number);
-  return { host, tls: tls && proxysHandshake(tls, host, delivered) };
+  if (rule === undefined || tls === undefined) return call;
+  const needsPath = hasPreamble(rule);
+  return { ...call, tls: { ...proxysHandshake(tls, host, delivered), needsPath } };
+}
+
+/** Whether the proxy sends a PROXY header or a CONNECT request first, which `ping` does not. */
+function hasPreamble({ spec }: TrafficObject): boolean {
+  const { trafficPolicy } = spec as { trafficPolicy?: { proxyProtocol?: object; tunnel?: object } };
+  return Boolean(trafficPolicy?.proxyProtocol ?? trafficPolicy?.tunnel);
+}
+
+/** Returns the call for a host that the backend's certificate names, in place of a guess. */
+export function withCertifiedHost(
+  { host: guess, tls }: PingCall,
+  service: Service,
+  names: readonly string[],
+): PingCall | undefined {
+  const [host] = names.flatMap((name) => hostIn(name.replace("*", GUESSED_LABEL), service) ?? []);
+  if (host === undefined || tls === undefined) return undefined;
+  if (tls.proxyNames === undefined) return { host, tls };
+  // Names that the rule lists stay as they are.
+  const replace = (name: string): string => name === guess ? host : name;
+  const { sni = guess, subjectAltNames, isVerified } = tls.proxyNames;
+  const proxyNames = {
+    sni: replace(sni),
+    subjectAltNames: subjectAltNames.map(replace),
+    isVerified,
+  };
+  return { host, tls: { ...tls, proxyNames } };
+}
+
+/** Returns a name by which callers reach the address, unless only wildcards are known. */
+function knownHost(
+  address: string,
+  { service, declared }: Delivered,
+  query: string,
+): string | undefined {
+  // Without endpoints, each host leads to itself.
+  if (service.endpoints.length === 0 && service.hosts.includes(address)) return address;
+  const checked = declared?.healthCheck && hostOfCheck(declared.healthCheck);
+  return [query, ...service.hosts, checked ?? "", address]
+    .map((name) => hostIn(name, service))
+    .find((host) => host !== undefined);
 }
 
 /** Returns the most specific DestinationRule for all callers, preferring the service's namespace. */
@@ -63,11 +137,21 @@ function ruleOf(host: string, { service, rules }: Delivered): TrafficObject | un
 /** Only the service's own file tells which CA its callers trust. */
 function callersHandshake(declared: Service | undefined): Handshake {
   const [own = SYSTEM_TRUST] = [declared?.healthCheck?.tls ?? [], declaredFiles(declared)].flat();
-  return { choices: [own], isStrict: declared !== undefined, isMutual: false };
+  const faults = ["unknownCa", "wrongName", "invalidCertificate"] as const;
+  return {
+    choices: [own],
+    doubtful: declared === undefined ? faults : [],
+    isMutual: false,
+    needsPath: true,
+  };
 }
 
 /** The paths in a served rule are never opened, because a site may have chosen them. */
-function proxysHandshake(tls: ServiceTls, host: string, delivered: Delivered): Handshake {
+function proxysHandshake(
+  tls: ServiceTls,
+  host: string,
+  delivered: Delivered,
+): Omit<Handshake, "needsPath"> {
   const { service, declared } = delivered;
   const isVerified = !tls.insecureSkipVerify;
   const isMutual = tls.mode === "MUTUAL";
@@ -81,7 +165,10 @@ function proxysHandshake(tls: ServiceTls, host: string, delivered: Delivered): H
   return {
     proxyNames: { ...serverNames(service, tls, host), isVerified },
     choices: hasOwnCa || isMutual ? [...own, ...system] : system,
-    isStrict: verifiesName && isTrustKnown,
+    doubtful: [
+      ...verifiesName ? [] : ["wrongName"] as const,
+      ...isTrustKnown ? [] : ["unknownCa"] as const,
+    ],
     isMutual,
   };
 }

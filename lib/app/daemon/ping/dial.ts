@@ -4,18 +4,22 @@ import { duration } from "../../../base/util/display.ts";
 import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { whenAborted } from "../../../base/util/until_aborted.ts";
 import { networkProbe } from "../../health/probe/probe.ts";
-import type { Probe } from "../../health/probe/result.ts";
-import type { CheckTarget } from "../../health/target.ts";
-import type { ClientTlsSettings } from "../../../base/model/settings.ts";
-import type { HealthCheck } from "../../../base/model/health_check.ts";
-import type { Service, ServicePort } from "../../../base/model/service.ts";
+import type { Service } from "../../../base/model/service.ts";
 import { connectTcp } from "../../../core/net/dial/tcp.ts";
 import { probeBackend } from "../../../sites/tunnel/transport/backend_probe.ts";
 import type { ReceiverTunnels } from "../receiver_tunnels.ts";
-import { type CalledEndpoint, type Handshake, SYSTEM_TRUST } from "./call.ts";
+import type { CalledEndpoint } from "./call.ts";
+import { type CallAttempt, makeCall } from "./make_call.ts";
 import type { TunnelUse } from "./destination.ts";
 import type { EndpointResult } from "./report.ts";
-import { deadBackend, failure, notTested, speaksHttp, tunnelDown } from "./verdicts.ts";
+import {
+  accepted,
+  deadBackend,
+  failure,
+  isOnlyAccepted,
+  notTested,
+  tunnelDown,
+} from "./verdicts.ts";
 
 export interface DialOptions {
   readonly path: string | undefined;
@@ -28,22 +32,10 @@ export interface DialOptions {
   readonly signal: AbortSignal;
 }
 
-interface Attempt extends DialOptions {
-  readonly service: Service;
-  readonly probe: Probe;
-}
+type Attempt = DialOptions & CallAttempt;
 
 /** The most connections that one ping has open. */
 const MAX_PARALLEL = 128;
-
-/** The statuses with which a gRPC server turns away another method or content type. */
-const NOT_A_CALL: readonly number[] = [405, 415];
-
-const CERTIFICATE_REMEDY = "correct the backend's certificate, or name its CA in " +
-  "`tls.caCertificates` and its name in `tls.sni`; for an HTTPS port, set `healthCheck.tls.ca`";
-
-const AT_THE_SITE = "run ping with --path at the service's site, with those files in its `tls` " +
-  "or `healthCheck.tls`";
 
 const OUT_OF_TIME = notTested("the time ran out", "raise --timeout, or name one port");
 
@@ -71,9 +63,9 @@ export async function dialEndpoints(
 }
 
 async function dialDirectly(endpoint: CalledEndpoint, attempt: Attempt): Promise<EndpointResult> {
-  const verdict = await dial(endpoint, attempt);
+  const verdict = await makeCall(endpoint, attempt);
   const isIntercepted = attempt.entrance?.settings.mesh !== undefined;
-  const needsProof = isIntercepted && verdict.status === "ok" && verdict.httpStatus === undefined;
+  const needsProof = isIntercepted && isOnlyAccepted(verdict);
   return needsProof ? await awaitBackend(endpoint, attempt.signal) : verdict;
 }
 
@@ -104,104 +96,11 @@ async function dialThroughTunnel(
     const remedy = "run `pinnace status` at the site";
     return { ...failure("tunnelPort", `the edge refuses: ${answer.reason}`), remedy };
   }
-  const byPort = await dial(endpoint, attempt);
-  if (byPort.status === "ok" && byPort.httpStatus === undefined) return byEdge;
+  const byPort = await makeCall(endpoint, attempt);
+  if (isOnlyAccepted(byPort)) return byEdge;
   if (byPort.status !== "failed" || byPort.cause === "request") return byPort;
   const detail = `the backend accepts connections, but the receiver's port ${endpoint.port} fails`;
   return failure("tunnelPort", `${detail}: ${byPort.detail}`);
-}
-
-async function dial(endpoint: CalledEndpoint, attempt: Attempt): Promise<EndpointResult> {
-  const { tls } = endpoint.call;
-  if (tls === undefined || attempt.path === undefined) return await probeOnce(endpoint, attempt);
-  for (const settings of tls.choices) {
-    const verdict = await probeOnce(endpoint, attempt, settings, tls.proxyNames);
-    // The files of `tls` may be only on the machines of the proxies.
-    if (verdict.status === "unverified" && settings !== SYSTEM_TRUST) continue;
-    if (verdict.cause !== "request" || verdict.httpStatus !== undefined) return verdict;
-    return await explainSilence(verdict, endpoint, attempt, settings);
-  }
-  const verdict = await probeUnverified(endpoint, attempt, SYSTEM_TRUST);
-  if (verdict.status !== "ok") return withoutClientCertificate(verdict, tls);
-  const detail = `${verdict.detail}, but the certificate was not verified, as its CA is not here`;
-  return { ...verdict, status: "warning", detail, remedy: AT_THE_SITE };
-}
-
-/** A backend that responds once its certificate is not verified has failed because of that. */
-async function explainSilence(
-  silent: EndpointResult,
-  endpoint: CalledEndpoint,
-  attempt: Attempt,
-  settings: ClientTlsSettings,
-): Promise<EndpointResult> {
-  const tls = endpoint.call.tls!;
-  const second = await probeUnverified(endpoint, attempt, settings);
-  if (second.roundTripMs === undefined) {
-    return settings === SYSTEM_TRUST ? withoutClientCertificate(silent, tls) : silent;
-  }
-  if (tls.isStrict) return { ...silent, remedy: CERTIFICATE_REMEDY };
-  if (second.status === "failed") return second;
-  const detail = `${silent.detail}; without verification, it ${second.detail}`;
-  return { ...second, status: "warning", detail, remedy: AT_THE_SITE };
-}
-
-function withoutClientCertificate(
-  verdict: EndpointResult,
-  { isMutual }: Handshake,
-): EndpointResult {
-  if (!isMutual || verdict.cause !== "request") return verdict;
-  return notTested(`the proxy's client certificate is not here: ${verdict.detail}`, AT_THE_SITE);
-}
-
-function probeUnverified(
-  endpoint: CalledEndpoint,
-  attempt: Attempt,
-  settings: ClientTlsSettings,
-): Promise<EndpointResult> {
-  const names = { subjectAltNames: [], ...endpoint.call.tls?.proxyNames, isVerified: false };
-  return probeOnce(endpoint, attempt, settings, names);
-}
-
-async function probeOnce(
-  { address, port, servicePort, call: { host } }: CalledEndpoint,
-  attempt: Attempt,
-  tls?: ClientTlsSettings,
-  proxyNames?: CheckTarget["proxyNames"],
-): Promise<EndpointResult> {
-  const { service: { subjectAltNames }, probe, signal } = attempt;
-  const check = { ...checkOf(servicePort, attempt), ...(tls && { tls }) };
-  const names = { host, subjectAltNames, ...(proxyNames && { proxyNames }) };
-  const target = { key: "", address, port, check, ...names };
-  const start = performance.now();
-  const result = await probe(target, { signal, reset: false });
-  if (result.outcome === "passed") return accepted(start);
-  if (result.outcome === "blocked") return notTested(result.error);
-  const { error, httpStatus, unconnected } = result;
-  if (httpStatus !== undefined) return responded(httpStatus, servicePort, start);
-  if (unconnected === undefined) return failure("request", `it accepts connections, but ${error}`);
-  const { cause, reason } = unconnected;
-  if (cause === "refused") return failure(cause, "the address answers, but refuses this port");
-  if (cause === "unresolved") return failure(cause, "the name does not resolve");
-  return failure("noRoute", `there is no route to it (${reason})`);
-}
-
-/** An HTTP check accepts no status, so that its result always has the one that it got. */
-function checkOf(port: ServicePort, { path, timeout }: Attempt): HealthCheck {
-  const once = {
-    port: port.number,
-    timeout,
-    interval: timeout,
-    healthyAfter: 1,
-    unhealthyAfter: 1,
-  };
-  if (path === undefined || !speaksHttp(port)) return { ...once, kind: "tcp" };
-  return {
-    ...once,
-    kind: "http",
-    path,
-    status: [],
-    ...(["HTTP2", "GRPC"].includes(port.protocol) && { http2: true }),
-  };
 }
 
 /**
@@ -229,27 +128,4 @@ function firstEvent(socket: Socket, signal: AbortSignal): Promise<"data" | "clos
     socket.once("data", () => resolve("data")).once("close", () => resolve("close"));
     void whenAborted(signal).then(resolve);
   });
-}
-
-function accepted(start: number): EndpointResult {
-  const roundTripMs = elapsedSince(start);
-  return { status: "ok", detail: `accepted the connection in ${roundTripMs} ms`, roundTripMs };
-}
-
-/** Like a kubelet's probe, it counts a redirect as a success. */
-function responded(httpStatus: number, { protocol }: ServicePort, start: number): EndpointResult {
-  const roundTripMs = elapsedSince(start);
-  const detail = `responded with HTTP ${httpStatus} in ${roundTripMs} ms`;
-  if (protocol === "GRPC" && NOT_A_CALL.includes(httpStatus)) {
-    const refusal = `${detail}, as a gRPC server does to any GET; no method was called`;
-    return { status: "warning", detail: refusal, roundTripMs, httpStatus };
-  }
-  const verdict: EndpointResult = httpStatus < 400
-    ? { status: "ok", detail }
-    : failure("request", detail);
-  return { ...verdict, roundTripMs, httpStatus };
-}
-
-function elapsedSince(start: number): number {
-  return Math.round(10 * (performance.now() - start)) / 10;
 }

@@ -4,8 +4,9 @@ import { isCheckable } from "../../../base/model/health_check.ts";
 import { leadsToCaller, LOOPBACK_REMEDY } from "../../../base/model/loopback_endpoint.ts";
 import type { ServicePort } from "../../../base/model/service.ts";
 import { whyDown } from "../../../base/model/tunnel.ts";
+import type { CalledEndpoint } from "./call.ts";
 import type { ServedEndpoint, TunnelUse } from "./destination.ts";
-import type { EndpointResult } from "./report.ts";
+import type { EndpointResult, HandshakeFault } from "./report.ts";
 
 type Cause = NonNullable<EndpointResult["cause"]>;
 
@@ -24,6 +25,43 @@ const REMEDIES: Readonly<Record<Cause, string>> = {
   request: "check the path, the port's protocol and the backend's log",
 };
 
+const PLAIN_BACKEND = "remove `tls` from the service, or send it to the backend's TLS port, as " +
+  'in `ports: ["80:443/HTTP"]`';
+
+const RENEW = "renew the backend's certificate, or reissue it without that fault; if only a date " +
+  "is wrong, also check this machine's clock";
+
+/** For a handshake that the proxy makes. */
+const PROXY_REMEDIES: Readonly<Record<HandshakeFault, string>> = {
+  wrongName: "if this is the right backend, set `tls.sni` to a name of its certificate, or list " +
+    "one in `tls.subjectAltNames`; otherwise correct the endpoint, or reissue the certificate",
+  unknownCa:
+    "name the file of that CA in `tls.caCertificates`, or give the backend a certificate " +
+    "and chain from a CA that the proxies trust",
+  invalidCertificate: RENEW,
+  notTls: PLAIN_BACKEND,
+  unanswered: `see the backend's log; if it does not speak TLS, ${PLAIN_BACKEND}`,
+  refused: "see the backend's log; if it requires a client certificate, set `tls.mode: MUTUAL` " +
+    "with a valid `tls.clientCertificate` and `tls.privateKey`; if it knows another name, set " +
+    "`tls.sni`",
+};
+
+const PLAIN_PORT = "change the port's protocol to HTTP, or send it to the backend's TLS port";
+
+/** For an HTTPS port, on which the caller makes the handshake. */
+const CALLER_REMEDIES: Readonly<Record<HandshakeFault, string>> = {
+  wrongName: "reissue the backend's certificate with that name; if callers verify another one, " +
+    "list it in the service's `subjectAltNames`",
+  unknownCa:
+    "if callers trust that CA, name its file in `healthCheck.tls.ca`; otherwise give the " +
+    "backend a certificate and chain from a CA that they trust",
+  invalidCertificate: RENEW,
+  notTls: PLAIN_PORT,
+  unanswered: `see the backend's log; if it does not speak TLS, ${PLAIN_PORT}`,
+  refused: "see the backend's log; if it requires a client certificate, name one in " +
+    "`healthCheck.tls.cert` and `healthCheck.tls.key`",
+};
+
 const HTTP_PROTOCOLS: readonly string[] = ["HTTP", "HTTPS", "HTTP2", "GRPC", "GRPC-WEB"];
 
 export function speaksHttp({ protocol }: ServicePort): boolean {
@@ -32,6 +70,41 @@ export function speaksHttp({ protocol }: ServicePort): boolean {
 
 export function failure(cause: Cause, detail: string): EndpointResult {
   return { status: "failed", cause, detail, remedy: REMEDIES[cause] };
+}
+
+/** The cause is `request`, because earlier releases cannot read a report with a new one. */
+export function handshakeFailure(
+  handshake: HandshakeFault,
+  reason: string,
+  isByProxy: boolean,
+): EndpointResult {
+  const remedy = (isByProxy ? PROXY_REMEDIES : CALLER_REMEDIES)[handshake];
+  return { ...failure("request", `it accepts connections, but ${reason}`), handshake, remedy };
+}
+
+/** `start` is from `performance.now()`. */
+export function accepted(start: number): EndpointResult {
+  const roundTripMs = elapsedSince(start);
+  return { status: "ok", detail: `accepted the connection in ${roundTripMs} ms`, roundTripMs };
+}
+
+export function elapsedSince(start: number): number {
+  return Math.round(10 * (performance.now() - start)) / 10;
+}
+
+/** Whether it passed without a byte from the backend, so that anything between may have accepted. */
+export function isOnlyAccepted({ status, httpStatus, handshake }: EndpointResult): boolean {
+  return status === "ok" && httpStatus === undefined && handshake === undefined;
+}
+
+/** For the verdict of a replica. One of 0.6.0 makes no handshake without a path. */
+export function withHandshakeWarning(
+  { call }: CalledEndpoint,
+  found: EndpointResult,
+): EndpointResult {
+  if (call.tls === undefined || call.tls.needsPath || !isOnlyAccepted(found)) return found;
+  const detail = `${found.detail}, but the replica's release does not test TLS without a path`;
+  return { ...found, status: "warning", detail, remedy: "add --path, or upgrade the chart" };
 }
 
 export function notTested(reason: string, remedy?: string): EndpointResult {

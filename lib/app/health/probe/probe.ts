@@ -18,7 +18,7 @@ import {
   type Probe,
   type ProbeResult,
 } from "./result.ts";
-import { type Secure, TlsCache } from "./tls.ts";
+import { confirmHandshake, type Secure, TlsCache } from "./tls.ts";
 
 /** The parts of a check that this process must supply before it connects. */
 interface Prepared {
@@ -113,7 +113,7 @@ function checkAddress(
   address: string,
   target: CheckTarget,
   { secure, request, headers = {} }: Prepared,
-  { signal, reset }: Attempt,
+  { signal, reset, ignoresCa, confirmsHandshake }: Attempt,
 ): Promise<ProbeResult> {
   const { port, check } = target;
   return new Promise((resolve) => {
@@ -136,14 +136,19 @@ function checkAddress(
     };
     const timedOut = () => {
       const reason = `timed out after ${duration(check.timeout)}`;
-      if (stage === "connect") finish(cannotConnect("unreachable", reason));
-      else finish(failed(`the ${stage === "tls" ? "TLS handshake" : "request"} ${reason}`));
+      if (stage === "connect") return finish(cannotConnect("unreachable", reason));
+      if (stage === "request") return finish(request ? failed(`the request ${reason}`) : PASSED);
+      const detail = `the TLS handshake ${reason}`;
+      finish({ ...failed(detail), handshake: { code: "timeout", detail, names: [] } });
     };
     const exchange = async () => {
       stage = "tls";
-      secured = await secure?.start(socket, signal);
+      secured = await secure?.start(socket, signal, ignoresCa);
       stage = "request";
       if (isDone) return void secured?.destroy();
+      if (secured !== undefined && request === undefined && confirmsHandshake) {
+        return finish(await confirmHandshake(secured));
+      }
       finish(await request?.(secured ?? socket, { target, headers, decide }) ?? PASSED);
     };
     if (signal.aborted) return finish(blocked("the check started too late"));
@@ -158,7 +163,7 @@ function checkAddress(
       exchange().catch((error) => {
         const isCut = stage === "request" && ["EPIPE", "ECONNRESET"].includes(codeOf(error));
         if (isCut) return finish(failed(closedEarly(target)));
-        finish(failed(secured === undefined ? errorMessage(error) : secure!.explain(error)));
+        finish(secure?.explain(error) ?? failed(errorMessage(error)));
       });
     });
     try {

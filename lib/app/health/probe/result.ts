@@ -1,5 +1,6 @@
 /** The contract of a probe, and the attribution of errors to the endpoint or to this process. */
 import { errorMessage } from "../../../base/util/error_message.ts";
+import type { ConnectError } from "../../../core/net/connect_error.ts";
 import type { CheckTarget } from "../target.ts";
 import { CANNOT_CONNECT } from "../../../base/model/wire_phrases.ts";
 
@@ -16,6 +17,12 @@ export interface ProbeFailure {
   readonly httpStatus?: number;
   /** Set if no connection was made, so that every kind of check of that address would fail. */
   readonly unconnected?: Unconnected;
+  /** Set if the TLS handshake has failed. */
+  readonly handshake?: HandshakeFailure;
+}
+
+export interface HandshakeFailure extends Pick<ConnectError, "detail" | "names"> {
+  readonly code: ConnectError["code"] | "timeout";
 }
 
 export interface Unconnected {
@@ -28,6 +35,10 @@ export interface Attempt {
   readonly signal: AbortSignal;
   /** Whether to close with a reset, which frees the local port without waiting in TIME_WAIT. */
   readonly reset: boolean;
+  /** Whether the certificate's CA is not checked, because only the proxies have it. */
+  readonly ignoresCa?: boolean;
+  /** Whether a TCP check waits until the server has accepted the handshake too. */
+  readonly confirmsHandshake?: boolean;
 }
 
 /** Checks a target once. It never rejects. */

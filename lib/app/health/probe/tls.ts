@@ -6,23 +6,29 @@ import { expandTls } from "../../../core/config/settings/expand_dial.ts";
 import type { ClientTlsSettings } from "../../../base/model/settings.ts";
 import {
   type ClientTlsMaterial,
+  diagnoseServer,
   readClientTls,
   secureClient,
 } from "../../../core/net/tls/client_tls.ts";
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
 import { type CheckTarget, hostOfCheck } from "../target.ts";
 import { tlsError } from "../../../core/net/tls/tls_errors.ts";
+import { ConnectError } from "../../../core/net/connect_error.ts";
+import { failed, PASSED, type ProbeFailure, type ProbeResult } from "./result.ts";
 
 /** The TLS client of one target. */
 export interface Secure {
   /** Performs the handshake and verifies the server. Rejects with the reason for a failure. */
-  start(socket: Socket, signal: AbortSignal): Promise<Socket>;
-  /** Describes an error after the handshake. */
-  explain(error: unknown): string;
+  start(socket: Socket, signal: AbortSignal, ignoresCa?: boolean): Promise<Socket>;
+  /** Describes an error of `start`, or of the socket that it has returned. */
+  explain(error: unknown): ProbeFailure;
 }
 
 /** Milliseconds after which rotated or corrected files take effect. */
 const MAX_AGE = 5000;
+
+/** Milliseconds that a server gets to refuse a handshake that is complete on our side. */
+const REFUSAL_TIMEOUT = 1000;
 
 const ON_PROXY = "if only the proxies have that file, name a copy in `healthCheck.tls`";
 
@@ -45,13 +51,14 @@ export class TlsCache {
       ...namesOf(target),
       protocol: check.kind === "tcp" ? "none" : protocol,
     };
-    const verify = proxyNames?.isVerified === false ? acceptAny : undefined;
+    const verifier = (ignoresCa = false): typeof diagnoseServer | undefined => {
+      if (proxyNames?.isVerified === false) return acceptAny;
+      return ignoresCa ? diagnoseServer : undefined;
+    };
     return {
-      start: (socket, signal) => secureClient(socket, material, signal, verify),
-      explain: (error) =>
-        /fatal alert/.test(errorMessage(error))
-          ? tlsError(error, material).message
-          : errorMessage(error),
+      start: (socket, signal, ignoresCa) =>
+        secureClient(socket, material, signal, verifier(ignoresCa)),
+      explain: (error) => failureOf(isAlert(error) ? tlsError(error, material) : error, target),
     };
   }
 
@@ -75,6 +82,37 @@ export class TlsCache {
       throw error instanceof TlsFilesError ? new Error(`${error.message}; ${error.hint}`) : error;
     }
   }
+}
+
+/**
+ * Closes the connection without sending data, and rejects if the server answers with an alert. In
+ * TLS 1.3, that is the only sign that it has refused the client's certificate, or the lack of one.
+ */
+export function confirmHandshake(secured: Socket): Promise<ProbeResult> {
+  return new Promise((resolve, reject) => {
+    const pass = (): void => resolve(PASSED);
+    const timer = setTimeout(pass, REFUSAL_TIMEOUT);
+    secured.on("error", (error) => isAlert(error) ? reject(error) : pass());
+    secured.once("data", pass).once("end", pass);
+    secured.once("close", () => {
+      clearTimeout(timer);
+      pass();
+    });
+    secured.end();
+  });
+}
+
+function isAlert(error: unknown): boolean {
+  return /fatal alert/.test(errorMessage(error));
+}
+
+function failureOf(error: unknown, { proxyNames }: CheckTarget): ProbeFailure {
+  if (!(error instanceof ConnectError)) return failed(errorMessage(error));
+  const { code, detail, names } = error;
+  // The error's own advice names the key of a sink.
+  const key = proxyNames === undefined ? "healthCheck.tls.ca" : "tls.caCertificates";
+  const message = code === "unknownCa" ? `${detail}; name that CA in \`${key}\`` : error.message;
+  return { ...failed(message), handshake: { code, detail, names } };
 }
 
 function namesOf(

@@ -2,6 +2,7 @@
  * TLS for outbound connections. The files are read on every attempt, so rotation takes effect on
  * the next connection. Handshake errors state the likely cause and remedy.
  */
+import type { Buffer } from "node:buffer";
 import net, { type Socket } from "node:net";
 import tls from "node:tls";
 import type { ClientTlsSettings, TlsFiles } from "../../../base/model/settings.ts";
@@ -214,9 +215,9 @@ async function verifyServer(
   material: ClientTlsMaterial,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ca, caFile, system, systemProblem, runtimeRoots = false, serverName } = material;
+  const { ca, caFile, system, systemProblem, runtimeRoots = false } = material;
   const chain = peerChain(secured);
-  const { certificateNames, matchesHostname, verifyChain } = await loadX509();
+  const { verifyChain } = await loadX509();
   const fault = await verifyChain(chain, {
     ca: [ca, system].join("\n"),
     role: "server",
@@ -252,7 +253,27 @@ async function verifyServer(
       },
     );
   }
-  const names = certificateNames(chain[0]!);
+  await verifyName(chain[0]!, material);
+}
+
+/** Finds the faults that need no CA, such as dates and names. It does not authenticate the server. */
+export async function diagnoseServer(
+  secured: tls.TLSSocket,
+  material: ClientTlsMaterial,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await verifyServer(secured, material, signal);
+  } catch (error) {
+    if (!(error instanceof ConnectError) || error.code !== "unknownCa") throw error;
+    await verifyName(peerChain(secured)[0]!, material);
+  }
+}
+
+async function verifyName(leaf: Buffer, material: ClientTlsMaterial): Promise<void> {
+  const { serverName } = material;
+  const { certificateNames, matchesHostname } = await loadX509();
+  const names = certificateNames(leaf);
   if (matchesHostname(names, serverName)) return;
   const isNamed = (name: string) => names.uris.includes(name) || matchesHostname(names, name);
   if (material.otherNames?.some(isNamed)) return;
@@ -262,6 +283,7 @@ async function verifyServer(
   if (listed.length > 0) {
     throw untrusted("wrongName", `is for ${listed.join(", ")}, not for ${serverName}`, {
       remedy: wrongNameRemedy(listed, serverName),
+      names: names.dnsNames,
     });
   }
   const name = `${net.isIP(serverName) === 0 ? "DNS" : "IP"}:${serverName}`;

@@ -4,7 +4,10 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
+import type { AddressInfo } from "node:net";
+import { createSecureContext, createServer } from "node:tls";
 import { type PingReport, pingSchema } from "../../../../lib/app/daemon/ping/report.ts";
+import type { Pair } from "../../../core/net/tls/certificates.ts";
 import type { Running } from "../../daemon/running.ts";
 import { pinnace } from "../command.ts";
 
@@ -42,4 +45,36 @@ export class WebBackend implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.#server.shutdown();
   }
+}
+
+export interface SecureBackend extends Disposable {
+  readonly port: number;
+  /** The server name of each handshake. */
+  readonly names: readonly string[];
+  /** The first bytes of each connection that has sent any. */
+  readonly requests: readonly string[];
+}
+
+/** Answers every request with 200. With `clientCa`, it requires a client certificate. */
+export async function secureBackend(pair: Pair, clientCa?: string): Promise<SecureBackend> {
+  const names: string[] = [];
+  const requests: string[] = [];
+  const context = { ...pair, ...(clientCa && { ca: clientCa }) };
+  const server = createServer({
+    ...context,
+    requestCert: clientCa !== undefined,
+    SNICallback(name, done) {
+      names.push(name);
+      done(null, createSecureContext(context));
+    },
+  }, (socket) => {
+    socket.on("error", () => {});
+    socket.once("data", (data) => {
+      requests.push(String(data));
+      socket.end("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const { port } = server.address() as AddressInfo;
+  return { port, names, requests, [Symbol.dispose]: () => void server.close() };
 }
