@@ -1,6 +1,7 @@
 /** The place from which clients get services, as `ping` reads it: a cluster, or an instance. */
 import type { FleetSite, SiteProblem } from "../../../base/model/fleet.ts";
 import type { Endpoint, Service, ServicePort } from "../../../base/model/service.ts";
+import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
 import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
@@ -59,6 +60,8 @@ export interface Origin {
   readonly step: CheckStep;
   /** The fleet's sites behind it. An HA site has several. */
   readonly members: readonly FleetSite[];
+  /** For the instance's own files, whether every checked endpoint is unhealthy. */
+  readonly nonePasses?: boolean;
 }
 
 /** An endpoint on one port of its service. */
@@ -72,6 +75,8 @@ export interface ServedEndpoint {
   readonly leavesMachine: boolean;
   /** Whether the backend is in the mesh, so that clients may use mutual TLS. */
   readonly hasSidecar: boolean;
+  /** Whether its site has labelled it as served only because no endpoint is healthy. */
+  readonly isUnhealthy?: boolean;
   readonly tunnel?: TunnelUse | undefined;
 }
 
@@ -96,12 +101,12 @@ export interface Replica {
 export function onEachPort(
   { address, ports: own, labels, serviceAccount }: Endpoint,
   { ports }: Service,
-): Pick<ServedEndpoint, "servicePort" | "address" | "port" | "hasSidecar">[] {
+): Pick<ServedEndpoint, "servicePort" | "address" | "port" | "hasSidecar" | "isUnhealthy">[] {
   const hasSidecar = serviceAccount !== "" || labels["security.istio.io/tlsMode"] === "istio";
   return ports.map((servicePort) => {
     const { name, number, targetPort = number } = servicePort;
     const port = Object.hasOwn(own, name) ? own[name]! : targetPort;
-    return { servicePort, address, port, hasSidecar };
+    return { servicePort, address, port, hasSidecar, isUnhealthy: UNHEALTHY_LABEL in labels };
   });
 }
 

@@ -9,11 +9,17 @@ import {
   unverified,
 } from "../../../core/plugin/diagnosis/step.ts";
 import { matchingServices } from "../find_service.ts";
-import { type CalledEndpoint, callOf } from "./call.ts";
+import { type CalledEndpoint, callOf, endpointsFor, leadsToCalledHost } from "./call.ts";
 import type { Delivered, PingDestination } from "./destination.ts";
+import { healthSteps } from "./health.ts";
 import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
 import { type EndpointReport, type EndpointResult, type PingReport, pingReport } from "./report.ts";
-import { speaksHttp, verdictWithoutDial, withLoopbackWarning } from "./verdicts.ts";
+import {
+  speaksHttp,
+  verdictWithoutDial,
+  withHandshakeWarning,
+  withLoopbackWarning,
+} from "./verdicts.ts";
 
 /** The steps that depend on where `ping` runs. Neither may reject. */
 export interface Tester {
@@ -51,7 +57,9 @@ export async function followRequest(
   if (unusable !== undefined) return stop([...steps, unusable]);
 
   // A pod may have settings of its own, so the endpoints are tested whatever the mesh's are.
-  const served = delivered.endpoints.filter(({ servicePort }) => ports.includes(servicePort))
+  const served = endpointsFor(request.service, delivered).filter(({ servicePort }) =>
+    ports.includes(servicePort)
+  )
     .map((one) => ({ ...one, call: callOf(one, delivered, request.service) }));
   const isPlain = served.every(({ call }) => call.tls?.proxyNames === undefined);
   if (isPlain) steps.push(...unencryptedSteps(key, origins, destination));
@@ -63,7 +71,7 @@ export async function followRequest(
   return pingReport({
     service: key,
     hosts: service.hosts,
-    steps: [...steps, ...mesh, ...unserved],
+    steps: [...steps, ...mesh, ...healthSteps(key, delivered, endpoints), ...unserved],
     endpoints,
     untested: [
       ...mesh.length > 0 ? [CALLER] : [],
@@ -103,7 +111,12 @@ function portFailure(
   return failed("endpoint", `a path needs an HTTP port; ${known}`, "omit --path");
 }
 
-function withoutEndpoints({ resolution, workloadSelector }: Service): CheckStep {
+function withoutEndpoints(service: Service): CheckStep {
+  const { resolution, workloadSelector } = service;
+  if (leadsToCalledHost(service)) {
+    const remedy = "give ping a host that callers use, in place of the service's name";
+    return unverified("endpoint", "each request goes to the host that it names", remedy);
+  }
   if (resolution === "NONE") {
     return unverified("endpoint", "with resolution NONE, each caller chooses the address");
   }
@@ -122,7 +135,7 @@ async function testEndpoints(
   const open = served.filter((one) => verdicts.get(one) === undefined);
   const dialled = await tester.dial(service, open);
   for (const [at, one] of open.entries()) {
-    const verdict = dialled[at]!;
+    const verdict = withHandshakeWarning(one, dialled[at]!);
     verdicts.set(one, readers?.hasTunnel ? verdict : withLoopbackWarning(one, verdict));
   }
   return served.map((one) => ({

@@ -1,5 +1,5 @@
 /** Reads for `ping` what an edge or a single receiver serves. */
-import { describeHealth } from "../../admin/checks.ts";
+import { describeHealth, nonePasses } from "../../admin/checks.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { systemSlices } from "../../../base/util/slices.ts";
@@ -93,7 +93,7 @@ export class InstanceDestination implements PingDestination {
     const service = serviceIn(first, key);
     const origins = new Map<string | undefined, Origin>();
     const originOf = (source: string | undefined): Origin => {
-      if (!origins.has(source)) origins.set(source, this.#origin(source));
+      if (!origins.has(source)) origins.set(source, this.#origin(source, key));
       return origins.get(source)!;
     };
     const owner = sourceOf(first.origins, SERVICE_ENTRY, key);
@@ -163,10 +163,11 @@ export class InstanceDestination implements PingDestination {
     return listed;
   }
 
-  #origin(source: string | undefined): Origin {
+  #origin(source: string | undefined, key: string): Origin {
     if (source === undefined) {
       const step = ok("site", `the files of ${this.name} declare it`);
-      return { name: this.name, members: [], step };
+      const checked = this.#sources.checks()?.endpoints(key) ?? [];
+      return { name: this.name, members: [], step, nonePasses: nonePasses(checked) };
     }
     const pull = this.#sources.sources().find(({ name, via }) => name === source && via === "pull");
     if (pull === undefined) return siteOrigin(source, this.sites);

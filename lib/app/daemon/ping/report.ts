@@ -28,8 +28,17 @@ const endpointSchema = z.object({
     "deadBackend",
     "request",
   ]).optional().describe("Set if the status is `failed`."),
+  handshake: z.enum([
+    "completed",
+    "wrongName",
+    "unknownCa",
+    "invalidCertificate",
+    "notTls",
+    "unanswered",
+    "refused",
+  ]).optional().describe("The outcome of the TLS handshake, if there was one."),
   roundTripMs: z.number().optional().describe(
-    "The time until the backend accepted the connection or, with a path, responded.",
+    "The time until the backend accepted the connection, completed the handshake or responded.",
   ),
   httpStatus: z.int().optional(),
 });
@@ -43,7 +52,7 @@ export const pingSchema = z.object({
   hosts: z.array(z.string()).readonly(),
   steps: z.array(z.object({
     step: z.string().describe(
-      "One of instance, receiver, connection, site, delivery, mesh and endpoint.",
+      "One of instance, receiver, connection, site, delivery, mesh, health and endpoint.",
     ),
     ...outcome,
   })).readonly().describe("In the order of a request. Of the endpoints, the 20 worst have a step."),
@@ -53,6 +62,8 @@ export const pingSchema = z.object({
 
 export type PingReport = z.infer<typeof pingSchema>;
 export type EndpointReport = z.infer<typeof endpointSchema>;
+
+export type HandshakeFault = Exclude<EndpointReport["handshake"], "completed" | undefined>;
 
 /** The result of testing one endpoint. */
 export type EndpointResult = Omit<
