@@ -86,9 +86,9 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
 
   await t.step("recovers from a full disk", async () => {
     await fill(`${pinnace.store}/ballast`);
-    await alerted(/cannot save to the store.*os error 28.*free up disk space/);
     await pinnace.write(services("192.0.2.2"));
     await served("192.0.2.2");
+    await alerted(/cannot save to the store.*os error 28.*free up disk space/);
     await Deno.remove(`${pinnace.store}/ballast`);
     await recovered();
   });
@@ -98,9 +98,9 @@ Deno.test("store disk: keeps serving, alerts and recovers when the disk fails", 
     // writing.
     await system("mount", "--bind", pinnace.store, pinnace.store);
     await system("mount", "-o", "remount,bind,ro", pinnace.store);
-    await alerted(/cannot save to the store.*os error 30.*remount the disk read-write/);
     await pinnace.write(services("192.0.2.3"));
     await served("192.0.2.3");
+    await alerted(/cannot save to the store.*os error 30.*remount the disk read-write/);
     await system("umount", pinnace.store);
     await recovered();
   });

@@ -43,8 +43,8 @@ export abstract class FallbackStore<S extends Store> implements WatchedStore, As
     return this.current.findings();
   }
 
-  check(): Promise<boolean> {
-    return this.#disk?.check() ?? Promise.resolve(false);
+  check(isProbing: boolean): Promise<boolean> {
+    return this.#disk?.check(isProbing) ?? Promise.resolve(false);
   }
 
   async reopen(options: SaveOptions): Promise<void> {

@@ -66,6 +66,8 @@ export class FileStore implements SnapshotStore, WatchedStore {
   readonly place: string;
   /** Set by the store watch. */
   trouble: StoreTrouble | undefined;
+  /** Whether the last save has failed, with no successful check since. */
+  #hasFailed = false;
   readonly #folder: StoreFolder;
   readonly #files: FileSystem;
   readonly #options: FileStoreOptions;
@@ -156,17 +158,18 @@ export class FileStore implements SnapshotStore, WatchedStore {
   save(snapshot: Snapshot, { signal }: SaveOptions): Promise<SaveReport> {
     return this.#folder.runExclusive(async () => {
       this.#last = snapshot;
-      return await this.#save(snapshot, signal);
+      this.#hasFailed = true;
+      const report = await this.#save(snapshot, signal);
+      this.#hasFailed = false;
+      return report;
     });
   }
 
-  /**
-   * Returns whether the last saved snapshot is still on disk. Rejects with the file system's error
-   * if the folder is not writable.
-   */
-  check(): Promise<boolean> {
+  /** Returns whether the last saved snapshot is still on disk. See {@link WatchedStore.check}. */
+  check(isProbing: boolean): Promise<boolean> {
     return this.#folder.runExclusive(async () => {
-      await probeFolder(this.#folder.path, this.#files);
+      if (isProbing || this.#hasFailed) await probeFolder(this.#folder.path, this.#files);
+      this.#hasFailed = false;
       const newest = this.#entries.at(-1);
       if (newest === undefined) return this.#last === undefined;
       await this.#files.size(this.#folder.pathOf(newest.name));

@@ -8,7 +8,7 @@ const PROBE_FILE = "probe.tmp";
 const BLOCK = new Uint8Array(4096);
 
 /**
- * Writes a file to `folder` and removes it. The file is not synced, so it rarely reaches the disk.
+ * Writes a file to `folder` and removes it.
  * Throws the file system's error on failure: NotFound if the folder does not exist.
  */
 export async function probeFolder(folder: string, files: FileSystem): Promise<void> {

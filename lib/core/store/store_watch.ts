@@ -1,7 +1,6 @@
 /**
- * Monitors a store between saves, so that a folder that is removed, read-only, full or locked by
- * another process is detected within seconds. Missing data is saved again once the folder is
- * usable.
+ * Monitors a store between saves, so that a folder that is removed or locked by another process is
+ * detected within seconds. Missing data is saved again once the folder is usable.
  */
 import { type Backoff, backoffDelay } from "../../base/util/backoff.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
@@ -12,16 +11,22 @@ import { waitAtMost } from "../../base/util/clock.ts";
 /** Interval between checks, in milliseconds. */
 export const CHECK_INTERVAL = 5_000;
 
+/**
+ * Interval between test writes to a store without trouble, in milliseconds. Each makes a journalling
+ * file system commit, which wears flash memory.
+ */
+export const PROBE_INTERVAL = 600_000;
+
 /** Time between attempts to reopen a store that keeps failing: 10 s to one minute. */
 const RETRY: Backoff = { initial: 2 * CHECK_INTERVAL, max: 12 * CHECK_INTERVAL };
 
 /** A part of the store that can be checked and repaired on its own. */
 export interface WatchedStore {
   /**
-   * Returns whether the saved data is still on disk. Rejects with the file system's error if the
-   * folder is not writable.
+   * Returns whether the saved data is still on disk. It may try a write if `isProbing` is set or a
+   * save has failed, and then rejects with the file system's error if the folder is not writable.
    */
-  check(): Promise<boolean>;
+  check(isProbing: boolean): Promise<boolean>;
   /** Recreates missing folders and files. Throws `StoreError` or the signal's reason. */
   reopen(options: { readonly signal: AbortSignal }): Promise<void>;
 }
@@ -50,6 +55,7 @@ export class StoreWatch implements AsyncDisposable {
   /** Consecutive failures to reopen. `#skip` counts the checks to skip before the next attempt. */
   #failures = 0;
   #skip = 0;
+  #checksUntilProbe = 0;
 
   constructor(options: StoreWatchOptions) {
     this.#options = options;
@@ -79,11 +85,12 @@ export class StoreWatch implements AsyncDisposable {
       this.#skip--;
       return SKIPPED;
     }
+    const isProbing = this.#takeProbe();
     try {
       const reacquired = await ownership.keep();
       let wasMissing = reacquired;
       for (const part of parts) {
-        const intact = await isIntact(part);
+        const intact = await isIntact(part, isProbing);
         wasMissing ||= !intact;
         // Saves may have failed while the store had a problem.
         if (reacquired || !intact || this.#trouble !== undefined) await this.#reopen(part);
@@ -96,6 +103,14 @@ export class StoreWatch implements AsyncDisposable {
     } catch (error) {
       return error;
     }
+  }
+
+  /** Returns whether this check should try a write. */
+  #takeProbe(): boolean {
+    this.#checksUntilProbe--;
+    if (this.#checksUntilProbe > 0 && this.#trouble === undefined) return false;
+    this.#checksUntilProbe = PROBE_INTERVAL / CHECK_INTERVAL;
+    return true;
   }
 
   async #reopen(part: WatchedStore): Promise<void> {
@@ -127,9 +142,9 @@ export class StoreWatch implements AsyncDisposable {
 /** The result of a skipped check, which leaves the state unchanged. */
 const SKIPPED = Symbol("still");
 
-async function isIntact(part: WatchedStore): Promise<boolean> {
+async function isIntact(part: WatchedStore, isProbing: boolean): Promise<boolean> {
   try {
-    return await part.check();
+    return await part.check(isProbing);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return false;
     throw error;

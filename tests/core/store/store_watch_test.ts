@@ -5,7 +5,7 @@ import { openStore } from "../../../lib/core/store/open_store.ts";
 import { readSnapshotFile, storedFiles } from "../../../lib/core/store/stored_file.ts";
 import { StoreError, type StoreTrouble } from "../../../lib/core/store/store.ts";
 import { lockStore, StoreLockedError } from "../../../lib/core/store/store_lock.ts";
-import { CHECK_INTERVAL, StoreWatch } from "../../../lib/core/store/store_watch.ts";
+import { CHECK_INTERVAL, PROBE_INTERVAL, StoreWatch } from "../../../lib/core/store/store_watch.ts";
 import { until } from "../../interop/lib/wait.ts";
 import { contentOf, stored } from "../../sources/ingest/sets.ts";
 import { FakeClock } from "../../base/util/fake_clock.ts";
@@ -85,8 +85,40 @@ Deno.test("store watch: leaves a healthy store unchanged and removes its probe f
   assertEquals([...Deno.readDirSync(`${b.folder}/snapshots`)].length, 1);
 });
 
+Deno.test("store watch: probes an idle store once in ten minutes, and finds a full disk", async () => {
+  await using b = await bench();
+  await b.look();
+  let created = 0;
+  b.state.fault = () => {
+    created++;
+    throw Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
+  };
+  for (let at = CHECK_INTERVAL; at < PROBE_INTERVAL; at += CHECK_INTERVAL) await b.look();
+  assertEquals([created, b.troubles], [0, []]);
+  await b.look();
+  assertStringIncludes(b.troubles.at(-1)!.hint, "free up disk space");
+});
+
+Deno.test("store watch: a failed save is reported at the next check", async () => {
+  const saves = [
+    (b) => b.store.save(snapshotOf({ "a/b": "2" }), { signal }),
+    (b) => b.sources.save(stored("other", { "a/c": "1" })),
+  ];
+  for (const save of saves) {
+    await using b = await bench();
+    await b.look();
+    b.state.fault = () => {
+      throw Object.assign(new Error("Read-only file system"), { code: "EROFS" });
+    };
+    await assertRejects(() => save(b), StoreError);
+    await b.look();
+    assertStringIncludes(b.troubles.at(-1)!.hint, "remount the disk");
+  }
+});
+
 Deno.test("store watch: recreates, locks and refills a removed folder", async () => {
   await using b = await bench();
+  await b.look(); // the checks after the first only read
   for (const gone of ["", "/snapshots", "/received", "/lock"]) {
     await Deno.remove(b.folder + gone, { recursive: true });
     await b.look();

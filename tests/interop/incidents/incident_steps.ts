@@ -262,14 +262,16 @@ async function endpointsChange(): Promise<void> {
 }
 
 async function diskFails(): Promise<void> {
-  await deployment.repeat(
-    "fra",
-    `cat /dev/zero >> data/ballast || ${disk.commands[0]}`,
-    (output) => {
-      const [alert] = /^alert: .*/m.exec(output)!;
-      disk.assertAnswers(alert, ["alert: storeUnwritable", "No space left on device"]);
-    },
-  );
+  // The first edits may still be saved, in the room that deleting older snapshots makes.
+  let edits = 0;
+  await until("an edit raises the alert", async () => {
+    await machine.attempt("cat /dev/zero >> fra/data/ballast");
+    await deployment.setServices(ORDERS, { ...ORDERS, name: `extra-${edits++}` });
+    const { output } = await machine.attempt(`cd fra\n${disk.commands[0]}`);
+    const [alert] = /^alert: storeUnwritable.*/m.exec(output)!;
+    disk.assertAnswers(alert, ["alert: storeUnwritable", "No space left on device"]);
+    return true;
+  }, { every: 500 });
   await deployment.setServices(ORDERS, { ...ORDERS, name: "cart" });
   await reaches("blue", "cart.shop.svc.cluster.local");
   await machine.run("rm fra/data/ballast");

@@ -63,6 +63,8 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
   /** By source name. */
+  /** Whether a save has failed, with no successful check since. */
+  #hasFailed = false;
   readonly #states = new Map<string, FileState>();
   /** The states whose journal may be open, least recently used first. */
   readonly #appended = new Set<FileState>();
@@ -174,6 +176,7 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
       }
       state.source = source;
     } catch (cause) {
+      this.#hasFailed = true;
       await this.#discardJournal(state);
       if (known === undefined) this.#states.delete(source.name);
       throw storeError(`cannot save the resources of ${source.name} in ${this.place}`, cause);
@@ -201,12 +204,10 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
     }
   }
 
-  /**
-   * Returns whether the files of all sources exist. Rejects with the file system's error if the
-   * folder is not writable.
-   */
-  async check(): Promise<boolean> {
-    await probeFolder(this.place, this.#files);
+  /** Returns whether the files of all sources exist. See {@link WatchedStore.check}. */
+  async check(isProbing: boolean): Promise<boolean> {
+    if (isProbing || this.#hasFailed) await probeFolder(this.place, this.#files);
+    this.#hasFailed = false;
     // A file that is first written during the listing may be missing from it.
     const saved = [...this.#states].filter(([, { source }]) => source !== undefined);
     const names = new Set(await this.#files.list(this.place));
