@@ -32,7 +32,7 @@ import type { Lag } from "../plugin/sink_member.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
 import { LagTracker } from "./lag.ts";
 import { explainRefusal, explainSinkEnd } from "./failure.ts";
-import { ANSWER_DEADLINE, watchHeartbeat } from "./heartbeat.ts";
+import { ANSWER_DEADLINE, longerDeadline, watchHeartbeat } from "./heartbeat.ts";
 import { PulledObjectFilter } from "./pulled_objects.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { audienceOf, sendReports } from "./report_sender.ts";
@@ -112,6 +112,8 @@ export class SinkLink implements AsyncDisposable {
   /** Whether the sink has rejected `grpc-encoding`, and accepted a stream without it. */
   #rejectsGzip = false;
   #expectsSlowDial: boolean;
+  /** Milliseconds allowed for the first answer of the next stream. */
+  #firstDeadline = ANSWER_DEADLINE;
   #lacksTunnel = false;
   /** Whether the previous stream was offered a tunnel. */
   #expectsTunnel = false;
@@ -305,7 +307,10 @@ export class SinkLink implements AsyncDisposable {
     };
     const end = () => session.end("CANCELLED", "Pinnace is closing this dial-out");
     let refusing: Promise<void> | undefined;
+    let isAnswered = false;
     const onAnswer = (): void => {
+      isAnswered = true;
+      this.#firstDeadline = ANSWER_DEADLINE;
       if (this.#mayPush(stream)) this.#markUp(open);
       else refusing ??= this.#refuse(session, stream);
     };
@@ -314,6 +319,9 @@ export class SinkLink implements AsyncDisposable {
     try {
       if (signal.aborted) end();
       const timeout = await this.#watchAndReport(session, stream, onAnswer);
+      if (timeout !== undefined && !isAnswered) {
+        this.#firstDeadline = longerDeadline(this.#firstDeadline);
+      }
       if (refusing !== undefined) return `${NOT_OFFERED.message}; ${NOT_OFFERED.remedy}`;
       return timeout ?? explainSinkEnd({
         failure: stream.failure,
@@ -392,7 +400,7 @@ export class SinkLink implements AsyncDisposable {
     return watchHeartbeat(
       session,
       stream.traffic,
-      heartbeat,
+      { heartbeat, firstDeadline: this.#firstDeadline },
       onMessage,
       () => isAwaitingAnswer = true,
     );

@@ -104,6 +104,40 @@ Deno.test("dial-out: reconnects if the sink never answers the trigger", async ()
   assertEquals(bench.dialled.length, 2);
 });
 
+Deno.test("dial-out: allows twice the time for each first answer, up to 30 s", async () => {
+  await using bench = new Bench();
+  bench.dialer.configure([SINK]);
+  for (let second = 0; second < 120; second++) await bench.clock.pass(1000);
+  assertEquals(bench.log.map((line) => /within (\d+) s$/.exec(line)?.[1]), [
+    "5",
+    "10",
+    "20",
+    "30",
+    "30",
+  ]);
+});
+
+Deno.test("dial-out: connects to a sink that takes 8 s, and notices its death as soon", async () => {
+  await using bench = new Bench();
+  const { clock, log, streams } = bench;
+  const silent = "down mesh-a 192.0.2.1:9901: no answer within 5 s";
+  bench.dialer.configure([SINK]);
+  await clock.pass(5000);
+  await clock.pass(1000);
+  await clock.pass(8000);
+  bench.ask(streams[1]);
+  await settle();
+  assertEquals(log, [silent, "up mesh-a 192.0.2.1:9901"]);
+  await clock.pass(SINK.heartbeat);
+  await clock.pass(4999);
+  assertEquals(log.length, 2);
+  await clock.pass(1);
+  assertEquals(log.slice(2), [silent]);
+  await clock.pass(1000);
+  await clock.pass(5000);
+  assertEquals(log.slice(2), [silent, silent], "the next stream has the short deadline again");
+});
+
 Deno.test("dial-out: allows more time for as long as dials are slow", async () => {
   await using bench = new Bench();
   const { dial, clock, streams, log } = bench;
