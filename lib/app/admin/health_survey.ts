@@ -5,6 +5,7 @@ import { OUT_OF_SERVICE_ANNOTATION } from "../../base/model/registry_annotation.
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { SOURCE_LABEL, UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
 import type { DeadBackend } from "../../base/model/tunnel.ts";
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
 import { readWorkloadLabels } from "../../base/wire/entry_head.ts";
 import { decodeObject } from "../../core/snapshot/decode_object.ts";
@@ -43,8 +44,6 @@ const MAX_LISTED = 100;
 /** An entry without any of these has one supplier, and says nothing of its health itself. */
 const MARKS = [UNHEALTHY_LABEL, OUT_OF_SERVICE_ANNOTATION, SOURCE_LABEL]
   .map((mark) => Buffer.from(mark));
-
-const markedByCollection = new WeakMap<Collection, readonly string[]>();
 
 /** Describes one moment. Create another for each request. */
 export class HealthSurvey {
@@ -153,14 +152,20 @@ export function summarizeHealth(ailing: readonly NamedHealth[]): Status["service
 }
 
 function* markedIn(entries: Collection): Generator<void, readonly string[]> {
-  const known = markedByCollection.get(entries);
-  if (known !== undefined) return known;
   const names: string[] = [];
-  for (const { name, bytes } of entries) {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    if (MARKS.some((mark) => buffer.includes(mark))) names.push(name);
+  for (const run of entries.runs()) {
+    names.push(...markedInRun(run));
     yield;
   }
-  markedByCollection.set(entries, names);
   return names;
+}
+
+/** Cached, so that the first request after an edit searches only the entries near that edit. */
+const markedInRun = cachedByIdentity((run: readonly Resource[]): readonly string[] =>
+  run.filter(isMarked).map(({ name }) => name)
+);
+
+function isMarked({ bytes }: Resource): boolean {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return MARKS.some((mark) => buffer.includes(mark));
 }

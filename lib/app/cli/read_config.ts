@@ -2,6 +2,8 @@
 import { resolve, sep } from "node:path";
 import { registerKinds } from "../daemon/config/kinds.ts";
 import { ConfigReader, type WrittenSettings } from "../../core/config/load.ts";
+import { readSettings } from "../../core/config/read_settings.ts";
+import type { Settings } from "../../base/model/settings.ts";
 import type { LoadedManifest } from "../../core/config/services/manifests.ts";
 import { type Environment, processEnvironment } from "../../core/config/settings/expand.ts";
 import type { LoadResult } from "../../core/config/worker/messages.ts";
@@ -65,6 +67,14 @@ export function readConfig(
   const pathOf: ReadConfig["pathOf"] = (loaded) => reader.pathOf(loaded);
   const lookups = { pathOf, withFindings, positionOf };
   return { result, folder, findings, services, manifests, written, ...lookups };
+}
+
+/** Returns the settings as written, without checking the services. Undefined for a pipe or error. */
+export function readWrittenSettings(config: string): Settings | undefined {
+  if (isPipe(config)) return undefined;
+  registerKinds();
+  const context = { converter: istioConverter(), environment: processEnvironment };
+  return readSettings(resolve(config), context);
 }
 
 /** Formats findings one per line, with shortened file paths. */

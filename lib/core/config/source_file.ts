@@ -91,6 +91,8 @@ export interface ReadContext {
   readonly environment: Environment;
   /** Content to use in place of reading these paths, because a pipe can be read only once. */
   readonly piped?: ReadonlyMap<string, FileBytes> | undefined;
+  /** Set if only the head of a file is needed, so that its list of services need not be parsed. */
+  readonly skipsServices?: boolean;
 }
 
 /** The last published services and manifests of a file. */
@@ -352,7 +354,11 @@ export class SourceFile implements ConfigFile {
     if (this.#documents !== undefined) return { documents: this.#documents };
     if (this.#bytes === undefined) return { problem: this.#failure! };
     this.parses++;
-    const parsed = this.#parser.parse(this.#bytes, (item) => this.#known.has(item));
+    const { skipsServices = false } = this.#context;
+    const parsed = this.#parser.parse(
+      this.#bytes,
+      (item) => skipsServices || this.#known.has(item),
+    );
     if (!parsed.ok) return parsed;
     const sorted = classifyDocuments(withKustomizationType(this.name, parsed.documents));
     if ("problem" in sorted) return sorted;

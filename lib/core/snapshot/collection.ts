@@ -143,6 +143,11 @@ export class Collection {
     for (const leaf of this.#leaves) yield* leaf.resources;
   }
 
+  /** Returns the resources in runs. An edit keeps the identity of the runs that it does not touch. */
+  runs(): (readonly Resource[])[] {
+    return this.#leaves.map(({ resources }) => resources);
+  }
+
   /** Returns all resources encoded as a response's repeated field, in shared chunks. */
   pieces(format: Format): readonly Uint8Array[] {
     return this.#leaves.map((leaf) => leaf.encoded(format, this.anyType));

@@ -5,9 +5,10 @@ import { expand } from "../../../core/config/settings/expand.ts";
 import { expandTlsFiles } from "../../../core/config/settings/expand_files.ts";
 import { defaultStore, folderOf } from "../../daemon/config/store_path.ts";
 import type { Settings, TlsFiles } from "../../../base/model/settings.ts";
+import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { tlsPaths } from "../../../core/net/tls/tls_files.ts";
 import { readSnapshotFile, storedFiles } from "../../../core/store/stored_file.ts";
-import { describeFindings, readConfig } from "../read_config.ts";
+import { describeFindings, readConfig, readWrittenSettings } from "../read_config.ts";
 import { fallbackAddress, type WrittenAddress } from "./address.ts";
 import { AdminError } from "./error.ts";
 import type { AdminTlsFlags } from "./tls_flags.ts";
@@ -48,13 +49,7 @@ function configuredAdmin(
   config: string,
   store: string | undefined,
 ): Pick<Located, "admin" | "ca" | "listener"> {
-  const { result, findings } = readConfig(config);
-  const settings = result.settings ?? storedSettings(store ?? defaultStore(resolve(config)));
-  if (settings === undefined) {
-    const why = describeFindings(findings).trimEnd();
-    throw new AdminError(`cannot read the configuration; use --admin host:port:\n${why}`);
-  }
-  const { admin, adminAccess } = settings;
+  const { admin, adminAccess } = settingsInEffect(config, store);
   if (admin === undefined) {
     throw new AdminError("the configuration has no admin listener; use --admin host:port");
   }
@@ -72,6 +67,25 @@ function configuredAdmin(
     listener,
     ...(ca !== undefined && existsSync(ca) && { ca }),
   };
+}
+
+/** Returns the settings of the files, or the stored ones if the files have errors. */
+function settingsInEffect(config: string, store: string | undefined): Settings {
+  const stored = storedSettings(store ?? defaultStore(resolve(config)));
+  const written = readWrittenSettings(config);
+  // Checking thousands of services takes a second, and matters only if the two disagree.
+  if (written !== undefined && listenerOf(written) === listenerOf(stored ?? written)) {
+    return written;
+  }
+  const { result, findings } = readConfig(config);
+  const settings = result.settings ?? stored;
+  if (settings !== undefined) return settings;
+  const why = describeFindings(findings).trimEnd();
+  throw new AdminError(`cannot read the configuration; use --admin host:port:\n${why}`);
+}
+
+function listenerOf({ admin, adminAccess }: Settings): string {
+  return canonicalJson({ admin, tls: adminAccess?.tls });
 }
 
 /**

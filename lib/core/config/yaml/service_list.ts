@@ -63,8 +63,8 @@ export class IncrementalParser {
 /** Returns undefined if the text must be parsed as a whole. */
 function parseByItems(parts: SplitText, isKnown: IsKnown): Parsed | undefined {
   const rest = parsePart(`${parts.before}services:\n${parts.dash}${SENTINEL}\n${parts.after}`);
-  const list = rest?.services;
-  if (!Array.isArray(list) || list.length !== 1 || list[0] !== SENTINEL) return undefined;
+  const owner = rest?.entries().find(([, document]) => hasOnlySentinel(document));
+  if (rest === undefined || owner === undefined) return undefined;
   const items = parts.items.map((item) => new ListItem(item));
   const unknown = items.filter((item) => !isKnown(item.text));
   for (let at = 0; at < unknown.length; at += BATCH_SIZE) {
@@ -73,20 +73,26 @@ function parseByItems(parts: SplitText, isKnown: IsKnown): Parsed | undefined {
     if (values === undefined) return undefined;
     batch.forEach((item, index) => item.keep(values[index]));
   }
-  return { ok: true, documents: new Map([[0, { ...rest, services: items }]]) };
+  const [index, document] = owner;
+  return { ok: true, documents: new Map(rest).set(index, { ...document, services: items }) };
+}
+
+function hasOnlySentinel({ services }: Document): boolean {
+  return Array.isArray(services) && services.length === 1 && services[0] === SENTINEL;
 }
 
 function valuesOf(items: readonly ListItem[]): readonly unknown[] | undefined {
   // Sentinels between items stop one item that splits from cancelling out two that merge.
   const separator = `${/^ *- /.exec(items[0]!.text)![0]}${SENTINEL}\n`;
-  const list = parsePart(`services:\n${items.map(({ text }) => text).join(separator)}`)?.services;
+  const documents = parsePart(`services:\n${items.map(({ text }) => text).join(separator)}`);
+  const list = documents?.size === 1 ? documents.get(0)?.services : undefined;
   if (!Array.isArray(list) || list.length !== 2 * items.length - 1) return undefined;
   if (list.some((value, at) => at % 2 === 1 && value !== SENTINEL)) return undefined;
   return list.filter((_, at) => at % 2 === 0);
 }
 
 /** Parses one part. Aliases are rejected because they may refer to another part. */
-function parsePart(text: string): Document | undefined {
+function parsePart(text: string): ReadonlyMap<number, Document> | undefined {
   const parsed = parse(text, { aliases: false });
-  return parsed.ok && parsed.documents.size === 1 ? parsed.documents.get(0) : undefined;
+  return parsed.ok ? parsed.documents : undefined;
 }

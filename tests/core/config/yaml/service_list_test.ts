@@ -8,9 +8,12 @@ import { runs, scaled } from "../../../scale.ts";
 
 const encode = (text) => new TextEncoder().encode(text);
 
+/** Returns all documents, with the index of the one whose list was split, if one was. */
 function parseByItems(text, isKnown) {
-  const document = new IncrementalParser().parse(encode(text), isKnown).documents?.get(0);
-  return document?.services?.[0] instanceof ListItem ? document : undefined;
+  const { documents } = new IncrementalParser().parse(encode(text), isKnown);
+  const index = documents?.keys().find((at) => documents.get(at).services?.[0] instanceof ListItem);
+  if (index === undefined) return undefined;
+  return { documents, index, services: documents.get(index).services };
 }
 
 const itemsOf = (text: string, known: readonly string[] = []) =>
@@ -21,6 +24,12 @@ Deno.test("service list: parses only new items", () => {
   const items = itemsOf(text(3), itemsOf(text(2))!.map((item) => item.text))!;
   assertEquals(items.map(({ parsed }) => parsed), [undefined, '{"b":3}']);
   assertEquals(items[0]!.take(), { a: 1 });
+});
+
+Deno.test("service list: is split although manifests stand before and after it", () => {
+  const text = "kind: A\n---\nservices:\n  - a: 1\n---\nkind: B\n";
+  const { documents, index } = parseByItems(text, () => false)!;
+  assertEquals([index, documents.get(0), documents.get(2)], [1, { kind: "A" }, { kind: "B" }]);
 });
 
 Deno.test("service list: keeps the values that JSON would change", () => {
@@ -56,6 +65,7 @@ const UNUSUAL_LINES = [
     "  n",
   ],
   ...["  - 1.10: o", "p: {", "}", "<<: { services: [] }", "\ufeff", "  - q\r  - r", "# \u0001"],
+  ...["---\nkind: s", "kind: t\n---", "---\nkind: no", "  - 010: u", "  - on: v", "  - 1_0: w"],
 ];
 
 Deno.test("service list: matches the whole-file parser or declines the input", () => {
@@ -70,13 +80,13 @@ Deno.test("service list: matches the whole-file parser or declines the input", (
   fc.assert(
     fc.property(before, fc.array(line, { maxLength: 7 }), ends, (head, lines, end) => {
       const text = [...head, "services:", ...lines].join(end);
-      const document = parseByItems(text, (item) => known.has(item));
-      if (document === undefined) return;
+      const parsed = parseByItems(text, (item) => known.has(item));
+      if (parsed === undefined) return;
       read++;
-      const items = document.services as ListItem[];
+      const { documents, index, services: items } = parsed;
       for (const item of items) known.add(item.text);
-      const whole = { ...document, services: items.map((item) => item.take()) };
-      assertEquals(parse(text), { ok: true, documents: new Map([[0, whole]]) });
+      const whole = { ...documents.get(index), services: items.map((item) => item.take()) };
+      assertEquals(parse(text), { ok: true, documents: new Map(documents).set(index, whole) });
     }),
     runs(10_000),
   );
