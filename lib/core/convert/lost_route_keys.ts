@@ -12,8 +12,8 @@ import {
   isForMesh,
   type Route,
   ROUTE_TYPES,
-  routesOf,
-  type TargetFinder,
+  type RouteGrouper,
+  type RouteType,
   type Written,
 } from "./written_routes.ts";
 
@@ -30,10 +30,10 @@ interface Loss {
 export function lostKeyWarning(
   service: ServiceOutline,
   rulesByHost: ReadonlyMap<string, readonly Written[]>,
-  targetOf: TargetFinder,
+  groupsOf: RouteGrouper,
 ): Finding | undefined {
   for (const [host, rules] of rulesByHost) {
-    const loss = lossOf(service, host, rules, targetOf);
+    const loss = lossOf(service, host, rules, groupsOf);
     if (loss === undefined) continue;
     const { key, where, hint } = loss;
     const message = `\`${key}\` does not apply ${where}, because VirtualService ` +
@@ -48,18 +48,20 @@ function lossOf(
   service: ServiceOutline,
   host: string,
   rules: readonly Written[],
-  targetOf: TargetFinder,
+  groupsOf: RouteGrouper,
 ): Loss | undefined {
   const keys = trafficKeysOf(service, "VirtualService");
   const ports = groupPortsByRouteType(service.ports);
   for (const key of keys) {
-    const follows = (route: Route, from: Written): boolean =>
-      route.delegate !== undefined || (targetOf(route, from) === service &&
-        (key !== "split" || route.route[0]!.destination!.subset === ""));
+    const follows = ({ route }: Route): boolean =>
+      key !== "split" || route[0]!.destination!.subset === "";
+    const following = (from: Written, type: RouteType): Route[] => {
+      const { byService, delegates } = groupsOf(from, type);
+      const own = byService.get(service) ?? [];
+      return [...own.filter(follows), ...delegates];
+    };
     for (const type of key === "split" ? ROUTE_TYPES : ["http"] as const) {
-      const routes = rules.flatMap((from) =>
-        routesOf(from, type).filter((route) => follows(route, from))
-      );
+      const routes = rules.flatMap((from) => following(from, type));
       const port = ports[type].find((one) => !routes.some((route) => appliesTo(route, one)));
       if (port === undefined) continue;
       const hint = `add a route under \`${type}\` for that port, with ` +

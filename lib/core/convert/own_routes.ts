@@ -18,6 +18,7 @@ import {
   isForMesh,
   type Route,
   ROUTE_TYPES,
+  routeGrouper,
   routesOf,
   type RouteType,
   type TargetFinder,
@@ -39,10 +40,11 @@ export function ownRoutes(
     return host === undefined ? undefined : choose([...byHost.get(host.toLowerCase())], from);
   };
   const covering = findCovering(virtualServices.map(writtenOf), byHost, targetOf);
+  const groupsOf = routeGrouper(targetOf);
   const findings: ServiceFinding[] = [];
   const coveredHosts = services.map((service, index) => {
     const rules = generates(service, "VirtualService") ? covering.get(service) : undefined;
-    const lost = rules && lostKeyWarning(service, rules, targetOf);
+    const lost = rules && lostKeyWarning(service, rules, groupsOf);
     if (lost !== undefined) findings.push({ service: index, finding: lost });
     return service.hosts.filter((host) => rules?.has(host));
   });
@@ -75,18 +77,19 @@ function findCovering(
 ): ReadonlyMap<ServiceOutline, ReadonlyMap<string, readonly Written[]>> {
   const found = new Map<ServiceOutline, Map<string, Written[]>>();
   for (const written of all.filter(({ spec }) => isForMesh(spec))) {
-    const patterns = written.spec.hosts.map((host) => host.toLowerCase());
-    const named = patterns.map((host) => choose([...byHost.get(host)], written));
+    const patterns = new Set(written.spec.hosts.map((host) => host.toLowerCase()));
+    const wildcards = [...patterns].filter((host) => host.startsWith("*"));
+    const named = [...patterns].map((host) => choose([...byHost.get(host)], written));
     const routes = ROUTE_TYPES.flatMap((type) => routesOf(written, type));
-    const reached = routes.map((route) => targetOf(route, written));
+    const reached = new Set(routes.map((route) => targetOf(route, written)));
     for (const service of new Set([...named, ...reached])) {
       if (service === undefined) continue;
-      const isRouted = (pattern: string, host: string): boolean =>
-        pattern === host || (reached.includes(service) && covers(pattern, host));
+      const isRouted = (host: string): boolean =>
+        patterns.has(host) || (reached.has(service) && wildcards.some((one) => covers(one, host)));
       const rules = found.get(service) ?? new Map<string, Written[]>();
       found.set(service, rules);
       for (const host of service.hosts) {
-        if (!patterns.some((pattern) => isRouted(pattern, host.toLowerCase()))) continue;
+        if (!isRouted(host.toLowerCase())) continue;
         rules.set(host, [...rules.get(host) ?? [], written]);
       }
     }

@@ -40,3 +40,24 @@ export function isForMesh({ gateways }: { readonly gateways: readonly string[] }
 export function routesOf({ spec }: Written, type: RouteType): readonly Route[] {
   return spec[type];
 }
+
+/** The routes of one type in one VirtualService, by where they lead. */
+export interface RouteGroups {
+  readonly byService: ReadonlyMap<ServiceOutline | undefined, readonly Route[]>;
+  /** A delegate may lead to any service. */
+  readonly delegates: readonly Route[];
+}
+
+export type RouteGrouper = (from: Written, type: RouteType) => RouteGroups;
+
+/** Groups each VirtualService once, because one may have a route for each of thousands of services. */
+export function routeGrouper(targetOf: TargetFinder): RouteGrouper {
+  const groupsOf = cachedByIdentity((from: Written) => {
+    const group = (routes: readonly Route[]): RouteGroups => ({
+      byService: Map.groupBy(routes, (route) => targetOf(route, from)),
+      delegates: routes.filter(({ delegate }) => delegate !== undefined),
+    });
+    return { http: group(from.spec.http), tls: group(from.spec.tls), tcp: group(from.spec.tcp) };
+  });
+  return (from, type) => groupsOf(from)[type];
+}
