@@ -10,7 +10,7 @@ import { BIN, binary } from "./binaries.ts";
 import { CONDA_PEERS, type CondaPeer, CONSUL_PEER, fetchConda, RELEASE_TOOLS } from "./conda.ts";
 import { type DebianPeer, fetchDebian } from "./debian.ts";
 import { install, type InstalledPeer, INSTALLS, step, toolVersion } from "./installs.ts";
-import { copyModuleFile, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
+import { copyModuleFile, GATEWAY_CRDS, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
 import { type BuiltPeer, type Peer, PEERS } from "./peers.ts";
 import { fetchWheel, type WheelPeer, WHEELS } from "./wheels.ts";
 import { cached, cacheFolder, hashFolder, prune } from "./peer_cache.ts";
@@ -39,6 +39,7 @@ export const KUBERNETES: Wanted = { conda: CONDA_PEERS, files: [ISTIO_CRDS] };
 export const ALL: Wanted = {
   ...KUBERNETES,
   conda: [...CONDA_PEERS, CONSUL_PEER, ...RELEASE_TOOLS],
+  files: [ISTIO_CRDS, ...GATEWAY_CRDS],
   wheels: WHEELS,
   installs: INSTALLS,
   releases: RELEASE_PEERS,

@@ -41,13 +41,17 @@ const { root: TYPES } = protobuf.parse(`
     repeated NetworkAddress addresses = 4;
     repeated Port ports = 5;
     repeated string subject_alt_names = 6;
+    GatewayAddress waypoint = 7;
   }
+  message GatewayAddress { NamespacedHostname hostname = 1; }
+  message NamespacedHostname { string namespace = 1; string hostname = 2; }
   message NetworkAddress { bytes address = 2; }
   message Workload {
     string name = 1;
     repeated bytes addresses = 3;
     uint32 tunnel_protocol = 5;
     repeated string authorization_policies = 16;
+    string hostname = 21;
     map<string, PortList> services = 22;
   }
   message PortList { repeated Port ports = 1; }
@@ -75,12 +79,18 @@ interface PortList {
   readonly ports: readonly { servicePort: number; targetPort: number }[];
 }
 
+interface Service extends PortList {
+  readonly addresses: { address: Uint8Array }[];
+  readonly subjectAltNames: string[];
+  readonly waypoint: { hostname: { namespace: string; hostname: string } } | null;
+}
+
 interface Address {
-  readonly service:
-    | { addresses: { address: Uint8Array }[]; subjectAltNames: string[] } & PortList
-    | null;
+  readonly service: Service | null;
   readonly workload: {
     name: string;
+    /** Set for an endpoint that is a DNS name. */
+    hostname: string;
     tunnelProtocol: number;
     authorizationPolicies: string[];
     addresses: Uint8Array[];
@@ -187,8 +197,16 @@ export class MeshProxy implements Disposable {
     if (onPort(all.get(name)?.service) === undefined) return [];
     return [...all.values()].flatMap(({ workload }) => {
       const target = onPort(workload?.services[name])?.targetPort;
-      return target === undefined ? [] : [`${ipv4(workload!.addresses)}:${target}`];
+      if (target === undefined) return [];
+      return [`${workload!.hostname || ipv4(workload!.addresses)}:${target}`];
     }).sort();
+  }
+
+  /** Returns the `namespace/host` of the waypoint's Service, if `namespace/host` has a waypoint. */
+  waypointOf(name: string): string | undefined {
+    const waypoint = new Map(this.#decoded<Address>(ADDRESS)).get(name)?.service?.waypoint
+      ?.hostname;
+    return waypoint && `${waypoint.namespace}/${waypoint.hostname}`;
   }
 
   /** Returns the action of each authorization policy by `namespace/name`. */

@@ -24,6 +24,15 @@ export const ISTIO_CRDS: ModuleFile = {
   path: "kubernetes/customresourcedefinitions.gen.yaml",
 };
 
+/** The CRDs that a waypoint needs. */
+export const GATEWAY_CRDS: readonly ModuleFile[] = ["gatewayclasses", "gateways"].map((plural) => ({
+  binary: `${plural}-crd.yaml`,
+  what: "a CRD of the Gateway API, in istiod's version",
+  module: "peers/istiod",
+  dependency: "sigs.k8s.io/gateway-api",
+  path: `config/crd/standard/gateway.networking.k8s.io_${plural}.yaml`,
+}));
+
 /** Downloads the pinned dependency and copies the file. Throws with Go's output on failure. */
 export async function copyModuleFile(file: ModuleFile, path: string): Promise<void> {
   const module = fileURLToPath(new URL(`../${file.module}/`, import.meta.url));
