@@ -793,6 +793,11 @@ export interface ProxyProtocolUpstreamTransport {
 /** `envoy.extensions.transport_sockets.raw_buffer.v3.RawBuffer`. */
 export type RawBuffer = Readonly<Record<never, never>>;
 
+/** `envoy.extensions.transport_sockets.tls.v3.TlsParameters`. */
+export interface TlsParameters {
+  readonly tlsMaximumProtocolVersion: "TLS_AUTO" | "TLSv1_0" | "TLSv1_1" | "TLSv1_2" | "TLSv1_3" | number;
+}
+
 /** `envoy.extensions.transport_sockets.tls.v3.SubjectAltNameMatcher`. */
 export interface SubjectAltNameMatcher {
   readonly sanType: "SAN_TYPE_UNSPECIFIED" | "EMAIL" | "DNS" | "URI" | "IP_ADDRESS" | "OTHER_NAME" | number;
@@ -821,6 +826,7 @@ export interface UpstreamTlsContext {
 
 /** `envoy.extensions.transport_sockets.tls.v3.CommonTlsContext`. */
 export interface CommonTlsContext {
+  readonly tlsParams?: TlsParameters;
   readonly tlsCertificates: readonly TlsCertificate[];
   readonly validationContext?: CertificateValidationContext;
   readonly alpnProtocols: readonly string[];

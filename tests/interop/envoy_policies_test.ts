@@ -3,6 +3,10 @@
  * them.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { once } from "node:events";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import type { TLSSocket } from "node:tls";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import type { World } from "../core/view/world.ts";
 import { interopTest } from "./lib/binaries.ts";
@@ -407,6 +411,69 @@ interopTest(
     }
   },
 );
+
+interopTest("envoy policies: `tls` reaches a server with only TLS 1.2 or only 1.3", [
+  ENVOY,
+], async () => {
+  const authority = await Authority.create("ours");
+  await using folder = await TempFolder.create();
+  const caCertificates = await folder.write("ca.pem", authority.cert);
+  const { cert, key } = await authority.issue({ names: `DNS:${HOST}` });
+  for (const version of ["TLSv1.2", "TLSv1.3"] as const) {
+    const options = { cert, key, minVersion: version, maxVersion: version };
+    await using server = createServer(options, ({ socket }, response) => {
+      response.setHeader("connection", "close").end((socket as TLSSocket).getProtocol());
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const port = freePort();
+    const secure = service(port, [server.address() as AddressInfo], { tls: { caCertificates } });
+    await using _envoy = await viewedEnvoy(world([secure], []));
+    const { status, body } = await ask({ port, host: HOST });
+    assertEquals([status, body], [200, version]);
+  }
+});
+
+interopTest("envoy policies: `trafficPolicy` is sticky on a port that `tls` encrypts", [
+  ENVOY,
+], async () => {
+  const authority = await Authority.create("ours");
+  await using folder = await TempFolder.create();
+  const caCertificates = await folder.write("ca.pem", authority.cert);
+  const keyPair = await authority.issue({ names: `DNS:${HOST}` });
+  await using one = new HttpUpstream({ name: "one" }, keyPair);
+  await using two = new HttpUpstream({ name: "two" }, keyPair);
+  const port = freePort();
+  const trafficPolicy = { loadBalancer: { consistentHash: { httpHeaderName: "x-user" } } };
+  const sticky = service(port, [one, two], { tls: { caCertificates }, trafficPolicy });
+  await using _envoy = await viewedEnvoy(world([sticky], []));
+  const reached = new Set<string>();
+  for (let i = 0; i < 20; i++) {
+    const { body } = await ask({ port, host: HOST, headers: { "x-user": "anna" } });
+    reached.add(echoOf(body).who);
+  }
+  assertEquals(reached.size, 1);
+});
+
+interopTest("envoy policies: `outlierDetection` changes only its own fields of `failover`", [
+  ENVOY,
+], async () => {
+  await using failing = new Flaky([500]);
+  await using standby = new Flaky([200]);
+  const endpoints = [[failing.port, "eu"], [freePort(), "eu"], [standby.port, "us"]]
+    .map(([http, locality]) => ({ address: "127.0.0.1", ports: { http }, locality }));
+  const port = freePort();
+  const keys = {
+    endpoints,
+    failover: ["eu"],
+    retries: 0,
+    trafficPolicy: { outlierDetection: { consecutive5xxErrors: 2, baseEjectionTime: "1m" } },
+  };
+  await using _envoy = await viewedEnvoy(world([service(port, [], keys)], []));
+  const statuses: number[] = [];
+  for (let i = 0; i < 40; i++) statuses.push((await ask({ port, host: HOST })).status);
+  // Two errors, as written, and the three refused connections that `failover` allows.
+  assertEquals(statuses.filter((status) => status !== 200).sort(), [500, 500, 503, 503, 503]);
+});
 
 interopTest("envoy policies: follows manifest changes and applies Sidecar egress", [
   ENVOY,

@@ -37,7 +37,7 @@ import {
 } from "./files/read_file.ts";
 import { configFileSchema, includedFileSchema, type SettingsInput } from "./settings/schema.ts";
 import { IncrementalParser } from "./yaml/service_list.ts";
-import { withOwnRoutes } from "./services/own_routes.ts";
+import { withOwnRules } from "./services/own_rules.ts";
 import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
@@ -329,7 +329,7 @@ export class SourceFile implements ConfigFile {
     ].map(({ problem, prefix, subject }) => toFinding(problem, this.path, prefix, subject));
     if (services.services === undefined || objects.manifests === undefined) return { findings };
     const written = { services: services.services, manifests: objects.manifests };
-    const served = withOwnRoutes(written, this.#context.converter);
+    const served = withOwnRules(written, this.#context.converter);
     const servicesPath = [...nativePath, "services"];
     for (const { service, finding } of served.findings) {
       findings.push(toFinding(finding, this.path, [...servicesPath, service]));
@@ -385,7 +385,7 @@ export class SourceFile implements ConfigFile {
     }
     this.#seedFindings = findings;
     this.#seed = NO_SEED;
-    const { findings: _, ...served } = withOwnRoutes({ services, manifests }, converter);
+    const { findings: _, ...served } = withOwnRules({ services, manifests }, converter);
     this.#effective = { ...served, servicesPath: ["services"], skipped: [] };
   }
 

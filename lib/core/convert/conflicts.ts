@@ -120,11 +120,19 @@ function displacedTls(claimants: readonly Claims[]): Conflict[] {
           claimants: [Math.min(service, rule), Math.max(service, rule)],
           message: `a DestinationRule for ${host} could replace the one that \`tls\` generates, ` +
             "and leave requests unencrypted",
-          hint: "remove that rule, or remove `tls` from the service and write it in the rule's " +
-            "`trafficPolicy`, with `mode`, `sni` and `subjectAltNames`",
+          hint: displacedTlsHint(claimants[rule] as ObjectClaims, claimants[service]!),
         }))
     )
   );
+}
+
+function displacedTlsHint(rule: ObjectClaims, service: Claims): string {
+  const move = "move that rule's `trafficPolicy` into the service";
+  const isForAll = !rule.policy!.hasSelector && namespaceOf(rule) === namespaceOf(service);
+  return isForAll
+    ? `${move}, which combines it with \`tls\``
+    : `${move} and remove the rule; if only some callers need it, remove \`tls\` from the service ` +
+      "and write it in each rule, with `mode`, `sni` and `subjectAltNames`";
 }
 
 interface HostOverlap {

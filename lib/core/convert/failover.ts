@@ -9,13 +9,17 @@
  * Istio applies priorities only if `outlierDetection` is set. The generated policy ejects endpoints
  * on connection failures but not on error responses.
  */
+import { isDeepStrictEqual } from "node:util";
 import { prioritiesOf } from "../../base/model/in_service.ts";
 import { FAILOVER_LABEL } from "../../base/model/generated_names.ts";
 import type { Endpoint, Service } from "../../base/model/service.ts";
+import { encode } from "../../base/wire/codec.ts";
 import type { OutlierDetection, Partially, TrafficPolicy } from "../../base/wire/messages.ts";
 
 /** Consecutive connection failures before an endpoint is ejected. This is Envoy's default. */
 const EJECTION_THRESHOLD = 5;
+
+const OUTLIER_TYPE = "istio.networking.v1alpha3.OutlierDetection";
 
 const LABEL_VALUE = "true";
 
@@ -72,6 +76,15 @@ export function withFailoverDefaults(
     ...(countsApart && { consecutiveLocalOriginFailures: { value: EJECTION_THRESHOLD } }),
     ...written,
   };
+}
+
+/** Whether a served outlier detection is what {@link withFailoverDefaults} makes of `written`. */
+export function isFailoverOutlier(
+  served: OutlierDetection,
+  written: Partially<OutlierDetection>,
+): boolean {
+  const generated = withFailoverDefaults(written, { minHealthy: served.minHealthPercent / 100 });
+  return isDeepStrictEqual(encode(OUTLIER_TYPE, served), encode(OUTLIER_TYPE, generated));
 }
 
 /** Returns the names of the first `count` failover labels. */

@@ -34,13 +34,22 @@ export class LossOrigins {
   of(loss: Loss): Pick<Finding, "position" | "path"> {
     const owner = this.#owners.get(objectOf(loss)) ?? this.#owners.get(entryOf(loss));
     if (owner === undefined) return {};
-    const key = this.generatedLoss(loss)?.key;
-    const ofService = key === undefined ? servicePath(loss) : [key];
-    const within = "kind" in owner ? manifestPath(owner, loss) : ofService;
+    const within = "kind" in owner ? manifestPath(owner, loss) : this.#pathIn(owner, loss);
     return {
       position: { file: resolve(this.#folder, owner.file) },
       path: [...this.#read.pathOf(owner) ?? [], ...within],
     };
+  }
+
+  #pathIn(owner: LoadedService, loss: Loss): Path {
+    const key = this.generatedLoss(loss)?.key;
+    if (key !== undefined) return [key];
+    const value = owner.summary.trafficPolicy;
+    const { origin } = loss;
+    const isOfPolicy = value !== undefined && origin?.kind === "DestinationRule" &&
+      this.#owners.get(keyOf(origin)) === owner;
+    if (!isOfPolicy) return servicePath(loss);
+    return origin.path.reduce<Field>(nearestField, { path: ["trafficPolicy"], value }).path;
   }
 
   /** Returns the key and remedy of a loss that involves a generated rule, which nobody can edit. */
@@ -52,7 +61,9 @@ export class LossOrigins {
     const found = generated && LOSS_RULES[loss.rule]?.ifGenerated?.[generated.kind];
     if (found?.key === undefined) return found;
     const isResponsible = this.#owners.get(object) === service && found.key in service.service;
-    return isResponsible ? found : undefined;
+    // The key's field has the same name, and the rule may have others from `trafficPolicy`.
+    const isOtherField = found.key === "tls" && loss.origin?.path.includes("tls") === false;
+    return isResponsible && !isOtherField ? found : undefined;
   }
 }
 

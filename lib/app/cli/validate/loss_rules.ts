@@ -38,8 +38,9 @@ export const LOSS_RULES: Readonly<Record<string, LossRule>> = {
     hint: "merge them into one object",
     ifGenerated: {
       DestinationRule: {
-        hint: "remove the subset or `trafficPolicy` from your DestinationRule, or the key of the " +
-          "service that generates the other",
+        hint:
+          "move your DestinationRule's `trafficPolicy` into the service, and define each subset " +
+          "only once",
       },
       VirtualService: {
         hint: "move your VirtualService into the service's file, where it replaces the generated " +

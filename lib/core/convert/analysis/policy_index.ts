@@ -85,7 +85,7 @@ function isPrivate(rule: Facts): boolean {
   return audience !== "*" && audience.length === 1 && audience[0] === rule.namespace;
 }
 
-function originatesAny({ traffic, subsets }: PolicyFacts): boolean {
+export function originatesAny({ traffic, subsets }: PolicyFacts): boolean {
   return [traffic, ...subsets.map((subset) => subset.traffic)].some((one) =>
     one?.encryption === "originated" || originatedPorts(one).length > 0
   );

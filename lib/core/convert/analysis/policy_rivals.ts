@@ -3,7 +3,7 @@ import { formatNames, quote } from "../rules/names.ts";
 import type { RuleViolation } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
 import { type AnalysedObject, type Facts, fullName } from "./facts.ts";
-import { encryptionAt, originatedPorts, type PolicyIndex } from "./policy_index.ts";
+import { encryptionAt, originatedPorts, originatesAny, type PolicyIndex } from "./policy_index.ts";
 
 const rivals: AnalysisRule = {
   id: "pinnace/destination-rule-rivals",
@@ -30,11 +30,13 @@ function rivalsOf(generated: Facts, precedence: PolicyIndex): Set<AnalysedObject
   return new Set(rules.filter(({ facts }) => facts !== generated));
 }
 
-/** Returns the ports on which the generated rule originates TLS, and its rival does not. */
+/** Names the ports on which the generated rule originates TLS, and its rival does not. */
 function plaintextPorts(generated: Facts, rival: Facts): string | undefined {
-  const lost = originatedPorts(generated.policy!.traffic)
+  const { traffic } = generated.policy!;
+  if (traffic?.encryption === "originated" && !originatesAny(rival.policy!)) return "its ports";
+  const lost = originatedPorts(traffic)
     .filter((port) => encryptionAt(rival.policy!, port) !== "originated");
-  return lost.length === 0 ? undefined : formatNames(lost.map(String));
+  return lost.length === 0 ? undefined : `port ${formatNames(lost.map(String))}`;
 }
 
 /** A client may well mean to replace a service's rule, so only the loss of TLS counts. */
@@ -48,7 +50,7 @@ function checkClientRule(generated: Facts, rival: Facts): RuleViolation | undefi
     path: ["host"],
     message: `for clients in namespace ${rival.namespace}, DestinationRule ${fullName(rival)} ` +
       `replaces the \`tls\` of ${fullName(generated)}, so they reach ${quote(host)} in plaintext ` +
-      `on port ${ports}`,
+      `on ${ports}`,
     hint: `narrow the host ${quote(wildcard)} so that it does not cover this service`,
   };
 }
@@ -57,28 +59,30 @@ function checkClientRule(generated: Facts, rival: Facts): RuleViolation | undefi
 function checkNeighbour(generated: Facts, rival: Facts): RuleViolation | undefined {
   if (!rival.isManifest || rival.policy!.isSelective) return undefined;
   const host = quote(generated.policy!.host.text);
-  // With `tls`, a second policy is an error, so this one is from `failover`.
+  const ports = plaintextPorts(generated, rival);
+  const risk = ports === undefined ? "" : `, and may send plaintext to ${ports}`;
   if (generated.policy!.traffic !== undefined && rival.policy!.traffic !== undefined) {
     return {
       path: ["trafficPolicy"],
       message: `the service for ${host} also generates a trafficPolicy; ` +
-        "proxies use only one of the two",
-      hint: "remove this `trafficPolicy`, or remove the service's `failover` and set " +
-        "`loadBalancer.localityLbSetting` and `outlierDetection` here",
+        `proxies use only one of the two${risk}`,
+      hint: "move these settings into the service's `trafficPolicy`, which combines them with " +
+        "its other keys",
     };
   }
   // Istio compares the lists as written, so even none and `*` differ.
   const differences = new Set(rival.exportTo).symmetricDifference(new Set(generated.exportTo));
   if (differences.size === 0) return undefined;
-  const ports = plaintextPorts(generated, rival);
+  const exportEdit = generated.exportTo.length === 0
+    ? "remove this rule's `exportTo`"
+    : `write \`exportTo: ${JSON.stringify(generated.exportTo)}\` in this rule`;
   return {
     path: ["exportTo"],
     message: `Istio does not merge this rule with the one generated for ${host}, because their ` +
-      "`exportTo` differs; sidecars use only one of the two" +
-      (ports === undefined ? "" : `, and may send plaintext to port ${ports}`),
-    hint: generated.exportTo.length === 0
-      ? "remove this rule's `exportTo`"
-      : `write \`exportTo: ${JSON.stringify(generated.exportTo)}\` in this rule`,
+      `\`exportTo\` differs; sidecars use only one of the two${risk}`,
+    hint: rival.policy!.traffic === undefined
+      ? exportEdit
+      : `${exportEdit}, or move its \`trafficPolicy\` into the service`,
   };
 }
 

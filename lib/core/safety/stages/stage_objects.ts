@@ -3,11 +3,12 @@
  * endpoints. This file turns the layout back into Istio objects, unless istiod, Envoy or the API
  * server might reject the objects.
  */
+import { namespaceOf } from "../../../base/model/resource.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import type { WorkloadEntry } from "../../../base/wire/istio.ts";
 import { exceedsTotalWeight, MAX_TOTAL_WEIGHT, totalWeightOf } from "../../snapshot/endpoints.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
-import { type Edit, entryHosts, type EntrySpec } from "./edit.ts";
+import { type Edit, entryHosts, type EntrySpec, type RuleSpec } from "./edit.ts";
 import { encode } from "./encode.ts";
 import {
   hasMember,
@@ -130,17 +131,35 @@ function localityOf({ locality, network, labels }: WorkloadEntry): string {
 function rulesOf({ layout }: Stage, { before, after }: Edit): StagedObject[] | undefined {
   const byRule = Map.groupBy(layout.subsets, ({ rule }) => rule);
   const rules = new Map(after.rules.map((rule) => [rule.resource.name, rule]));
-  for (const rule of before.rules) {
-    const { name } = rule.resource;
-    if (byRule.has(name) && !rules.has(name)) rules.set(name, rule);
-  }
+  const retained = before.rules
+    .filter(({ resource: { name } }) => byRule.has(name) && !rules.has(name));
+  for (const rule of retained) rules.set(rule.resource.name, rule);
   const isPlaced = layout.subsets
     .every(({ rule, host }) => rules.get(rule)?.spec.host.toLowerCase() === host);
   if (!isPlaced) return undefined;
   return Array.from(rules, ([name, rule]) => {
     const subsets = byRule.get(name)?.map(({ spec }) => spec) ?? [];
-    return encode(RULE, rule, { ...rule.spec, subsets });
+    const exportTo = exportToBeside(retained, rule, before.rules);
+    return encode(RULE, rule, { ...rule.spec, subsets, exportTo });
   });
+}
+
+/**
+ * Istio merges only rules with the same `exportTo`. A rule that took it from a generated one
+ * therefore keeps it while a stage retains that one, whose subsets it would otherwise hide.
+ */
+function exportToBeside(
+  retained: readonly RuleSpec[],
+  { resource: { name }, spec: { host, exportTo } }: RuleSpec,
+  served: readonly RuleSpec[],
+): readonly string[] {
+  if (retained.length === 0 || exportTo.length > 0) return exportTo;
+  const old = served.find(({ resource }) => resource.name === name)?.spec.exportTo ?? [];
+  const isMerged = retained.some(({ resource, spec }) =>
+    namespaceOf(resource.name) === namespaceOf(name) && spec.host === host &&
+    spec.exportTo.join() === old.join()
+  );
+  return isMerged ? old : exportTo;
 }
 
 function workloadOf({ workload, labels }: LayoutEndpoint): StagedObject[] {

@@ -49,7 +49,7 @@ export function clustersOf(
     const name = clusterName(service.hosts[0]!, port.number, subset);
     const upstream = { service, port, policy: policyFor(policies, port.number, subset) };
     if (upstream.policy !== undefined) {
-      issues.push(...policyIssues(upstream.policy, service, policies!.of, subset));
+      issues.push(...policyIssues(upstream, policies!.of, subset));
     }
     const assigned = assignmentOf(service, port, endpoints, name);
     issues.push(...assigned.issues);
@@ -79,10 +79,10 @@ const FIRST_ENDPOINT_ONLY: ViewIssue = {
 const PASSTHROUGH: Partially<Cluster> = { type: "ORIGINAL_DST", lbPolicy: "CLUSTER_PROVIDED" };
 
 function common(upstream: Upstream, { envoy }: ViewContext): Partially<Cluster> {
-  const { service, policy } = upstream;
+  const { policy } = upstream;
   return {
     circuitBreakers: { thresholds: [thresholdsOf(policy)] },
-    outlierDetection: outlierDetectionOf(service, outlierOf(service, policy)),
+    outlierDetection: outlierDetectionOf(upstream),
     ...connectOptions(policy?.connectionPool),
     typedExtensionProtocolOptions: httpOptions(upstream),
     transportSocket: transportSocket(upstream, envoy.trustedCa),
@@ -94,7 +94,7 @@ function discovery(upstream: Upstream, assigned: LoadAssignment): Partially<Clus
   const { service, port, policy } = upstream;
   const balancing = {
     ...lbPolicyOf(policy?.loadBalancer),
-    commonLbConfig: commonLbConfigOf(service, outlierOf(service, policy)),
+    commonLbConfig: commonLbConfigOf(service, outlierOf(upstream)),
   };
   switch (service.resolution) {
     case "STATIC":

@@ -9,10 +9,12 @@ import type {
   OutlierDetection,
   Partially,
 } from "../../../base/wire/messages.ts";
-import type { ClusterPolicy } from "../rules/traffic_policies.ts";
-import { clampedDuration } from "../shared/durations.ts";
+import { writtenPolicyOn } from "../../../base/wire/traffic_policy.ts";
+import { isFailoverOutlier } from "../../convert/failover.ts";
+import { clampedDuration, millisecondsOf } from "../shared/durations.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 import { isValidTableSize, MAX_RING_SIZE } from "../../convert/envoy_limits/values.ts";
+import type { Upstream } from "./upstream.ts";
 
 /** Returns the cluster's load balancing policy. */
 export function lbPolicyOf(settings: LoadBalancerSettings | undefined): Partially<Cluster> {
@@ -65,39 +67,80 @@ function slowStart(
   };
 }
 
+/** How quickly `failover` ejects an endpoint, and for how long. It may be among the last ones left. */
+const FAILOVER_EJECTION = {
+  interval: { seconds: 1, nanos: 0 },
+  baseEjectionTime: { seconds: 5, nanos: 0 },
+  maxEjectionTime: { seconds: 30, nanos: 0 },
+  failures: { value: 3 },
+} as const;
+
 /**
  * Default outlier detection for services with `failover`. Without it, unreachable endpoints would
- * keep their priority. Only connection failures count, and responses do not. An endpoint is ejected
- * after three consecutive failures, and only briefly, because it may be among the last ones left.
+ * keep their priority. Only connection failures count, and responses do not.
  */
 const FAILOVER_OUTLIER_DETECTION: Partially<ClusterOutlierDetection> = {
-  interval: { seconds: 1 },
-  baseEjectionTime: { seconds: 5 },
-  maxEjectionTime: { seconds: 30 },
+  interval: FAILOVER_EJECTION.interval,
+  baseEjectionTime: FAILOVER_EJECTION.baseEjectionTime,
+  maxEjectionTime: FAILOVER_EJECTION.maxEjectionTime,
   maxEjectionPercent: { value: 100 },
   enforcingConsecutive5xx: { value: 0 },
   enforcingSuccessRate: { value: 0 },
   enforcingConsecutiveGatewayFailure: { value: 0 },
   splitExternalLocalOriginErrors: true,
-  consecutiveLocalOriginFailure: { value: 3 },
+  consecutiveLocalOriginFailure: FAILOVER_EJECTION.failures,
   enforcingConsecutiveLocalOriginFailure: { value: 100 },
   enforcingLocalOriginSuccessRate: { value: 0 },
 };
 
-/** Returns the policy's outlier detection, unless it came from the service's `failover`. */
-export function outlierOf(
-  { failover }: Service,
-  policy: ClusterPolicy | undefined,
-): OutlierDetection | undefined {
-  return failover !== undefined && isFailover(policy ?? {}) ? undefined : policy?.outlierDetection;
+/** Returns the policy's outlier detection, unless it came only from the service's `failover`. */
+export function outlierOf(upstream: Upstream): OutlierDetection | undefined {
+  const { service, policy = {} } = upstream;
+  const isDefault = service.failover !== undefined && isFailover(policy) &&
+    failoverOverrides(upstream) === undefined;
+  return isDefault ? undefined : policy.outlierDetection;
+}
+
+/** Returns the fields that the service writes over those of its `failover`, if they are in effect. */
+function failoverOverrides(
+  { service, port, policy }: Upstream,
+): Partially<OutlierDetection> | undefined {
+  if (service.failover === undefined || policy?.outlierDetection === undefined) return undefined;
+  const written = writtenPolicyOn(service, port.number)?.outlierDetection;
+  return written && isFailoverOutlier(policy.outlierDetection, written) ? written : undefined;
 }
 
 /** Returns the cluster's outlier detection, or undefined if endpoints are never ejected. */
 export function outlierDetectionOf(
-  { failover }: Service,
-  outlier: OutlierDetection | undefined,
+  upstream: Upstream,
 ): Partially<ClusterOutlierDetection> | undefined {
-  if (outlier === undefined) return failover === undefined ? undefined : FAILOVER_OUTLIER_DETECTION;
+  const outlier = outlierOf(upstream);
+  if (outlier === undefined) {
+    return upstream.service.failover === undefined ? undefined : FAILOVER_OUTLIER_DETECTION;
+  }
+  const written = failoverOverrides(upstream);
+  return written === undefined ? translate(outlier) : withFailoverEjection(outlier, written);
+}
+
+/** The generated rule has Istio's slower defaults, so this replaces those that were not written. */
+function withFailoverEjection(
+  outlier: OutlierDetection,
+  written: Partially<OutlierDetection>,
+): Partially<ClusterOutlierDetection> {
+  const { interval, baseEjectionTime, maxEjectionTime, failures } = FAILOVER_EJECTION;
+  const completed = { interval, baseEjectionTime, ...outlier };
+  if (written.consecutiveLocalOriginFailures === undefined) {
+    completed.consecutiveLocalOriginFailures = failures;
+  }
+  // Envoy rejects a maximum below the base time.
+  const isLonger = millisecondsOf(completed.baseEjectionTime) > millisecondsOf(maxEjectionTime);
+  return {
+    ...translate(completed),
+    maxEjectionTime: isLonger ? clampedDuration(completed.baseEjectionTime) : maxEjectionTime,
+  };
+}
+
+function translate(outlier: OutlierDetection): Partially<ClusterOutlierDetection> {
   const { consecutive5xxErrors, consecutiveGatewayErrors } = outlier;
   return {
     interval: clampedDuration(outlier.interval),

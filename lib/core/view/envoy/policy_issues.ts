@@ -6,20 +6,21 @@ import { outlierOf } from "./load_balancing.ts";
 import { isFailover } from "../rules/unserved_policies.ts";
 import type { FieldOmission } from "../rules/omission.ts";
 import { omissionFinding } from "../shared/served_parts.ts";
+import type { Upstream } from "./upstream.ts";
 
 /** Returns a finding for each unsupported setting in a DestinationRule policy. */
 export function policyIssues(
-  policy: ClusterPolicy,
-  service: Service,
+  upstream: Upstream,
   ruleName: string,
   subset: string,
 ): ViewIssue[] {
+  const { service, policy = {} } = upstream;
   const where = subset === "" ? "" : ` for subset ${subset}`;
   const rule = ruleName === "" ? "" : ` (DestinationRule ${ruleName})`;
   const all: FieldOmission[] = [
     ...unservedTls(policy),
     ...unservedBalancing(policy, service),
-    ...unservedOutliers(policy, service),
+    ...unservedOutliers(upstream),
   ];
   if (policy.tunnel !== undefined) {
     all.push({ text: "the tunnel setting: they connect directly", path: ["tunnel"] });
@@ -66,10 +67,11 @@ function* unservedBalancing(
   { failover, resolution }: Service,
 ): Iterable<FieldOmission> {
   const { loadBalancer } = policy;
-  if (loadBalancer === undefined || (failover !== undefined && isFailover(policy))) return;
+  if (loadBalancer === undefined) return;
   const { localityLbSetting, zoneAwareLbSetting, backendUtilization, simple, warmup } =
     loadBalancer;
-  if (localityLbSetting !== undefined && localityLbSetting.enabled?.value !== false) {
+  const isServed = failover !== undefined && isFailover(policy);
+  if (!isServed && localityLbSetting !== undefined && localityLbSetting.enabled?.value !== false) {
     yield {
       text: "localityLbSetting, which depends on the client's locality: all clients get the same " +
         "endpoints; use `failover` to set one order for all",
@@ -98,8 +100,8 @@ function* unservedBalancing(
   }
 }
 
-function* unservedOutliers(policy: ClusterPolicy, service: Service): Iterable<FieldOmission> {
-  const outlier = outlierOf(service, policy);
+function* unservedOutliers(upstream: Upstream): Iterable<FieldOmission> {
+  const outlier = outlierOf(upstream);
   if (outlier === undefined) return;
   const { consecutiveErrors, outlierDetectionHttpErrorCodes, failurePercentageThreshold } = outlier;
   if (consecutiveErrors > 0) {

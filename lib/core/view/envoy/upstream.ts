@@ -123,6 +123,8 @@ function tlsSocket(
   const context = upstreamTlsContextCodec.pack({
     sni,
     commonTlsContext: {
+      // As a client, Envoy offers at most TLS 1.2 by default.
+      tlsParams: { tlsMaximumProtocolVersion: "TLSv1_3" },
       alpnProtocols: protocolClass(port) === "http" ? protocols : [],
       tlsCertificates: hasClientCertificate
         ? [{

@@ -49,5 +49,7 @@ function policyForPort(
   const own = portLevelSettings.find((settings) => settings.port?.number === port);
   if (own === undefined) return { policy: rest, isPortLevel: false };
   const { port: _, ...settings } = own;
-  return { policy: settings, isPortLevel: true };
+  // Istio applies a tunnel in the listener, whatever the port's settings.
+  const { tunnel } = policy;
+  return { policy: { ...settings, ...(tunnel && { tunnel }) }, isPortLevel: true };
 }

@@ -1,6 +1,7 @@
 /** Reports DestinationRule settings that a kind of client does not support. */
 import { FAILOVER_LABEL } from "../../../base/model/generated_names.ts";
 import type { TrafficPolicy } from "../../../base/wire/messages.ts";
+import { isFailoverOutlier } from "../../convert/failover.ts";
 import type { Traffic } from "../served_service.ts";
 import { distinctOmissions, type Omission } from "./omission.ts";
 
@@ -18,7 +19,9 @@ export function unservedPolicies(
     const add = (policy: TrafficPolicy | undefined, what: string, name?: string) => {
       const settings = [...new Set(settingsOf(policy).filter((setting) => !serves(setting)))];
       if (settings.length === 0) return;
-      const path = ["trafficPolicy", ...settings[0]!.split(".")];
+      // The loss of encryption matters most.
+      const first = settings.includes("tls") ? "tls" : settings[0]!;
+      const path = ["trafficPolicy", ...first.split(".")];
       omissions.push({
         text: `${what} (${settings.join(", ")})`,
         origin: name === undefined ? undefined : { kind: "DestinationRule", name, path },
@@ -41,15 +44,20 @@ function settingsOf(policy: TrafficPolicy | undefined): readonly string[] {
   if (policy === undefined) return [];
   const { portLevelSettings, connectionPool, loadBalancer, outlierDetection, ...rest } = policy;
   const { tcp, http } = connectionPool ?? {};
-  const balancing = isFailover(policy) ? [] : [
-    ...nonDefaultFields({ ...loadBalancer, consistentHash: undefined }, "loadBalancer."),
-    ...nonDefaultFields(loadBalancer?.consistentHash, "loadBalancer.consistentHash."),
-    ...nonDefaultFields({ outlierDetection }, ""),
-  ];
+  const hasFailover = isFailover(policy);
+  const balancer = {
+    ...loadBalancer,
+    consistentHash: undefined,
+    ...(hasFailover && { localityLbSetting: undefined }),
+  };
+  const hasOwnOutlier = outlierDetection !== undefined &&
+    !(hasFailover && isFailoverOutlier(outlierDetection, {}));
   return [
     ...nonDefaultFields(tcp, "connectionPool.tcp."),
     ...nonDefaultFields(http, "connectionPool.http."),
-    ...balancing,
+    ...nonDefaultFields(balancer, "loadBalancer."),
+    ...nonDefaultFields(loadBalancer?.consistentHash, "loadBalancer.consistentHash."),
+    ...hasOwnOutlier ? ["outlierDetection"] : [],
     ...nonDefaultFields(rest, ""),
     ...portLevelSettings.flatMap(({ port: _, ...own }) =>
       settingsOf({ ...own, portLevelSettings: [] })

@@ -198,14 +198,17 @@ Deno.test("provider warnings: a rule that replaces a generated one", async () =>
   );
   await assertWarns("pinnace/destination-rule-rivals", [
     [secure + rule(pool, "client", "*.example"), 'narrow the host "*.example"'],
-    [`${secure}  exportTo: [., client]\n${rule(subsets)}`, 'write `exportTo: [".","client"]`'],
+    [
+      { "p.yaml": `${secure}  exportTo: [., client]\n`, "r.yaml": rule(subsets) },
+      'write `exportTo: [".","client"]`',
+    ],
     [secure + rule(`${subsets}, exportTo: [.]`), 'write `exportTo: ["*"]`'],
     [
       `${secure}  exportTo: []\n${rule(`${subsets}, exportTo: [.]`)}`,
       "remove this rule's `exportTo`",
     ],
-    [split + rule(pool), 'write `exportTo: ["*"]`'],
-    [failover + rule(pool), "remove the service's `failover`"],
+    [{ "p.yaml": split, "r.yaml": rule(pool) }, 'write `exportTo: ["*"]`'],
+    [failover + rule(pool), "into the service's `trafficPolicy`"],
   ]);
   await assertSilent([
     secure + rule(`${subsets}, exportTo: ["*"]`),

@@ -400,3 +400,21 @@ Deno.test("stages: services that an edit joins get no requests for each other's 
     assertEquals(served, joined);
   }
 });
+
+Deno.test("stages: rules stay merged with a generated one that outlasts its split", () => {
+  const own = (spec: object): StagedObject[] =>
+    ["first", "second"].map((name) => object("DestinationRule", name, { host: HOST, ...spec }));
+  const exported = { exportTo: ["*"] };
+  const generated = object("DestinationRule", "orders", {
+    host: HOST,
+    subsets: [{ name: "blue", labels: { version: "blue" } }],
+    ...exported,
+  });
+  const others = objectsOf(BLUE).filter(({ kind }) => kind !== "DestinationRule");
+  const wanted = [...objectsOf({ endpoints: BLUE.endpoints }), ...own({})];
+  const { history } = new Destination([...others, generated, ...own(exported)]).edit(wanted).wait();
+  const exports = history.slice(1).map(({ objects }) =>
+    specsOf(objects, "DestinationRule").map(({ exportTo = [] }) => exportTo.join()).join()
+  );
+  assertEquals([...new Set(exports)], ["*,*,*", ","]);
+});

@@ -120,6 +120,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustChainVerification: ACCEPT_UNTRUSTED
           alpnProtocols:
@@ -256,6 +258,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           tlsCertificates:
             - certificateChain:
                 filename: /etc/ours/tls.crt
@@ -310,6 +314,8 @@ CDS:
           typedConfig:
             '@type': UpstreamTlsContext
             commonTlsContext:
+              tlsParams:
+                tlsMaximumProtocolVersion: TLSv1_3
               validationContext:
                 trustedCa:
                   filename: /etc/ssl/certs/ca-certificates.crt
@@ -349,6 +355,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/ours/ca.pem
@@ -451,6 +459,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/ssl/certs/ca-certificates.crt
@@ -487,6 +497,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/ssl/certs/ca-certificates.crt

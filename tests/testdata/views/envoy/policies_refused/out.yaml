@@ -17,6 +17,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/ssl/certs/ca-certificates.crt
@@ -71,6 +73,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/ssl/certs/ca-certificates.crt

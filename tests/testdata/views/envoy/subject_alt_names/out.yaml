@@ -26,6 +26,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/mesh/ca.pem
@@ -55,6 +57,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/mesh/ca.pem
@@ -84,6 +88,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/mesh/ca.pem
@@ -118,6 +124,8 @@ CDS:
       typedConfig:
         '@type': UpstreamTlsContext
         commonTlsContext:
+          tlsParams:
+            tlsMaximumProtocolVersion: TLSv1_3
           validationContext:
             trustedCa:
               filename: /etc/mesh/ca.pem

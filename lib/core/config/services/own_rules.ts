@@ -1,4 +1,7 @@
-/** Joins the services of one file with the VirtualServices in it. See `core/convert/own_routes.ts`. */
+/**
+ * Joins the services of one file with the VirtualServices and DestinationRules in it. See
+ * `core/convert/own_routes.ts` and `own_policies.ts`.
+ */
 import type { ServiceFinding } from "../../../base/model/conversion.ts";
 import { generates } from "../../../base/model/traffic_keys.ts";
 import type { Resource } from "../../../base/model/resource.ts";
@@ -6,10 +9,15 @@ import type { Converter } from "../converter.ts";
 import type { WithPath } from "../problem.ts";
 import { LoadedService } from "./loaded_service.ts";
 import type { LoadedManifest } from "./manifests.ts";
+import { ownPolicies } from "./own_policies.ts";
 
 export interface FileItems {
   readonly services: readonly LoadedService[];
   readonly manifests: readonly WithPath<LoadedManifest>[];
+}
+
+export interface ServedItems extends FileItems {
+  readonly findings: readonly ServiceFinding[];
 }
 
 /** The last result for each item as written. Later steps skip items that keep their identity. */
@@ -17,10 +25,23 @@ const lastServices = new WeakMap<LoadedService, LoadedService>();
 const lastManifests = new WeakMap<LoadedManifest, LoadedManifest>();
 
 /** Returns the items as they are served. A manifest's record stays as it was written. */
-export function withOwnRoutes(
-  { services, manifests }: FileItems,
-  converter: Converter,
-): FileItems & { readonly findings: readonly ServiceFinding[] } {
+export function withOwnRules(items: FileItems, converter: Converter): ServedItems {
+  return withOwnRoutes(withOwnPolicies(items), converter);
+}
+
+function withOwnPolicies({ services, manifests }: FileItems): FileItems {
+  const served = ownPolicies(manifests.map(({ value }) => value), services);
+  if (served.size === 0) return { services, manifests };
+  return {
+    services,
+    manifests: manifests.map(({ path, value }) => ({
+      path,
+      value: withResource(value, served.get(value) ?? value.resource),
+    })),
+  };
+}
+
+function withOwnRoutes({ services, manifests }: FileItems, converter: Converter): ServedItems {
   const routes = manifests.map(({ value }) => value).filter(({ kind }) =>
     kind === "VirtualService"
   );
