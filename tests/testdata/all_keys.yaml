@@ -39,6 +39,7 @@ services:
     split: { blue: 100 }         # traffic weights; a name not in subsets selects by the label version
     failover: [eu/fra, eu]       # localities in order of preference; default: no preference
     minHealthy: 0                # share that drain and health checks leave in service, e.g. 50%
+    # trafficPolicy: { connectionPool: { tcp: { connectTimeout: 1s } } } # as in a DestinationRule
     healthCheck:                 # withdraws failing endpoints; default: defaults.healthCheck; false: none
       http: /healthz             # or tcp: true, or grpc: true for the whole server, or grpc: SERVICE
       # host: orders.example.com # the Host header; default: the first host
