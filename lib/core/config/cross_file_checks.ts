@@ -117,6 +117,8 @@ const suspects = new WeakMap<LoadedService, boolean>();
 /** Whether a port is at odds with the service's own `tls`, or that may cover other services. */
 function isTlsSuspect(loaded: LoadedService): boolean {
   return suspects.getOrInsertComputed(loaded, ({ service }) => {
+    // Its `trafficPolicy` may encrypt on any port.
+    if (service.trafficPolicy !== undefined && service.tls === undefined) return true;
     const hasTls = isOriginated(service.tls);
     if (hasTls && service.hosts.some((host) => host.startsWith("*"))) return true;
     return service.ports.some((port) => {
