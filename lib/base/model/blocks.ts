@@ -49,12 +49,18 @@ export interface BlockCause {
 export interface BlockedObject extends ObjectName, BlockCause {
   /** Whether the destination still has endpoints of this service that its source has withdrawn. */
   readonly staleEndpoints?: boolean | undefined;
-  /** In a list of tolerated objects, set for one that is served with something left out. */
+  /** In a list of tolerated objects, set for an {@link AlteredObject}. */
   readonly isAltered?: boolean;
 }
 
-/** An object that is served with something left out. It counts as delivered. */
-export interface AlteredObject extends ObjectName, Pick<BlockCause, "reason" | "remedy"> {}
+/** An object that is served, but may not work in full. It counts as delivered. */
+export interface AlteredObject extends ObjectName, Pick<BlockCause, "reason" | "remedy"> {
+  /** Set if someone else's rule can cancel one of its keys. Otherwise something is left out. */
+  readonly hasRival?: true;
+}
+
+/** The rule of the findings about an object with {@link AlteredObject.hasRival}. */
+export const CANCELLED_KEY_RULE = "kubernetes/cancelled-key";
 
 /** The altered objects of one source that are reported. */
 export const MAX_ALTERED = 50;
@@ -187,7 +193,9 @@ export class Blocks {
   /** Returns this list with other altered objects, or itself if they are equal. */
   withAltered(objects: readonly AlteredObject[]): Blocks {
     const altered = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_ALTERED)
-      .map(({ kind, name, reason, remedy }) => ({ kind, name, reason, remedy }));
+      .map(({ kind, name, reason, remedy, hasRival }) => (
+        { kind, name, reason, remedy, ...(hasRival && { hasRival }) }
+      ));
     const isSame = JSON.stringify(altered) === JSON.stringify(this.altered);
     return isSame ? this : new Blocks(this.listed, this.omitted, altered);
   }

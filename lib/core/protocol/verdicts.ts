@@ -87,8 +87,14 @@ function readBlock(block: Block): Block {
   };
 }
 
-function readAltered({ kind, name, reason, remedy }: AlteredObject): AlteredObject {
-  return { kind: text(kind), name: text(name), reason: text(reason), remedy: text(remedy) };
+function readAltered({ kind, name, reason, remedy, hasRival }: AlteredObject): AlteredObject {
+  return {
+    kind: text(kind),
+    name: text(name),
+    reason: text(reason),
+    remedy: text(remedy),
+    ...(hasRival === true && { hasRival }),
+  };
 }
 
 function text(value: unknown): string {

@@ -5,14 +5,15 @@
 import { forEachConcurrently } from "../../base/util/semaphore.ts";
 import { plural } from "../../base/util/text.ts";
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
-import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
+import { type DryRun, listRefusals, MAX_REFUSALS } from "../../base/model/dry_run.ts";
 import { heldCause } from "../../core/safety/guard.ts";
 import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import type { GrantsOf } from "./judge/confinement.ts";
 import { DeletionGuard, describeClusterHold } from "./guard/deletion_guard.ts";
 import { blockCauseOf } from "./findings.ts";
-import { isGone } from "./live/objects.ts";
+import { findCancelledKeys } from "./keys/cancelled_keys.ts";
+import { isGone, ownerLabel } from "./live/objects.ts";
 import type { ClusterPlan } from "./plan/plan.ts";
 import { type DesiredState, Planner, type PlannerOptions } from "./plan/planner.ts";
 import { OwnerScopes } from "./live/scopes.ts";
@@ -60,6 +61,15 @@ export async function dryRunInCluster(
     describeHold: (hold) => heldCause({ id: hold.id, message: describeClusterHold(hold) }),
   });
 
+  const cancelled = findCancelledKeys({
+    desired: state.collections,
+    label: ownerLabel(owner),
+    objects: cluster.objects,
+    clusterDomain: planner.clusterDomain,
+    refused: plan.refused,
+  }).slice(0, MAX_REFUSALS)
+    .map(({ subject, message, hint }) => ({ name: subject!, reason: message, remedy: hint! }));
+
   // 3. Test the writes.
   const writes = steps.ready().filter(({ resource, endpoints }) => resource && !endpoints);
   const { rejected, untested } = await testWrites(options, writes, signal);
@@ -67,6 +77,7 @@ export async function dryRunInCluster(
     ...listRefusals([...steps.outcome().blocked, ...rejected]),
     held: isComplete ? heldLoss(options, plan) : undefined,
     pending: new Set(writes.map(subjectOf).map(keyOf)).size,
+    ...(cancelled.length > 0 && { cancelled }),
     untested: untested === 0
       ? undefined
       : `the API server has not judged ${untested} of ${plural(writes.length, "write")}`,

@@ -7,7 +7,12 @@ import type { ScopeFailure } from "./live/cluster.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./live/objects.ts";
 import { SELECTOR_KEY } from "./live/spec_summary.ts";
 import { DEFINITION_ID_PREFIX } from "../../sources/hosts/definition.ts";
-import { type BlockCause, type BlockCode, keyOf } from "../../base/model/blocks.ts";
+import {
+  type BlockCause,
+  type BlockCode,
+  CANCELLED_KEY_RULE,
+  keyOf,
+} from "../../base/model/blocks.ts";
 
 export const RULES = {
   nameConflict: { id: "kubernetes/name-conflict", severity: "error" },
@@ -28,6 +33,7 @@ export const RULES = {
   tunnelPort: { id: "kubernetes/tunnel-port", severity: "error" },
   tunnelMesh: { id: "kubernetes/tunnel-mesh", severity: "error" },
   tunnelMeshLimit: { id: "kubernetes/tunnel-mesh-limit", severity: "warning" },
+  cancelledKey: { id: CANCELLED_KEY_RULE, severity: "warning" },
   mutated: { id: "kubernetes/mutated", severity: "warning" },
 } as const satisfies Record<string, RuleInfo>;
 
@@ -252,13 +258,13 @@ function explainScope({ kind, namespace }: Scope, failure: ScopeFailure): [strin
   return [failure.message, `grant list, watch, create, patch and delete on ${resource} there`];
 }
 
-function whose(object: LiveObject): string {
+export function whose(object: LiveObject): string {
   const owner = ownerNameOf(object);
   return owner === undefined ? "that Pinnace does not manage" : `that belongs to ${owner}`;
 }
 
 /** Returns the arguments that select an object in kubectl. */
-function kubectlName(object: Named): string {
+export function kubectlName(object: Named): string {
   const [namespace, name] = object.name.split("/");
   return `-n ${namespace} ${resourceNameOf(object.kind)} ${name}`;
 }

@@ -26,6 +26,8 @@ import { StagedWork } from "./stages/staged_work.ts";
 import { type GuardInput, RouteGuard } from "./order/route_guard.ts";
 import { withStaleMarks } from "./order/stale_endpoints.ts";
 import { findBrokenForeignRoutes } from "./order/foreign_routes.ts";
+import { asAltered } from "./keys/findings.ts";
+import { RivalWatch } from "./keys/rival_watch.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
 
@@ -73,6 +75,7 @@ export class Reconciler<State extends DesiredState> {
   readonly #delays: RecoveryDelays;
   readonly #stages: StagedWork;
   readonly #routes: RouteGuard;
+  readonly #rivals: RivalWatch;
   readonly #unions = new PolicyUnions();
   #state: State | undefined;
   #dependsOn: OwnerPlan["dependsOn"] | undefined;
@@ -90,6 +93,7 @@ export class Reconciler<State extends DesiredState> {
     this.#delays = new RecoveryDelays(options.cluster.objects, ownerLabel(options.owner));
     this.#stages = new StagedWork(options.cluster, this.#runner, () => this.#pause);
     this.#routes = new RouteGuard(options.cluster, this.#runner, () => this.wake());
+    this.#rivals = new RivalWatch(options.cluster, options.owner, () => this.wake());
   }
 
   set(state: State): void {
@@ -105,6 +109,7 @@ export class Reconciler<State extends DesiredState> {
   async run(signal: AbortSignal): Promise<never> {
     const { cluster } = this.#options;
     using _routes = this.#routes;
+    using _rivals = this.#rivals;
     using _ = { [Symbol.dispose]: () => cluster.readers.delete(this.#onChange) };
     signal.addEventListener("abort", () => this.wake(), { once: true });
     while (true) {
@@ -187,8 +192,14 @@ export class Reconciler<State extends DesiredState> {
           clusterDomain: this.#planner.clusterDomain,
           isWatched: (scope) => cluster.isWatched(scope),
         });
-        const problems = [...outcome.problems, ...broken];
-        onOutcome(state, { ...outcome, blocked, problems }, planned.tolerated);
+        const cancelled = this.#rivals.check(
+          state.collections,
+          planned.plan,
+          this.#planner.clusterDomain,
+        );
+        const problems = [...outcome.problems, ...broken, ...cancelled];
+        const tolerated = [...planned.tolerated, ...cancelled.map(asAltered)];
+        onOutcome(state, { ...outcome, blocked, problems }, tolerated);
         // Broken routes and stale endpoints depend on other owners' objects, which wake no plan.
         needsRecheck ||= broken.length > 0 || blocked.some(({ staleEndpoints }) => staleEndpoints);
       }

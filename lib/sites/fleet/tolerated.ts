@@ -10,7 +10,8 @@ const MAX_NAMED = 10;
 
 /** Returns the warnings in a fixed order, so that an idle replica writes nothing. */
 export function toleratedProblems(objects: readonly Omit<BlockedObject, "code">[]): SiteProblem[] {
-  const named = objects.toSorted((a, b) => orderOf(a) < orderOf(b) ? -1 : 1).slice(0, MAX_NAMED);
+  const sorted = objects.toSorted((a, b) => orderOf(a) < orderOf(b) ? -1 : 1);
+  const named = sorted.slice(0, MAX_NAMED);
   const problems = named.map((object): SiteProblem => ({
     kind: "alert",
     severity: "warning",
@@ -18,9 +19,13 @@ export function toleratedProblems(objects: readonly Omit<BlockedObject, "code">[
     message: object.isAltered ? object.reason : `stays served, but needs a grant: ${object.reason}`,
     remedy: object.remedy,
   }));
-  const others = objects.length - named.length;
-  if (others > 0) {
-    const message = `a grant is also missing for ${plural(others, "other served object")}`;
+  const others = sorted.slice(MAX_NAMED);
+  if (others.length > 0) {
+    const message = others.some(({ isAltered }) => isAltered)
+      ? `${
+        plural(others.length, "more warning")
+      } about served objects, which the receiver's status lists`
+      : `a grant is also missing for ${plural(others.length, "other served object")}`;
     problems.push({ kind: "alert", severity: "warning", message });
   }
   return readTolerated({ problems });

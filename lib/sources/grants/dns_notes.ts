@@ -4,7 +4,11 @@
  * source and the operator what was left out.
  */
 import { listFirst, plural, truncate } from "../../base/util/text.ts";
-import type { AlteredObject, BlockedObject } from "../../base/model/blocks.ts";
+import {
+  type AlteredObject,
+  type BlockedObject,
+  CANCELLED_KEY_RULE,
+} from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Grouping, PLACEMENT_FIELD } from "./dns_groups.ts";
@@ -61,11 +65,12 @@ export function describeWaitingPriorities(name: string): BlockedObject {
 
 /** `place` names the source or the destination. */
 export function leftOutFinding(
-  { name, reason, remedy }: AlteredObject,
+  { name, reason, remedy, hasRival }: AlteredObject,
   place?: string,
 ): Finding {
   const message = place === undefined ? reason : `${reason} (${place})`;
-  return { severity: "warning", rule: LEFT_OUT_RULE, subject: name, message, hint: remedy };
+  const rule = hasRival ? CANCELLED_KEY_RULE : LEFT_OUT_RULE;
+  return { severity: "warning", rule, subject: name, message, hint: remedy };
 }
 
 /** Names no address, because that of a tunnelled endpoint would mean nothing to its site. */

@@ -37,6 +37,7 @@ export function deliverySteps(
     ...sources.findings()
       .filter(({ rule, subject }) => rule === "view/port-taken" && subject === key)
       .map(({ message }) => warning("delivery", `at Envoys, ${message}`, status)),
+    ...sources.consumers().flatMap((consumer) => rivalSteps(key, consumer)),
   ];
   if (steps.some(({ status }) => status === "failed")) return steps;
   const takers = new Set(sources.consumers().filter((one) => isGiven(one, key)).map(nameOf));
@@ -148,6 +149,13 @@ function tlsFailure(key: string, consumer: Consumer): CheckStep | undefined {
   if (lost === undefined) return undefined;
   const { reason, remedy } = lost.block;
   return failed("delivery", `${describeUnencrypted(lost, consumer)}: ${reason}`, remedy);
+}
+
+/** A site cannot read the cluster, but a replica tells it of the rules that can cancel a key. */
+function rivalSteps(key: string, consumer: Consumer): CheckStep[] {
+  return (consumer.blocks?.altered ?? [])
+    .filter(({ name, hasRival }) => hasRival && name === key)
+    .map(({ reason, remedy }) => warning("delivery", `at ${nameOf(consumer)}, ${reason}`, remedy));
 }
 
 export function isGiven({ desired }: Consumer, key: string): boolean {

@@ -9,13 +9,17 @@ import {
 } from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ApiClient } from "../../../kubernetes/api/client.ts";
-import { meshAdvice } from "../../../kubernetes/sink/mesh/advice.ts";
-import type { MeshObstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
+import { ApiResources } from "../../../kubernetes/api/resources.ts";
+import { readMesh } from "../../../kubernetes/sink/mesh/advice.ts";
+import { availabilitySteps } from "../../../kubernetes/sink/mesh/availability.ts";
+import { findObstacles, type MeshObstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
+import { waypointSteps } from "../../../kubernetes/sink/mesh/waypoints.ts";
 import type { Delivered } from "./destination.ts";
+import { readKeys } from "./key_steps.ts";
 
 /** `timeout` is in milliseconds. */
 export async function meshSteps(
-  client: Pick<ApiClient, "call">,
+  client: ApiClient,
   delivered: Delivered,
   timeout: number,
 ): Promise<CheckStep[]> {
@@ -35,8 +39,17 @@ export async function meshSteps(
     hasTunnels: endpoints.some(({ tunnel }) => tunnel !== undefined),
     isAlsoServed: readers?.hasIstiod ?? false,
   };
+  const signal = AbortSignal.timeout(Math.ceil(timeout));
+  const [{ mesh, unread }, keys] = await Promise.all([
+    readMesh(client, use, signal),
+    readKeys(new ApiResources(client), service, signal),
+  ]);
   const steps = [
-    ...await meshAdvice(client, use, timeout, stepOf),
+    ...availabilitySteps(mesh),
+    ...keys.steps,
+    ...waypointSteps(mesh, keys.entries),
+    ...findObstacles(mesh, use).map(stepOf),
+    ...unread,
     ...audienceSteps(exportTo, namespace),
   ];
   return steps.length > 0 ? steps : [ok("mesh", "no obstacle was found in its settings")];

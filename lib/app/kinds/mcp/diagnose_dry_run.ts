@@ -27,6 +27,8 @@ const dryRunSchema: z.ZodType<DryRun> = z.object({
   pending: z.int(),
   untested: text.optional(),
   loopback: z.array(z.object({ name: text, address: text })).max(MAX_REFUSALS).optional(),
+  cancelled: z.array(z.object({ name: text, reason: text, remedy: text })).max(MAX_REFUSALS)
+    .optional(),
 });
 
 /** Whether the sink also gets objects that only a running instance has. */

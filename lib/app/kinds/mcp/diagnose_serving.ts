@@ -10,6 +10,7 @@ import {
 } from "../../../base/model/loopback_endpoint.ts";
 import type { McpSinkSettings } from "../../../base/model/settings.ts";
 import {
+  cancelledKeySteps,
   dryRunSteps,
   loopbackStep,
   SERVING,
@@ -59,6 +60,7 @@ export async function withServingSteps(
   const steps = await withVerdicts(earlier, dryRun, report, config, endpoint.context);
   const loopback = typeof dryRun === "string" ? undefined : dryRun.loopback;
   if (loopback !== undefined) steps.push(loopbackStep(loopback, LOOPBACK_REMEDY));
+  if (typeof dryRun !== "string") steps.push(...cancelledKeySteps(dryRun));
   // The receiver cannot know why an endpoint is not tunnelled.
   const remedy = LOOPBACK_REMEDIES[causeAt(config)];
   return steps.map((one) => one.remedy === LOOPBACK_REMEDY ? { ...one, remedy } : one);

@@ -39,6 +39,11 @@ export function dryRunSteps(
   return untested === undefined ? steps : [...steps, unverified(SERVING, untested, START_AND_WAIT)];
 }
 
+/** Warns of each rule of someone else that can cancel a key. */
+export function cancelledKeySteps({ cancelled = [] }: DryRun): CheckStep[] {
+  return cancelled.map(({ name, reason, remedy }) => warning("mesh", `${name}: ${reason}`, remedy));
+}
+
 /** Warns of the loopback endpoints that reach other machines without a tunnel. */
 export function loopbackStep(objects: readonly LoopbackEndpoint[], remedy: string): CheckStep {
   const listed = listFirst(objects.map(({ name, address }) => `${name} (${address})`), MAX_STEPS);

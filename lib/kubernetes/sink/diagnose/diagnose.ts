@@ -3,6 +3,7 @@
  * mesh's settings. Nothing in the cluster changes, because writes are sent only as dry runs.
  */
 import { readToken } from "../../../base/util/token_file.ts";
+import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import { within } from "../../../core/plugin/diagnosis/network.ts";
 import {
@@ -18,10 +19,13 @@ import { proxyOf } from "../../api/route.ts";
 import { asKubeconfigError, type ClusterAccess, readAccess } from "../../api/kubeconfig.ts";
 import { checkCertificates, requireUsablePair } from "../../api/certificates.ts";
 import { type ApiCall, connectionSteps } from "./connection.ts";
-import { meshAdvice } from "../mesh/advice.ts";
+import { ApiResources } from "../../api/resources.ts";
+import { MESH_TIMEOUT, obstacleWarnings, readMesh } from "../mesh/advice.ts";
+import { waypointSteps } from "../mesh/waypoints.ts";
 import { meshUseOf } from "./mesh_use.ts";
 import { permissionSteps } from "./permissions.ts";
 import { withServingSteps } from "./serving.ts";
+import { readWaypointUse } from "./waypoint_use.ts";
 
 /** Implements `Sink.diagnose`. */
 export async function diagnose(
@@ -42,13 +46,28 @@ export async function diagnose(
   if (!hasFailure(steps)) {
     steps.push(...await permissionSteps(config, client.access.namespace, call, context));
     if (hasFailure(steps)) return steps;
-    const advice = await meshAdvice(client, meshUseOf(config, context), context.timeout);
+    const advice = await adviceOnMesh(client, config, context);
     const judged = await withServingSteps(steps, config, client, context);
     return [...judged, ...advice.map((step): CheckStep => ({ ...step, isAdvice: true }))];
   }
   const mayBeCertificate = ["tls", "authentication"].includes(steps.at(-1)!.step);
   const fault = mayBeCertificate ? await certificateFault(client.access) : undefined;
   return fault === undefined ? steps : [fault];
+}
+
+async function adviceOnMesh(
+  client: ApiClient,
+  config: KubernetesSinkSettings,
+  context: DiagnosisContext,
+): Promise<CheckStep[]> {
+  const use = meshUseOf(config, context);
+  const { collections } = context.view(sinkFacts(config.name));
+  const signal = AbortSignal.timeout(Math.ceil(context.timeout ?? MESH_TIMEOUT));
+  const [entries, { mesh, unread }] = await Promise.all([
+    readWaypointUse(new ApiResources(client), collections, signal),
+    readMesh(client, use, signal),
+  ]);
+  return [...waypointSteps(mesh, entries), ...obstacleWarnings(mesh, use), ...unread];
 }
 
 /** Finds a fault such as an expired client certificate, which the server reports only as a 401. */

@@ -3,6 +3,7 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import type { KubernetesSinkSettings } from "../../../base/model/settings.ts";
 import {
+  cancelledKeySteps,
   dryRunSteps,
   SERVING,
   START_AND_WAIT,
@@ -40,7 +41,8 @@ export async function withServingSteps(
       return await dryRunInCluster({ ...options, cluster }, { collections }, cluster.signal);
     });
     const steps = dryRunSteps(result, "the cluster");
-    return steps.length === 0 ? withPassedDryRun(earlier) : [...earlier, ...steps];
+    const judged = steps.length === 0 ? withPassedDryRun(earlier) : [...earlier, ...steps];
+    return [...judged, ...cancelledKeySteps(result)];
   } catch (error) {
     const detail = `the dry run has failed: ${errorMessage(error)}`;
     return [...earlier, unverified(SERVING, detail, START_AND_WAIT)];

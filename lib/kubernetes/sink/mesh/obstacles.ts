@@ -3,7 +3,7 @@ import { matchesPattern } from "../../../base/util/pattern.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
-import { type Mesh, type MeshRule, type Revision, selects } from "./settings.ts";
+import { isFalse, isTrue, type Mesh, type MeshRule, type Revision, selects } from "./settings.ts";
 
 /** A host that Pinnace writes, or a pattern for those that a source may send. */
 export interface PlannedHost {
@@ -33,10 +33,6 @@ export interface MeshObstacle {
 }
 
 const MAX_LISTED = 3;
-
-/** The spellings of Go's `strconv.ParseBool`. */
-const TRUE = /^(?:1|t|true)$/i;
-const FALSE = /^(?:0|f|false)$/i;
 
 const DEFAULT_EXPORTS = [
   ["ServiceEntry", "defaultServiceExportTo"],
@@ -131,13 +127,11 @@ function* checkDnsCapture(
   { revisions }: Mesh,
   { hosts }: MeshUse,
 ): Iterable<MeshObstacle> {
-  const lacking = revisions.filter((one) =>
-    !TRUE.test(one.proxyMetadata.ISTIO_META_DNS_CAPTURE ?? "")
-  );
+  const lacking = revisions.filter((one) => !isTrue(one.proxyMetadata.ISTIO_META_DNS_CAPTURE));
   if (lacking.length === 0 || hosts.length === 0) return;
   yield {
     detail: `DNS capture is off in ${listed(lacking.map(({ name }) => name))}, so sidecars ` +
-      `resolve ${hostsOf(hosts)} only if the cluster's DNS does`,
+      `resolve ${hostsOf(hosts)} only if the cluster's DNS does; this concerns only sidecars`,
     remedy: 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata and ' +
       "restart the clients, unless they have that setting or use ambient mode",
   };
@@ -149,11 +143,11 @@ function* checkAllocation(
 ): Iterable<MeshObstacle> {
   const affected = hosts.filter(({ hasAddress }) => !hasAddress);
   const hasOlderMethod = revisions.some(({ proxyMetadata }) =>
-    TRUE.test(proxyMetadata.ISTIO_META_DNS_AUTO_ALLOCATE ?? "")
+    isTrue(proxyMetadata.ISTIO_META_DNS_AUTO_ALLOCATE)
   );
   if (affected.length === 0 || hasOlderMethod) return;
-  for (const [name, { PILOT_ENABLE_IP_AUTOALLOCATE = "" }] of environments) {
-    if (!FALSE.test(PILOT_ENABLE_IP_AUTOALLOCATE)) continue;
+  for (const [name, { PILOT_ENABLE_IP_AUTOALLOCATE }] of environments) {
+    if (!isFalse(PILOT_ENABLE_IP_AUTOALLOCATE)) continue;
     yield {
       detail: `IP allocation is off in ${name}, so the mesh does not resolve ` +
         `${hostsOf(affected)} without \`addresses\``,
@@ -174,7 +168,7 @@ function* checkExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<MeshObs
   }
 }
 
-/** Ambient mode ignores `exportTo`, so even `~` may spare the caller. */
+/** ztunnel ignores `exportTo`, so even `~` may spare the caller. */
 function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<MeshObstacle> {
   for (const [kind, key] of DEFAULT_EXPORTS) {
     const following = hosts.filter(({ kindsWithoutExport }) => kindsWithoutExport?.includes(kind));

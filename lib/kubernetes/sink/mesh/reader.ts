@@ -33,7 +33,8 @@ const variable = z.object({ name: z.string(), value: z.string().default("") });
 const podSpec = z.object({ containers: z.array(z.object({ env: z.array(variable).default([]) })) });
 const deployment = z.object({
   metadata,
-  spec: z.object({ template: z.object({ spec: podSpec }) }),
+  spec: z.object({ replicas: z.int().default(1), template: z.object({ spec: podSpec }) }),
+  status: z.object({ availableReplicas: z.int().default(0) }).prefault({}),
 });
 
 type ConfigMap = z.output<typeof configMap>;
@@ -52,7 +53,7 @@ export class MeshReader {
     const maps = await this.#configMaps();
     const homes = new Set(maps.map(({ metadata }) => metadata.namespace));
     if (homes.size === 0) homes.add(ISTIO_NAMESPACE);
-    const environments = await this.#environments(homes);
+    const { environments, istiodPods } = await this.#deployments(homes);
     const shared = await this.#sharedMaps(maps, environments);
     const revisions = this.#revisions([...maps, ...shared], environments);
     const roots = new Set(revisions.flatMap(({ config }) => config.rootNamespace || []));
@@ -69,7 +70,7 @@ export class MeshReader {
         rules.push({ ...one.metadata, ...one.spec });
       }
     });
-    return { revisions, rootNamespaces, environments, namespaceLabels, rules };
+    return { revisions, rootNamespaces, environments, istiodPods, namespaceLabels, rules };
   }
 
   /** Prefers Istio's usual namespace, where an account may have only `get`. */
@@ -91,18 +92,24 @@ export class MeshReader {
     return [];
   }
 
-  async #environments(namespaces: Iterable<string>): Promise<Mesh["environments"]> {
+  async #deployments(
+    namespaces: Iterable<string>,
+  ): Promise<Pick<Mesh, "environments" | "istiodPods">> {
     const environments = new Map<string, StringMap>();
+    const istiodPods = new Map<string, { wanted: number; available: number }>();
     for (const namespace of namespaces) {
       const path = `/apis/apps/v1/namespaces/${namespace}/deployments`;
-      for (const { metadata, spec } of await this.#list("istiod's Deployment", path, deployment)) {
+      const deployments = await this.#list("istiod's Deployment", path, deployment);
+      for (const { metadata, spec, status } of deployments) {
         if (!metadata.name.startsWith("istiod")) continue;
         const variables = spec.template.spec.containers.flatMap(({ env }) => env)
           .map(({ name, value }) => [name, value]);
-        environments.set(`${namespace}/${metadata.name}`, Object.fromEntries(variables));
+        const name = `${namespace}/${metadata.name}`;
+        environments.set(name, Object.fromEntries(variables));
+        istiodPods.set(name, { wanted: spec.replicas, available: status.availableReplicas });
       }
     }
-    return environments;
+    return { environments, istiodPods };
   }
 
   /** Returns the ConfigMaps that SHARED_MESH_CONFIG names and `known` lacks. They need no label. */

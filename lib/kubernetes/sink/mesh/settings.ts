@@ -68,8 +68,19 @@ export interface Mesh {
   readonly rootNamespaces: readonly string[];
   /** The variables of each Deployment of istiod, by its `namespace/name`. */
   readonly environments: ReadonlyMap<string, StringMap>;
+  /** The pods of those Deployments, by the same keys. */
+  readonly istiodPods: ReadonlyMap<string, { readonly wanted: number; readonly available: number }>;
   readonly namespaceLabels: ReadonlyMap<string, StringMap>;
   readonly rules: readonly MeshRule[];
+}
+
+/** This and {@link isFalse} take the spellings of Go's `strconv.ParseBool`. */
+export function isTrue(variable: string = ""): boolean {
+  return /^(?:1|t|true)$/i.test(variable);
+}
+
+export function isFalse(variable: string = ""): boolean {
+  return /^(?:0|f|false)$/i.test(variable);
 }
 
 /** https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors */

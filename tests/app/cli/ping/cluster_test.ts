@@ -81,6 +81,48 @@ Deno.test("ping: fails if a route in the cluster leads to a subset without endpo
   );
 });
 
+Deno.test("ping: warns of a rule that cancels a key, and of a missing waypoint", async () => {
+  await using cluster = await startCluster();
+  const add = (
+    plural: string,
+    namespace: string,
+    name: string,
+    rest: object,
+    labels = {},
+  ): void => {
+    const metadata = { namespace, name, labels, uid: name, resourceVersion: "1" };
+    cluster.objects.push({ plural, metadata, spec: {}, ...rest });
+  };
+  const warnings = async (): Promise<string> => {
+    const report = await ping("direct", ...cluster.flags);
+    assertEquals(failureOf(report), "none");
+    return report.steps.filter(({ step, status }) => step === "mesh" && status === "warning")
+      .map(({ detail }) => detail).join("\n");
+  };
+  const host = "direct.shop.svc.cluster.local";
+  const spec = { host, trafficPolicy: { tls: { mode: "SIMPLE" } } };
+  add("destinationrules", "shop", "direct", { spec }, { "pinnace/owner": "box" });
+  assertEquals(await warnings(), "");
+
+  add("destinationrules", "shop", "limits", { spec: { host: "direct", trafficPolicy: {} } });
+  assertMatch(await warnings(), /^requests may not be encrypted: .* shop\/limits [^\n]*$/);
+  cluster.objects.pop();
+
+  const containers = [{ env: [{ name: "PILOT_ENABLE_AMBIENT", value: "true" }] }];
+  add("deployments", "istio-system", "istiod", { spec: { template: { spec: { containers } } } });
+  assertMatch(
+    await warnings(),
+    /^istiod's .* no available pod.*\nshop\/direct: there is no waypoint/,
+  );
+
+  const message = "Successfully attached to waypoint shop/waypoint";
+  const conditions = [{ type: "istio.io/WaypointBound", status: "True", message }];
+  const statusOf = { direct: { conditions }, istiod: { availableReplicas: 1 } };
+  cluster.objects = cluster.objects
+    .map((one) => ({ ...one, status: statusOf[one.metadata.name as keyof typeof statusOf] }));
+  assertEquals(await warnings(), "");
+});
+
 Deno.test("ping: suspects the receiver only if no Lease shows a replica", async () => {
   await using cluster = await startCluster();
   const last = async () => (await ping("away", ...cluster.flags)).steps.at(-1)!;

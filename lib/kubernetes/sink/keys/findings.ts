@@ -1,0 +1,112 @@
+/** The warnings about other people's rules. A fleet shows 400 characters of a message or remedy. */
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { AlteredObject, BlockedObject } from "../../../base/model/blocks.ts";
+import type { TrafficKey } from "../../../base/model/traffic_keys.ts";
+import { kubectlName, problem, RULES, type SinkProblem, whose } from "../findings.ts";
+import { type LiveObject, ownerNameOf } from "../live/objects.ts";
+import type { RuleOutline } from "../live/rule_outline.ts";
+import type { Loss } from "./rule_keys.ts";
+
+/** One of a service's rules, and someone else's rule that covers the same host. */
+export interface Contest {
+  /** The `namespace/name` of the service's entry. */
+  readonly service: string;
+  readonly host: string;
+  /** The `namespace/name` of the service's rule. */
+  readonly rule: string;
+  /** Whether that rule has a name that the service's keys generate. */
+  readonly isGenerated: boolean;
+  readonly own: RuleOutline;
+  readonly other: LiveObject;
+  readonly theirs: RuleOutline;
+}
+
+/** `isMergeEnough` says whether the loss would end if Istio merged the two rules. */
+export function rivalRule(contest: Contest, loss: Loss, isMergeEnough: boolean): SinkProblem {
+  const remedy = isMergeEnough ? mergeRemedy(contest) : removalRemedy(contest);
+  return warn(contest, describeLoss(contest, loss), remedy);
+}
+
+export function rivalRoutes(contest: Contest, loss: Loss): SinkProblem {
+  const remedy = "if you need its routes, copy it under another name into the service's file, " +
+    `where the keys apply to it; then ${removal(contest.other)}`;
+  return warn(contest, describeLoss(contest, loss), remedy);
+}
+
+export function hiddenWildcard(contest: Contest): SinkProblem {
+  const { other, host } = contest;
+  return warn(
+    contest,
+    `requests may not be encrypted: its rule for ${host} has no TLS, and hides the ` +
+      `DestinationRule ${other.name}, which encrypts for ${other.rule!.host}`,
+    "give the service a `tls` with the settings of that rule, or `tls: { mode: DISABLE }` if " +
+      "plaintext is intended",
+  );
+}
+
+/** Returns a warning as a tolerated object, which a replica reports to the site and the fleet. */
+export function asAltered(
+  { kind, subject, message, hint }: SinkProblem,
+): AlteredObject & BlockedObject {
+  return {
+    kind,
+    name: subject!,
+    code: "conflict",
+    reason: message,
+    remedy: hint!,
+    isAltered: true,
+    hasRival: true,
+  };
+}
+
+/** Lists keys as `a`, `b` and `c`. */
+export function formatKeys(keys: readonly TrafficKey[]): string {
+  const quoted = keys.map((key) => `\`${key}\``);
+  const last = quoted.pop()!;
+  return quoted.length === 0 ? last : `${quoted.join(", ")} and ${last}`;
+}
+
+function warn({ service }: Contest, message: string, remedy: string): SinkProblem {
+  return problem(RULES.cancelledKey, { kind: SERVICE_ENTRY, name: service }, message, remedy);
+}
+
+function describeLoss({ other, host, theirs }: Contest, { keys, isPlaintext }: Loss): string {
+  const others = keys.filter((key) => key !== "subsets" && !(key === "tls" && isPlaintext));
+  const effects = [
+    isPlaintext && "requests may not be encrypted",
+    keys.includes("subsets") && "requests that `split` or a route sends to a subset may fail or " +
+      "reach other endpoints",
+    others.length > 0 && `${formatKeys(others)} may not apply`,
+  ].filter(Boolean);
+  const callers = theirs.isSelective ? " in the pods that it selects" : "";
+  return `${effects.join(", and ")}: the ${other.kind} ${other.name} ${whose(other)} is also for ` +
+    `${host}, and Istio may prefer it${callers}`;
+}
+
+function mergeRemedy({ own: { exportTo }, other }: Contest): string {
+  const edit = exportTo.length === 0
+    ? "remove its `exportTo`"
+    : `give it \`exportTo: ${JSON.stringify(exportTo)}\``;
+  const owner = ownerNameOf(other);
+  const how = owner === undefined ? `kubectl edit ${kubectlName(other)}` : `edit it at ${owner}`;
+  return `${edit}, so that Istio merges the two rules: ${how}`;
+}
+
+function removalRemedy({ isGenerated, rule, other, theirs }: Contest): string {
+  const keys: TrafficKey[] = [];
+  if (theirs.trafficPolicy !== undefined) keys.push("trafficPolicy");
+  if (other.rule!.encrypts) keys.push("tls");
+  if (theirs.subsets.length > 0) keys.push("subsets");
+  if (keys.length === 0) return removal(other);
+  const place = isGenerated
+    ? `the service's ${formatKeys(keys)}`
+    : `the rule ${rule} in your files`;
+  return `move the settings that you need into ${place}; then ${removal(other)}`;
+}
+
+function removal(other: LiveObject): string {
+  const owner = ownerNameOf(other);
+  return owner === undefined
+    ? `delete it, also in Git if it comes from there: kubectl delete ${kubectlName(other)}`
+    : `remove it at ${owner}`;
+}

@@ -1,0 +1,39 @@
+/** Reads the wanted and the live rules, and their entries, in one form. Each is read once. */
+import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
+import { plaintextPorts } from "../../../base/model/origination.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { renderResource } from "../../../core/convert/render.ts";
+import type { LiveObject } from "../live/objects.ts";
+import { outlineRule, type RuleOutline } from "../live/rule_outline.ts";
+import { list, mappings } from "../live/spec_summary.ts";
+
+export interface EntryOutline {
+  readonly exportTo: readonly string[];
+  readonly ports: readonly number[];
+  /** The ports on which callers do not encrypt by themselves. */
+  readonly plainPorts: readonly number[];
+}
+
+/** Like {@link outlineOfEntry}, it throws for a resource whose summary has a `problem`. */
+export const outlineOfRule: (rule: Resource) => RuleOutline = cachedByIdentity((rule: Resource) =>
+  outlineRule(renderResource(rule).spec ?? {})
+);
+
+export const outlineOfLive: (rule: LiveObject) => RuleOutline = cachedByIdentity(
+  ({ outline, spec }: LiveObject) =>
+    outline === undefined ? outlineRule(JSON.parse(spec)) : JSON.parse(outline),
+);
+
+export const outlineOfEntry: (entry: Resource) => EntryOutline = cachedByIdentity(
+  (entry: Resource) => {
+    const { spec = {} } = renderResource(entry);
+    const ports = mappings(spec.ports).map(({ number, protocol = "" }) => (
+      { name: "", number: Number(number), protocol: String(protocol).toUpperCase() }
+    ));
+    return {
+      exportTo: list(spec.exportTo).map(String),
+      ports: ports.map(({ number }) => number),
+      plainPorts: plaintextPorts(ports).map(({ number }) => number),
+    };
+  },
+);
