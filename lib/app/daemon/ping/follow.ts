@@ -71,7 +71,12 @@ export async function followRequest(
   return pingReport({
     service: key,
     hosts: service.hosts,
-    steps: [...steps, ...mesh, ...healthSteps(key, delivered, endpoints), ...unserved],
+    steps: [
+      ...steps.filter((step) => !isRepeatedIn(mesh, step)),
+      ...mesh,
+      ...healthSteps(key, delivered, endpoints),
+      ...unserved,
+    ],
     endpoints,
     untested: [
       ...mesh.length > 0 ? [CALLER] : [],
@@ -79,6 +84,11 @@ export async function followRequest(
       ...served.some(({ tunnel }) => tunnel?.isInMesh) ? [CALLERS] : [],
     ],
   });
+}
+
+/** A site's problems may quote a warning that the step `mesh` has found in the cluster too. */
+function isRepeatedIn(mesh: readonly CheckStep[], { detail }: CheckStep): boolean {
+  return mesh.some((step) => detail.endsWith(step.detail));
 }
 
 /** Returns the key of the service, or the steps that explain why there is not exactly one. */
