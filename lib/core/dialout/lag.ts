@@ -68,8 +68,12 @@ export class LagTracker {
       (this.#collections.length === 0 || this.#collections.includes(collection))
     );
     if (missing.length === 0) return undefined;
-    return `it has not requested ${missing.map(({ kind }) => kind).join(", ")}; ` +
-      "if that is intended, list the collections that it accepts in sinks[].collections";
+    const kinds = missing.map(({ kind }) => kind);
+    const flags = kinds.map((kind) => `--kind ${kind}`).join(" ");
+    return `it has not requested ${kinds.join(", ")}; at a Pinnace receiver, add that to the ` +
+      `chart's \`kinds\` or \`receive.collections\`, then run \`pinnace grant SITE ${flags}\` or ` +
+      "extend `kinds` in `receive.from`; if it is intended, list the collections that it " +
+      "accepts in sinks[].collections";
   }
 
   #behind(reason: string, now: number): Lag {

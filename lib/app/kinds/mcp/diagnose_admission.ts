@@ -103,8 +103,9 @@ function permissionsStep(
     return failed(
       "permissions",
       `the receiver does not accept ${kinds.join(", ")}`,
-      `on the receiver, ${grantOrElse(source, "--kind", kinds)}` +
-        "extend `receive.collections` or `kinds` of this source's entry in `receive.from`; " +
+      "on the receiver, add that to the chart's `kinds` or `receive.collections` if they lack it; " +
+        `then ${grantOrElse(source, "--kind", kinds)}` +
+        "extend `kinds` of this source's entry in `receive.from`; " +
         "if it is intended, list the accepted ones in the sink's `collections`",
     );
   }
