@@ -7,6 +7,7 @@ import type { Settings } from "../../base/model/settings.ts";
 import type { LoadedManifest } from "../../core/config/services/manifests.ts";
 import { type Environment, processEnvironment } from "../../core/config/settings/expand.ts";
 import type { LoadResult } from "../../core/config/worker/messages.ts";
+import type { Caller } from "../../base/model/caller.ts";
 import { type Finding, formatFinding, type Position } from "../../base/model/finding.ts";
 import { istioConverter } from "../daemon/config/converter.ts";
 import { inputName, isPipe } from "./input/paths.ts";
@@ -40,17 +41,18 @@ export interface ReadConfig {
 /** One path or several, to read together. `-` is standard input. */
 export type ConfigPaths = string | readonly string[];
 
-/** Reads, validates and converts a configuration. */
+/** Reads, validates and converts a configuration. It also warns of what `callers` would suffer. */
 export function readConfig(
   config: ConfigPaths,
   environment: Environment = processEnvironment,
+  callers: readonly Caller[] = [],
 ): ReadConfig {
   registerKinds();
   const inputs = new Map([config].flat().map((path) => [resolve(inputName(path)), path]));
   const piped = new Map(
     [...inputs].filter(([, path]) => isPipe(path)).map(([key, path]) => [key, readPipe(path)]),
   );
-  const options = { converter: istioConverter(), piped, environment };
+  const options = { converter: istioConverter(callers), piped, environment };
   const reader = new ConfigReader([...inputs.keys()], options);
   const result = reader.load({ full: true });
   const findings = reader.locate().toSorted(byPosition);

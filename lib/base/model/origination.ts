@@ -6,8 +6,13 @@ import type { ClientTlsSettings } from "./settings.ts";
 /** Callers of the first two encrypt for themselves, and Istio does not proxy UDP. */
 const UNTOUCHED_PROTOCOLS: readonly string[] = ["HTTPS", "TLS", "UDP"];
 
+/** The values of `caCertificates` that stand for the system's CAs in Istio's proxy images. */
+export const SYSTEM_CA_FILES: readonly string[] = ["system", "/etc/ssl/certs/ca-certificates.crt"];
+
 /** Returns the ports to which `tls` applies. */
-export function plaintextPorts(ports: readonly ServicePort[]): readonly ServicePort[] {
+export function plaintextPorts<Port extends Pick<ServicePort, "protocol">>(
+  ports: readonly Port[],
+): readonly Port[] {
   return ports.filter(({ protocol }) => !UNTOUCHED_PROTOCOLS.includes(protocol));
 }
 

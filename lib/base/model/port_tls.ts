@@ -23,7 +23,9 @@ export interface Backends {
  */
 export type TlsMismatch = "plaintext" | "twice" | "handshake";
 
-const HTTPS_PORTS: readonly number[] = [443, 8443];
+export const HTTPS_PORT = 443;
+
+const HTTPS_PORTS: readonly number[] = [HTTPS_PORT, 8443];
 
 export const HTTP_PORT = 80;
 

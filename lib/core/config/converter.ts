@@ -1,4 +1,5 @@
 /** The conversion functions, injected because the loader may not import `core/convert/`. */
+import type { Caller } from "../../base/model/caller.ts";
 import type {
   AnalysisFinding,
   Conflict,
@@ -48,8 +49,12 @@ export interface Converter {
     context: {
       readonly domain: string;
       readonly supplied: readonly SuppliedHosts[];
-      /** Limits the analysis to the TLS of ports, so that unrelated objects can be left out. */
-      readonly onlyTls: boolean;
+      /** Limits the analysis to calls to a service, so that unrelated objects can be left out. */
+      readonly onlyCalls: boolean;
+      /** The proxies that the settings show to be among the clients. */
+      readonly callers: readonly Caller[];
+      readonly isTunnelled: boolean;
+      readonly generatedDomain: string;
     },
   ) => readonly AnalysisFinding[];
 }
@@ -60,6 +65,8 @@ export interface AnyObject {
   readonly resource: Resource;
   /** The file of a manifest. A generated object has none. */
   readonly file?: string;
+  /** Set for the ServiceEntry of a service with a health check. */
+  readonly isChecked?: true;
 }
 
 /** A service or manifest object that claims a name and hosts. */

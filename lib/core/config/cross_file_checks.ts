@@ -4,8 +4,10 @@ import type { Finding } from "../../base/model/finding.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
 import { kindByName } from "../../base/model/kind.ts";
 import { isOriginated } from "../../base/model/origination.ts";
-import { backendOf, callerEncrypts, tlsMismatchOf } from "../../base/model/port_tls.ts";
 import type { Settings } from "../../base/model/settings.ts";
+import { hasOnlyTunnels } from "../../base/model/tunnelled.ts";
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import { scopeOf } from "./analysis_scope.ts";
 import type { FileChoice } from "./conflicts.ts";
 import type { AnyObject, Converter } from "./converter.ts";
 import type { Decision } from "./decide.ts";
@@ -103,47 +105,46 @@ function checkSinksGetTls(
   return service < 0 ? [] : [{ service, finding: warning("config/value", ["tls"], message, hint) }];
 }
 
+/** A health check is no part of the ServiceEntry, which is the first of the objects. */
+const generatedBy = cachedByIdentity((
+  { resources, summary }: LoadedService,
+): readonly AnyObject[] =>
+  summary.healthCheck === undefined
+    ? resources
+    : [{ ...resources[0]!, isChecked: true }, ...resources.slice(1)]
+);
+
 const objectsOf = cachedConcat<AnyObject>(({ services, manifests }) => [
-  ...services.flatMap(({ resources }) => resources),
+  ...services.flatMap(generatedBy),
   ...manifests.map(({ value }) => value),
 ]);
 
 const suspectObjectsOf = cachedConcat<AnyObject>(({ services }) =>
-  services.filter(isTlsSuspect).flatMap(({ resources }) => resources)
+  services.filter((one) => scopeOf(one) === "own").flatMap(generatedBy)
 );
 
-const suspects = new WeakMap<LoadedService, boolean>();
+const needsAllObjects = cachedByIdentity(({ services, manifests }: FileContent): boolean =>
+  manifests.length > 0 || services.some((one) => scopeOf(one) === "all")
+);
 
-/** Whether a port is at odds with the service's own `tls`, or that may cover other services. */
-function isTlsSuspect(loaded: LoadedService): boolean {
-  return suspects.getOrInsertComputed(loaded, ({ service }) => {
-    // Its `trafficPolicy` may encrypt on any port.
-    if (service.trafficPolicy !== undefined && service.tls === undefined) return true;
-    const hasTls = isOriginated(service.tls);
-    if (hasTls && service.hosts.some((host) => host.startsWith("*"))) return true;
-    return service.ports.some((port) => {
-      const dialled = { ...port, backend: backendOf(port, service) };
-      return tlsMismatchOf(dialled, hasTls && !callerEncrypts(port)) !== undefined;
-    });
-  });
-}
-
-/**
- * Generated objects are consistent with each other. Without manifests, only the few services whose
- * TLS is in doubt are therefore analysed.
- */
 function analyseObjects({ choices, settings }: Decision, converter: Converter): Finding[] {
   if (settings === undefined) return [];
-  const onlyTls = choices.every(({ content }) => content.manifests.length === 0);
-  const objects = onlyTls ? suspectObjectsOf(choices) : objectsOf(choices);
-  const domain = shortHostDomain(settings.defaults);
-  const context = { domain, supplied: suppliedHosts(settings), onlyTls };
+  const onlySuspects = !choices.some(({ content }) => needsAllObjects(content));
+  const objects = onlySuspects ? suspectObjectsOf(choices) : objectsOf(choices);
+  const context = {
+    domain: shortHostDomain(settings.defaults),
+    generatedDomain: settings.defaults.domain,
+    supplied: suppliedHosts(settings),
+    onlyCalls: choices.every(({ content }) => content.manifests.length === 0),
+    callers: settings.sinks.length > 0 ? ["sidecar" as const] : [],
+    isTunnelled: hasOnlyTunnels(settings),
+  };
   const found = converter.analyse(objects, context);
   if (found.length === 0) return [];
   const origins = new Origins(found.map(({ object }) => object));
   for (const choice of choices) {
     choice.content.services.forEach((service, at) => {
-      if (onlyTls && !isTlsSuspect(service)) return;
+      if (onlySuspects && scopeOf(service) === "none") return;
       for (const _ of service.resources) origins.nextService(choice, at);
     });
     for (const one of choice.content.manifests) origins.nextManifest(choice, one);

@@ -37,6 +37,11 @@ export function isForMesh({ gateways }: { readonly gateways: readonly string[] }
   return gateways.length === 0 || gateways.includes("mesh");
 }
 
+/** Whether a match can apply to what sidecars send to the port. */
+export function isForPort(match: Route["match"][number], port: number): boolean {
+  return isForMesh(match) && (match.port === 0 || match.port === port);
+}
+
 export function routesOf({ spec }: Written, type: RouteType): readonly Route[] {
   return spec[type];
 }
@@ -60,4 +65,30 @@ export function routeGrouper(targetOf: TargetFinder): RouteGrouper {
     return { http: group(from.spec.http), tls: group(from.spec.tls), tcp: group(from.spec.tcp) };
   });
   return (from, type) => groupsOf(from)[type];
+}
+
+/** A route by which a gateway sends requests to a service. */
+export interface GatewayRoute {
+  readonly route: Route;
+  readonly type: RouteType;
+  /** The hosts of its VirtualService, in lower case. */
+  readonly hosts: ReadonlySet<string>;
+}
+
+/** Returns the routes of gateways, by the service that they lead to. */
+export function gatewayRoutes(
+  all: readonly Written[],
+  targetOf: TargetFinder,
+): ReadonlyMap<ServiceOutline | undefined, readonly GatewayRoute[]> {
+  const isGateway = (name: string): boolean => name !== "mesh";
+  const isForGateway = ({ match }: Route): boolean =>
+    match.length === 0 ||
+    match.some(({ gateways }) => gateways.length === 0 || gateways.some(isGateway));
+  const routes = all.filter(({ spec }) => spec.gateways.some(isGateway)).flatMap((from) => {
+    const hosts = new Set(from.spec.hosts.map((host) => host.toLowerCase()));
+    return ROUTE_TYPES.flatMap((type) =>
+      routesOf(from, type).filter(isForGateway).map((route) => ({ route, type, hosts, from }))
+    );
+  });
+  return Map.groupBy(routes, ({ route, from }) => targetOf(route, from));
 }

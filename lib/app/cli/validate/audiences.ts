@@ -1,4 +1,5 @@
 /** Decides which directly served clients `validate` checks a configuration for. */
+import type { Caller } from "../../../base/model/caller.ts";
 import type { ClientKind, Settings } from "../../../base/model/settings.ts";
 import type { ViewKind } from "../../../core/view/client_views.ts";
 import { NO_REVISION } from "../../../core/view/revisions.ts";
@@ -9,6 +10,20 @@ import type { WrittenSettings } from "../../../core/config/load.ts";
 export type CheckedKind = ClientKind | "sidecar" | "ambient";
 
 export const VIEW_KINDS: readonly ViewKind[] = ["envoy", "grpc", "dubbo"];
+
+const CALLERS: Readonly<Record<CheckedKind, readonly Caller[]>> = {
+  istio: ["sidecar"],
+  sidecar: ["sidecar"],
+  ambient: ["ambient"],
+  envoy: ["envoy"],
+  grpc: [],
+  dubbo: [],
+};
+
+/** Returns the proxies among the kinds in `chosen`. By default, an istiod may connect. */
+export function callersOf(chosen: readonly CheckedKind[] = ["istio"]): Caller[] {
+  return chosen.flatMap((kind) => CALLERS[kind]);
+}
 
 /** Clients of one kind with the same filter. */
 export interface Audience {

@@ -4,8 +4,9 @@
  */
 import { resolve } from "node:path";
 import { EXIT } from "../exit.ts";
-import type { CheckedKind } from "./audiences.ts";
-import { meshFindings } from "./mesh/findings.ts";
+import { processEnvironment } from "../../../core/config/settings/expand.ts";
+import { callersOf, type CheckedKind } from "./audiences.ts";
+import { meshFindings, meshRemarks } from "./mesh/findings.ts";
 import { clientFindings } from "./client_findings.ts";
 import { fileFindings, healthCheckFindings } from "./file_findings.ts";
 import { type FindingsReport, findingsReport, type ReportedFinding } from "./findings_report.ts";
@@ -66,7 +67,7 @@ export async function validate(
 }
 
 async function check(config: string, as: ValidateOptions["as"]): Promise<Checked> {
-  const read = readConfig(config);
+  const read = readConfig(config, processEnvironment, callersOf(as));
   const { result, written, folder } = read;
   const clients = clientFindings(read, folder, as);
   const ofMesh = meshFindings(read, as);
@@ -82,7 +83,8 @@ async function check(config: string, as: ValidateOptions["as"]): Promise<Checked
     name: inputName(config),
     findings,
     report: findingsReport(findings, result.stats),
-    remarks: clients.remarks.map((line) => `${line}\n`).join("") + describeRemoteSources(read),
+    remarks: [...clients.remarks, ...meshRemarks(as)].map((line) => `${line}\n`).join("") +
+      describeRemoteSources(read),
   };
 }
 

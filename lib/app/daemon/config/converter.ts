@@ -1,4 +1,5 @@
 /** Adapts `lib/core/convert` to the loader's `Converter` interface, so neither imports the other. */
+import type { Caller } from "../../../base/model/caller.ts";
 import type { Converter } from "../../../core/config/converter.ts";
 import { Analysis } from "../../../core/convert/analysis/analyse.ts";
 import { ConflictFinder } from "../../../core/convert/conflict_finder.ts";
@@ -10,9 +11,10 @@ import { checkAcrossServices } from "../../../core/convert/cross_service.ts";
 
 /**
  * Returns a converter that turns services and manifests into validated Istio objects. It caches
- * results, so each config reader needs its own.
+ * results, so each config reader needs its own. `assumed` are checked for even if no setting shows
+ * that they exist.
  */
-export function istioConverter(): Converter {
+export function istioConverter(assumed: readonly Caller[] = []): Converter {
   const analysis = new Analysis();
   const conflicts = new ConflictFinder();
   return {
@@ -21,6 +23,7 @@ export function istioConverter(): Converter {
     ownRoutes,
     conflicts: (claimants) => conflicts.find(claimants),
     checkAcrossServices: memoize(checkAcrossServices, (one) => ({ ...one, endpoints: [] })),
-    analyse: (objects, context) => analysis.run(objects, context),
+    analyse: (objects, context) =>
+      analysis.run(objects, { ...context, callers: [...context.callers, ...assumed] }),
   };
 }

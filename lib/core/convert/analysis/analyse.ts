@@ -7,6 +7,8 @@ import type { KindName } from "../../../base/wire/istio.ts";
 import { countChanges, listEdit } from "../../../base/util/indexes/list_edit.ts";
 import { MAX_FINDINGS_PER_RULE, overflowFinding, type RuleInfo, toFinding } from "../rules/rule.ts";
 import type { AnalysisRule } from "./analysis_rule.ts";
+import { CALL_HAZARD_RULES } from "./call_hazards.ts";
+import { HIDDEN_WILDCARD_RULE } from "./hidden_wildcards.ts";
 import { DESTINATION_RULES } from "./destinations.ts";
 import { type Facts, fullName } from "./facts.ts";
 import { factsOf } from "./read_facts.ts";
@@ -24,14 +26,22 @@ export interface AnalysisInput {
   readonly resource: Resource;
   /** The file of a manifest. A generated object has none. */
   readonly file?: string;
+  /** Set for the ServiceEntry of a service with a health check. */
+  readonly isChecked?: true;
 }
+
+const CALL_RULES: readonly AnalysisRule[] = [
+  ...TLS_RULES,
+  ...CALL_HAZARD_RULES,
+  HIDDEN_WILDCARD_RULE,
+];
 
 const RULES: readonly AnalysisRule[] = [
   ...DESTINATION_RULES,
   ...OBJECT_CONFLICT_RULES,
   ...REFERENCE_RULES,
   ...UNUSED_RULES,
-  ...TLS_RULES,
+  ...CALL_RULES,
   ...GATEWAY_ROUTE_RULES,
   ...POLICY_RIVAL_RULES,
 ];
@@ -93,9 +103,11 @@ export class Analysis {
   }
 }
 
-function readFacts({ kind, resource, file }: AnalysisInput, context: AnalysisContext): Facts {
+function readFacts(object: AnalysisInput, context: AnalysisContext): Facts {
+  const { kind, resource, file, isChecked } = object;
   const facts = factsOf(kind, resource, context);
-  return file === undefined ? facts : { ...facts, isManifest: true };
+  if (file !== undefined) return { ...facts, isManifest: true };
+  return isChecked ? { ...facts, isChecked } : facts;
 }
 
 /** The findings of each rule about the objects that one revision receives. */
@@ -110,7 +122,7 @@ class RuleResults {
     this.#unmatched.update(countChanges(this.#facts, all));
     this.#facts = all;
     const index = new AnalysisIndex(all, context, this.#unmatched);
-    return (context.onlyTls ? TLS_RULES : RULES).flatMap((rule) => {
+    return (context.onlyCalls ? CALL_RULES : RULES).flatMap((rule) => {
       if (differsFor(rule, replaced, added)) this.#found.set(rule, findingsOf(rule, index));
       return this.#found.get(rule) ?? [];
     });

@@ -1,4 +1,5 @@
 /** Indexes the objects under analysis for the lookups that rules need. */
+import type { Caller } from "../../../base/model/caller.ts";
 import type { SuppliedHosts } from "../../../base/model/supplied_hosts.ts";
 import { type AnalysedObject, type FactContext, type Facts, fullName } from "./facts.ts";
 import { LabelIndex } from "./label_index.ts";
@@ -10,8 +11,14 @@ import { type VisibilityGroup, VisibilityIndex } from "./visibility_index.ts";
 export interface AnalysisContext extends FactContext {
   /** The hosts that may appear at run time. Default: none. */
   readonly supplied?: readonly SuppliedHosts[];
-  /** Runs only the rules about the TLS of ports, which need no object but the port's own. */
-  readonly onlyTls?: boolean;
+  /** Runs only the rules about calls to a service, which generated objects alone can break. */
+  readonly onlyCalls?: boolean;
+  /** The proxies that may call the services. Default: none, so their hazards are not reported. */
+  readonly callers?: readonly Caller[];
+  /** Whether a mesh reaches the endpoints only through tunnels, unless an entry opts out. */
+  readonly isTunnelled?: boolean;
+  /** The domain of generated hosts. Default: `domain`. */
+  readonly generatedDomain?: string;
   /** Whether sidecars are known to be among the clients. */
   readonly hasSidecars?: boolean;
 }
@@ -21,6 +28,9 @@ export class AnalysisIndex implements AnalysisContext {
   readonly domain: string;
   readonly supplied: readonly SuppliedHosts[];
   readonly hasSidecars: boolean;
+  readonly callers: readonly Caller[];
+  readonly isTunnelled: boolean;
+  readonly generatedDomain: string;
   readonly unmatched: UnmatchedSelectors;
   readonly #all: readonly Facts[];
   #members: readonly AnalysedObject[] | undefined;
@@ -35,6 +45,9 @@ export class AnalysisIndex implements AnalysisContext {
     this.domain = context.domain;
     this.supplied = context.supplied ?? [];
     this.hasSidecars = context.hasSidecars ?? false;
+    this.callers = context.callers ?? [];
+    this.isTunnelled = context.isTunnelled ?? false;
+    this.generatedDomain = context.generatedDomain ?? context.domain;
     this.unmatched = unmatched;
   }
 

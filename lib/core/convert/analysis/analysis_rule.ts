@@ -7,7 +7,10 @@ import type { AnalysisIndex } from "./analysis_index.ts";
  * Reports a problem with an object; the path is relative to the spec. `problem` is not called once
  * the finding limit is reached.
  */
-export type ReportProblem = (member: AnalysedObject, problem: () => RuleViolation) => void;
+export type ReportProblem = (
+  member: Pick<AnalysedObject, "facts">,
+  problem: () => RuleViolation,
+) => void;
 
 /** Analysis rules are always warnings, because a missing object may exist in the cluster. */
 export interface AnalysisRule extends RuleInfo {
@@ -22,4 +25,10 @@ export interface AnalysisRule extends RuleInfo {
 /** Whether the host is in the cluster domain, and so may be a service that Pinnace cannot see. */
 export function isClusterHost(host: string, { domain }: FactContext): boolean {
   return host.endsWith(`.${domain}`);
+}
+
+/** Whether a host of the service is generated or in the cluster's domain, so only a mesh knows it. */
+export function isInternalHost(host: string, service: Facts, objects: AnalysisIndex): boolean {
+  return isClusterHost(host, objects) || host.endsWith(".cluster.local") ||
+    host === `${service.name}.${service.namespace}.${objects.generatedDomain}`;
 }

@@ -1,5 +1,6 @@
 /** The facts that analysis needs about an object: what it defines and what it refers to. */
 import type { DialledPort } from "../../../base/model/port_tls.ts";
+import type { ServiceTls } from "../../../base/model/service.ts";
 import type { KindName } from "../../../base/wire/istio.ts";
 import type { StringMap } from "../../../base/wire/messages.ts";
 import type { Path } from "../../../base/util/value_path.ts";
@@ -28,6 +29,8 @@ export interface DestinationFact {
   readonly subset: string;
   /** The gateways that the route's matches limit it to, named as in {@link RouteFacts}. */
   readonly gateways?: readonly string[];
+  /** The route's timeout in milliseconds, if only a failed connection starts its next try. */
+  readonly retryDeadline?: number;
 }
 
 /** Facts about a ServiceEntry. */
@@ -39,6 +42,12 @@ export interface EntryFacts {
   readonly mayServeHttp: boolean;
   /** Set if `subjectAltNames` has a name other than a workload's identity in the mesh. */
   readonly namesCertificate?: true;
+  /** The hosts that the mesh's DNS resolves to an address at which only a proxy answers. */
+  readonly virtualHosts: readonly string[];
+  /** Set if an endpoint has a port of its own. */
+  readonly hasEndpointPorts?: true;
+  /** Set if the entry opts out of tunnels. */
+  readonly avoidsTunnel?: true;
 }
 
 /** A ServiceEntry port. */
@@ -70,6 +79,18 @@ export interface PolicyFacts {
   readonly traffic?: TrafficFacts;
   /** Whether it has a workload selector. */
   readonly isSelective: boolean;
+  readonly settings: readonly SettingFacts[];
+}
+
+/** The `trafficPolicy` of a rule or subset, or one of its `portLevelSettings`. */
+export interface SettingFacts {
+  readonly path: Path;
+  /** Empty for the rule itself. */
+  readonly subset: string;
+  readonly port: number | undefined;
+  readonly tls: ServiceTls | undefined;
+  /** In milliseconds. */
+  readonly connectTimeout: number | undefined;
 }
 
 /**
@@ -124,6 +145,8 @@ export interface Facts {
   /** Set unless the object was generated from a service, whose keys a remedy must then name. */
   readonly isManifest?: true;
   readonly entry?: EntryFacts;
+  /** Set for the ServiceEntry of a service with a health check. */
+  readonly isChecked?: true;
   /** A ServiceEntry's workload selector, if it has one that is not empty. */
   readonly selector?: StringMap;
   /** The labels of each endpoint of a ServiceEntry. Absent unless the spec lists all endpoints. */

@@ -3,6 +3,7 @@ import { isHttp } from "../rules/protocols.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { backendOf } from "../../../base/model/port_tls.ts";
 import { type Resource, REVISION_LABEL } from "../../../base/model/resource.ts";
+import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
 import { type KindName, type SpecByKind, specCodec } from "../../../base/wire/istio.ts";
 import type * as istio from "../../../base/wire/istio.ts";
 import {
@@ -13,11 +14,13 @@ import {
 } from "../../../base/wire/messages.ts";
 import { legacyGatewayName } from "../rules/virtual_service/gateway_names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
+import { retryDeadlineOf, settingFacts, virtualHostsOf } from "./call_facts.ts";
 import type {
   DestinationFact,
   Encryption,
   FactContext,
   Facts,
+  PolicyFacts,
   RouteFacts,
   ServerFacts,
   ServerHost,
@@ -33,6 +36,7 @@ interface ReadContext {
   readonly namespace: string;
   readonly qualifyHost: (host: string) => string;
   readonly labels: StringMap;
+  readonly annotations: StringMap;
 }
 
 type Readers = {
@@ -49,22 +53,9 @@ const READERS: Readers = {
     exportTo: spec.exportTo,
     route: routeFacts(spec, context),
   }),
-  DestinationRule: (
-    { host, subsets, exportTo, trafficPolicy, workloadSelector },
-    { qualifyHost },
-  ) => ({
-    exportTo,
-    policy: {
-      host: { path: ["host"], text: qualifyHost(host) },
-      written: host,
-      subsets: subsets.map(({ name, labels, trafficPolicy }) => ({
-        name,
-        labels,
-        ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
-      })),
-      ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
-      isSelective: workloadSelector !== undefined,
-    },
+  DestinationRule: (spec, context) => ({
+    exportTo: spec.exportTo,
+    policy: policyFacts(spec, context),
   }),
   Gateway: ({ servers, selector }, context) => ({
     gateway: {
@@ -95,6 +86,7 @@ export function factsOf(kind: KindName, resource: Resource, { domain }: FactCont
     namespace,
     qualifyHost: (host) => fullHost(host, namespace, domain),
     labels: metadata?.labels ?? {},
+    annotations: metadata?.annotations ?? {},
   };
   const revision = context.labels[REVISION_LABEL];
   return {
@@ -102,6 +94,22 @@ export function factsOf(kind: KindName, resource: Resource, { domain }: FactCont
     ...read(spec, context),
     ...identity,
     ...(revision === undefined ? {} : { revision }),
+  };
+}
+
+function policyFacts(spec: istio.DestinationRule, { qualifyHost }: ReadContext): PolicyFacts {
+  const { host, subsets, trafficPolicy, workloadSelector } = spec;
+  return {
+    host: { path: ["host"], text: qualifyHost(host) },
+    written: host,
+    subsets: subsets.map(({ name, labels, trafficPolicy }) => ({
+      name,
+      labels,
+      ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
+    })),
+    ...(trafficPolicy && { traffic: trafficFacts(trafficPolicy) }),
+    isSelective: workloadSelector !== undefined,
+    settings: settingFacts(spec),
   };
 }
 
@@ -153,7 +161,7 @@ function routeFacts(spec: istio.VirtualService, context: ReadContext): RouteFact
   };
 }
 
-function entryFacts(spec: istio.ServiceEntry): SpecFacts {
+function entryFacts(spec: istio.ServiceEntry, { labels, annotations }: ReadContext): SpecFacts {
   const { hosts, ports, exportTo, workloadSelector, endpoints, resolution } = spec;
   // Without listed endpoints their labels are unknown: they come from DNS or from other objects.
   const isListed = workloadSelector === undefined &&
@@ -171,6 +179,10 @@ function entryFacts(spec: istio.ServiceEntry): SpecFacts {
     ...(spec.subjectAltNames.some((name) => !name.startsWith("spiffe://")) &&
       { namesCertificate: true as const }),
     mayServeHttp: ports.some(({ protocol }) => protocol === "" || isHttp(protocol)),
+    virtualHosts: virtualHostsOf(spec, labels),
+    ...(endpoints.some((one) => Object.keys(one.ports).length > 0) &&
+      { hasEndpointPorts: true as const }),
+    ...(annotations[TUNNEL_ANNOTATION] === "false" && { avoidsTunnel: true as const }),
   };
   return {
     exportTo,
@@ -200,13 +212,12 @@ function limitedBy(
   return targets.map((target) => ({ ...target, gateways }));
 }
 
-function httpTargets(
-  { route, mirror, mirrors }: istio.HTTPRoute,
-  path: Path,
-  context: ReadContext,
-): DestinationFact[] {
+function httpTargets(http: istio.HTTPRoute, path: Path, context: ReadContext): DestinationFact[] {
+  const { route, mirror, mirrors } = http;
+  const retryDeadline = retryDeadlineOf(http);
+  const deadline = retryDeadline === undefined ? {} : { retryDeadline };
   return [
-    ...routeTargets(route, path, context),
+    ...routeTargets(route, path, context).map((target) => ({ ...target, ...deadline })),
     ...targetOf(mirror, [...path, "mirror"], context),
     ...mirrors.flatMap(({ destination }, index) =>
       targetOf(destination, [...path, "mirrors", index, "destination"], context)

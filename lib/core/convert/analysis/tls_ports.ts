@@ -3,6 +3,7 @@ import {
   callerEncrypts,
   hasHttpsBackend,
   HTTP_PORT,
+  HTTPS_PORT,
   isPlainHttp,
   plaintextProtocolOf,
   tlsMismatchOf,
@@ -10,7 +11,7 @@ import {
 import { quote } from "../rules/names.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import type { AnalysisIndex } from "./analysis_index.ts";
-import type { AnalysisRule, ReportProblem } from "./analysis_rule.ts";
+import { type AnalysisRule, isInternalHost, type ReportProblem } from "./analysis_rule.ts";
 import {
   type AnalysedObject,
   type Encryption,
@@ -23,7 +24,7 @@ import { encryptionAt, ROOT_NAMESPACE } from "./policy_index.ts";
 import { type Flow, MESH, namespacesOfGateway } from "./route_index.ts";
 
 /** A port on one host of a ServiceEntry. */
-interface HostPort {
+export interface HostPort {
   readonly service: Facts;
   readonly host: string;
   readonly port: PortFacts;
@@ -69,7 +70,7 @@ function staysPlaintext(objects: AnalysisIndex, at: HostPort): boolean {
  * Calls `check` for the hosts of each port that `isSuspect` selects, until it returns true. `path`
  * leads to the port.
  */
-function checkPorts(
+export function checkPorts(
   { members }: AnalysisIndex,
   isSuspect: (port: PortFacts, entry: EntryFacts) => boolean,
   check: (at: HostPort, member: AnalysedObject, path: Path) => boolean,
@@ -112,7 +113,8 @@ function describePlaintext(objects: AnalysisIndex, at: HostPort) {
   const ifOwn = port.number === port.backend && hasHttpsBackend(port)
     ? `; if callers encrypt by themselves, ${protocolEdit(at, "HTTPS")} instead`
     : "";
-  return { message, hint: originateEdit(objects, at) + ifOwn };
+  const https = port.backend === HTTPS_PORT ? andHttpsPort(objects, at) : "";
+  return { message, hint: originateEdit(objects, at) + https + ifOwn };
 }
 
 /** Checks an `http` route that leads to another port or host, or that belongs to a gateway. */
@@ -150,7 +152,7 @@ function destinationOf({ entries }: AnalysisIndex, { member, target }: Flow): Ho
 }
 
 /** Returns a rule that originates TLS for ordinary clients, and not only for a gateway. */
-function originatingRule(objects: AnalysisIndex, at: HostPort): AnalysedObject | undefined {
+export function originatingRule(objects: AnalysisIndex, at: HostPort): AnalysedObject | undefined {
   if (!objects.precedence.mayOriginate(at.host)) return undefined;
   return appliedRules(objects, at).find(({ rule, client, encryption }) =>
     encryption === "originated" && !rule.facts.policy!.isSelective &&
@@ -206,13 +208,13 @@ const startsInPlaintext: AnalysisRule = {
       const rule = originatingRule(objects, at);
       if (rule === undefined && !callerEncrypts(at.port)) return false;
       if (isPlainHttp(at.port) && objects.routes.isBypassed(at.host, at.port.number)) return false;
-      report(member, () => ({ path, ...describeHandshake(at, rule?.facts) }));
+      report(member, () => ({ path, ...describeHandshake(objects, at, rule?.facts) }));
       return true;
     });
   },
 };
 
-function describeHandshake(at: HostPort, rule: Facts | undefined) {
+function describeHandshake(objects: AnalysisIndex, at: HostPort, rule: Facts | undefined) {
   const { service, port } = at;
   const isHttp = port.backend === HTTP_PORT;
   const cause = `${plaintextProtocolOf(port)} on port ${port.backend ?? port.target} ` +
@@ -230,9 +232,40 @@ function describeHandshake(at: HostPort, rule: Facts | undefined) {
   return {
     message: `${cause}, but ${setting} makes proxies start with a TLS handshake`,
     hint: isHttp
-      ? `${toHttps} to reach the backend's HTTPS port, or remove ${setting}`
+      ? `${toHttps} to reach the backend's HTTPS port${
+        andHttpsPort(objects, at)
+      }; or remove ${setting}`
       : `remove ${setting}, and turn on TLS in the caller`,
   };
+}
+
+/** Whether a mesh may resolve a name from outside it to a virtual IP that lacks port 443. */
+export function losesHttpsPort(objects: AnalysisIndex, { service, host }: HostPort): boolean {
+  // Only a mesh captures DNS.
+  if (objects.callers.every((caller) => caller === "envoy")) return false;
+  if (isInternalHost(host, service, objects)) return false;
+  if (!service.entry!.virtualHosts.includes(host)) return false;
+  return objects.precedence.clientsOf(host, service).some((client) =>
+    !objects.entries.visibleFrom(host, client).some(({ ports, first }) =>
+      ports.has(HTTPS_PORT) && first!.namespace === service.namespace &&
+      first!.entry!.hosts.includes(host)
+    )
+  );
+}
+
+/** Continues a remedy that leads to TLS on port 443, which would otherwise get a finding of its own. */
+function andHttpsPort(objects: AnalysisIndex, at: HostPort): string {
+  if (!losesHttpsPort(objects, at)) return "";
+  return `, and add the port \`${httpsPortOf(at)}\` for callers that use https://`;
+}
+
+/** Formats port 443 as the service or manifest would list it. */
+export function httpsPortOf({ service, host }: HostPort): string {
+  // A wildcard may have resolution DYNAMIC_DNS, which does not take HTTPS.
+  const protocol = host.startsWith("*") ? "TLS" : "HTTPS";
+  return service.isManifest
+    ? `{ number: ${HTTPS_PORT}, name: ${protocol.toLowerCase()}, protocol: ${protocol} }`
+    : `${HTTPS_PORT}/${protocol}`;
 }
 
 /** Says how to give a port another protocol. */

@@ -4,7 +4,11 @@ import type { Service } from "../../../base/model/service.ts";
 import { decode, encode } from "../../../base/wire/codec.ts";
 import type { ClientTLSSettings, HTTPRoute } from "../../../base/wire/istio.ts";
 import { toClientTls, toRouteLimits } from "../calls.ts";
-import { CLIENT_TLS_RULES, CONFIG_MAP } from "./destination_rule/client_tls_rules.ts";
+import {
+  CA_CREDENTIAL_RULE,
+  CLIENT_TLS_RULES,
+  CONFIG_MAP,
+} from "./destination_rule/client_tls_rules.ts";
 import { quote } from "./names.ts";
 import { isHttp } from "./protocols.ts";
 import type { RuleInfo, RuleViolation } from "./rule.ts";
@@ -90,7 +94,7 @@ const tlsCredential: TrafficRule = {
   },
 };
 
-const clientTls = CLIENT_TLS_RULES.map((rule): TrafficRule => ({
+const clientTls = [...CLIENT_TLS_RULES, CA_CREDENTIAL_RULE].map((rule): TrafficRule => ({
   ...rule,
   check: (service) => {
     // The short form, `true`, has only a mode and names, which are valid.

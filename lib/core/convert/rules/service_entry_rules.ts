@@ -2,6 +2,7 @@
  * ServiceEntry rules for hosts, addresses, ports, selector and visibility. Rules that depend on the
  * resolution are in `resolution_rules.ts`; checks that go beyond Istio's are in `strict_rules.ts`.
  */
+import type { Metadata } from "../../../base/wire/encode_resource.ts";
 import type { ServiceEntry } from "../../../base/wire/messages.ts";
 import { isAddress, isAddressOrPrefix } from "./syntax/addresses.ts";
 import { METADATA_RULES } from "./metadata_rules.ts";
@@ -10,7 +11,7 @@ import { isDomain, isEqualFold, isPartialWildcard, isWildcardDomain, quote } fro
 import { checkPortName, checkPortNumber, checkProtocol } from "./ports.ts";
 import { forEachRepeated } from "./repeated.ts";
 import { RESOLUTION_RULES } from "./resolution_rules.ts";
-import type { Rule, Subject } from "./rule.ts";
+import type { Rule } from "./rule.ts";
 import { selectorRules, workloadSelectorOf } from "./selectors.ts";
 import { STRICT_RULES } from "./strict_rules.ts";
 import { envoyRule } from "./envoy_rule.ts";
@@ -211,7 +212,9 @@ export const SERVICE_ENTRY_RULES: readonly Rule<ServiceEntry>[] = [
 ];
 
 /** Whether Istio would auto-allocate an address for the service under its default settings. */
-function autoAllocatesAddress({ metadata, spec }: Subject<ServiceEntry>): boolean {
+export function autoAllocatesAddress(
+  { metadata, spec }: { readonly metadata: Pick<Metadata, "labels">; readonly spec: ServiceEntry },
+): boolean {
   const setting = metadata.labels[AUTO_ALLOCATE];
   return spec.resolution !== "NONE" && spec.addresses.length === 0 &&
     !(setting !== undefined && isEqualFold(setting, "false"));

@@ -5,6 +5,7 @@
 import type { ServiceEntry } from "../../../base/wire/messages.ts";
 import { isAddress } from "./syntax/addresses.ts";
 import { formatNames, isPartialWildcard, quote } from "./names.ts";
+import { parseProtocol } from "./protocols.ts";
 import type { Rule } from "./rule.ts";
 
 /** Ports of the sidecar's catch-all listeners. */
@@ -101,6 +102,24 @@ const sidecarPorts: Rule<ServiceEntry> = {
   },
 };
 
+const httpProxyPort: Rule<ServiceEntry> = {
+  id: "pinnace/http-proxy-port",
+  severity: "warning",
+  check: ({ spec }, report) => {
+    spec.ports.forEach(({ number, targetPort, protocol }, index) => {
+      if (parseProtocol(protocol) !== "http_proxy") return;
+      const target = targetPort === 0 ? "" : `:${targetPort}`;
+      report({
+        path: ["ports", index],
+        message: `proxies route port ${number} as HTTP, so CONNECT gets 404 and never reaches ` +
+          "the forward proxy",
+        hint: `write \`${number}${target}/TCP\`, or \`protocol: TCP\` in the long form; ` +
+          "`timeout` and `retries` do not apply to TCP",
+      });
+    });
+  },
+};
+
 const endpointPorts: Rule<ServiceEntry> = {
   id: "pinnace/endpoint-ports",
   severity: "warning",
@@ -154,6 +173,7 @@ export const STRICT_RULES: readonly Rule<ServiceEntry>[] = [
   repeatedHost,
   clusterHost,
   sidecarPorts,
+  httpProxyPort,
   endpointPorts,
   repeatedEndpoint,
 ];

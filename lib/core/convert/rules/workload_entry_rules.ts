@@ -74,6 +74,22 @@ const mistypedIp: EntryRule = {
   },
 };
 
+/** What Python, Go, Ruby, JavaScript and JSON print for a missing value. */
+const MISSING_VALUE = /^(?:none|nil|null|undefined)$/i;
+
+const missingValue: EntryRule = {
+  id: "pinnace/placeholder-address",
+  severity: "warning",
+  check: ({ address }, report, { use }) => {
+    if (use === "static" || !MISSING_VALUE.test(address)) return;
+    report({
+      path: ["address"],
+      message: `${quote(address)} looks like a template's missing value, but is looked up in DNS`,
+      hint: "write the machine's address, as in `192.0.2.10`, or remove the endpoint",
+    });
+  },
+};
+
 const unixSocketPath: EntryRule = {
   id: "istio/endpoint-unix-path",
   severity: "error",
@@ -198,6 +214,7 @@ export const ENTRY_RULES: readonly EntryRule[] = [
   addressUnset,
   addressForm,
   mistypedIp,
+  missingValue,
   unixSocketPath,
   unixPorts,
   unixServicePort,

@@ -2,6 +2,7 @@
  * Defines the restrictions (verdicts) that `table.ts` can put on a field of a confined source's
  * object, such as a maximum, a list of allowed values, or a reference to the source's own host.
  */
+import { SYSTEM_CA_FILES } from "../../../base/model/origination.ts";
 import { formatCommands } from "../../../core/convert/envoy_limits/header_format.ts";
 import type { ServicePort } from "../../../base/wire/istio.ts";
 import type { Duration } from "../../../base/wire/messages.ts";
@@ -51,11 +52,7 @@ const NAMES_FILE = "names a file of its callers' proxies";
 
 export const FILE: FieldVerdict = needsGrant(NAMES_FILE);
 
-/** The path is that of the system's CAs in Istio's proxy images. */
-export const SYSTEM_CAS: FieldVerdict = needsGrant(NAMES_FILE, [
-  "system",
-  "/etc/ssl/certs/ca-certificates.crt",
-]);
+export const SYSTEM_CAS: FieldVerdict = needsGrant(NAMES_FILE, SYSTEM_CA_FILES);
 
 /** A gateway with AUTO_PASSTHROUGH forwards to the service that such a name encodes. */
 export const PLAIN_SERVER_NAME: FieldVerdict = limited((name: string) =>

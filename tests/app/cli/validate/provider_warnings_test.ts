@@ -1,82 +1,22 @@
 /** Tests the warnings about calls that cannot work, from the files to the reported line. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import type { FindingsReport } from "../../../../lib/app/cli/validate/findings_report.ts";
-import { folder, pinnace } from "../command.ts";
-
-const HOST = "api.pay.example";
-
-/** Returns a file whose line 5 has the ports, and whose next lines have `keys`. */
-function service(ports: string, ...keys: string[]): string {
-  const lines = [`hosts: [${HOST}]`, `ports: [${ports}]`, ...keys];
-  return `services:\n- name: pay\n  namespace: shop\n${lines.map((one) => `  ${one}\n`).join("")}`;
-}
-
-function manifest(kind: string, spec: string, namespace = "shop"): string {
-  const metadata = `{ name: own, namespace: ${namespace} }`;
-  return `---\n{ apiVersion: networking.istio.io/v1, kind: ${kind}, metadata: ${metadata}, spec: { ${spec} } }\n`;
-}
-
-function entry(ports: string): string {
-  return manifest("ServiceEntry", `hosts: [${HOST}], resolution: DNS, ports: [${ports}]`);
-}
-
-function rule(fields: string, namespace = "shop", host = HOST): string {
-  return manifest("DestinationRule", `host: "${host}", ${fields}`, namespace);
-}
-
-const SIMPLE = "trafficPolicy: { tls: { mode: SIMPLE } }";
-
-function simpleOn(port: number): string {
-  return `trafficPolicy: { portLevelSettings: [{ port: { number: ${port} }, tls: { mode: SIMPLE } }] }`;
-}
-
-function to(port?: number, host = HOST): string {
-  const number = port === undefined ? "" : `, port: { number: ${port} }`;
-  return `route: [{ destination: { host: ${host}${number} } }]`;
-}
-
-function gateway(namespace: string, label = "ingressgateway"): string {
-  const server = "{ port: { number: 8081, name: http, protocol: HTTP }, hosts: ['*'] }";
-  return manifest("Gateway", `selector: { istio: ${label} }, servers: [${server}]`, namespace);
-}
-
-function ingress(route: string, fields = "gateways: [istio-system/own]"): string {
-  return manifest("VirtualService", `hosts: [www.example], ${fields}, http: [{ ${route} }]`);
-}
-
-const EDGE = gateway("istio-system");
-
-type Files = string | Readonly<Record<string, string>>;
-
-async function findings(files: Files, ...kinds: string[]): Promise<FindingsReport["findings"]> {
-  await using dir = await folder(typeof files === "string" ? { "p.yaml": files } : files);
-  const flags = kinds.flatMap((kind) => ["--as", kind]);
-  const { code, stdout } = await pinnace("validate", dir.path, ...flags, "-o", "json");
-  assertEquals(code, 0, stdout);
-  const report: FindingsReport = JSON.parse(stdout);
-  return report.findings.filter(({ rule }) => !/^sidecar\/|tcp-without-address/.test(rule));
-}
-
-/** Asserts that each input gets only this warning, with that text in its hint. */
-async function assertWarns(
-  rule: string,
-  cases: readonly (readonly [Files, string])[],
-  kind = "istio",
-): Promise<void> {
-  for (const [files, hint] of cases) {
-    const found = (await findings(files, kind)).filter(({ severity }) => severity === "warning");
-    assertEquals(found.map((one) => one.rule), [rule], JSON.stringify(files));
-    assertStringIncludes(found[0]!.hint ?? found[0]!.message, hint);
-  }
-}
-
-async function assertSilent(inputs: readonly Files[], kind = "istio"): Promise<void> {
-  for (const files of inputs) assertEquals(await findings(files, kind), [], JSON.stringify(files));
-}
-
-async function places(files: Files, ...kinds: string[]): Promise<string[]> {
-  return (await findings(files, ...kinds)).map(({ line, rule }) => `${line} ${rule}`);
-}
+import { assert, assertEquals } from "@std/assert";
+import {
+  assertSilent,
+  assertWarns,
+  EDGE,
+  entry,
+  findings,
+  gateway,
+  HOST,
+  ingress,
+  manifest,
+  places,
+  rule,
+  service,
+  SIMPLE,
+  simpleOn,
+  to,
+} from "./providers.ts";
 
 Deno.test("provider warnings: plaintext to an HTTPS port", async () => {
   const subsets = [
@@ -84,7 +24,7 @@ Deno.test("provider warnings: plaintext to an HTTPS port", async () => {
     "subsets: { a: { v: a } }",
   ];
   await assertWarns("pinnace/plaintext-to-https", [
-    [service("80:443/HTTP"), "add `tls: true`"],
+    [service("80:443/HTTP"), "add `tls: true` to the service, and add the port `443/HTTPS`"],
     [service("443/HTTP"), "write `443/HTTPS`"],
     [service("443/GRPC"), "add `tls: true`"],
     [service("80/HTTP", "endpoints: ['192.0.2.1:8443']"), "add `tls: true`"],
@@ -93,12 +33,15 @@ Deno.test("provider warnings: plaintext to an HTTPS port", async () => {
       service("80:443/HTTP") + rule(simpleOn(81)),
       "to the trafficPolicy of DestinationRule shop/own",
     ],
-    // The generated rule is more specific than the wildcard.
-    [service("80:443/HTTP", ...subsets) + rule(SIMPLE, "shop", "*.example"), "add `tls: true`"],
+    // The generated rule comes before the wildcard.
+    [
+      service("80:443/HTTP", ...subsets) + rule(SIMPLE, "istio-system", "*.example"),
+      "add `tls: true`",
+    ],
     [entry("{ number: 80, name: p, protocol: http, targetPort: 443 }"), `sni: ${HOST}`],
     [service("80:8443/HTTPS") + EDGE + ingress(to(80)), "write `80:8443/HTTP` and add `tls: true`"],
     [
-      service("80:443/HTTP") + rule(`${SIMPLE}, exportTo: [.]`) + EDGE + ingress(to()),
+      service("80:8443/HTTP") + rule(`${SIMPLE}, exportTo: [.]`) + EDGE + ingress(to()),
       "apply to istio-system",
     ],
     [
@@ -140,6 +83,7 @@ Deno.test("provider warnings: TLS for a protocol that starts in plaintext", asyn
     [service("13306/MYSQL", "tls: true"), "remove `tls`"],
     [service("3306") + rule(SIMPLE), "DestinationRule shop/own"],
     [service("80/HTTP", "tls: true"), "write `80:443/HTTP`"],
+    [service("80/HTTP", "tls: true"), "add the port `443/HTTPS`"],
   ]);
 });
 
@@ -173,8 +117,8 @@ Deno.test("provider warnings: none where the call works", async () => {
     service("443/GRPC", "endpoints: [192.0.2.1]"),
     service("443/HTTP", "endpoints: ['192.0.2.1:8080']"),
     service("80:443/HTTP, 443/HTTPS") + rule(simpleOn(80)),
-    service("80:443/HTTP") + rule(SIMPLE, "istio-system", "*.example"),
-    service("80:443/HTTP") + rule(SIMPLE, "client"),
+    service("80:8443/HTTP") + rule(SIMPLE, "istio-system", "*.example"),
+    service("80:8443/HTTP") + rule(SIMPLE, "client"),
     service("443/HTTPS") + rule("trafficPolicy: { tls: { mode: ISTIO_MUTUAL } }"),
     service("80/HTTP, 443/HTTPS") + rule(SIMPLE) + upgrade,
     service("80:443/HTTP, 443/HTTPS") + rule(simpleOn(443)) + EDGE + egress,
@@ -186,7 +130,7 @@ Deno.test("provider warnings: none where the call works", async () => {
 });
 
 Deno.test("provider warnings: a rule that replaces a generated one", async () => {
-  const secure = service("80:443/HTTP", "tls: true");
+  const secure = service("80:8443/HTTP", "tls: true");
   const pool = "trafficPolicy: { connectionPool: { tcp: { maxConnections: 1 } } }";
   const subsets = "subsets: [{ name: a, labels: { v: a } }]";
   const versioned = "endpoints: [{ address: 192.0.2.1, labels: { version: v1 } }]";
@@ -257,7 +201,7 @@ Deno.test("provider warnings: a wildcard's keys reach other services", async () 
 
 Deno.test("provider warnings: keys that a kind of client loses are reported at the key", async () => {
   const keys = ["tls: true", "timeout: 5s", "retries: { attempts: 2, retryOn: 5xx }"];
-  const text = service("80:443/HTTP", ...keys);
+  const text = service("80:8443/HTTP", ...keys);
   const lost = "view/unserved-traffic";
   assertEquals(await places(text), []);
   assertEquals(await places(text, "envoy", "sidecar"), []);

@@ -160,8 +160,9 @@ Deno.test("tls: a sink that gets the service without its rule is named in a warn
   const findingsOf = (...kinds: string[]) => {
     const collections = kinds.map((kind) => `istio/networking/v1alpha3/${kind}`);
     const sinks = [{ name: "mesh", address: "127.0.0.1:1", collections }];
+    const ports = [...PAY.ports, "443/HTTPS"];
     using conf = new Case({
-      "c.yaml": JSON.stringify({ sinks, services: [{ ...PAY, tls: true }] }),
+      "c.yaml": JSON.stringify({ sinks, services: [{ ...PAY, ports, tls: true }] }),
     });
     conf.load();
     return conf.findings();

@@ -8,16 +8,22 @@ import { REVISION_LABEL } from "../../../../lib/base/model/resource.ts";
 import { type KindName, specCodec } from "../../../../lib/base/wire/istio.ts";
 import fc from "../../../fast_check.ts";
 import { FULL, runs } from "../../../scale.ts";
-import { CONTEXT } from "./findings.ts";
+import { CONTEXT as DOMAIN } from "./findings.ts";
 import { encodeResource } from "../../../../lib/base/wire/encode_resource.ts";
+
+const CONTEXT = { ...DOMAIN, callers: ["sidecar" as const] };
 
 const one = fc.constantFrom;
 const listOf = <T>(item: fc.Arbitrary<T>, minLength = 1) =>
   fc.array(item, { minLength, maxLength: 1 });
-const host = one("x.test", "y.test", "*.test", "orders.a.svc.cluster.local", "order");
+const host = one("x.test", "x.test", "y.test", "*.test", "orders.a.svc.cluster.local", "order");
 const labels = fc.dictionary(one("app", "tier"), one("1", "2"));
-const port = fc.record({ number: one(80, 81, 443), protocol: one("HTTP", "TCP", "TLS") });
-const tls = { mode: "SIMPLE" };
+const port = fc.record({
+  number: one(80, 81, 443),
+  targetPort: one(0, 0, 443),
+  protocol: one("HTTP", "TCP", "TLS"),
+});
+const tls = { mode: "SIMPLE", caCertificates: "/own.crt" };
 const exportTo = one([], [], ["."]);
 const destination = fc.record({
   host,
@@ -30,7 +36,10 @@ const SPECS: Partial<Record<KindName, fc.Arbitrary<object>>> = {
     fc.record({ hosts: listOf(host), ports: listOf(port), exportTo }),
     fc.oneof(
       fc.record({ workloadSelector: fc.record({ labels }) }),
-      fc.record({ resolution: one("STATIC"), endpoints: listOf(fc.record({ labels })) }),
+      fc.record({
+        resolution: one("STATIC"),
+        endpoints: fc.array(fc.record({ labels }), { minLength: 1, maxLength: 2 }),
+      }),
     ),
   ).map((parts) => Object.assign({}, ...parts)),
   WorkloadEntry: fc.record({ address: one("10.0.0.1", "10.0.0.2"), labels }),
@@ -40,12 +49,12 @@ const SPECS: Partial<Record<KindName, fc.Arbitrary<object>>> = {
     gateways: listOf(one("p", "b/p", "mesh"), 0),
     exportTo,
     http: listOf(fc.oneof(
-      fc.record({ route: listOf(fc.record({ destination })) }),
+      fc.record({ route: listOf(fc.record({ destination })), timeout: one({ seconds: 5 }) }),
       fc.record({ delegate: fc.record({ name: one("p", "q") }) }),
     )),
   }),
   DestinationRule: fc.record({
-    host,
+    host: fc.oneof(host, one("x.test", "*.test")),
     subsets: listOf(fc.record({ name: one("v1"), labels })),
     trafficPolicy: one(undefined, { tls }, { portLevelSettings: [{ port: { number: 80 }, tls }] }),
   }),

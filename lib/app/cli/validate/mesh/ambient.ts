@@ -19,9 +19,13 @@ import type { ReadConfig } from "../../read_config.ts";
 import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entries.ts";
 
 const WAYPOINT_RULE = "ambient/waypoint";
-const WAYPOINT_LABEL = "istio.io/use-waypoint";
+export const WAYPOINT_LABEL = "istio.io/use-waypoint";
 const ADD_WAYPOINT = `deploy a waypoint, and put the label ${WAYPOINT_LABEL} on the namespace; ` +
-  `to label the service instead, an invited site needs the grant --metadata ${WAYPOINT_LABEL}`;
+  `to label the service instead, an invited site needs the grant --metadata ${WAYPOINT_LABEL}; ` +
+  "`validate` cannot see the cluster, so if that is done, confirm it with `pinnace ping`";
+
+export const UNSEEN_CLUSTER = "`validate` cannot see the cluster; `pinnace ping SERVICE` shows " +
+  "whether a service has a waypoint";
 
 export function ambientFindings(read: ReadConfig, entries: readonly ValidatedEntry[]): Finding[] {
   const { defaults } = read.result.settings!;
@@ -63,7 +67,7 @@ function outcomeOf(key: TrafficKey, { tls }: TrafficSettings): string {
 
 function* checkExport(exportTo: readonly string[]): Iterable<Problem> {
   if (audienceOf({ namespace: "", exportTo }) === "*") return;
-  const message = "ambient mode ignores `exportTo`, so every namespace can call these hosts";
+  const message = "in ambient mode, `exportTo` keeps no namespace from calling these hosts";
   const hint = "restrict access with a waypoint and an AuthorizationPolicy";
   yield warning("ambient/export-to", ["exportTo"], message, hint);
 }

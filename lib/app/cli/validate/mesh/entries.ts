@@ -8,6 +8,9 @@ import type { EntryOutline } from "../../../../base/model/conversion.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { Endpoint } from "../../../../base/model/service.ts";
 import type { SourceSettings } from "../../../../base/model/settings.ts";
+import { TUNNEL_ANNOTATION } from "../../../../base/model/tunnel.ts";
+import { hasOnlyTunnels } from "../../../../base/model/tunnelled.ts";
+import { decodeObject } from "../../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../../../../core/snapshot/instances.ts";
 import { decodeEntry } from "../../../../base/wire/decode_entry.ts";
 import type { ReadConfig } from "../../read_config.ts";
@@ -40,6 +43,15 @@ export function ownersByKey(
 
 export function isManifest(owner: ValidatedEntry["owner"]): owner is LoadedManifest {
   return "kind" in owner;
+}
+
+/** Whether a mesh gets the addresses of a tunnel in place of the object's own. */
+export function isTunnelled({ result }: ReadConfig, owner: ValidatedEntry["owner"]): boolean {
+  if (!hasOnlyTunnels(result.settings!)) return false;
+  const { annotations } = isManifest(owner)
+    ? decodeObject(owner.kind, owner.resource)
+    : owner.service;
+  return annotations[TUNNEL_ANNOTATION] !== "false";
 }
 
 /** The path of `problem` starts at a service, or at the spec of a manifest. */

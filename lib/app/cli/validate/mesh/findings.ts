@@ -3,9 +3,10 @@ import { checkSplitHosts } from "../../../../core/config/split_hosts.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { ReadConfig } from "../../read_config.ts";
 import type { CheckedKind } from "../audiences.ts";
-import { ambientFindings } from "./ambient.ts";
+import { ambientFindings, UNSEEN_CLUSTER } from "./ambient.ts";
 import { entriesOf, place } from "./entries.ts";
 import { gatewayFindings } from "./gateways.ts";
+import { waypointLimits } from "./waypoint_limits.ts";
 import { sidecarFindings } from "./sidecar.ts";
 
 export function meshFindings(read: ReadConfig, chosen: readonly CheckedKind[] = []): Finding[] {
@@ -21,7 +22,12 @@ export function meshFindings(read: ReadConfig, chosen: readonly CheckedKind[] = 
   const shared = [...splitHosts, ...hasSidecars ? sidecarFindings(read, entries) : []];
   return [
     ...shared.filter((finding) => !reported.has(keyOf(finding))),
-    ...isAmbient ? ambientFindings(read, entries) : [],
+    ...isAmbient ? [...ambientFindings(read, entries), ...waypointLimits(read, entries)] : [],
     ...gatewayFindings(read, entries),
   ];
+}
+
+/** Returns lines on what the files cannot show. */
+export function meshRemarks(chosen: readonly CheckedKind[] = []): string[] {
+  return chosen.includes("ambient") ? [UNSEEN_CLUSTER] : [];
 }

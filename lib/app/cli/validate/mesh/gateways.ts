@@ -6,22 +6,18 @@ import { shortHostDomain } from "../../../../base/model/full_host.ts";
 import { Multimap } from "../../../../base/util/indexes/multimap.ts";
 import type { Finding } from "../../../../base/model/finding.ts";
 import type { Endpoint } from "../../../../base/model/service.ts";
-import { TUNNEL_ANNOTATION } from "../../../../base/model/tunnel.ts";
 import { decodeObject } from "../../../../core/snapshot/decode_object.ts";
 import { WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 import type { WorkloadEntry } from "../../../../base/wire/messages.ts";
 import type { ReadConfig } from "../../read_config.ts";
-import { isManifest, place, type ValidatedEntry } from "./entries.ts";
+import { isTunnelled, place, type ValidatedEntry } from "./entries.ts";
 
 export function* gatewayFindings(
   read: ReadConfig,
   entries: readonly ValidatedEntry[],
 ): Iterable<Finding> {
-  const { sinks } = read.result.settings!;
-  const hasOnlyTunnels = sinks.length > 0 && sinks.every((sink) => "tunnel" in sink && sink.tunnel);
   // A tunnel moves an endpoint to the receiver's network.
-  const keepsNetwork = (owner: ValidatedEntry["owner"]): boolean =>
-    !hasOnlyTunnels || optsOut(owner);
+  const keepsNetwork = (owner: ValidatedEntry["owner"]): boolean => !isTunnelled(read, owner);
   const routed = gatewayDestinations(read);
   for (const { owner, endpoints, hosts, split } of entries) {
     const subsets = hosts.flatMap((host) => [...routed.get(host.toLowerCase())]);
@@ -76,11 +72,4 @@ function needsGateway(network: string, key: string): Problem {
 
 function networkOf({ network, labels }: Pick<Endpoint, "network" | "labels">): string | undefined {
   return network || labels["topology.istio.io/network"];
-}
-
-function optsOut(owner: ValidatedEntry["owner"]): boolean {
-  const { annotations } = isManifest(owner)
-    ? decodeObject(owner.kind, owner.resource)
-    : owner.service;
-  return annotations[TUNNEL_ANNOTATION] === "false";
 }

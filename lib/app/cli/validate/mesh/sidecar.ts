@@ -16,6 +16,7 @@ import { checkRegistries, isManifest, place, type ValidatedEntry } from "./entri
 
 export const SIDECAR_PORT_RULE = "sidecar/captured-port";
 const DNS_RULE = "sidecar/dns-capture";
+const ONLY_SIDECARS = "this concerns only sidecars, not ambient mode";
 const CAPTURE = 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata';
 
 /** Names that a cluster's DNS is unlikely to serve. */
@@ -30,7 +31,8 @@ export function sidecarFindings(read: ReadConfig, entries: readonly ValidatedEnt
     )
   );
   const supplied = checkRegistries(read, ({ url }, patterns) => {
-    const message = `sidecars do not resolve the hosts of ${url} (${patterns.join(", ")})`;
+    const message = `sidecars do not resolve the hosts of ${url} (${patterns.join(", ")}); ` +
+      ONLY_SIDECARS;
     return [warning(DNS_RULE, [], message, `${CAPTURE}, unless the cluster's DNS serves them`)];
   });
   return [...local, ...supplied, ...plaintextFindings(read)];
@@ -46,7 +48,7 @@ function plaintextFindings(read: ReadConfig): Finding[] {
     ...read.manifests.map((owner) => ({ ...owner, owner })),
   ];
   const domain = shortHostDomain(read.result.settings!.defaults);
-  return new Analysis().run(objects, { domain, onlyTls: true, hasSidecars: true })
+  return new Analysis().run(objects, { domain, onlyCalls: true, hasSidecars: true })
     .filter(({ finding }) => finding.rule === PLAINTEXT_RULE.id)
     .map(({ object, finding }) => place(read, objects[object]!.owner, finding));
 }
@@ -62,7 +64,7 @@ function* checkNames(entry: ValidatedEntry, defaults: DefaultSettings): Iterable
   const host = meshOnly ?? names[0];
   if (host === undefined) return;
   const to = addresses.length === 0 ? "" : ` to ${addresses[0]}`;
-  const message = `sidecars do not resolve ${host}${to}`;
+  const message = `sidecars do not resolve ${host}${to}; ${ONLY_SIDECARS}`;
   const hint = isInDns ? CAPTURE : `${CAPTURE}, unless the cluster's DNS does`;
   const severity = isAllocated || meshOnly !== undefined ? "warning" : "note";
   yield { severity, rule: DNS_RULE, path: ["hosts", hosts.indexOf(host)], message, hint };

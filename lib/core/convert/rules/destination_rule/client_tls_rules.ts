@@ -97,6 +97,26 @@ const ignored: TlsRule = {
   },
 };
 
+/** Applies only to a rule without a `workloadSelector`, so it is not among the rules below. */
+export const CA_CREDENTIAL_RULE: TlsRule = {
+  id: "pinnace/tls-ca-credential",
+  severity: "warning",
+  check: ({ mode, caCertCredentialName, caCertificates, credentialName, ...tls }, report) => {
+    if (caCertCredentialName === "" || (mode !== "SIMPLE" && mode !== "MUTUAL")) return;
+    const needsFile = caCertificates === "" && credentialName === "" &&
+      tls.insecureSkipVerify?.value !== true;
+    report({
+      path: ["caCertCredentialName"],
+      message: "sidecars do not trust this CA, because only Istio 1.32 and later have " +
+        "`caCertCredentialName`, and only for a rule with a `workloadSelector`",
+      hint: needsFile
+        ? "write `caCertificates: /etc/ssl/own-ca.crt` instead, with that file on each caller's " +
+          'proxy, and `exportTo: ["."]` or the callers\' namespaces'
+        : "remove it",
+    });
+  },
+};
+
 export const CLIENT_TLS_RULES: readonly TlsRule[] = [
   configMapNamespace,
   skipVerify,

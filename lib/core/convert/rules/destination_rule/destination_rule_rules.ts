@@ -7,9 +7,11 @@ import { exportedNamespaces, exportToRule } from "../export_to.ts";
 import { checkLabels } from "../labels.ts";
 import { METADATA_RULES } from "../metadata_rules.ts";
 import { isIstioLabel, isWildcardDomain, quote } from "../names.ts";
+import { forParts } from "../part_rules.ts";
 import { forEachRepeated } from "../repeated.ts";
 import type { Rule } from "../rule.ts";
 import { selectorRules } from "../selectors.ts";
+import { CA_CREDENTIAL_RULE } from "./client_tls_rules.ts";
 import { settingsOf } from "./traffic_policies.ts";
 import { TRAFFIC_POLICY_RULES } from "./traffic_policy_rules.ts";
 import { envoyRule } from "../envoy_rule.ts";
@@ -116,5 +118,9 @@ export const DESTINATION_RULE_RULES: readonly Rule<DestinationRule>[] = [
     }
   ),
   gatewayCredential,
+  ...forParts(
+    [CA_CREDENTIAL_RULE],
+    (spec: DestinationRule) => spec.workloadSelector === undefined ? settingsOf("tls")(spec) : [],
+  ),
   envoyRule("DestinationRule"),
 ];

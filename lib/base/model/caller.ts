@@ -1,0 +1,9 @@
+/** A proxy that calls a service: one that istiod configures, or an Envoy that connects directly. */
+export type Caller = "sidecar" | "ambient" | "envoy";
+
+/** How long each kind of proxy waits for a connection by default, in milliseconds. */
+export const CONNECT_TIMEOUTS: Readonly<Record<Caller, number>> = {
+  sidecar: 10_000,
+  ambient: 10_000,
+  envoy: 5000,
+};

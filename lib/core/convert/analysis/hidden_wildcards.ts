@@ -1,0 +1,103 @@
+/**
+ * Istio applies only the DestinationRule with the most specific host. So the rule that a service
+ * generates takes the place of a wildcard rule in its namespace, and of that rule's TLS.
+ */
+import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
+import { isOriginated, plaintextPorts } from "../../../base/model/origination.ts";
+import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
+import type { ServiceTls } from "../../../base/model/service.ts";
+import { formatNames, quote } from "../rules/names.ts";
+import type { RuleViolation } from "../rules/rule.ts";
+import type { AnalysisIndex } from "./analysis_index.ts";
+import { type AnalysisRule, isInternalHost } from "./analysis_rule.ts";
+import { type Facts, fullName } from "./facts.ts";
+import { settingsAt } from "./policy_index.ts";
+import { coveringHosts } from "./visibility_index.ts";
+
+export const HIDDEN_WILDCARD_RULE: AnalysisRule = {
+  id: "pinnace/hidden-wildcard-tls",
+  severity: "warning",
+  reads: ["entry", "policy"],
+  check: (objects, report) => {
+    for (const member of objects.members) {
+      const service = member.facts;
+      if (service.entry === undefined || service.isManifest) continue;
+      const [problem] = hiddenTls(objects, service);
+      if (problem !== undefined) report(member, () => problem);
+    }
+  },
+};
+
+function* hiddenTls(objects: AnalysisIndex, service: Facts): Iterable<RuleViolation> {
+  const ports = plaintextPorts(service.entry!.ports).map(({ number }) => number);
+  for (const [index, host] of service.entry!.hosts.entries()) {
+    const own = objects.precedence.rulesIn(service.namespace, host).map(({ facts }) => facts);
+    const generated = own.find(({ isManifest }) => !isManifest);
+    // A rule that the user wrote for the host hides the wildcard anyway.
+    const isWritten = own.some(({ isManifest, policy }) => isManifest && !policy!.isSelective);
+    if (generated === undefined || isWritten) continue;
+    // The key `tls` takes no name from a generated host, although the wildcard rule has sent it.
+    const sni = isInternalHost(host, service, objects) ? host : undefined;
+    const unset = ports.filter((port) => tlsAt(generated, port) === undefined);
+    for (const wildcard of nearestWildcards(objects, service, host)) {
+      const lost = unset.filter((port) => encryptsAt(wildcard, port));
+      if (lost.length === 0) continue;
+      const edit = lost.length === ports.length
+        ? serviceEdit(tlsAt(wildcard, lost[0]!)!, sni)
+        : portsEdit(wildcard, lost);
+      yield {
+        path: ["hosts", index],
+        message: `requests to port ${formatNames(lost.map(String))} of ${quote(host)} may not be ` +
+          `encrypted, because the service's DestinationRule hides ${fullName(wildcard)}, which ` +
+          `has TLS for ${quote(wildcard.policy!.host.text)}`,
+        hint: `write \`${edit}\` in the service, or the mode DISABLE if plaintext is intended`,
+      };
+    }
+  }
+}
+
+/** Returns the rules of the service's namespace that would apply without one for the host. */
+function nearestWildcards({ precedence }: AnalysisIndex, service: Facts, host: string): Facts[] {
+  for (const wildcard of coveringHosts(host)) {
+    if (wildcard === host) continue;
+    const rules = precedence.rulesIn(service.namespace, wildcard).map(({ facts }) => facts)
+      .filter((rule) => sharesClients(rule, service));
+    if (rules.length > 0) return rules;
+  }
+  return [];
+}
+
+function sharesClients(rule: Facts, service: Facts): boolean {
+  // A rule with a workload selector is never exported.
+  const audience = rule.policy!.isSelective ? [rule.namespace] : audienceOf(rule);
+  if (audience === "*") return audienceOf(service).length > 0;
+  return audience.some((client) => isVisibleTo(service, client));
+}
+
+function tlsAt({ policy }: Facts, port: number): ServiceTls | undefined {
+  return settingsAt(policy!, port)[0]?.tls;
+}
+
+function encryptsAt(rule: Facts, port: number): boolean {
+  const tls = tlsAt(rule, port);
+  return tls !== undefined && makesCallersEncrypt({ trafficPolicy: { tls } });
+}
+
+function serviceEdit(tls: ServiceTls, sni: string | undefined): string {
+  const settings = formatTls(sni !== undefined && isOriginated(tls) ? { sni, ...tls } : tls);
+  return settings === formatTls({ mode: "SIMPLE" }) ? "tls: true" : `tls: ${settings}`;
+}
+
+function portsEdit(wildcard: Facts, ports: readonly number[]): string {
+  const settings = ports.map((port) =>
+    `{ port: { number: ${port} }, tls: ${formatTls(tlsAt(wildcard, port)!)} }`
+  );
+  return `trafficPolicy: { portLevelSettings: [${settings.join(", ")}] }`;
+}
+
+function formatTls({ mode, ...rest }: ServiceTls): string {
+  const fields = Object.entries(rest)
+    .filter(([, value]) => Array.isArray(value) ? value.length > 0 : value)
+    .map(([key, value]) => `${key}: ${JSON.stringify(value)}`);
+  return `{ ${[`mode: ${mode}`, ...fields].join(", ")} }`;
+}
