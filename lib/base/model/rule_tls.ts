@@ -2,14 +2,14 @@
 import { isOriginated } from "./origination.ts";
 import type { ServiceTls } from "./service.ts";
 
-interface Policy {
+export interface TlsPolicy {
   readonly tls?: Partial<Omit<ServiceTls, "insecureSkipVerify">> & {
     readonly insecureSkipVerify?: boolean | { readonly value: boolean };
   };
 }
 
-interface TrafficPolicy extends Policy {
-  readonly portLevelSettings?: readonly (Policy & { readonly port?: { number?: number } })[];
+interface TrafficPolicy extends TlsPolicy {
+  readonly portLevelSettings?: readonly (TlsPolicy & { readonly port?: { number?: number } })[];
 }
 
 /** The fields of a DestinationRule, as a decoded message or as Istio's JSON has them. */
@@ -35,14 +35,20 @@ export function makesCallersEncrypt(rule: TlsRule): boolean {
     .some((policy) => (policy?.tls?.mode ?? "DISABLE") !== "DISABLE");
 }
 
-function originationOf({ tls }: Policy = {}): ServiceTls | undefined {
-  const { insecureSkipVerify: skip, ...fields } = tls ?? {};
+function originationOf(policy: TlsPolicy = {}): ServiceTls | undefined {
+  const settings = tlsOf(policy);
+  return isOriginated(settings) ? settings : undefined;
+}
+
+/** Returns the TLS settings of a policy or port, in any mode, as a service's `tls` has them. */
+export function tlsOf({ tls }: TlsPolicy): ServiceTls | undefined {
+  if (tls === undefined) return undefined;
+  const { insecureSkipVerify: skip, ...fields } = tls;
   // A decoded message has an empty string for each field that is not set.
   const given = Object.entries(fields).filter(([, value]) => value !== "");
-  const settings: ServiceTls = {
+  return {
     mode: "DISABLE",
     ...Object.fromEntries(given),
     insecureSkipVerify: typeof skip === "object" ? skip.value : skip === true,
   };
-  return isOriginated(settings) ? settings : undefined;
 }

@@ -15,6 +15,7 @@ import { scaledWeights } from "./traffic.ts";
 import { covers } from "../../base/model/wildcard.ts";
 import { lostKeyWarning } from "./lost_route_keys.ts";
 import {
+  gatewayRoutes,
   isForMesh,
   type Route,
   ROUTE_TYPES,
@@ -39,12 +40,13 @@ export function ownRoutes(
     const host = route.length === 1 ? route[0]!.destination?.host : undefined;
     return host === undefined ? undefined : choose([...byHost.get(host.toLowerCase())], from);
   };
-  const covering = findCovering(virtualServices.map(writtenOf), byHost, targetOf);
-  const groupsOf = routeGrouper(targetOf);
+  const all = virtualServices.map(writtenOf);
+  const covering = findCovering(all, byHost, targetOf);
+  const file = { groupsOf: routeGrouper(targetOf), ofGateways: gatewayRoutes(all, targetOf) };
   const findings: ServiceFinding[] = [];
   const coveredHosts = services.map((service, index) => {
     const rules = generates(service, "VirtualService") ? covering.get(service) : undefined;
-    const lost = rules && lostKeyWarning(service, rules, groupsOf);
+    const lost = rules && lostKeyWarning(service, rules, file);
     if (lost !== undefined) findings.push({ service: index, finding: lost });
     return service.hosts.filter((host) => rules?.has(host));
   });

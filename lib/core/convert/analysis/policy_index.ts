@@ -5,7 +5,14 @@
  * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
  */
 import { audienceOf, isVisibleTo } from "../../../base/model/audience.ts";
-import type { AnalysedObject, Encryption, Facts, PolicyFacts, TrafficFacts } from "./facts.ts";
+import type {
+  AnalysedObject,
+  Encryption,
+  Facts,
+  PolicyFacts,
+  SettingFacts,
+  TrafficFacts,
+} from "./facts.ts";
 import { coveringHosts } from "./visibility_index.ts";
 
 /** Istio's default, where the default gateways run too. */
@@ -65,6 +72,11 @@ export class PolicyIndex {
       this.#mostSpecific(host, ROOT_NAMESPACE, isExported) ?? [];
   }
 
+  /** Returns the rules of a namespace that have exactly this host. */
+  rulesIn(namespace: string, host: string): readonly AnalysedObject[] {
+    return this.#rules.get(host)?.get(namespace) ?? [];
+  }
+
   #mostSpecific(
     host: string,
     namespace: string,
@@ -110,4 +122,16 @@ export function encryptionAt(
     if (one?.encryption !== undefined) return one.encryption;
   }
   return undefined;
+}
+
+/** Returns the settings that apply to a port. An earlier one overrides a later one where it is set. */
+export function settingsAt({ settings }: PolicyFacts, port: number, subset = ""): SettingFacts[] {
+  const found: SettingFacts[] = [];
+  for (const name of new Set([subset, ""])) {
+    const own = settings.filter((one) => one.subset === name);
+    const ofPort = own.find((one) => one.port === port);
+    if (ofPort !== undefined) return [...found, ofPort];
+    found.push(...own.filter((one) => one.port === undefined));
+  }
+  return found;
 }
