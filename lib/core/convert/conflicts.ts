@@ -17,6 +17,8 @@ export const CONFLICT_RULES = [
   { id: "pinnace/tls-displaced", severity: "error" },
 ] as const satisfies readonly RuleInfo[];
 
+const MOVE_POLICY = "move the rule's `trafficPolicy` into the service";
+
 /** The fields of a service that can conflict with other services. */
 export type ServiceClaims =
   & NamingInput
@@ -55,6 +57,8 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
       const [kind, what] = key.split(" ");
       const subjects = describeClaimants(indexes);
       const named = kind === "ServiceEntry" && !hasManifest(indexes);
+      const competesWithService = indexes.some((index) => hasPolicy(claimants[index]!)) &&
+        indexes.some((index) => !("kind" in claimants[index]!));
       const message = named
         ? `${subjects} are named ${what}`
         : `${subjects} produce a ${kind} named ${what}`;
@@ -63,7 +67,7 @@ export function conflicts(claimants: readonly Claims[]): Conflict[] {
         what: what!,
         claimants: indexes,
         message,
-        hint: "remove or rename one",
+        hint: `remove or rename one${competesWithService ? `, or ${MOVE_POLICY}` : ""}`,
       };
     }),
     ...hosts.shared().flatMap(([key, indexes]) => {
@@ -127,11 +131,10 @@ function displacedTls(claimants: readonly Claims[]): Conflict[] {
 }
 
 function displacedTlsHint(rule: ObjectClaims, service: Claims): string {
-  const move = "move that rule's `trafficPolicy` into the service";
   const isForAll = !rule.policy!.hasSelector && namespaceOf(rule) === namespaceOf(service);
   return isForAll
-    ? `${move}, which combines it with \`tls\``
-    : `${move} and remove the rule; if only some callers need it, remove \`tls\` from the service ` +
+    ? `${MOVE_POLICY}, which combines it with \`tls\``
+    : `${MOVE_POLICY} and remove the rule; if only some callers need it, remove \`tls\` from the service ` +
       "and write it in each rule, with `mode`, `sni` and `subjectAltNames`";
 }
 
@@ -159,6 +162,10 @@ function hostOverlaps(claimants: readonly Claims[], indexes: readonly number[]):
   const verb = keys.size === 1 ? "needs" : "need";
   const detail = `, and ${quoted} ${verb} all ports of a host in one service`;
   return [{ among: indexes, detail, hint: `remove ${quoted}, or give each its own host` }];
+}
+
+function hasPolicy(claims: Claims): boolean {
+  return "kind" in claims && claims.policy?.hasPolicy === true;
 }
 
 function portsOf(claims: Claims): Service["ports"] {

@@ -30,6 +30,7 @@ const PARTIAL_POLICIES: readonly string[] = [
   `${FILTERS}.http.fault.v3.HTTPFault`,
   `${FILTERS}.http.cors.v3.CorsPolicy`,
   `${SOCKETS}.tls.v3.TlsCertificate`,
+  `${SOCKETS}.tls.v3.TlsParameters`,
   `${SOCKETS}.proxy_protocol.v3.ProxyProtocolUpstreamTransport`,
 ];
 

@@ -38,6 +38,17 @@ const VERSIONS = ["v1", "v2", "v3", "1.10", "a b", "canary"];
 const LOCALITIES = ["eu/fra/a", "eu/fra/b", "eu/ams", "eu", "us/nyc", undefined];
 const FAILOVERS = [["eu/fra", "eu"], ["us/nyc", "eu/fra/a", "eu"], ["ap"], ["eu"]];
 
+/** Some are valid only beside `failover`, and some only without it or without `tls`. */
+const POLICY_SETTINGS = [
+  { connectionPool: { tcp: { tcpKeepalive: { time: "60s" } } } },
+  { loadBalancer: { consistentHash: { useSourceIp: true } } },
+  { loadBalancer: { simple: "LEAST_REQUEST", warmup: { duration: "5s" } } },
+  { loadBalancer: { zoneAwareLbSetting: { enabled: true } } },
+  { outlierDetection: { consecutiveLocalOriginFailures: 2 } },
+  { outlierDetection: { splitExternalLocalOriginErrors: false, consecutive5xxErrors: 3 } },
+  { tls: { mode: "ISTIO_MUTUAL" } },
+];
+
 /** Yields the objects generated from `count` services, skipping services that are rejected. */
 export function* randomServiceObjects(seed: number, count: number): Iterable<GeneratedObject> {
   for (let number = 0; number < count; number++) {
@@ -91,5 +102,19 @@ function randomService(chance: Chance): unknown {
     ...(chance.once(2) ? { subsets: { blue: { color: "blue" } } } : {}),
     ...(chance.once(2) ? { failover: chance.of(FAILOVERS) } : {}),
     ...(chance.once(3) ? { minHealthy: chance.of(["50%", 0.3, 1]) } : {}),
+    ...(chance.once(3) ? { tls: true } : {}),
+    ...(chance.once(2) ? { trafficPolicy: randomPolicy(chance) } : {}),
+  };
+}
+
+function randomPolicy(chance: Chance): object {
+  const portLevelSettings = chance.list(2, () => ({
+    port: { number: chance.of([80, 443, 5432]) },
+    ...chance.of<object>(POLICY_SETTINGS),
+  }));
+  return {
+    ...chance.of<object>(POLICY_SETTINGS),
+    ...(chance.once(4) ? { proxyProtocol: { version: "V2" } } : {}),
+    portLevelSettings,
   };
 }

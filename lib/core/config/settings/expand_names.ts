@@ -37,6 +37,7 @@ export const SERVICE_FIELDS: NameFields = {
   localities: anyOf("endpoints.locality|failover"),
   details: anyOf(
     "endpoints.network|(tls.)?subjectAltNames|tls.sni",
+    "trafficPolicy.*.(sni|subjectAltNames)",
     "(endpoints.|workloadSelector.)?labels.*",
     "subsets.*",
   ),

@@ -103,6 +103,8 @@ Deno.test("trafficPolicy: findings about a competing rule advise it", async () =
       /^move .*(`trafficPolicy` into the service|service's `trafficPolicy`)/,
     );
   }
+  const [clash] = await findings(service(SPLIT) + rule(POOL).replace("name: own", "name: pay"));
+  assertStringIncludes(clash!.hint!, "`trafficPolicy` into the service");
   const encrypting = service("trafficPolicy: { tls: { mode: SIMPLE } }");
   const [found] = await findings(encrypting + rule(POOL));
   assertStringIncludes(found!.message, "may send plaintext");
