@@ -16,6 +16,7 @@ import { dump, load, loadAll } from "js-yaml";
 import { KINDS } from "../../lib/base/model/kind.ts";
 import { Authority, TempFolder } from "../core/net/tls/certificates.ts";
 import { initAndInvite } from "./enrolment/init_cluster.ts";
+import { restoreInNewCluster } from "./enrolment/new_cluster.ts";
 import { followHelmManual } from "./kubernetes/documented_helm.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { CHART, helm, inCheckout, type Values } from "./lib/chart.ts";
@@ -521,4 +522,10 @@ interopTest(
     await t.step("from `init cluster` to an invitation", () => initAndInvite(kube));
     await t.step("the manual's `helm` commands lose no setting", () => followHelmManual(kube));
   },
+);
+
+interopTest(
+  "chart: the replicas' backup restores their sites in a new cluster",
+  [...KUBE_PEERS, "helm"],
+  restoreInNewCluster,
 );

@@ -46,6 +46,8 @@ export interface EnrolmentOptions {
   readonly contacts: (settings: Settings) => readonly SiteContact[];
   readonly onRefused: (dial: RefusedDial) => void;
   readonly onRulesChanged: () => void;
+  /** Called when the records have been read again, also if the rules are the same. */
+  readonly onRecords: () => void;
 }
 
 const READING = "read the site records";
@@ -75,6 +77,7 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #settings: Settings;
   #rules: readonly SourceRule[] = [];
   #merged = new WeakMap<Settings, Settings>();
+  #joinedAtStart: ReadonlySet<string> | undefined;
   #store: SiteStore | undefined;
   #replica: ReplicaRecords | undefined;
   #applied: Applied = {};
@@ -135,6 +138,21 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
       this.#merged.set(settings, merged);
     }
     return merged;
+  }
+
+  /**
+   * Like {@link withSites}, but only with the sites that a warm-up waits for: those that had joined
+   * at the first reading of the records, unless they have been revoked. A later one has no services
+   * that peers could lose.
+   */
+  withAwaitedSites(settings: Settings): Settings {
+    const merged = this.withSites(settings);
+    if (merged.receive === undefined) return merged;
+    const joined = this.#joinedSources().intersection(this.#joinedAtStart ?? new Set());
+    const from = merged.receive.from.filter(({ source, isInvited }) =>
+      !isInvited || joined.has(source)
+    );
+    return { ...merged, receive: { ...merged.receive, from } };
   }
 
   get records(): readonly SiteRecord[] {
@@ -267,16 +285,28 @@ export class Enrolment implements PortEnrolment, AsyncDisposable {
   #apply(texts: RecordTexts): void {
     this.#roster.update(texts);
     this.#firstRead.abort();
+    this.#joinedAtStart ??= this.#joinedSources();
     for (const raw of this.#connections.keys()) this.#closeIfRefused(raw);
     this.#applied = appliedOf(this.records);
     const { damaged, rules } = this.#roster;
     const message = `a site is refused, because its record is missing or unreadable ` +
       `(${listFirst(damaged, 5)}); ${DAMAGED_HINT}`;
     this.#report("damaged records", damaged.length > 0 ? message : undefined);
+    this.#setRules(rules);
+    this.#options.onRecords();
+  }
+
+  #setRules(rules: readonly SourceRule[]): void {
     if (JSON.stringify(rules) === JSON.stringify(this.#rules)) return;
     this.#rules = rules;
     this.#merged = new WeakMap();
     this.#options.onRulesChanged();
+  }
+
+  /** A revocation removes the credential, and a site that joins again gets a new one. */
+  #joinedSources(): Set<string> {
+    const joined = this.records.filter(({ credential }) => credential !== undefined);
+    return new Set(joined.map(({ source }) => source));
   }
 
   #judge(presented: Presented, { alpnProtocol }: TLSSocket): ClientVerdict {

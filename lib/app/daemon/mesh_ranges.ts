@@ -14,6 +14,14 @@ const UNKNOWN: Finding = {
     "`kubectl get servicecidrs`, or let the Kubernetes sink list that resource",
 };
 
+/** The same for a receiver that cannot ask a cluster, and that no chart has installed. */
+const UNKNOWN_WITHOUT_CLUSTER: Finding = {
+  ...UNKNOWN,
+  hint:
+    "under `receive`, add `serviceRanges` with the ranges of `kubectl get servicecidrs`, as in " +
+    "`serviceRanges: [10.96.0.0/12]`",
+};
+
 /** `hasAnswered` tells whether the cluster of a Kubernetes sink has been asked for its ranges. */
 export function rangeFindings(
   { receive, sinks = [] }: Partial<Settings>,
@@ -21,8 +29,9 @@ export function rangeFindings(
   hasAnswered: (sink: string) => boolean,
 ): Finding[] {
   if (!receive?.from.some(({ confined }) => confined) || network.hasServiceRanges) return [];
-  const isAsking = sinks.some(({ kind, name }) => kind === "kubernetes" && !hasAnswered(name));
-  return isAsking ? [] : [UNKNOWN];
+  const clusters = sinks.filter(({ kind }) => kind === "kubernetes");
+  if (clusters.length === 0) return [UNKNOWN_WITHOUT_CLUSTER];
+  return clusters.every(({ name }) => hasAnswered(name)) ? [UNKNOWN] : [];
 }
 
 export class MeshRanges {

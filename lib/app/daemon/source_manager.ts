@@ -263,6 +263,7 @@ export class SourceManager implements AsyncDisposable {
         this.configureAccess(this.#settings);
         this.sources.configure(rulesOf(this.withSites(this.#settings), this.backend));
       },
+      onRecords: () => this.#configureWarmup(),
     });
     await this.#enrolment.start();
     this.#closing.signal.throwIfAborted();
@@ -308,8 +309,8 @@ export class SourceManager implements AsyncDisposable {
     if (isNewBackend) this.sources.offerAll();
     this.#enrolment?.configure(settings);
     this.sources.configure(rulesOf(this.withSites(settings), this.backend));
-    this.#warmup.configure(rulesOf(settings, this.backend));
     this.#settings = settings;
+    this.#configureWarmup();
     this.#configurePulls(settings);
     if (isNewLimit) { for (const source of this.#pulls.tasks) source.guardLimitChanged(); }
     if (isNewBackend) {
@@ -324,6 +325,13 @@ export class SourceManager implements AsyncDisposable {
     this.#rules = rules;
     this.#tlsTargets = tlsTargetsIn(snapshot);
     if (this.#settings !== undefined) this.#configurePulls(this.#settings);
+  }
+
+  #configureWarmup(): void {
+    const settings = this.#settings;
+    if (settings === undefined || this.#warmup.isOver) return;
+    const awaited = this.#enrolment?.withAwaitedSites(settings) ?? settings;
+    this.#warmup.configure(rulesOf(awaited, this.backend));
   }
 
   #createSources(): Sources {

@@ -60,7 +60,7 @@ export class Warmup implements Disposable {
 
   /** Applies new rules. Time limits count from the first call. */
   configure(rules: SourceRules): void {
-    if (this.#isOver) return;
+    if (this.isOver) return;
     this.#startedAt ??= this.#options.clock.now();
     this.#unmet = expectedSources(rules);
     for (const name of this.#synced) this.#markMet(name);
@@ -69,7 +69,7 @@ export class Warmup implements Disposable {
 
   /** Records that a source has delivered its complete state. */
   synced(name: string): void {
-    if (this.#isOver || this.#synced.has(name)) return;
+    if (this.isOver || this.#synced.has(name)) return;
     this.#synced.add(name);
     this.#markMet(name);
     this.#update();
@@ -97,7 +97,8 @@ export class Warmup implements Disposable {
     this.#end.abort();
   }
 
-  get #isOver(): boolean {
+  /** Whether no source is awaited or missing any more. */
+  get isOver(): boolean {
     return this.#end.signal.aborted || (!this.#warming && this.#expired.size === 0);
   }
 

@@ -127,6 +127,8 @@ receive:
   address: ${scalar(receive)}
   tls: ${scalar(tls)} # tls.crt, tls.key, and ca.crt for the edges' certificates
   enrol: { trustDomain: ${scalar(trustDomain)} } # for \`pinnace invite\` and \`revoke\`
+  # Keeps sites from listing the cluster's Service IPs. See \`kubectl get servicecidrs\`.
+  # serviceRanges: [10.96.0.0/12]
   from:
     - source: ${JSON.stringify(edges)} # add \`namespaces\` to limit where an edge may write
       kinds: [ServiceEntry, VirtualService, DestinationRule]
