@@ -2,13 +2,11 @@ import { assert, assertEquals } from "@std/assert";
 import { readConfig } from "../lib/app/cli/read_config.ts";
 import { formatFinding } from "../lib/base/model/finding.ts";
 import { ROOT } from "./source_files.ts";
+import { EXAMPLE_NAMES } from "./example_names.ts";
 
 const FOLDER = `${ROOT}/docs/examples`;
 
-const names = [...Deno.readDirSync(FOLDER)].filter(({ isDirectory }) => isDirectory)
-  .map(({ name }) => name).sort();
-
-for (const name of names) {
+for (const name of EXAMPLE_NAMES) {
   Deno.test(`examples: ${name} has no errors or warnings`, () => {
     const { findings, manifests } = readConfig(`${FOLDER}/${name}/pinnace.yaml`);
     assertEquals(findings.map(formatFinding), []);
@@ -19,5 +17,5 @@ for (const name of names) {
 Deno.test("examples: the README lists exactly the existing examples", () => {
   const text = Deno.readTextFileSync(`${FOLDER}/README.md`);
   const listed = [...text.matchAll(/^\| `([a-z-]+)` /gm)].map(([, name]) => name!);
-  assertEquals(listed.toSorted(), names);
+  assertEquals(listed.toSorted(), EXAMPLE_NAMES);
 });

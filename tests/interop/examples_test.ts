@@ -23,6 +23,7 @@ import {
 import { ask, type ProxyRequest } from "./lib/viewed_envoy.ts";
 import { askIstio, VALIDATION } from "./validation/program.ts";
 import { until } from "./lib/wait.ts";
+import { EXAMPLE_NAMES } from "../example_names.ts";
 
 const FOLDER = fileURLToPath(new URL("../../docs/examples/", import.meta.url));
 
@@ -30,8 +31,7 @@ interopTest(
   "examples: every object passes Istio's validation without warnings",
   [VALIDATION],
   async () => {
-    const folders = [...Deno.readDirSync(FOLDER)].filter(({ isDirectory }) => isDirectory);
-    const objects = folders.flatMap(({ name }) =>
+    const objects = EXAMPLE_NAMES.flatMap((name) =>
       readConfig(`${FOLDER}${name}/pinnace.yaml`).manifests
     );
     assert(objects.length >= 15, `${objects.length}`);

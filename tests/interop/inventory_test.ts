@@ -1,6 +1,7 @@
-/** Runs the inventory scripts of docs/recipes.md verbatim, with the environment that cron gives. */
+/** Runs the inventory scripts as docs/recipes.md says, with the environment that cron gives. */
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { loadAll } from "js-yaml";
+import { cpSync } from "node:fs";
 import { dirname } from "node:path";
 import { pinnace } from "../app/cli/command.ts";
 import { TempFolder } from "../core/net/tls/certificates.ts";
@@ -8,6 +9,8 @@ import { blocks, section } from "./lib/guide.ts";
 import { ANSIBLE, CSV, FILE_SD, type Inventory } from "./recipes/inventory_cases.ts";
 
 const RECIPES = await section("recipes.md", "Take services from an inventory");
+
+const SCRIPTS = new URL("../../docs/examples/inventory", import.meta.url);
 
 const INVENTORIES = [ANSIBLE, CSV, FILE_SD];
 
@@ -30,6 +33,7 @@ function printed({ heading }: Inventory, language: string): string {
 
 async function createSite(): Promise<TempFolder> {
   const site = await TempFolder.create();
+  cpSync(SCRIPTS, site.at("inventory"), { recursive: true });
   await Deno.mkdir(site.at("services"));
   await site.write("pinnace.yaml", blocks(RECIPES, "yaml")[0]!);
   for (const one of INVENTORIES) await site.write(one.input, printed(one, one.language));
@@ -151,8 +155,12 @@ Deno.test("inventory: a script waits for the lock before it reads, but not forev
   for (const one of INVENTORIES) await Deno.remove(site.at(one.input));
   const waiting = INVENTORIES.map((one) => convert(site, one));
 
+  cpSync(SCRIPTS, site.at("impatient"), { recursive: true });
+  const shared = await Deno.readTextFile(site.at("inventory/results.py"));
+  const shortened = shared.replace("LOCK_SECONDS = 60", "LOCK_SECONDS = 1");
+  await Deno.writeTextFile(site.at("impatient/results.py"), shortened);
   for (const one of INVENTORIES) {
-    const impatient = printed(one, "sh").replace("alarm(60)", "alarm(1)");
+    const impatient = printed(one, "sh").replace("inventory/", "impatient/");
     const output = "services/: another run still has the lock\n";
     assertEquals(await run(site, impatient), { code: 1, output });
   }
@@ -193,7 +201,7 @@ Deno.test("inventory: another order of ports is no change", async () => {
   }
 });
 
-const YAML_SCRIPT = printed(ANSIBLE, "sh").replace('INPUT = "hosts.ini"', 'INPUT = "hosts.yml"');
+const YAML_SCRIPT = `${printed(ANSIBLE, "sh").trim()} hosts.yml`;
 
 Deno.test("inventory: the Ansible script reads YAML, into the site's namespace", async () => {
   await using site = await createSite();
@@ -241,7 +249,6 @@ Deno.test("inventory: the crontab converts only a complete download", async () =
   const local = fetchScript!.replace("https://inventory.example.org", origin);
   assert(local.includes(origin));
   await site.write("fetch.sh", local);
-  await site.write("csv.sh", printed(CSV, "sh"));
   const [path, job] = blocks(RECIPES, "crontab")[0]!.split("\n");
   const table = `${printed(CSV, "csv")}db,5432,192.0.2.51\n`;
 

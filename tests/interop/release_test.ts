@@ -20,6 +20,12 @@ interopTest(
     const workflows = Array.from(files, ({ name }) => `${WORKFLOWS}/${name}`);
     await assertClean("actionlint", "-shellcheck", binary("shellcheck"), ...workflows);
     const node = ["isolate", "boot", "cgroups"].map((name) => `tests/interop/requests/${name}.sh`);
-    await assertClean("shellcheck", ".ci/run", "scripts/image.sh", ...node);
+    await assertClean(
+      "shellcheck",
+      ".ci/run",
+      "scripts/image.sh",
+      "scripts/check_python.sh",
+      ...node,
+    );
   },
 );

@@ -4,6 +4,7 @@
  * @module
  */
 import { loadAll } from "js-yaml";
+import { EXAMPLE_NAMES } from "../../example_names.ts";
 
 export interface Manifest {
   readonly apiVersion: string;
@@ -33,7 +34,7 @@ export function manifest(kind: string, metadata: Manifest["metadata"], spec: obj
 
 /** Returns the manifests of `docs/examples`. */
 export function examples(): Case[] {
-  return [...Deno.readDirSync(EXAMPLES)].filter((entry) => entry.isDirectory).map(({ name }) => ({
+  return EXAMPLE_NAMES.map((name) => ({
     name: `example-${name}`,
     manifests: loadAll(
       Deno.readTextFileSync(new URL(`${name}/istio.yaml`, EXAMPLES)),

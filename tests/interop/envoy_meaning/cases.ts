@@ -9,6 +9,7 @@ import { SEED } from "../../seed.ts";
 import { generate } from "./generate.ts";
 import type { Case, Manifest } from "./manifest.ts";
 import { scaled } from "../../scale.ts";
+import { EXAMPLE_NAMES } from "../../example_names.ts";
 
 const EXAMPLES = fileURLToPath(new URL("../../../docs/examples", import.meta.url));
 const FIXTURES = fileURLToPath(new URL("fixtures", import.meta.url));
@@ -25,8 +26,7 @@ export function selectedCases(): Case[] {
   const count = Number(Deno.env.get("MEANING_COUNT") ?? DEFAULT_COUNT);
   const wanted = new RegExp(Deno.env.get("MEANING_CASES") ?? "");
   return [
-    ...namesIn(EXAMPLES).filter((name) => name !== "README.md")
-      .map((name) => caseOf(`example ${name}`, `${EXAMPLES}/${name}`)),
+    ...EXAMPLE_NAMES.map((name) => caseOf(`example ${name}`, `${EXAMPLES}/${name}`)),
     ...namesIn(FIXTURES).map((name) => caseOf(`fixture ${name}`, `${FIXTURES}/${name}`)),
     ...Array.from({ length: count }, (_, i) => generate(SEED * 1000 + i)),
   ].filter(({ name }) => wanted.test(name));

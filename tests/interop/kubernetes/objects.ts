@@ -18,6 +18,7 @@ import { objectsOf } from "../validation/samples.ts";
 import type { Config, Instance } from "./instance.ts";
 import { A, B, C, entryRule, type Scenario, type Scenarios } from "./scenario.ts";
 import { encodeResource } from "../../../lib/base/wire/encode_resource.ts";
+import { EXAMPLE_NAMES } from "../../example_names.ts";
 
 /** The kind whose CRD the API server starts without. */
 export const LATE_KIND = "Telemetry";
@@ -180,8 +181,8 @@ export const OBJECTS: Scenarios = {
 
   async "the examples are written, and a restart sends no write request"(s) {
     const manifests: Manifest[] = [];
-    for await (const { name, isDirectory } of Deno.readDir(EXAMPLES)) {
-      if (isDirectory) manifests.push(...await exampleIn(name, await s.namespace(name)));
+    for (const name of EXAMPLE_NAMES) {
+      manifests.push(...await exampleIn(name, await s.namespace(name)));
     }
     const edge = await startWith(s, manifests);
     await edge.synced();

@@ -163,6 +163,28 @@ export const ANSIBLE: Inventory = {
       `${GROUP}[db]\n192.0.2.32\n[db:vars]\n${key}=5432/TCP\n`,
       new RegExp(`group db: ${key} is not read; did you mean pinnace_port`),
     ]),
+    ...[
+      "80:8080/HTTP # web, {{ not }} a port",
+      "80:8080/HTTP\t; web",
+      '"80:8080/HTTP" # web',
+      "'80:8080/HTTP' ; web",
+      '["80:8080/HTTP"] ; web',
+    ].map((value): Case => [
+      `a comment after a value: ${value}`,
+      `[web]\n${HOSTS}[web:vars]\npinnace_port=${value}\n`,
+      WEB,
+    ]),
+    [
+      "a comment after an address",
+      `[web]\n192.0.2.31 # old\n[web:children]\none\n${VARIABLES}` +
+      "[one]\nweb1\n[one:vars]\nansible_host=192.0.2.30 # new\n",
+      WEB,
+    ],
+    [
+      "a semicolon between ports, which is no comment",
+      `[web]\n${HOSTS}[web:vars]\npinnace_port=80/HTTP;443/HTTPS\n`,
+      /'80\/HTTP;443\/HTTPS' is not a port/,
+    ],
     [
       "a misspelt variable on a host",
       `${GROUP}[web]\n192.0.2.32 pinnace_ports=80:81/HTTP\n`,

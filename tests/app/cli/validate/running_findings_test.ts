@@ -8,6 +8,7 @@ import { Authority, LONG_AGO } from "../../../core/net/tls/certificates.ts";
 import { ROOT } from "../../../source_files.ts";
 import { Instance } from "../admin/instance.ts";
 import { folder, pinnace } from "../command.ts";
+import { EXAMPLE_NAMES } from "../../../example_names.ts";
 
 const LOOPBACK = "pinnace/loopback-endpoint";
 
@@ -85,8 +86,7 @@ Deno.test("validate --strict: fails on a warning in every format, and not on a n
   }
   const rules = (await findingsOf(path, "--as", "sidecar")).map(({ rule }) => rule);
   assertEquals(rules.filter((rule) => /-port$/.test(rule)), ["sidecar/captured-port"]);
-  const examples = [...Deno.readDirSync(`${ROOT}/docs/examples`)].filter((one) => one.isDirectory);
-  const paths = examples.map(({ name }) => `${ROOT}/docs/examples/${name}/pinnace.yaml`);
+  const paths = EXAMPLE_NAMES.map((name) => `${ROOT}/docs/examples/${name}/pinnace.yaml`);
   const { code, stdout } = await pinnace("validate", "--strict", ...paths);
   assertEquals(code, 0, stdout);
   assertMatch(stdout, /: note: /);

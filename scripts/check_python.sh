@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Checks the format, lint and types of the inventory scripts, with tools from PyPI.
+set -euo pipefail
+cd "$(dirname "$0")/../docs/examples/inventory"
+
+tools=$(mktemp -d)
+trap 'rm -rf "$tools"' EXIT
+python3 -m venv "$tools"
+"$tools/bin/pip" install --quiet --disable-pip-version-check ruff==0.17.8 mypy==2.5.0
+
+# The manual promises that the scripts run on Python 3.9.
+options=(--isolated --no-cache --line-length 100 --target-version py39)
+"$tools/bin/ruff" format --check "${options[@]}" .
+"$tools/bin/ruff" check "${options[@]}" .
+"$tools/bin/mypy" --strict --cache-dir "$tools/cache" .
