@@ -10,10 +10,12 @@ import { TRANSPORT } from "./kubernetes/transport.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { ADMISSION } from "./kubernetes/admission.ts";
+import { RIVAL_RULES } from "./kubernetes/rival_rules.ts";
+import { LAST_RELEASE, releasePeer } from "./lib/releases.ts";
 
 interopTest(
   "kubernetes sink",
-  KUBE_PEERS,
+  [...KUBE_PEERS, releasePeer(LAST_RELEASE)],
   (t) =>
     runScenarios(t, {
       ...TRANSPORT,
@@ -23,6 +25,7 @@ interopTest(
       ...OBJECTS,
       ...ROLLOUT,
       ...PRUNING,
+      ...RIVAL_RULES,
     }, {
       crds: KINDS.map(({ kind }) => kind).filter((kind) => kind !== LATE_KIND),
     }),
