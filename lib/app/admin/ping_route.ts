@@ -10,6 +10,8 @@ export interface PingRequest {
   readonly path?: string | undefined;
   /** For all steps together, in milliseconds. */
   readonly timeout: number;
+  /** Asks for what is served to the callers in this namespace too, which `--from` compares. */
+  readonly callerNamespace?: string | undefined;
 }
 
 export const PING_PATH = "POST /api/v1/ping?service=NAME&port=PORT&path=PATH&timeout=MS";
@@ -23,13 +25,13 @@ const MAX_CONCURRENT = 4;
 export function addPingRoute(app: Hono, ping: (request: PingRequest) => Promise<object>): void {
   let running = 0;
   app.post("/api/v1/ping", async (context) => {
-    const { service = "", port, path, timeout = PING_TIMEOUT.default, ...others } = context.req
-      .query();
-    const request = { service, port, path, timeout: Number(timeout) };
+    const query = context.req.query();
+    const { service = "", port, path, timeout = PING_TIMEOUT.default, caller, ...others } = query;
+    const request = { service, port, path, timeout: Number(timeout), callerNamespace: caller };
     const [unknown] = Object.keys(others);
     const error = unknown === undefined
       ? pingRequestError(request)
-      : `unknown parameter ${unknown}; expected service, port, path or timeout`;
+      : `unknown parameter ${unknown}; expected service, port, path, timeout or caller`;
     if (error !== undefined) return context.json({ error }, 400);
     if (running >= MAX_CONCURRENT) {
       return context.json({ error: "too many concurrent pings; try again later" }, 503);

@@ -5,7 +5,12 @@ import { shellWords } from "../../../base/util/shell.ts";
 import { ClusterDestination } from "../../daemon/ping/cluster.ts";
 import { followRequest } from "../../daemon/ping/follow.ts";
 import { meshSteps } from "../../daemon/ping/mesh.ts";
-import { type PingReport, pingReport, withCompleteRemedies } from "../../daemon/ping/report.ts";
+import {
+  type PingAnswer,
+  type PingReport,
+  pingReport,
+  withCompleteRemedies,
+} from "../../daemon/ping/report.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import type { Settings } from "../../../base/model/settings.ts";
@@ -20,6 +25,8 @@ import {
 } from "../cluster/connection.ts";
 import { searchNamespaces } from "../fleet/cluster.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
+import { pingFrom } from "./caller/caller.ts";
+import type { CallerName } from "./caller/name.ts";
 import { withoutReplica } from "./no_replica.ts";
 import { Pods } from "./pods.ts";
 import { optionArguments } from "../flags.ts";
@@ -27,17 +34,26 @@ import { optionArguments } from "../flags.ts";
 const ACCESS = "check the kubeconfig; it must allow listing ServiceEntries, WorkloadEntries, and " +
   "the Leases in the replicas' namespace";
 
+const WAIT_AT_SITE = "run `pinnace status --wait` at the site, and ping again";
+
 /** `config` is that of a replica. */
 export async function pingCluster(
   request: PingRequest,
-  flags: ReceiverFlags,
+  flags: ReceiverFlags & { readonly from?: CallerName },
   config?: { readonly folder: string; readonly settings: Settings },
 ): Promise<PingReport> {
   const sink = config && replicaSink(config.settings);
   const namespace = flags.receiverNamespace ?? sink?.kubernetes.leaseNamespace;
   try {
     const target = targetOf({ ...flags, ...(sink && { sink: sink.name }) }, config);
-    const report = await withCluster(target, (opened) => follow(request, opened, namespace));
+    const report = await withCluster(target, (opened) => {
+      if (flags.from === undefined) return follow(request, opened, namespace);
+      return pingFrom(flags.from, opened, {
+        timeout: request.timeout,
+        follow: (timeout) => follow({ ...request, timeout }, opened, namespace),
+        waitRemedy: WAIT_AT_SITE,
+      });
+    });
     return withCompleteRemedies(report, clusterFlags(flags));
   } catch (error) {
     if (error instanceof NoClusterError) {
@@ -62,7 +78,7 @@ async function follow(
   request: PingRequest,
   opened: Connection,
   given: string | undefined,
-): Promise<PingReport> {
+): Promise<PingAnswer> {
   const endsAt = performance.now() + request.timeout;
   const left = (): number => Math.max(1, endsAt - performance.now());
   const signal = AbortSignal.any([opened.signal, AbortSignal.timeout(Math.ceil(request.timeout))]);
@@ -75,6 +91,9 @@ async function follow(
   const report = await followRequest(request, cluster, {
     mesh: (delivered) => meshSteps(resources.client, delivered, left() / 2),
     dial: (service, endpoints) => pods.dial(service, endpoints, namespace),
+    // Asking costs a process in each replica's pod, and only `--from` waits for stages.
+    isStaged: (delivered) =>
+      request.callerNamespace !== undefined && pods.isStaged(delivered, namespace),
   });
   if (report.steps[0]!.status !== "failed") return report;
   if (!cluster.showsReplica) return await withoutReplica(report, connection, namespace);

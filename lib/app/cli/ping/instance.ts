@@ -3,7 +3,7 @@ import type { PingRequest } from "../../admin/ping_route.ts";
 import type { Status } from "../../admin/status_schema.ts";
 import { shellWord, shellWords } from "../../../base/util/shell.ts";
 import { untilAborted } from "../../../base/util/until_aborted.ts";
-import { type PingReport, pingReport, pingSchema } from "../../daemon/ping/report.ts";
+import { type PingAnswer, pingAnswerSchema, pingReport } from "../../daemon/ping/report.ts";
 import { type CheckStep, failed, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { findMismatch } from "../admin/identity.ts";
@@ -18,7 +18,7 @@ const INSTANCE = "instance";
 
 const UPGRADE = "upgrade it to this release; the edges of its sites need no upgrade";
 
-export async function pingInstance(request: PingRequest, flags: AdminOptions): Promise<PingReport> {
+export async function pingInstance(request: PingRequest, flags: AdminOptions): Promise<PingAnswer> {
   const answer = await ask(request, flags).catch((error) => {
     if (error instanceof AdminError) return explain(error, flags);
     if (!(error instanceof DOMException) || error.name !== "TimeoutError") throw error;
@@ -35,8 +35,8 @@ function roleOf({ admin, config }: AdminOptions): string {
   return settings.receive === undefined ? "site" : "receiver";
 }
 
-async function ask(request: PingRequest, flags: AdminOptions): Promise<PingReport | CheckStep> {
-  const { service, port, path } = request;
+async function ask(request: PingRequest, flags: AdminOptions): Promise<PingAnswer | CheckStep> {
+  const { service, port, path, callerNamespace: caller } = request;
   const endsAt = performance.now() + request.timeout;
   const left = (): number => Math.max(1, Math.floor(endsAt - performance.now()));
   const located = locate(flags);
@@ -51,9 +51,10 @@ async function ask(request: PingRequest, flags: AdminOptions): Promise<PingRepor
     timeout,
     ...(port && { port }),
     ...(path && { path }),
+    ...(caller && { caller }),
   });
   const options = { method: "POST", timeout: left() } as const;
-  const { data } = pingSchema.safeParse(
+  const { data } = pingAnswerSchema.safeParse(
     await requestAdmin(located, `/api/v1/ping?${query}`, options),
   );
   return data ??
@@ -67,6 +68,10 @@ async function ask(request: PingRequest, flags: AdminOptions): Promise<PingRepor
 async function explain({ status, message }: AdminError, flags: AdminOptions): Promise<CheckStep> {
   if (status === 404) {
     return unverified(INSTANCE, "nothing was tested: it runs a release without ping", UPGRADE);
+  }
+  if (status === 400 && message.startsWith("unknown parameter caller")) {
+    const detail = "nothing was tested: it runs a release without --from";
+    return unverified(INSTANCE, detail, `omit --from, or ${UPGRADE}`);
   }
   const own = status === 401 ? await flagsOfInstance(flags) : undefined;
   if (own !== undefined) {

@@ -6,7 +6,7 @@ import type { PingRequest } from "../../admin/ping_route.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { defaultStore, isFolder } from "../../daemon/config/store_path.ts";
 import { replicaSink } from "../../../base/model/kubernetes_sinks.ts";
-import type { PingReport } from "../../daemon/ping/report.ts";
+import { type PingReport, UNTESTED_CALLER } from "../../daemon/ping/report.ts";
 import { fallbackAddress } from "../admin/address.ts";
 import type { AdminOptions } from "../admin/locate.ts";
 import { ArgumentError, linesToText, reportErrors } from "../certs/setup_error.ts";
@@ -17,10 +17,12 @@ import { takeDefaultConfig } from "../input/default_config.ts";
 import { safeJson } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
+import type { CallerName } from "./caller/name.ts";
 import type * as cluster from "./cluster.ts";
 import { pingInstance } from "./instance.ts";
 
 export interface PingFlags extends AdminOptions, ReceiverFlags {
+  readonly from?: CallerName;
   readonly path?: string;
   /** In milliseconds. */
   readonly timeout?: number;
@@ -33,12 +35,14 @@ const TIME_SHARE = 0.95;
 /** The path of the configuration in the image, and in the chart's pods. */
 const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;
 
+const TRY_FROM = "To see what a caller's proxy in an Istio mesh has, add --from NAMESPACE[/POD].";
+
 export function ping(request: PingRequest, command: Command): Promise<number> {
   return reportErrors(async ({ out }) => {
     const flags = withDefaults(command.opts(), command);
     const report = await follow({ ...request, timeout: TIME_SHARE * request.timeout }, flags);
     const isJson = flags.format === "json";
-    await out.write(isJson ? `${safeJson(report, 2)}\n` : describe(report, out.colours));
+    await out.write(isJson ? `${safeJson(report, 2)}\n` : describe(report, flags, out.colours));
     return report.ok ? EXIT.ok : EXIT.failure;
   });
 }
@@ -50,7 +54,13 @@ async function follow(request: PingRequest, flags: PingFlags): Promise<PingRepor
     if (admin === undefined && (config === undefined || replica !== undefined)) {
       return await pingCluster(request, flags, replica);
     }
-    const hint = "omit --kubeconfig, --context and --receiver-namespace, which select replicas";
+    // With `--from`, the other two choose the caller's cluster.
+    if (flags.from !== undefined && receiverNamespace === undefined) {
+      return await askInstance(request, flags);
+    }
+    const hint = flags.from === undefined
+      ? "omit --kubeconfig, --context and --receiver-namespace, which select replicas"
+      : "omit --receiver-namespace, which selects replicas";
     throw new ArgumentError(`${admin ?? config} is asked through its admin listener`, hint);
   }
   const namesInstance = (admin ?? config ?? store ?? tokenFile) !== undefined ||
@@ -60,7 +70,13 @@ async function follow(request: PingRequest, flags: PingFlags): Promise<PingRepor
   const isElsewhere = admin === undefined && store === undefined && tokenFile === undefined &&
     config !== undefined && !isFolder(defaultStore(resolve(config)));
   const replica = isElsewhere && !isInPod() ? replicaConfig(config) : undefined;
-  return await (replica ? pingCluster(request, flags, replica) : pingInstance(request, flags));
+  return await (replica ? pingCluster(request, flags, replica) : askInstance(request, flags));
+}
+
+async function askInstance(request: PingRequest, flags: PingFlags): Promise<PingReport> {
+  if (flags.from === undefined) return await pingInstance(request, flags);
+  const { pingInstanceFrom } = await import("./caller/at_instance.ts");
+  return await pingInstanceFrom(request, flags.from, flags);
 }
 
 /** The code for clusters is loaded on use, because a replica's pod counts this process's memory. */
@@ -91,10 +107,13 @@ function withDefaults(flags: PingFlags, command: Command): PingFlags {
   return path === undefined ? flags : { ...flags, config: path };
 }
 
-function describe(report: PingReport, colours: boolean): string {
+function describe(report: PingReport, { from }: PingFlags, colours: boolean): string {
   const { service: name, hosts: [kind = name], result, steps, untested } = report;
-  const caveats = result === "failed" ? [] : untested;
+  const endsWithFlag = result === "passed" && from === undefined;
+  const parts = untested.filter((part) => !endsWithFlag || part !== UNTESTED_CALLER);
+  const caveats = result === "failed" ? [] : parts.map((part) => `Not tested: ${part}.`);
+  if (endsWithFlag) caveats.push(TRY_FROM);
   const text = describeEntry({ role: "service", name, kind, result, steps }, colours);
   if (caveats.length === 0) return `${text.trimEnd()}\n`;
-  return text + linesToText(caveats.map((part) => `Not tested: ${part}.`));
+  return text + linesToText(caveats);
 }

@@ -1,17 +1,16 @@
 /** Runs `pinnace ping` in the pods of replicas, with `kubectl exec`. */
-import { execFile } from "node:child_process";
-import { delimiter } from "node:path";
 import type { PingRequest } from "../../admin/ping_route.ts";
 import { truncate } from "../../../base/util/text.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { hostIn } from "../../daemon/ping/call.ts";
-import type { Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
+import type { Delivered, Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
 import { type EndpointResult, type PingReport, pingSchema } from "../../daemon/ping/report.ts";
 import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
 import { parseJson } from "../../../sites/enrol/record.ts";
 import type { Service } from "../../../base/model/service.ts";
-import { expandKubeconfig, listedFiles } from "../../../kubernetes/api/kubeconfig.ts";
 import { type Connection, kubectlCommand } from "../cluster/connection.ts";
+import { POD_NAME } from "./caller/name.ts";
+import { runKubectl } from "./kubectl.ts";
 
 /** The container of a replica, and its paths, as the chart has them. */
 const CONTAINER = "pinnace";
@@ -20,13 +19,8 @@ const INSTANCE = ["--config", `${SERVICE_FOLDER}/pinnace.yaml`, "--store", SERVI
 /** The part of the remaining time that a pod gets. The rest is for starting kubectl and Pinnace. */
 const TIME_SHARE = 0.75;
 
-const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
-
 /** In UTF-16 code units. */
 const MAX_ERROR = 400;
-
-/** A Lease names the pod, and must not be able to pass a flag to kubectl. */
-const POD_NAME = /^[a-z0-9][a-z0-9.-]*$/;
 
 const NO_REPLICA = notTested(
   "no replica has this site, so there is no pod to dial from",
@@ -37,6 +31,8 @@ export class Pods {
   readonly #connection: Connection;
   readonly #request: PingRequest;
   readonly #left: () => number;
+  /** By replica and service, so that each pod runs once. */
+  readonly #answers = new Map<string, Promise<PingReport | string>>();
 
   /** `left` returns the milliseconds until the connection's signal aborts. */
   constructor(connection: Connection, request: PingRequest, left: () => number) {
@@ -51,8 +47,7 @@ export class Pods {
     endpoints: readonly ServedEndpoint[],
     namespace: string,
   ): Promise<EndpointResult[]> {
-    // Each host has its own name to verify.
-    const key = hostIn(this.#request.service, service) ?? `${service.namespace}/${service.name}`;
+    const key = this.#queryFor(service);
     const name = endpoints.values().flatMap(({ origin }) => origin.members)
       .find(({ replica }) => replica !== undefined)?.replica;
     const any = endpoints.find(({ tunnel }) => tunnel?.replica)?.tunnel?.replica ??
@@ -66,9 +61,18 @@ export class Pods {
     }));
   }
 
+  /** Only the replica that writes a site's objects knows their stages. */
+  async isStaged({ service, origins }: Delivered, namespace: string): Promise<boolean> {
+    const names = origins.flatMap(({ members }) => members).flatMap(({ replica }) => replica ?? []);
+    const answers = await Promise.all(
+      names.map((name) => this.#ask({ name, namespace }, this.#queryFor(service))),
+    );
+    return answers.some((one) => typeof one !== "string" && one.edit === "staged");
+  }
+
   /** Returns the report of a replica that knows why the service is blocked, if there is one. */
   async findBlock(replicas: readonly Replica[]): Promise<PingReport | undefined> {
-    const answers = await Promise.all(replicas.map((one) => this.#run(one, this.#request.service)));
+    const answers = await Promise.all(replicas.map((one) => this.#ask(one, this.#request.service)));
     return answers.filter((one) => typeof one !== "string")
       .find(({ steps }) => steps.some(({ step }) => step === "delivery"));
   }
@@ -77,7 +81,7 @@ export class Pods {
     replica: Replica,
     key: string,
   ): Promise<(endpoint: ServedEndpoint) => EndpointResult> {
-    const answer = await this.#run(replica, key);
+    const answer = await this.#ask(replica, key);
     const found = typeof answer === "string" ? [] : answer.endpoints;
     const verdicts = new Map(found.map((one) => {
       const { site: _site, backend: _backend, servicePort, address, port, ...verdict } = one;
@@ -91,8 +95,20 @@ export class Pods {
         (tunnel && recordedDeath(tunnel)) ?? missing;
   }
 
+  /** Each host has its own name to verify. */
+  #queryFor(service: Service): string {
+    return hostIn(this.#request.service, service) ?? `${service.namespace}/${service.name}`;
+  }
+
+  #ask(replica: Replica, service: string): Promise<PingReport | string> {
+    const key = `${replica.name} ${service}`;
+    if (!this.#answers.has(key)) this.#answers.set(key, this.#run(replica, service));
+    return this.#answers.get(key)!;
+  }
+
   /** Returns the pod's report, or the reason for which there is none. */
   async #run(replica: Replica, service: string): Promise<PingReport | string> {
+    // A Lease names the pod, and must not be able to pass a flag to kubectl.
     if (!POD_NAME.test(replica.name)) return `the replica ${replica.name} is not a pod`;
     const timeout = `${Math.ceil(TIME_SHARE * this.#left())}ms`;
     const args = [...this.#arguments(replica, service), "--timeout", timeout, "--format", "json"];
@@ -114,24 +130,6 @@ export class Pods {
       ...INSTANCE,
     ];
   }
-}
-
-/** Never rejects. If kubectl cannot start, the reason is in `stderr`. */
-function runKubectl(
-  { target: { kubeconfig, folder }, resources, signal }: Connection,
-  args: readonly string[],
-): Promise<{ readonly stdout: string; readonly stderr: string }> {
-  const { context } = resources.client.access;
-  const files = kubeconfig && listedFiles(expandKubeconfig(kubeconfig), folder).found;
-  const env = { ...Deno.env.toObject(), ...(files && { KUBECONFIG: files.join(delimiter) }) };
-  const options = { env, signal, killSignal: "SIGKILL", maxBuffer: MAX_OUTPUT_BYTES } as const;
-  const words = context ? ["--context", context, ...args] : args;
-  return new Promise((resolve) => {
-    execFile("kubectl", words, options, (error, stdout, stderr) => {
-      const reason = error?.code === "ENOENT" ? "kubectl is not on the PATH" : error?.message;
-      resolve({ stdout, stderr: stderr || reason || "it printed no report" });
-    });
-  });
 }
 
 function whyMissing({ steps }: PingReport, { name }: Replica): string {

@@ -16,7 +16,8 @@ import { dialEndpoints } from "./dial.ts";
 import { followRequest, type Tester } from "./follow.ts";
 import { InstanceDestination, withOwnProblems } from "./instance.ts";
 import { meshSteps, unreadMesh } from "./mesh.ts";
-import { type PingReport, pingReport, withCompleteRemedies } from "./report.ts";
+import { type PingAnswer, type PingReport, pingReport, withCompleteRemedies } from "./report.ts";
+import { isInStages } from "./stages.ts";
 
 /** The time for one endpoint, in milliseconds. A stalled tunnel is recognized after 4 s. */
 const DIAL_TIMEOUT = 5000;
@@ -25,7 +26,7 @@ export async function ping(
   request: PingRequest,
   sources: AdminServiceSources,
   commands: Commands,
-): Promise<PingReport> {
+): Promise<PingAnswer> {
   const { service, path, timeout } = request;
   const stop = (step: string, detail: string, remedy: string): PingReport =>
     pingReport({ service, steps: [failed(step, detail, remedy)] });
@@ -44,13 +45,15 @@ export async function ping(
       const entrance = sources.entrance?.();
       return dialEndpoints(service, endpoints, { path, folder, entrance, signal, timeout: limit });
     },
+    isStaged: (delivered) => isInStages(delivered, sources.blocked()),
     untested: (delivered) => untestedWay(settings, delivered),
   };
 
   const sink = replicaSink(settings);
   if (sink === undefined) {
     const instance = await InstanceDestination.read(newest, sources, commands);
-    const report = await followRequest(request, instance, tester);
+    const answer = await followRequest(request, instance, tester);
+    const report: PingAnswer = instance.hasUnloadedEdit ? { edit: "unloaded", ...answer } : answer;
     // With a sink to another receiver, a remedy may be a command for that one.
     const isOwn = settings.receive !== undefined &&
       settings.sinks.every(({ kind }) => kind === "kubernetes");
@@ -73,10 +76,10 @@ export async function ping(
 }
 
 /** A receiver is taken to be in the network of its clients. */
-function untestedWay({ receive, instance, sinks }: Settings, { readers }: Delivered): string[] {
+function untestedWay({ receive, instance }: Settings, { readers }: Delivered): string[] {
   if (receive !== undefined || readers === undefined) return [];
   const own = `${instance} has dialled from its own network`;
-  if (sinks.some(({ name, kind }) => kind !== "kubernetes" && readers.sinks.includes(name))) {
+  if (readers.hasReceiver) {
     return [
       `the mesh and the way from the pods: ${own}; if it pushes to a receiver, run ping there`,
     ];

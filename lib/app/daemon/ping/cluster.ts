@@ -125,7 +125,12 @@ export class ClusterDestination implements PingDestination {
     originOf(entry);
     const endpoints = listed.flatMap(([endpoint, live]) =>
       onEachPort(endpoint, service).map((one) =>
-        this.#placed({ ...one, origin: originOf(live), leavesMachine: true }, live)
+        this.#placed({
+          ...one,
+          origin: originOf(live),
+          leavesMachine: true,
+          isIncidental: live.owner === undefined,
+        }, live)
       )
     );
     const step = entry.isTerminating
@@ -149,9 +154,12 @@ export class ClusterDestination implements PingDestination {
   async #rules({ namespace }: Service): Promise<TrafficObject[] | undefined> {
     const { resources, signal } = this.#query;
     const list = async (kind: string): Promise<readonly TrafficObject[]> => {
-      const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => (
-        { kind, name: `${namespace}/${metadata.name}`, spec: spec as TrafficSpec }
-      );
+      const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => ({
+        kind,
+        name: `${namespace}/${metadata.name}`,
+        spec: spec as TrafficSpec,
+        isForeign: metadata.labels?.[OWNER_KEY] === undefined,
+      });
       return (await resources.list({ kind, namespace }, {}, read, signal)).objects;
     };
     try {

@@ -51,6 +51,8 @@ export interface Readers {
   readonly areRemote: boolean;
   /** Whether a sink gets it through a tunnel. */
   readonly hasTunnel: boolean;
+  /** Whether a sink gets it that may be a receiver. */
+  readonly hasReceiver: boolean;
 }
 
 /** A site, source or file that declares a service. */
@@ -78,6 +80,10 @@ export interface ServedEndpoint {
   /** Whether its site has labelled it as served only because no endpoint is healthy. */
   readonly isUnhealthy?: boolean;
   readonly tunnel?: TunnelUse | undefined;
+  /** The fields that decide which requests it gets. */
+  readonly workload: Pick<Endpoint, "labels" | "weight" | "network">;
+  /** Set if only a later wave still has it, or if it is someone else's WorkloadEntry. */
+  readonly isIncidental?: boolean;
 }
 
 export interface TunnelUse {
@@ -99,14 +105,16 @@ export interface Replica {
 
 /** Returns the address and port at which an endpoint serves each port of its service. */
 export function onEachPort(
-  { address, ports: own, labels, serviceAccount }: Endpoint,
+  endpoint: Endpoint,
   { ports }: Service,
-): Pick<ServedEndpoint, "servicePort" | "address" | "port" | "hasSidecar" | "isUnhealthy">[] {
+): Omit<ServedEndpoint, "origin" | "leavesMachine">[] {
+  const { address, ports: own, labels, serviceAccount } = endpoint;
+  const isUnhealthy = UNHEALTHY_LABEL in labels;
   const hasSidecar = serviceAccount !== "" || labels["security.istio.io/tlsMode"] === "istio";
   return ports.map((servicePort) => {
     const { name, number, targetPort = number } = servicePort;
     const port = Object.hasOwn(own, name) ? own[name]! : targetPort;
-    return { servicePort, address, port, hasSidecar, isUnhealthy: UNHEALTHY_LABEL in labels };
+    return { servicePort, address, port, hasSidecar, isUnhealthy, workload: endpoint };
   });
 }
 

@@ -13,7 +13,15 @@ import { type CalledEndpoint, callOf, endpointsFor, leadsToCalledHost } from "./
 import type { Delivered, PingDestination } from "./destination.ts";
 import { healthSteps } from "./health.ts";
 import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
-import { type EndpointReport, type EndpointResult, type PingReport, pingReport } from "./report.ts";
+import {
+  type EndpointReport,
+  type EndpointResult,
+  type PingAnswer,
+  type PingReport,
+  pingReport,
+  UNTESTED_CALLER,
+} from "./report.ts";
+import { describeServed } from "./served.ts";
 import {
   speaksHttp,
   verdictWithoutDial,
@@ -21,17 +29,17 @@ import {
   withLoopbackWarning,
 } from "./verdicts.ts";
 
-/** The steps that depend on where `ping` runs. Neither may reject. */
+/** The steps that depend on where `ping` runs. None may reject. */
 export interface Tester {
   mesh(delivered: Delivered): Promise<readonly CheckStep[]>;
   /** Returns a verdict for each endpoint, in their order. */
   dial(service: Service, endpoints: readonly CalledEndpoint[]): Promise<readonly EndpointResult[]>;
+  /** Whether an edit of the service is still in stages. */
+  isStaged(delivered: Delivered): boolean | Promise<boolean>;
   untested?(delivered: Delivered): readonly string[];
 }
 
 const MAX_LISTED = 10;
-
-const CALLER = "the caller's own proxy, and its Sidecar, routes and policies";
 
 const CALLERS = "whether the mesh admits the caller to the tunnel: it admits the site's " +
   "namespaces, and those that `pinnace grant` has added with --caller";
@@ -40,10 +48,27 @@ export async function followRequest(
   request: PingRequest,
   destination: PingDestination,
   tester: Tester,
-): Promise<PingReport> {
+): Promise<PingAnswer> {
   const key = chooseService(request, destination);
   if (typeof key !== "string") return pingReport({ service: request.service, steps: key });
   const delivered = await destination.follow(key);
+  const ports = delivered.service.ports.filter((port) => isWanted(port, request));
+  const wantsServed = request.callerNamespace !== undefined && ports.length > 0;
+  const [report, isStaged, served] = await Promise.all([
+    takeSteps(key, delivered, request, destination, tester),
+    tester.isStaged(delivered),
+    wantsServed ? describeServed(request, delivered, ports, destination) : undefined,
+  ]);
+  return { ...report, ...(isStaged && { edit: "staged" }), ...(served && { served }) };
+}
+
+async function takeSteps(
+  key: string,
+  delivered: Delivered,
+  request: PingRequest,
+  destination: PingDestination,
+  tester: Tester,
+): Promise<PingReport> {
   const { service, origins } = delivered;
   const stop = (steps: readonly CheckStep[]): PingReport =>
     pingReport({ service: key, hosts: service.hosts, steps });
@@ -79,7 +104,7 @@ export async function followRequest(
     ],
     endpoints,
     untested: [
-      ...mesh.length > 0 ? [CALLER] : [],
+      ...mesh.length > 0 ? [UNTESTED_CALLER] : [],
       ...tester.untested?.(delivered) ?? [],
       ...served.some(({ tunnel }) => tunnel?.isInMesh) ? [CALLERS] : [],
     ],

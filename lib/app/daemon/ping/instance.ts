@@ -50,6 +50,7 @@ export class InstanceDestination implements PingDestination {
   readonly services: readonly KnownService[];
   readonly sites: readonly FleetSite[];
   readonly problems: readonly PingProblem[];
+  readonly hasUnloadedEdit: boolean;
   readonly #sources: AdminServiceSources;
   readonly #commands: Commands;
   readonly #newest: Snapshot;
@@ -67,9 +68,9 @@ export class InstanceDestination implements PingDestination {
     this.name = newest.settings.instance;
     this.services = services;
     this.sites = sources.fleet?.()?.sites ?? [];
-    const isPending = disk.kind === "changed" || disk.kind === "unfinished";
+    this.hasUnloadedEdit = disk.kind === "changed" || disk.kind === "unfinished";
     this.problems = [
-      ...isPending ? [pendingEdit(this.name, commands)] : [],
+      ...this.hasUnloadedEdit ? [pendingEdit(this.name, commands)] : [],
       ...withOwnProblems(this.name, this.sites, sources),
     ];
   }
@@ -112,7 +113,15 @@ export class InstanceDestination implements PingDestination {
           origin.members.some(({ address }) => address !== undefined && !isLoopback(address));
         for (const one of onEachPort(endpoint, service)) {
           const id = [origin.name, one.servicePort.number, one.address, one.port].join(" ");
-          endpoints.set(id, { ...one, origin, leavesMachine, tunnel: this.#tunnelAt(one) });
+          if (endpoints.has(id)) continue;
+          const tunnel = this.#tunnelAt(one);
+          endpoints.set(id, {
+            ...one,
+            origin,
+            leavesMachine,
+            tunnel,
+            isIncidental: snapshot !== first,
+          });
         }
       }
     }
@@ -135,6 +144,9 @@ export class InstanceDestination implements PingDestination {
         hasIstiod: given.some(({ kind, sink }) => kind === "istio" && sink === undefined),
         areRemote: hasRemoteClients,
         hasTunnel: given.some(({ sink }) => this.#isTunnelled(service, sink)),
+        hasReceiver: this.#newest.settings.sinks.some(({ name, kind }) =>
+          kind !== "kubernetes" && given.some(({ sink }) => sink === name)
+        ),
       },
     };
   }

@@ -4,6 +4,7 @@ import { completeRemedy } from "../../admin/receiver_commands.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural, truncate } from "../../../base/util/text.ts";
 import { type CheckStep, hasFailure } from "../../../core/plugin/diagnosis/step.ts";
+import { servedSchema } from "./served_schema.ts";
 
 const outcome = {
   status: z.enum(["ok", "failed", "warning", "unverified"]),
@@ -52,15 +53,22 @@ export const pingSchema = z.object({
   hosts: z.array(z.string()).readonly(),
   steps: z.array(z.object({
     step: z.string().describe(
-      "One of instance, receiver, connection, site, delivery, mesh, health and endpoint.",
+      "One of instance, receiver, connection, site, delivery, mesh, caller, health and endpoint.",
     ),
     ...outcome,
   })).readonly().describe("In the order of a request. Of the endpoints, the 20 worst have a step."),
   endpoints: z.array(endpointSchema).readonly().describe("Each endpoint, once for each port."),
   untested: z.array(z.string()).readonly().describe("The parts of a request that ping cannot see."),
+  edit: z.enum(["unloaded", "staged"]).optional().describe(
+    "Set if an edit of the instance's files is not loaded yet, or one of the service is in stages.",
+  ),
 });
 
+/** What an instance answers. Only a request with a caller gets `served`, which is never printed. */
+export const pingAnswerSchema = pingSchema.extend({ served: servedSchema.optional() });
+
 export type PingReport = z.infer<typeof pingSchema>;
+export type PingAnswer = z.infer<typeof pingAnswerSchema>;
 export type EndpointReport = z.infer<typeof endpointSchema>;
 
 export type HandshakeFault = Exclude<EndpointReport["handshake"], "completed" | undefined>;
@@ -79,8 +87,33 @@ const MAX_TEXT = 1500;
 
 const WORST_FIRST: readonly CheckStep["status"][] = ["failed", "unverified", "warning", "ok"];
 
+/** The steps that follow `caller`. */
+const AFTER_CALLER: readonly string[] = ["health", "endpoint"];
+
+export const UNTESTED_CALLER = "the caller's own proxy, and its Sidecar, routes and policies";
+
+const UNTESTED_POLICIES = "the AuthorizationPolicies and NetworkPolicies that apply to the caller";
+
+/** Adds the steps of `--from`. */
+export function withCallerSteps(answer: PingAnswer, caller: readonly CheckStep[]): PingReport {
+  const { served: _served, ...report } = answer;
+  if (caller.length === 0) return report;
+  const { before = [], after = [] } = Object.groupBy(
+    report.steps,
+    ({ step }) => AFTER_CALLER.includes(step) ? "after" : "before",
+  );
+  const result = hasFailure(caller) ? "failed" : report.result;
+  return {
+    ...report,
+    ok: result === "passed",
+    result,
+    steps: [...before, ...caller.map(bounded), ...after],
+    untested: [UNTESTED_POLICIES, ...report.untested.filter((part) => part !== UNTESTED_CALLER)],
+  };
+}
+
 /** Adds the flags that find the receiver to the commands in a report's remedies. */
-export function withCompleteRemedies(report: PingReport, flags: string): PingReport {
+export function withCompleteRemedies(report: PingAnswer, flags: string): PingAnswer {
   const steps = report.steps
     .map((step) => step.remedy ? { ...step, remedy: completeRemedy(step.remedy, flags) } : step);
   return { ...report, steps };

@@ -1,0 +1,79 @@
+/** Finds the proxy that applies a service's keys for a caller in ambient mode: its waypoint. */
+import { type CheckStep, failed, unverified } from "../../../../core/plugin/diagnosis/step.ts";
+import { SERVICE_ENTRY } from "../../../../core/snapshot/instances.ts";
+import { type ApiObject, pluralOf } from "../../../../kubernetes/api/resources.ts";
+import {
+  type RefusedWaypoint,
+  waypointBindingOf,
+} from "../../../../kubernetes/sink/live/waypoint_binding.ts";
+import type { ServedService } from "../../../daemon/ping/served_schema.ts";
+import { type Connection, kubectlCommand } from "../../cluster/connection.ts";
+import { CALLER_STEP } from "./compare.ts";
+import { findWaypoint, keyOfPod, type MeshPod, withPermission } from "./pods.ts";
+import { listObjects } from "./surroundings.ts";
+
+/** Returns a ready pod of the waypoint, or the step that says why there is none to read. */
+export async function waypointOf(
+  connection: Connection,
+  key: string,
+  service: ServedService,
+  caller: MeshPod,
+): Promise<MeshPod | CheckStep> {
+  const { namespace } = service;
+  const subject = `${keyOfPod(caller)} is in ambient mode`;
+  const listing = listObjects(connection, SERVICE_ENTRY, namespace);
+  const entries = await withPermission("list", pluralOf(SERVICE_ENTRY), namespace, listing);
+  // A shared host's entry may have another site's name.
+  const entry = entries.find(({ metadata }) => `${namespace}/${metadata.name}` === key) ??
+    entries.find((one) => hasHost(one, service));
+  if (entry === undefined) {
+    const remedy = "ambient mode reads only the cluster's objects, and not xds://: deliver the " +
+      "service through a Kubernetes sink or replicas, and check --context";
+    return failed(CALLER_STEP, `${subject}, and its cluster lacks the ServiceEntry ${key}`, remedy);
+  }
+  const binding = waypointBindingOf(entry.status);
+  if (!binding?.isBound) return withoutWaypoint(subject, service, binding);
+  if (binding.name === undefined) {
+    const remedy = "name one of the waypoint's pods with --from";
+    return failed(CALLER_STEP, `${subject}, and istiod does not name the waypoint`, remedy);
+  }
+  const [place = ""] = binding.name.split("/");
+  return await findWaypoint(connection, binding.name) ?? failed(
+    CALLER_STEP,
+    `${subject}, and the service's waypoint ${binding.name} has no ready pod`,
+    `check its pods: ${kubectlCommand(connection, "--namespace", place, "get", "pods")}`,
+  );
+}
+
+function hasHost({ spec }: ApiObject, { targets }: ServedService): boolean {
+  const hosts = spec?.hosts;
+  return Array.isArray(hosts) && targets.some(({ host }) => hosts.includes(host));
+}
+
+export function withoutWaypoint(
+  subject: string,
+  service: ServedService,
+  refusal: RefusedWaypoint | undefined,
+): CheckStep {
+  const refused = refusal && ` (istiod says ${refusal.reason}: ${refusal.message})`;
+  const lack = `${subject}, and the service has no waypoint${refused ?? ""}`;
+  const lost = lostSettings(service);
+  if (lost === undefined) {
+    const detail = `${lack}, which it does not need; ztunnel carries the requests, and is not read`;
+    return unverified(CALLER_STEP, detail);
+  }
+  const add = `istioctl waypoint apply --namespace ${service.namespace} --enroll-namespace`;
+  const remedy = refusal === undefined
+    ? `add one: ${add}`
+    : `correct the label istio.io/use-waypoint, or add the waypoint: ${add}`;
+  return failed(CALLER_STEP, `${lack}, so ${lost}`, remedy);
+}
+
+function lostSettings({ targets }: ServedService): string | undefined {
+  const modes = targets.flatMap(({ subsets }) => subsets).map(({ tls }) => tls?.mode);
+  if (modes.includes("SIMPLE") || modes.includes("MUTUAL")) {
+    return "it sends plaintext, but the file says `tls`";
+  }
+  const hasRules = targets.some(({ rules, routes }) => rules.length + routes.length > 0);
+  return hasRules ? "its traffic keys and rules do not apply" : undefined;
+}

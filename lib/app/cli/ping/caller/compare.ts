@@ -1,0 +1,159 @@
+/** The step `caller`: compares what Pinnace serves with what a proxy has. Does no I/O. */
+import { listAll, listFirst, plural } from "../../../../base/util/text.ts";
+import {
+  type CheckStep,
+  hasFailure,
+  ok,
+  unverified,
+} from "../../../../core/plugin/diagnosis/step.ts";
+import type { ServedService, ServedSubset } from "../../../daemon/ping/served_schema.ts";
+import { explainLack } from "./absence.ts";
+import { compareEndpoints, placeOf } from "./compare_endpoints.ts";
+import { compareRoutes } from "./compare_routes.ts";
+import { compareTls } from "./compare_tls.ts";
+import {
+  type CallerSurroundings,
+  type Comparison,
+  type Observation,
+  overriddenPolicy,
+  type ProxyName,
+  remark,
+} from "./comparison.ts";
+import { deadEnds, hostRemarks } from "./host_health.ts";
+import { describeRule, type ProxyTarget, totalsOf } from "./proxy_view.ts";
+
+export const CALLER_STEP = "caller";
+
+export interface CompareInput {
+  readonly service: ServedService;
+  /** What the proxy has for each of the service's targets, in their order. */
+  readonly found: readonly ProxyTarget[];
+  readonly proxy: ProxyName;
+  readonly surroundings: CallerSurroundings;
+  /** The command that repeats this ping at a receiver. */
+  readonly command: string;
+}
+
+const MAX_STEPS = 10;
+
+const MAX_TARGETS = 5;
+
+const WORST_FIRST: readonly CheckStep["status"][] = ["failed", "warning", "unverified"];
+
+export function compareProxy(input: CompareInput): CheckStep[] {
+  const { service, found, proxy, surroundings, command } = input;
+  const comparisons = service.targets.map((served, at): Comparison => (
+    { service, served, found: found[at]!, proxy, surroundings }
+  ));
+  const steps = stepsOf(comparisons, proxy);
+  if (service.hasReceiver && service.hasEndpoints) {
+    const detail = `the endpoints of ${proxy.text} were not compared, because the receiver may ` +
+      "replace them with tunnels, and add those of other sites";
+    const remedy = `with the receiver's --context or --config, run: ${command}`;
+    steps.push(unverified(CALLER_STEP, detail, remedy));
+  }
+  if (service.omittedHosts > 0) {
+    const detail = `${plural(service.omittedHosts, "more host")} of the service went uncompared`;
+    steps.push(unverified(CALLER_STEP, detail, "give ping one of those hosts"));
+  }
+  return hasFailure(steps) ? steps : [summaryOf(comparisons, input), ...steps];
+}
+
+/** An observation that holds for several hosts or ports gets one step. */
+function stepsOf(comparisons: readonly Comparison[], proxy: ProxyName): CheckStep[] {
+  const all = comparisons.flatMap((comparison) =>
+    compareTarget(comparison).map((one) => ({ ...one, comparison }))
+  );
+  const steps = [...Map.groupBy(all, ({ text }) => text).values()].map((group): CheckStep => {
+    const { status, text, remedy } = group[0]!;
+    const targets = new Set(
+      group.map(({ comparison: { served } }) => `${served.host}:${served.port}`),
+    );
+    const isNamed = targets.size === comparisons.length ||
+      targets.values().every((one) => text.includes(one));
+    const scope = isNamed ? "" : `for ${listFirst([...targets], MAX_TARGETS)}, `;
+    const detail = `${scope}${proxy.text} ${text}`;
+    return { step: CALLER_STEP, status, detail, ...(remedy !== undefined && { remedy }) };
+  });
+  const sorted = WORST_FIRST.flatMap((worst) => steps.filter(({ status }) => status === worst));
+  const omitted = sorted.slice(MAX_STEPS);
+  if (omitted.length === 0) return sorted;
+  const detail = plural(omitted.length, "more finding");
+  return [...sorted.slice(0, MAX_STEPS), { step: CALLER_STEP, status: omitted[0]!.status, detail }];
+}
+
+function compareTarget(comparison: Comparison): Observation[] {
+  const { served, found } = comparison;
+  if (!found.clusters.some(({ subset }) => subset === "")) return [explainLack(comparison)];
+  const [whole, ...subsets] = served.subsets;
+  const ofWhole = compareSubset(whole!, comparison);
+  // A subset would only repeat what is wrong with the service as a whole.
+  const ofSubsets = ofWhole.some(isFailure)
+    ? []
+    : subsets.flatMap((subset) => compareSubset(subset, comparison));
+  const observations = [...ofWhole, ...ofSubsets, ...compareRoutes(comparison)];
+  const consequences = observations.some(isFailure)
+    ? []
+    : [...deadEnds(comparison), ...otherSources(comparison)];
+  return [...observations, ...consequences, ...hostRemarks(comparison)];
+}
+
+function compareSubset(subset: ServedSubset, comparison: Comparison): Observation[] {
+  const { service, served, found: { clusters } } = comparison;
+  const cluster = clusters.find((one) => one.subset === subset.name);
+  if (cluster === undefined) {
+    const names = (all: readonly string[]): string => listFirst(all.filter(Boolean), 10) || "none";
+    const text = `lacks a subset: it has ${names(clusters.map((one) => one.subset))}, but the ` +
+      `file says ${names(served.subsets.map(({ name }) => name))}`;
+    const { rule } = clusters.find((one) => one.subset === "")!;
+    return [overriddenPolicy(text, rule, comparison)];
+  }
+  const hasFinalEndpoints = service.hasEndpoints && !service.hasReceiver;
+  return [
+    ...compareTls(subset, cluster, comparison),
+    ...hasFinalEndpoints ? compareEndpoints(subset, cluster, comparison) : [],
+  ];
+}
+
+/** Warns if the proxy has settings that are not compared from other objects than Pinnace's. */
+function otherSources({ service, served, found }: Comparison): Observation[] {
+  const { rule, namespace = service.namespace } = found.clusters.find((one) => one.subset === "")!;
+  if (namespace !== service.namespace) {
+    const text = `has the host from the namespace ${namespace}, not from ${service.namespace}`;
+    return [remark(text, "remove that ServiceEntry or Service, or it will hide your next edit")];
+  }
+  if (!served.hasPolicy || (rule !== undefined && served.rules.includes(rule.name))) return [];
+  const followed = rule === undefined ? "no DestinationRule" : describeRule(rule);
+  const text = `follows ${followed}, so the other settings of your traffic policy may not apply`;
+  return [remark(text, `compare it with the DestinationRule ${served.rules[0]}`)];
+}
+
+function isFailure({ status }: Observation): boolean {
+  return status === "failed";
+}
+
+function summaryOf(
+  comparisons: readonly Comparison[],
+  { service, proxy }: CompareInput,
+): CheckStep {
+  if (comparisons.length === 0) return unverified(CALLER_STEP, "a proxy does not handle UDP");
+  const targets = comparisons.map(({ served }) => served);
+  const subsets = targets.flatMap((one) => one.subsets);
+  const places = new Set(subsets.flatMap(({ endpoints }) => endpoints.map(placeOf)));
+  const hasRoutes = comparisons.some(({ served, found }) =>
+    served.routes.length > 0 && found.routes
+  );
+  const parts = [
+    "the service",
+    ...service.hasEndpoints && !service.hasReceiver ? [plural(places.size, "endpoint")] : [],
+    ...subsets.some(({ tls }) => tls !== undefined) ? ["its TLS settings"] : [],
+    ...subsets.some(({ name }) => name !== "") ? ["its subsets"] : [],
+    ...hasRoutes ? ["its routes"] : [],
+  ];
+  const hosts = comparisons.flatMap(({ found }) => found.clusters).flatMap((one) => one.hosts);
+  const { requests, failedRequests } = totalsOf(hosts);
+  const counts = requests === 0
+    ? ""
+    : `; it has sent ${plural(requests, "request")}, of which ${failedRequests} failed`;
+  return ok(CALLER_STEP, `${proxy.text} has ${listAll(parts)}${counts}`);
+}
