@@ -22,7 +22,9 @@ const SERVICE: Service = {
 
 function endpointAt(port: number): CalledEndpoint {
   const place = { address: "127.0.0.1", port, servicePort: PORT, call: { host: "web" } };
-  return { ...place, origin: siteOrigin("fra", []), leavesMachine: false, hasSidecar: false };
+  const workload = { labels: {}, network: "" };
+  const origin = siteOrigin("fra", []);
+  return { ...place, origin, leavesMachine: false, hasSidecar: false, workload };
 }
 
 function options(more: Partial<DialOptions>): DialOptions {
