@@ -70,6 +70,13 @@ export const FIGURES = {
   processFew: ["process's CPU per change, 1,000 entries", "ms"],
   processMany: ["process's CPU per change, 10,000 entries", "ms"],
   processGrowth: ["process's CPU, 10,000 relative to 1,000", "times"],
+  statusByConfig: ["CPU of `status --config` with 3,000 services, relative to `--admin`", "times"],
+  editWithManifest: ["CPU of an edit beside a manifest, relative to none", "times"],
+  wideRouteGrowth: [
+    "CPU of an edit beside one wide route, 1,000 services relative to 200",
+    "times",
+  ],
+  firstStatus: ["CPU of the first status after an edit, relative to the next", "times"],
   stagedHeldFew: ["longest hold of the thread, with a tenth of the routes", "ms"],
   stagedHeldMany: ["longest hold of the thread", "ms"],
   stagedHoldFew: ["longest hold with a tenth of the routes, relative to no stages", "times"],

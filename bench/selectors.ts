@@ -11,6 +11,7 @@ import {
   deltaDiscoveryResponseCodec,
 } from "../lib/base/wire/messages.ts";
 import { PEER_PROTOCOLS, send } from "../tests/app/daemon/peer.ts";
+import { type CpuTime, cpuTimeOf } from "./cpu_time.ts";
 import type { Figures } from "./figures.ts";
 import { type BenchContext, NAMESPACE, PinnaceServer } from "./pinnace_server.ts";
 import { LONG_WAIT, pause, waitUntilIdle } from "./programs.ts";
@@ -86,21 +87,6 @@ async function costOfChange(context: BenchContext, entries: number): Promise<Cpu
     serving: (after.serving - before.serving) / changes,
     process: (after.process - before.process) / changes,
   };
-}
-
-/** In milliseconds. */
-interface CpuTime {
-  readonly serving: number;
-  readonly process: number;
-}
-
-/** Returns the CPU time of the main thread and of all threads. Linux only. */
-function cpuTimeOf(pid: number): CpuTime {
-  const ofThread = (id: string | number) =>
-    parseInt(Deno.readTextFileSync(`/proc/${pid}/task/${id}/schedstat`)) / 1e6;
-  const stat = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
-  // Unlike a sum over the threads, `stat` includes those that have ended.
-  return { serving: ofThread(pid), process: (Number(stat[11]) + Number(stat[12])) * 10 };
 }
 
 /** Subscribes to the endpoints of all services. Returns their current addresses by cluster. */

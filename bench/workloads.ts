@@ -15,6 +15,7 @@ import {
   measureStalledClients,
   measureStartup,
 } from "./standalone.ts";
+import { measureDailyWork } from "./daily_work.ts";
 import type { Figure, Figures } from "./figures.ts";
 import { measureEdit, measureIdleFiles } from "./files_workloads.ts";
 import { measureBareApply, measureKubectl, measureSink } from "./kubernetes.ts";
@@ -203,6 +204,16 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
     servingGrowth: 2,
     processGrowth: 2,
   }),
+  "daily": {
+    ...standalone("edits and `status`, with one large file", measureDailyWork, {
+      statusByConfig: 2,
+      editWithManifest: 2,
+      wideRouteGrowth: 7,
+      firstStatus: 5,
+    }),
+    needsNoPrograms: true,
+    runs: { [PINNACE]: 1 },
+  },
   "reload": standalone("all of 10,000 services change", measureReload, { held: 50 }),
   "browsing": standalone("10,000 services, four browsers on the status page", measureBrowsing, {
     slowdown: 1.5,
