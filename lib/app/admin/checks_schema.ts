@@ -19,6 +19,9 @@ export const endpointHealthSchema = z.object({
   waiting: z.boolean().optional().describe(
     "True for an endpoint that an edit has added, and that is not served until its check passes.",
   ),
+  drained: z.boolean().optional().describe(
+    "True while `drain` keeps traffic from the endpoint. Its state then counts for nothing.",
+  ),
   withdrawingFrom: z.array(z.string()).optional().describe(
     "The first sinks and Istio peers that have not confirmed the withdrawal.",
   ),

@@ -7,7 +7,7 @@ import { SOURCE_LABEL, UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts"
 import type { DeadBackend } from "../../base/model/tunnel.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
-import { readWorkloadLabels } from "../../base/wire/entry_head.ts";
+import { lacksEndpoints, readWorkloadLabels } from "../../base/wire/entry_head.ts";
 import { decodeObject } from "../../core/snapshot/decode_object.ts";
 import { sourceLabel } from "../../core/convert/source_label.ts";
 import { entriesOf, workloadsOf } from "../../core/rollout/overlay.ts";
@@ -25,6 +25,7 @@ import {
   type Supplier,
 } from "../../sites/fleet/service_health.ts";
 import type { AilingService } from "./checks.ts";
+import { drainedIn } from "./drained.ts";
 import type { AdminSources } from "./sources.ts";
 import type { Status } from "./status_schema.ts";
 
@@ -135,7 +136,8 @@ export class HealthSurvey {
     if (site !== undefined || source !== undefined) return { site };
     const checks = this.#checks?.(name) ?? [];
     const isFailingOpen = this.#ailing.get(name)?.isFailingOpen ?? false;
-    return { own: { checks, isFailingOpen, deadBackends: this.#deadBackends } };
+    const drained = drainedIn(this.#snapshot, name, checks).length;
+    return { own: { checks, drained, isFailingOpen, deadBackends: this.#deadBackends } };
   }
 
   #siteLabelled(label: string): FleetSite | undefined {
@@ -162,7 +164,7 @@ function* markedIn(entries: Collection): Generator<void, readonly string[]> {
 
 /** Cached, so that the first request after an edit searches only the entries near that edit. */
 const markedInRun = cachedByIdentity((run: readonly Resource[]): readonly string[] =>
-  run.filter(isMarked).map(({ name }) => name)
+  run.filter((one) => isMarked(one) || lacksEndpoints(one.bytes)).map(({ name }) => name)
 );
 
 function isMarked({ bytes }: Resource): boolean {

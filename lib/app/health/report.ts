@@ -23,6 +23,8 @@ interface Row {
   readonly withdrawn: boolean;
   /** Whether it is new, and left out until it passes. */
   readonly waiting: boolean;
+  /** Whether `drain` keeps traffic from it, so that its state does not matter. */
+  readonly drained: boolean;
   /** The destinations that have not confirmed its withdrawal. */
   readonly awaited: readonly string[];
 }
@@ -53,6 +55,7 @@ export class HealthReport implements CheckResults {
     const check = this.#withdrawals();
     for (const name of services.names()) {
       for (const row of this.#rowsOf(name, check)) {
+        if (row.drained) continue;
         const { failures, blocked } = this.#monitor.healthOf(row.target.key)!;
         const state = this.#stateOf(row.target);
         counts[state]++;
@@ -88,12 +91,13 @@ export class HealthReport implements CheckResults {
 
   ailing(): AilingService[] {
     const check = this.#withdrawals();
-    return Array.from(this.#editor.ailing, (name) => {
+    const all = Array.from(this.#editor.ailing, (name) => {
       const rows = this.#unhealthyRowsOf(name, check);
       const withdrawn = rows.filter((row) => row.withdrawn).length;
       const isFailingOpen = this.#failOpenReason(name) !== undefined;
       return { name, unhealthy: rows.length, withdrawn, isFailingOpen };
     });
+    return all.filter(({ unhealthy, isFailingOpen }) => unhealthy > 0 || isFailingOpen);
   }
 
   counters(): CheckCounters {
@@ -130,21 +134,22 @@ export class HealthReport implements CheckResults {
   }
 
   #exampleOf(name: string): string {
-    const rows = this.#unhealthyRowsOf(name);
+    const rows = this.#rowsOf(name).filter(({ target }) => this.#editor.isUnhealthy(target.key));
     const { key, address, port } = (rows.find(({ withdrawn }) => !withdrawn) ?? rows[0]!).target;
     return `; ${formatHostPort(address, port)} is unhealthy: ` +
       (this.#monitor.healthOf(key)?.lastError ?? "no details");
   }
 
   #unhealthyRowsOf(name: string, check?: WithdrawalCheck): Row[] {
-    return this.#rowsOf(name, check).filter(({ target }) => this.#editor.isUnhealthy(target.key));
+    return this.#rowsOf(name, check)
+      .filter(({ target, drained }) => !drained && this.#editor.isUnhealthy(target.key));
   }
 
   /** An endpoint counts as withdrawn if the first wave that has it does not get it, and `check` agrees. */
   #rowsOf(name: string, check?: WithdrawalCheck): Row[] {
     const rows = new Map<string, Row>();
     for (const { endpoints, workloads, decision } of this.#editor.services.versionsOf(name)) {
-      for (const { target, index = -1 } of endpoints) {
+      for (const { target, index = -1, isDrained = false } of endpoints) {
         if (rows.has(target.key)) continue;
         const isLeftOut = this.#editor.isUnhealthy(target.key) &&
           (decision?.withdrawn.has(index) ?? false);
@@ -153,7 +158,8 @@ export class HealthReport implements CheckResults {
           : [];
         const withdrawn = isLeftOut && awaited.length === 0;
         const waiting = decision?.waiting.has(index) ?? false;
-        rows.set(target.key, { target, withdrawn, waiting, awaited });
+        const drained = isDrained && !decision?.ignoresDrain;
+        rows.set(target.key, { target, withdrawn, waiting, drained, awaited });
       }
     }
     return [...rows.values()];
@@ -165,7 +171,8 @@ export class HealthReport implements CheckResults {
     return this.#monitor.healthOf(key)!.state === "healthy" ? "healthy" : "unknown";
   }
 
-  #describe(service: string, { target, withdrawn, waiting, awaited }: Row): EndpointHealth {
+  #describe(service: string, row: Row): EndpointHealth {
+    const { target, withdrawn, waiting, drained, awaited } = row;
     const { key, address, port, check } = target;
     const { since, failures, lastError, lastErrorAt, dampedUntil, blocked } = this.#monitor
       .healthOf(key)!;
@@ -179,6 +186,7 @@ export class HealthReport implements CheckResults {
       since: timestampOf(since),
       withdrawn,
       ...(waiting && { waiting }),
+      ...(drained && { drained }),
       ...(awaited.length > 0 && { withdrawingFrom: awaited.slice(0, MAX_AWAITED) }),
       failures,
       ...(lastError !== undefined && { lastError }),

@@ -4,6 +4,7 @@ import { type HealthCheck, isCheckable } from "../../base/model/health_check.ts"
 import { originatedOn, type ServerNames, serverNames } from "../../base/model/origination.ts";
 import type { Endpoint, Service } from "../../base/model/service.ts";
 import { contentHash } from "../../base/wire/hash.ts";
+import { drainedEndpoints } from "../../core/convert/drain.ts";
 
 /** One check of one address. */
 export interface CheckTarget {
@@ -26,6 +27,8 @@ export interface CheckedEndpoint {
   readonly target: CheckTarget;
   /** The index in `endpoints`. Absent if the service has none and is reached at its hosts. */
   readonly index?: number;
+  /** Set if `drain` takes it out of service, provided that the other endpoints are healthy. */
+  readonly isDrained?: true;
 }
 
 /** Returns the checks of a service. Unix sockets and endpoints without an address have none. */
@@ -38,9 +41,11 @@ export function checkedEndpoints(service: Service): readonly CheckedEndpoint[] {
       target: targetOf(service, check, { address, ports: {} }, address),
     }));
   }
-  return endpoints.flatMap((endpoint, index) => {
+  const drained = drainedEndpoints(service);
+  return endpoints.flatMap((endpoint, index): CheckedEndpoint[] => {
     if (!isCheckable(endpoint)) return [];
-    return [{ target: targetOf(service, check, endpoint, names[0] ?? endpoint.address), index }];
+    const target = targetOf(service, check, endpoint, names[0] ?? endpoint.address);
+    return [{ target, index, ...(drained.has(endpoint) && { isDrained: true }) }];
   });
 }
 

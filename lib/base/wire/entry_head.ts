@@ -29,6 +29,9 @@ const EXPORT_TO = 7;
 const WORKLOAD_SELECTOR = 9;
 const METADATA = 1;
 
+/** `STATIC` in ServiceEntry.Resolution. */
+const STATIC_RESOLUTION = 1;
+
 /** `DNS` and `DNS_ROUND_ROBIN` in ServiceEntry.Resolution. */
 const DNS_RESOLUTIONS: readonly number[] = [2, 3];
 
@@ -78,6 +81,17 @@ export function readProtocolNames(bytes: Uint8Array): string[] | undefined {
 
 /** Whether a ServiceEntry has the resolution `DNS` or `DNS_ROUND_ROBIN`. False for malformed bytes. */
 export function isResolvedByDns(bytes: Uint8Array): boolean {
+  return DNS_RESOLUTIONS.includes(readResolution(bytes));
+}
+
+/** Whether a ServiceEntry has the resolution `STATIC`, but neither endpoints nor a selector. */
+export function lacksEndpoints(bytes: Uint8Array): boolean {
+  const { inline, selector } = readEndpointSource(bytes);
+  return !inline && selector === undefined && readResolution(bytes) === STATIC_RESOLUTION;
+}
+
+/** Malformed bytes count as `NONE`, which is 0. */
+function readResolution(bytes: Uint8Array): number {
   let resolution = 0;
   try {
     const reader = readerOf(specOf(bytes));
@@ -87,9 +101,9 @@ export function isResolvedByDns(bytes: Uint8Array): boolean {
       else reader.skipType(tag & 7);
     }
   } catch {
-    return false;
+    return 0;
   }
-  return DNS_RESOLUTIONS.includes(resolution);
+  return resolution;
 }
 
 function readFromEach(bytes: Uint8Array, list: number, member: number): string[] | undefined {

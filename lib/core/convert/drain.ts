@@ -31,6 +31,11 @@ export function endpointsInService(
   };
 }
 
+/** Returns the endpoints that get no traffic because of `drain`. An ignored `drain` does not count. */
+export function drainedEndpoints(service: Service): ReadonlySet<Endpoint> {
+  return new Set(service.endpoints).difference(new Set(endpointsInService(service).endpoints));
+}
+
 type Subset = readonly [name: string, labels: Readonly<Record<string, string>>];
 
 /** Returns the subsets that receive traffic from `split` and have only draining endpoints. */

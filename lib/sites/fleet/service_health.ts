@@ -19,6 +19,8 @@ export type HealthState = typeof HEALTH_STATES[number];
 export interface ServiceHealth {
   readonly state: HealthState;
   readonly reason?: string | undefined;
+  /** The backends that `drain` keeps out of service. The reason names them, the state ignores them. */
+  readonly drained?: number;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -31,6 +33,7 @@ export interface HealthEndpoint {
 
 /** A ServiceEntry, decoded or in Istio's JSON. */
 export interface JudgedEntry {
+  readonly resolution?: string;
   readonly ports?: readonly { name?: string; number?: number; targetPort?: number }[];
   readonly endpoints?: readonly HealthEndpoint[];
   readonly workloadSelector?: { readonly labels?: Labels } | undefined;
@@ -41,7 +44,12 @@ export interface JudgedEntry {
  * The results of an instance's health checks and tunnels for the backends of one of its services.
  */
 export interface OwnEvidence {
-  readonly checks: readonly { readonly state: "healthy" | "unhealthy" | "unknown" }[];
+  readonly checks: readonly {
+    readonly state: "healthy" | "unhealthy" | "unknown";
+    readonly drained?: boolean | undefined;
+  }[];
+  /** The number of drained backends, with or without a check. */
+  readonly drained?: number;
   readonly isFailingOpen: boolean;
   /** The backends that the tunnels of the instance's sinks cannot reach. */
   readonly deadBackends: readonly DeadBackend[];
@@ -72,6 +80,15 @@ const NONE_PASSES: ServiceHealth = {
   state: "failing",
   reason: "no backend passes its health check",
 };
+
+export const NO_ENDPOINTS: ServiceHealth = { state: "failing", reason: "it has no endpoints" };
+
+/** Adds the number of drained backends to a verdict on the others. */
+export function withDrained(health: ServiceHealth, drained = 0): ServiceHealth {
+  if (drained === 0) return health;
+  const reason = [health.reason, `${drained} drained`].filter(Boolean).join(", ");
+  return { ...health, reason, drained };
+}
 
 export function healthLabel(state: HealthState): string {
   return LABELS[state];
@@ -113,8 +130,8 @@ export function serviceHealth(
     const health = partHealth(name, { ...entry, endpoints }, supplier);
     return { ...health, place: supplier.site?.name ?? label };
   }).sort(byHealth);
-  const { state, reason } = parts[0]!;
-  if (parts.length === 1 || !isAiling({ state })) return { state, reason };
+  const { place: _, ...worst } = parts[0]!;
+  if (parts.length === 1 || !isAiling(worst)) return worst;
   const reasons = parts.filter(isAiling)
     .map(({ place, reason }) => place === undefined ? reason! : `${reason} (${place})`);
   const isAllFailing = parts.at(-1)!.state === "failing";
@@ -127,12 +144,14 @@ function partHealth(name: string, entry: JudgedEntry, { site, own }: Supplier): 
   const findings = [
     site && isTunnelled ? fromTunnel(entry, site) : undefined,
     fromMarks(entry),
+    fromResolution(entry),
     site && fromReport(name, site),
     own && fromChecks(own),
     own && fromDeadBackends(entry, own.deadBackends),
   ];
   const [worst] = findings.filter((one) => one !== undefined).sort(byHealth);
-  return worst ?? { state: "unchecked", reason: site && whyUnchecked(site) };
+  const health = worst ?? { state: "unchecked", reason: site && whyUnchecked(site) };
+  return withDrained(health, own?.drained);
 }
 
 function whyUnchecked({ isConnected, report }: FleetSite): string | undefined {
@@ -150,7 +169,16 @@ function fromMarks({ endpoints = [], annotations = {} }: JudgedEntry): ServiceHe
   return { state: "failing", reason: "no backend is in service" };
 }
 
-function fromChecks({ checks, isFailingOpen }: OwnEvidence): ServiceHealth | undefined {
+/** With any other resolution, a proxy finds the backend from the host or from the request. */
+function fromResolution(
+  { resolution, endpoints = [], workloadSelector }: JudgedEntry,
+): ServiceHealth | undefined {
+  const isEmpty = resolution === "STATIC" && endpoints.length === 0 && !workloadSelector;
+  return isEmpty ? NO_ENDPOINTS : undefined;
+}
+
+function fromChecks({ checks: all, isFailingOpen }: OwnEvidence): ServiceHealth | undefined {
+  const checks = all.filter(({ drained }) => !drained);
   if (checks.length === 0) return undefined;
   const { healthy = [], unhealthy = [] } = Object.groupBy(checks, ({ state }) => state);
   if (unhealthy.length === checks.length) return NONE_PASSES;
@@ -158,7 +186,8 @@ function fromChecks({ checks, isFailingOpen }: OwnEvidence): ServiceHealth | und
   if (isFailingOpen) return { state: "failing", reason: `${share}, which leaves too few` };
   if (unhealthy.length > 0) return { state: "degraded", reason: share };
   if (healthy.length === 0) return { state: "unchecked", reason: "no check has passed yet" };
-  return { state: "healthy", reason: `${healthy.length} of ${checks.length} passing` };
+  const outOf = healthy.length < checks.length ? ` of ${checks.length}` : "";
+  return { state: "healthy", reason: `${healthy.length}${outOf} passing` };
 }
 
 /** The last report of a site that is away may be of any age. */

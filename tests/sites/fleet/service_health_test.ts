@@ -29,6 +29,22 @@ Deno.test("service health: is healthy only if a check has passed", () => {
   assertEquals(judge({}, { site: siteOf({ tunnel: { state: "up" } }) }), "unchecked");
 });
 
+Deno.test("service health: names drained backends, and ignores their state", () => {
+  const checks = [{ state: "healthy" }, { state: "unhealthy", drained: true }];
+  assertEquals(
+    serviceHealth("shop/a", {}, () => own([], { checks, drained: 1 })),
+    { state: "healthy", reason: "1 passing, 1 drained", drained: 1 },
+  );
+});
+
+Deno.test("service health: only a service that needs listed endpoints fails without them", () => {
+  assertEquals(judge({ resolution: "STATIC" }, {}), "failing");
+  assertEquals(judge({ resolution: "STATIC", workloadSelector: { labels: {} } }, {}), "unchecked");
+  for (const resolution of ["NONE", "DNS", "DNS_ROUND_ROBIN", "DYNAMIC_DNS"]) {
+    assertEquals(judge({ resolution }, {}), "unchecked");
+  }
+});
+
 Deno.test("service health: follows the report of a connected site, and the marks of an entry", () => {
   const reported = (contact: object): string => judge({}, { site: siteOf(contact) });
   assertEquals(reported(reporting("shop/a", "error")), "failing");
