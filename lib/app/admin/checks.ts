@@ -5,7 +5,7 @@ import type { Meters, MetricReading } from "./meters.ts";
 /** Maximum distinct `service` labels. */
 const MAX_SERVICE_LABELS = 200;
 
-/** A service that has unhealthy endpoints. */
+/** A service that has unhealthy endpoints. Drained ones do not count. */
 export interface AilingService {
   readonly name: string;
   readonly unhealthy: number;
@@ -35,12 +35,14 @@ export interface CheckResults {
 
 /** Takes the checked endpoints of one service. */
 export function nonePasses(endpoints: readonly EndpointHealth[]): boolean {
-  return endpoints.length > 0 && endpoints.every(({ state }) => state === "unhealthy");
+  const inService = endpoints.filter(({ drained }) => !drained);
+  return inService.length > 0 && inService.every(({ state }) => state === "unhealthy");
 }
 
 /** Returns an endpoint's state and its consequence in a few words. */
 export function describeHealth(one: EndpointHealth): string {
   const { state, withdrawn, failures, dampedUntil, blocked } = one;
+  if (one.drained) return `drained, ${state}`;
   const awaited = one.withdrawingFrom &&
     `removal not confirmed by ${one.withdrawingFrom.join(", ")}`;
   const notes = [
