@@ -41,14 +41,28 @@ interface OwnRule {
   readonly host: string;
 }
 
+/** An own rule, and the other owners' rules that cover its host. */
+export interface Overlap {
+  readonly rule: OwnRule;
+  /** Those for the host itself. */
+  readonly rivals: readonly LiveObject[];
+  readonly wildcards: readonly LiveObject[];
+}
+
 /** The search ends here, so that one wildcard rule cannot make every plan slow. */
 export const MAX_CANCELLED = 50;
 
-/** Takes a few lookups for each of the owner's rules, however many other rules the cluster has. */
-export function findCancelledKeys(input: CancelInput): SinkProblem[] {
+/** `overlaps` can be the result of an earlier {@link findOverlaps}. */
+export function findCancelledKeys(
+  input: CancelInput,
+  overlaps: readonly Overlap[] = findOverlaps(input),
+): SinkProblem[] {
+  const refused = new Set(input.refused.map(keyOf));
   const problems = new Map<string, SinkProblem>();
-  for (const rule of ownRules(input)) {
-    for (const problem of problemsOf(rule, input)) {
+  for (const overlap of overlaps) {
+    const { kind, resource: { name } } = overlap.rule;
+    if (refused.has(keyOf({ kind, name }))) continue;
+    for (const problem of problemsOf(overlap, input)) {
       problems.set(`${problem.subject} ${problem.message}`, problem);
       if (problems.size === MAX_CANCELLED) return [...problems.values()];
     }
@@ -56,11 +70,23 @@ export function findCancelledKeys(input: CancelInput): SinkProblem[] {
   return [...problems.values()];
 }
 
-function* ownRules({ desired, refused, clusterDomain }: CancelInput): Iterable<OwnRule> {
-  const skipped = new Set(refused.map(keyOf));
+/**
+ * Takes a few lookups for each of the owner's rules, however many other rules the cluster has. The
+ * result depends neither on the owner's entries nor on its refusals.
+ */
+export function findOverlaps(input: CancelInput): Overlap[] {
+  const overlaps: Overlap[] = [];
+  for (const rule of ownRules(input)) {
+    const rivals = othersFor(rule, rule.host, input);
+    const wildcards = rule.kind === RULE ? wildcardsOver(rule, input) : [];
+    if (rivals.length + wildcards.length > 0) overlaps.push({ rule, rivals, wildcards });
+  }
+  return overlaps;
+}
+
+function* ownRules({ desired, clusterDomain }: CancelInput): Iterable<OwnRule> {
   for (const kind of RULE_KINDS) {
     for (const resource of desired.get(kind) ?? []) {
-      if (skipped.has(keyOf({ kind, name: resource.name }))) continue;
       const namespace = namespaceOf(resource.name);
       for (const written of summarizeDesired(resource).ruledHosts ?? []) {
         yield { kind, resource, namespace, host: fullHost(written, namespace, clusterDomain) };
@@ -69,11 +95,8 @@ function* ownRules({ desired, refused, clusterDomain }: CancelInput): Iterable<O
   }
 }
 
-function problemsOf(rule: OwnRule, input: CancelInput): SinkProblem[] {
-  const { kind, resource, host } = rule;
-  const rivals = othersFor(rule, host, input);
-  const wildcards = kind === RULE ? wildcardsOver(rule, input) : [];
-  if (rivals.length + wildcards.length === 0) return [];
+function problemsOf({ rule, rivals, wildcards }: Overlap, input: CancelInput): SinkProblem[] {
+  const { resource, host } = rule;
   const entry = entryOf(rule, input);
   if (entry === undefined) return [];
 

@@ -1,40 +1,68 @@
 /** Reports other people's rules that can cancel a key, and notices when one of them changes. */
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 import type { SinkProblem } from "../findings.ts";
 import type { ChangeListener, Cluster } from "../live/cluster.ts";
 import { ownerLabel } from "../live/objects.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
-import { findCancelledKeys } from "./cancelled_keys.ts";
+import {
+  type CancelInput,
+  findCancelledKeys,
+  findOverlaps,
+  type Overlap,
+} from "./cancelled_keys.ts";
+
+type Watched = Pick<Cluster, "objects" | "readers">;
+
+interface Search {
+  /** The cluster's domain and the owner's collections of rules, compared by identity. */
+  readonly inputs: readonly unknown[];
+  readonly overlaps: readonly Overlap[];
+}
 
 export class RivalWatch implements Disposable {
-  readonly #cluster: Cluster;
+  readonly #cluster: Watched;
   readonly #label: string;
   readonly #listener: ChangeListener;
+  /** Kept because most edits change only endpoints. */
+  #last: Search | undefined;
 
   /** `onChange` is called when the last result of {@link check} may be outdated. */
-  constructor(cluster: Cluster, owner: string, onChange: () => void) {
+  constructor(cluster: Watched, owner: string, onChange: () => void) {
     this.#cluster = cluster;
     this.#label = ownerLabel(owner);
     this.#listener = (live) => {
-      if (live.owner !== this.#label) onChange();
+      if (live.owner === this.#label) return;
+      this.#last = undefined;
+      onChange();
     };
   }
 
-  check(desired: Collections, plan: ClusterPlan, clusterDomain: string): SinkProblem[] {
-    const label = this.#label;
-    const reads = new Set<string>();
-    const problems = findCancelledKeys({
-      desired,
-      label,
-      clusterDomain,
-      objects: this.#cluster.objects.recordingTo(reads, label),
-      refused: plan.refused,
-    });
-    this.#cluster.readers.set(this.#listener, reads);
-    return problems;
+  check(
+    desired: Collections,
+    { refused }: Pick<ClusterPlan, "refused">,
+    clusterDomain: string,
+  ): SinkProblem[] {
+    const { objects } = this.#cluster;
+    const input = { desired, refused, clusterDomain, objects, label: this.#label };
+    const inputs = [clusterDomain, ...RULE_KINDS.map((kind) => desired.get(kind))];
+    if (!this.#last?.inputs.every((one, at) => one === inputs[at])) {
+      this.#last = { inputs, overlaps: this.#search(input) };
+    }
+    return findCancelledKeys(input, this.#last.overlaps);
   }
 
   [Symbol.dispose](): void {
     this.#cluster.readers.delete(this.#listener);
+    this.#last = undefined;
+  }
+
+  /** Subscribes to what it has read in the same turn, so no event is missed. */
+  #search(input: CancelInput): Overlap[] {
+    const reads = new Set<string>();
+    const objects = this.#cluster.objects.recordingTo(reads, this.#label);
+    const overlaps = findOverlaps({ ...input, objects });
+    this.#cluster.readers.set(this.#listener, reads);
+    return overlaps;
   }
 }
