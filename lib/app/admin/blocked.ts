@@ -29,7 +29,7 @@ export function blocksOf(consumers: readonly Consumer[]): BlockedAt[] {
   });
 }
 
-/** Returns a finding for each object that a destination serves with something left out. */
+/** Returns a finding for each object that a destination serves, but that may not work in full. */
 export function alteredAt(consumers: readonly Consumer[]): Finding[] {
   return consumers.flatMap((consumer) =>
     consumer.blocks?.altered.map((one) => leftOutFinding(one, `at ${nameOf(consumer)}`)) ?? []

@@ -1,4 +1,4 @@
-/** Logs the objects that a receiver serves with something left out. */
+/** Logs the objects that a receiver serves, but that may not work in full. */
 import type { Log } from "../../../base/log/log.ts";
 import type { AlteredObject } from "../../../base/model/blocks.ts";
 import { formatFinding } from "../../../base/model/finding.ts";
