@@ -29,7 +29,7 @@ export interface DestinationFact {
   readonly subset: string;
   /** The gateways that the route's matches limit it to, named as in {@link RouteFacts}. */
   readonly gateways?: readonly string[];
-  /** The route's timeout in milliseconds, if only a failed connection starts its next try. */
+  /** The route's timeout in milliseconds, if it retries failed connections and no try has less. */
   readonly retryDeadline?: number;
 }
 
