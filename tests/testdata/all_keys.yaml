@@ -60,7 +60,8 @@ services:
   # Applications call http://api.pay.example, and their proxy encrypts.
   - name: pay
     hosts: [api.pay.example]
-    ports: ["80:443/HTTP"]
+    ports: ["80:443/HTTP", 443/HTTPS]
+    exportTo: ["."]              # only these sidecars need the files below
     tls:                         # or true: the caller's proxy encrypts on plaintext ports; default: false
       mode: MUTUAL               # default: MUTUAL with a client certificate, and otherwise SIMPLE
       sni: api.pay.example       # default: the host
