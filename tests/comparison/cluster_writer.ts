@@ -13,6 +13,8 @@ import type { ServedKind, ServedObject } from "./streams.ts";
 /** One namespace of an API server. */
 export interface Cluster {
   readonly namespace: string;
+  /** Further namespaces that the sink writes to. */
+  readonly others?: readonly string[];
   /** The `cluster` of a kubeconfig. */
   readonly server: object;
   /** No other case that runs at the same time may have it. */
@@ -35,10 +37,11 @@ export const OWNER_LABEL = "pinnace/owner";
 export const REFUSAL = "Internal error occurred: failed calling webhook: connection refused";
 const DENIAL = 'admission webhook "addresses.test" denied the request: the address is reserved';
 
-export function memoryCluster(): Cluster {
+export function memoryCluster(others: readonly string[] = []): Cluster {
   const api = new MemoryApi();
   return {
     namespace: "shop",
+    others,
     server: { server: "https://127.0.0.1:1" },
     token: "memory",
     send: (request) => Promise.try(() => api.answer(request)),
@@ -66,8 +69,8 @@ export class ClusterWriter implements AsyncDisposable {
   readonly #written = new Map<string, ServedObject>();
 
   constructor(time: Time, cluster: Cluster, kinds: readonly ServedKind[], config: object) {
-    const { namespace, server, token } = this.#cluster = cluster;
-    const kubernetes = { kubeconfig: "kubeconfig", namespaces: [namespace] };
+    const { namespace, others = [], server, token } = this.#cluster = cluster;
+    const kubernetes = { kubeconfig: "kubeconfig", namespaces: [namespace, ...others] };
     const sinks = [{ name: "cluster", kubernetes }];
     this.#kinds = kinds;
     this.process = new Process(time, { ...config, sinks });

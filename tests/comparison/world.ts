@@ -9,11 +9,15 @@ import { type IstioObject, SiteStream } from "./streams.ts";
 
 export class World extends AsyncDisposableStack {
   readonly time = this.use(new Simulation());
-  readonly cluster = memoryCluster();
   readonly receiver: BackEnd;
 
   /** `settings` are further keys of `receive`. */
-  constructor(kind: "single" | "replica", mode: Case["mode"] = "separate", settings: object = {}) {
+  constructor(
+    kind: "single" | "replica",
+    mode: Case["mode"] = "separate",
+    settings: object = {},
+    readonly cluster = memoryCluster(),
+  ) {
     super();
     this.use(prepareThread());
     this.receiver = this.use(

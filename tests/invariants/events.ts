@@ -30,6 +30,8 @@ export interface Service {
   readonly balancing: "none" | "localities" | "priority";
   /** Whether its first endpoint has more than half of the greatest sum of weights. */
   readonly isHeavy: boolean;
+  /** Whether its DestinationRule makes callers encrypt. */
+  readonly hasTls?: boolean;
 }
 
 /** An AuthorizationPolicy. */

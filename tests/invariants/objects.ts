@@ -111,13 +111,18 @@ export function rulesOf(service: Service): IstioObject[] {
   const weights = Object.entries(weightsOf(service));
   const subsets = weights.map(([version]) => ({ name: version, labels: { version } }));
   const hasPriority = service.balancing === "priority";
-  const trafficPolicy = {
+  const priority = {
     loadBalancer: { localityLbSetting: { failoverPriority: ["version"] } },
     outlierDetection: { consecutive5xxErrors: 5 },
   };
+  const hasPolicy = hasPriority || service.hasTls;
+  const trafficPolicy = {
+    ...(hasPriority && priority),
+    ...(service.hasTls && { tls: { mode: "SIMPLE" } }),
+  };
   const rules: IstioObject[] = [];
-  if (subsets.length > 0 || hasPriority) {
-    const spec = { host, ...(hasPriority && { trafficPolicy }), ...(subsets[0] && { subsets }) };
+  if (subsets.length > 0 || hasPolicy) {
+    const spec = { host, ...(hasPolicy && { trafficPolicy }), ...(subsets[0] && { subsets }) };
     rules.push({ kind: "DestinationRule", name, spec });
   }
   if (subsets.length > 0 && service.isRouted) {

@@ -29,6 +29,8 @@ export const ROUTES: readonly Setup[] = [
 ];
 
 const LENGTH = 12;
+/** In one of this many seeds, services have TLS. It has no factor in common with the routes' number. */
+const TLS_PERIOD = 4;
 const VERSIONS = ["v1", "v2", "v3"];
 
 /** In milliseconds. They end before, between and within the stages of an edit. */
@@ -61,6 +63,7 @@ class CaseDrawer {
   readonly #sites: readonly SiteName[];
   /** A case has few themes, so that its events meet. */
   readonly #theme: Readonly<Record<"policies" | "holds" | "dns" | "template" | "votes", boolean>>;
+  readonly #hasTls: boolean;
   readonly #events: Event[] = [];
   #state = INITIAL_STATE;
   #lastEdit: Edit | undefined;
@@ -77,6 +80,7 @@ class CaseDrawer {
       template: this.#chance(0.6),
       votes: route.merges === true && this.#chance(0.2),
     };
+    this.#hasTls = seed % TLS_PERIOD === 0;
     const count = this.#theme.votes ? 3 : this.#pick([1, 2, 2, 2, 3, 3]);
     this.#sites = (["a", "b", "c"] as const).slice(0, isEdge ? 1 : count);
   }
@@ -154,6 +158,7 @@ class CaseDrawer {
       ...(this.#chance(0.2) && { rulesName: `rules-${service}` }),
       ...(this.#chance(0.15) && { hosts }),
       ...(this.#chance(0.07) && { isHeavy: true }),
+      ...(this.#hasTls && { hasTls: true }),
       ...(this.#theme.dns && { resolution: "DNS", balancing: this.#balancing() }),
     };
   }

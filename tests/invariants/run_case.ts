@@ -11,6 +11,7 @@ import { type Exception, exceptionFor } from "./exceptions.ts";
 import { isRest, type Moment, type Rest, type Violation } from "./moment.ts";
 import { checkAllowed, checkQuota } from "./rules/allowed.ts";
 import { checkClosed, checkWhole } from "./rules/closed.ts";
+import { checkEncrypted } from "./rules/encrypted.ts";
 import { checkFresh } from "./rules/fresh.ts";
 import { checkUnblocked, compareWithFresh, DIFFERENCES, isSettled } from "./rules/history.ts";
 import { checkVotes } from "./rules/votes.ts";
@@ -155,6 +156,7 @@ class Judge {
     this.record(checkAllowed(moment), moment, write);
     this.record(this.#working.check(moment), moment, write);
     this.record(checkClosed(moment), moment, write);
+    this.record(checkEncrypted(moment), moment, write);
     this.#served = moment.served;
     this.#sinceRest = moment.writes;
   }

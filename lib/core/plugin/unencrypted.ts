@@ -46,8 +46,9 @@ export function unencryptedAt(destination: DeliveringSink): Unencrypted[] {
       .map((name) => `${namespace}/${name}`)
       .find((key) => entries?.get(key) !== undefined);
     if (service === undefined) continue;
-    // Only an entry that is served already waits for another object.
     const entry = blocks?.get(keyOf({ kind: SERVICE_ENTRY, name: service }));
+    if (entry?.awaitsTls) continue;
+    // Any other entry that waits for another object is served already.
     const isEntryRefused = entry !== undefined && entry.waitsFor === undefined &&
       BLOCK_CODES[entry.code].isRefusal;
     if (!isEntryRefused) found.set(service, { service, block });

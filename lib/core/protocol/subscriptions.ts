@@ -1,6 +1,9 @@
 /** Manages the subscriptions of one stream and schedules their pushes. */
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";
+import { SERVICE_ENTRY } from "../snapshot/instances.ts";
+import { entriesToOffer } from "../safety/resolve/peer_entries.ts";
+import { isPlaceholder } from "./initial_versions.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
 import { quote } from "./quote.ts";
@@ -52,6 +55,9 @@ export class Subscriptions {
   readonly #byType = new Map<string, Subscription>();
   /** Subscriptions that may have something to send, longest waiting first. */
   readonly #waiting = new ShortSet<Subscription>();
+  /** The subscriptions to ServiceEntries and to DestinationRules. */
+  #entries: Subscription | undefined;
+  #rules: Subscription | undefined;
   /** Subscriptions that take part in transitions. */
   readonly #xds = new Map<XdsTypeName, Subscription>();
   #snapshot: Snapshot | undefined;
@@ -97,6 +103,8 @@ export class Subscriptions {
     }
     const subscription = new Subscription(type, resolution.type, this.#traits);
     this.#byType.set(type, subscription);
+    if (shortTypeName(type) === SERVICE_ENTRY) this.#entries = subscription;
+    if (shortTypeName(type) === "DestinationRule") this.#rules = subscription;
     const { xds, alone = false } = resolution.type;
     if (xds !== undefined && !alone) this.#xds.set(xds, subscription);
     if (this.#snapshot !== undefined) this.#updateTarget(subscription, this.#snapshot);
@@ -136,6 +144,7 @@ export class Subscriptions {
   /** Queues a subscription that a request has changed, since it may have something to send. */
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
+    this.#updateEntries();
     if (subscription.served.xds === "Cluster" && subscription.pendingNonce === undefined) {
       this.#endWarming();
     }
@@ -171,6 +180,7 @@ export class Subscriptions {
     if (this.#transition !== undefined) this.#transition.retarget(snapshot);
     else this.#begin(before, snapshot);
     for (const subscription of this.#byType.values()) this.#updateTarget(subscription, snapshot);
+    this.#updateEntries();
     this.#advance();
   }
 
@@ -285,6 +295,38 @@ export class Subscriptions {
     if (subscription.retarget(served)) this.#waiting.add(subscription);
   }
 
+  /**
+   * Keeps new entries back until the peer has their TLS rules. The first push of a stream is
+   * complete, or it would withdraw what the peer has from an earlier stream.
+   */
+  #updateEntries(): void {
+    const entries = this.#entries;
+    const rules = this.#rules;
+    const sent = entries?.inFlight ?? entries?.accepted;
+    if (!entries || !rules || !sent || this.#snapshot === undefined) return;
+    const wanted = {
+      entries: entries.served.collection(this.#snapshot)!,
+      rules: rules.served.collection(this.#snapshot)!,
+    };
+    const held = { entries: sent, rules: this.#rulesAtPeer(rules, wanted.rules) };
+    const offer = entriesToOffer(held, wanted);
+    // A version that is known only from the peer's report has no content to keep.
+    const canKeep = offer === wanted.entries ||
+      !offer.diff(wanted.entries).changed.some(isPlaceholder);
+    if (entries.retarget(canKeep ? offer : wanted.entries)) this.#waiting.add(entries);
+  }
+
+  /**
+   * Returns the rules that the peer has when the next push of entries takes effect. A peer that
+   * gives verdicts judges the pushes of one change together, so it need not answer the rules first.
+   */
+  #rulesAtPeer(rules: Subscription, wanted: Collection): Collection {
+    const accepted = rules.accepted ?? rules.served.empty;
+    if (this.#blocks === undefined || rules.isRejecting) return accepted;
+    if (rules.inFlight !== undefined) return rules.inFlight;
+    return this.#waitsForOthers(rules, ENDPOINT_KINDS) ? accepted : wanted;
+  }
+
   #endWarming(): void {
     if (this.#warming === undefined) return;
     this.#warming = undefined;
@@ -311,11 +353,11 @@ export class Subscriptions {
    * A peer that gives verdicts must see rules together with the changes that they may depend on, so
    * rules wait while such a change is queued behind an unanswered push. Endpoints never wait.
    */
-  #waitsForOthers({ type }: Subscription): boolean {
+  #waitsForOthers({ type }: Subscription, ignoredKinds = ["WorkloadEntry"]): boolean {
     if (this.#blocks === undefined || ENDPOINT_KINDS.includes(shortTypeName(type))) return false;
     return this.#byType.values().some((other) =>
       other.pendingNonce !== undefined && other.hasUnsentChange &&
-      shortTypeName(other.type) !== "WorkloadEntry"
+      !ignoredKinds.includes(shortTypeName(other.type))
     );
   }
 

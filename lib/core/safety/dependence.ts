@@ -27,7 +27,7 @@ export interface ObjectChange extends ObjectName {
 }
 
 /** Istio's default root namespace, whose policies apply to the whole mesh. */
-const ROOT_NAMESPACE = "istio-system";
+export const ROOT_NAMESPACE = "istio-system";
 
 /** Beyond this many changed policies, selectors are not compared, which takes quadratic time. */
 const MAX_COMPARED_POLICIES = 200;
@@ -56,7 +56,8 @@ export class Dependences<Change extends ObjectChange> {
         const { identities } = change.after ?? change.before!;
         for (const one of identities) this.#index.add(`subsets of ${one}`, change);
       }
-      // A new service does no harm without its rules, or with only some of its workloads.
+      // A new service does no harm with only some of its workloads, or without its rules. A rule
+      // with TLS is the exception, which `resolve/tls_waits.ts` makes.
       if (change.kind === "ServiceEntry" && change.before === undefined) continue;
       for (const one of added(change, "needs")) this.#index.add(`needs ${one}`, change);
     }
@@ -95,6 +96,12 @@ export class Dependences<Change extends ObjectChange> {
     yield* this.#rulesForNewHosts(change);
     if (change.kind !== "ServiceEntry" || change.before === undefined) return;
     yield* this.#find(change, change.before.needs.map((one) => `subsets of ${one}`));
+  }
+
+  /** Yields the other changes of the same source that write a traffic rule for one of these hosts. */
+  rulesFor(hosts: readonly string[], change: Change): Generator<Change, void> {
+    const keys = RULE_KINDS.flatMap((kind) => hosts.map((host) => `writes ${kind} for ${host}`));
+    return this.#find(change, keys);
   }
 
   /** Returns the changes with an object's newest version: `change`, or those that replace it. */
@@ -158,11 +165,15 @@ export class Dependences<Change extends ObjectChange> {
       if (!this.#index.has(key) || visited?.has(`${source} ${key}`)) continue;
       visited?.add(`${source} ${key}`);
       for (const other of this.#index.get(key)) {
-        const isSameSource = source === undefined || (other.source ?? source) === source;
-        if (other !== change && isSameSource) yield other;
+        if (other !== change && isSameSource(change, other)) yield other;
       }
     }
   }
+}
+
+/** A change whose source is unknown may be of any. */
+export function isSameSource({ source }: ObjectChange, other: ObjectChange): boolean {
+  return source === undefined || (other.source ?? source) === source;
 }
 
 export function added({ before, after }: ObjectChange, part: Part): readonly string[] {

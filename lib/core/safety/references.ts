@@ -6,6 +6,7 @@
 import type { StringMap } from "../../base/wire/messages.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
+import { makesCallersEncrypt, type TlsRule } from "../../base/model/rule_tls.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import type { Labelled } from "./resolve/needs.ts";
@@ -21,8 +22,7 @@ interface Route {
 }
 
 /** The fields that refer to other objects. They are alike in a decoded message and in Istio's JSON. */
-export interface ReferringSpec {
-  readonly host?: string;
+export interface ReferringSpec extends TlsRule {
   readonly hosts?: readonly string[];
   readonly address?: string;
   readonly labels?: StringMap;
@@ -56,6 +56,8 @@ export interface References {
   readonly selector: StringMap;
   /** Whether it is an AuthorizationPolicy that can only close access. */
   readonly denies: boolean;
+  /** Whether it is a DestinationRule that makes callers encrypt. */
+  readonly encrypts: boolean;
 }
 
 export function referencesOf(
@@ -107,6 +109,7 @@ export function referencesOf(
     hosts: (kind === "VirtualService" ? [...new Set(hostsOfSubsets(spec))] : hosts).slice(),
     selector,
     denies: spec.action === "DENY",
+    encrypts: kind === "DestinationRule" && makesCallersEncrypt(spec),
   };
 }
 

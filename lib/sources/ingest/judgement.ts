@@ -4,7 +4,7 @@
  * set), which changes wait, and which previous versions stay served meanwhile. That decision is
  * called a judgement, and needs no I/O. `sources/hosts/README.md` defines the words for conflicts.
  */
-import { keyOf } from "../../base/model/blocks.ts";
+import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { isPolicy } from "../../core/safety/dependence.ts";
 import {
@@ -16,6 +16,7 @@ import {
 import type { Collections } from "../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Admission } from "../grants/admission.ts";
+import { findLosersWithoutTls, findRulesLostByJoining, rulesOf } from "./awaited_tls.ts";
 import { closePolicies } from "./closed_policies.ts";
 import { causeOf, type Conflicts, removes, type SentChange } from "./judgement_terms.ts";
 import {
@@ -54,7 +55,8 @@ export function judge(
 ): Judgement {
   const submission = { stored, sent, conflicts };
   const granted = applyConflictsAndGrants(submission);
-  const verdicts = barRulesForRefusedHosts(withoutServedPolicies(granted, conflicts), submission);
+  const barred = barRulesForRefusedHosts(withoutServedPolicies(granted, conflicts), submission);
+  const verdicts = barPlaintext(barred, submission);
   const kept = resolveChanges(stored, verdicts.changes, verdicts.surroundings);
   return admitLosers(kept, verdicts, submission);
 }
@@ -73,7 +75,7 @@ function applyConflictsAndGrants(submission: Submission): Verdicts {
 }
 
 function applyGrants(predicted: PredictedChanges, submission: Submission): Verdicts {
-  const { stored, conflicts: { restrict, othersFor } } = submission;
+  const { stored, conflicts: { restrict, othersFor, retainedHostsOf } } = submission;
   const { changes } = predicted;
   if (changes.length === 0) {
     return { predicted, changes, excluded: new Set(), surroundings: { othersFor } };
@@ -86,7 +88,7 @@ function applyGrants(predicted: PredictedChanges, submission: Submission): Verdi
     predicted,
     changes: admission ? all.map((one) => withRefusal(one, admission)) : all,
     excluded: new Set(admission?.refused.keys()),
-    surroundings: { othersFor, limitsOf: admission?.limitsOf },
+    surroundings: { othersFor, retainedHostsOf, limitsOf: admission?.limitsOf },
   };
 }
 
@@ -126,14 +128,32 @@ function withoutServedPolicies(verdicts: Verdicts, { isServed }: Conflicts): Ver
 /** See `refused_hosts.ts`. */
 function barRulesForRefusedHosts(verdicts: Verdicts, { stored, conflicts }: Submission): Verdicts {
   const refusedHosts = refusedHostsOf(verdicts.changes, stored, conflicts.predict);
-  const excluded = new Set(verdicts.excluded);
-  const changes = verdicts.changes.map((one) => {
-    const conflict = refusedHosts.conflictOf(one);
-    if (conflict === undefined) return one;
-    excluded.add(keyOf(one));
-    return { ...one, cause: causeOf(conflict) };
-  });
-  return { ...verdicts, changes, excluded };
+  const causes = new Map<string, BlockCause>();
+  for (const change of verdicts.changes) {
+    const conflict = refusedHosts.conflictOf(change);
+    if (conflict !== undefined) causes.set(keyOf(change), causeOf(conflict));
+  }
+  return bar(verdicts, causes);
+}
+
+/** See `awaited_tls.ts`. */
+function barPlaintext(verdicts: Verdicts, submission: Submission): Verdicts {
+  const joined = bar(verdicts, findRulesLostByJoining(verdicts.changes, submission.conflicts));
+  const { changes, predicted, excluded } = joined;
+  return bar(joined, findLosersWithoutTls(changes, predicted, excluded, submission));
+}
+
+/** Blocks the changes that have a key in `causes`, and keeps them out of the set. */
+function bar(verdicts: Verdicts, causes: ReadonlyMap<string, BlockCause>): Verdicts {
+  if (causes.size === 0) return verdicts;
+  return {
+    ...verdicts,
+    changes: verdicts.changes.map((one) => ({
+      ...one,
+      cause: causes.get(keyOf(one)) ?? one.cause,
+    })),
+    excluded: verdicts.excluded.union(causes),
+  };
 }
 
 /**
@@ -159,8 +179,11 @@ function admitLosers(
 
   const contested = new Set([...candidates, ...storedLosers.map(keyOf)]).difference(excluded);
   const keptAfterWin = resolveChanges(stored, withoutCauses(changes, contested), surroundings);
+  const awaitingTls = changes.filter((one) => !one.cause && kept.get(keyOf(one))?.block.awaitsTls);
+  const withoutEntry = new Set(rulesOf(awaitingTls, changes).keys().map(keyOf));
   const waits = (key: string): boolean =>
-    closed.has(key) || (keptAfterWin.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
+    closed.has(key) || withoutEntry.has(key) ||
+    (keptAfterWin.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
   const entering = new Set(candidates.filter((key) => !waits(key)));
   const yielded = [...entering].flatMap((key) => yielding.get(key)?.yieldedHosts ?? []);
   return { kept, entering, closed, yielded: [...yielded, ...yieldedLater] };

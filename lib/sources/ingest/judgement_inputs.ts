@@ -12,7 +12,7 @@ import type { Conflicts } from "./judgement_terms.ts";
 
 /** The queries that a judgement can make about the other sources. */
 export interface OtherSources
-  extends Pick<Conflicts, "lost" | "predict" | "othersFor" | "isServed"> {
+  extends Pick<Conflicts, "lost" | "predict" | "othersFor" | "isServed" | "joinedHosts"> {
   /** The result adds the keys that it reads to `reads`. */
   readonly existingHosts: (domain: string, reads: Set<string>) => ExistingHosts;
 }
@@ -67,6 +67,11 @@ export class JudgementInputs {
     return isServed;
   }
 
+  /** Not recorded: the prediction for a rule that follows from it changes with the host's owner. */
+  joinedHosts(entry: Resource): readonly string[] {
+    return this.#conflicts.joinedHosts?.(entry) ?? [];
+  }
+
   existingHosts(domain: string): ExistingHosts {
     return this.#conflicts.existingHosts(domain, this.keys);
   }
@@ -92,8 +97,9 @@ export class JudgementInputs {
    * they depend on refused hosts.
    */
   finish(blocked: readonly BlockedObject[]): void {
-    // Only an endpoint that stays for a route can go because another source changes.
-    if (!blocked.some(({ staleEndpoints }) => staleEndpoints)) this.#surroundings.clear();
+    // Another source's objects matter only to an endpoint that stays for a route, and to TLS.
+    const dependsOnOthers = blocked.some((one) => one.staleEndpoints || one.awaitsTls);
+    if (!dependsOnOthers) this.#surroundings.clear();
     const keys = new Set(blocked.map(keyOf));
     this.#unserved = this.#unserved.filter(({ kind, resource: { name } }) =>
       keys.has(keyOf({ kind, name }))
@@ -112,8 +118,8 @@ export class JudgementInputs {
   }
 
   /**
-   * Whether a blocked change now has another conflict or none, or its stale endpoints have other
-   * routes around them. The answer can depend on unserved objects of other sites, which the
+   * Whether a blocked change now has another conflict or none, or has other routes or TLS rules
+   * around it. The answer can depend on unserved objects of other sites, which the
    * recorded index keys do not cover. Asking costs far less than a judgement.
    */
   hasOtherConflicts(): boolean {

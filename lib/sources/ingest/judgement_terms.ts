@@ -31,7 +31,7 @@ export interface PredictedConflict extends BlockedObject {
 }
 
 /** The conflicts of one source with the others. */
-export interface Conflicts extends Pick<Surroundings, "othersFor"> {
+export interface Conflicts extends Pick<Surroundings, "othersFor" | "retainedHostsOf"> {
   /** The objects of the source's set that have lost a conflict, and are not served. */
   readonly lost: readonly BlockedObject[];
   /**
@@ -47,6 +47,8 @@ export interface Conflicts extends Pick<Surroundings, "othersFor"> {
   ): PredictedConflict | undefined;
   /** Whether an equal object is served already. A traffic rule must be of another source. */
   readonly isServed?: ((kind: string, resource: Resource) => boolean) | undefined;
+  /** Returns the hosts of an entry whose rules another source would decide, if it were served. */
+  readonly joinedHosts?: ((entry: Resource) => readonly string[]) | undefined;
   /** Returns a resource as it would be served, with complete hosts. */
   complete(kind: string, resource: Resource): Resource;
   /** Applies the source's grants to changes of its set. Absent if it has no restrictions. */

@@ -16,6 +16,7 @@ import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { claimsOfResource } from "../grants/claims.ts";
 import { refusalFor } from "../grants/remedies.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { withVirtualIps } from "./virtual_ips.ts";
 import type { Surroundings } from "../../core/safety/resolve/resolve_set.ts";
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
@@ -84,6 +85,8 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
     predict: (...args) => conflicts.predict(...args),
     othersFor: (kind, host) => conflicts.othersFor(kind, host),
     isServed: (kind, one) => conflicts.isServed(kind, one),
+    joinedHosts: (entry) => conflicts.joinedHosts(entry),
+    retainedHostsOf: (entry) => servedHostsOf(entry, served, conflicts.lost),
     complete: (kind, one) => hosts.completeOne(kind, one),
     ...(isRestricted(grants) && { restrict }),
   };
@@ -104,6 +107,16 @@ export function admitPushes(input: AdmissionInput, pushes: readonly AcceptedPush
   applied = evict(applied.blocked.rulesForRefusedHosts(applied.set, checks));
   conflicts.finish([...applied.blocked.objects, ...held]);
   return { ...applied, tolerated };
+}
+
+function servedHostsOf(
+  name: string,
+  { collections }: SourceSet,
+  lost: readonly ObjectName[],
+): readonly string[] {
+  const entry = collections.get(SERVICE_ENTRY)?.get(name);
+  const isLost = (one: ObjectName): boolean => one.kind === SERVICE_ENTRY && one.name === name;
+  return entry === undefined || lost.some(isLost) ? [] : hostsOfEntry(entry);
 }
 
 /** A held change was admitted as a whole, so the part that the guard serves is judged again. */

@@ -203,6 +203,18 @@ export class HostTable implements ClaimTable {
     return lostClaimOf(claim, verdict.cause);
   }
 
+  /** Returns the other sources that would decide the rules for a claim's hosts. Changes nothing. */
+  predictRuleOwners(sent: MergeClaim): HostOwner[] {
+    const claim = entryClaimOf(sent);
+    const known = this.#index.named(claim.source, claim.resource.name);
+    const rivals = this.#rivalsOf(claim, known).filter((one) => one !== known);
+    if (rivals.length === 0) return [];
+    const offers = [claim, ...rivals].map((one) => this.#offerOf(one));
+    const { verdicts } = this.#decide(this.#statesOf([...rivals, known ?? claim]), offers);
+    const [offer, verdict] = verdicts.entries().find(([offer]) => offer.claim === claim)!;
+    return this.#ruleOwnersOf({ offer, verdict });
+  }
+
   /**
    * Whether a claim has won only because its source has taken over the shared entry that the claim
    * is to replace. The claim is then an owner's change, which still needs a majority of the

@@ -166,6 +166,11 @@ export class MergeController implements Disposable {
     return this.#union?.predict(source, kind, resource, pending);
   }
 
+  /** See {@link Union.joinedHosts}. */
+  joinedHosts(source: string, entry: Resource): string[] {
+    return this.#union?.joinedHosts(source, entry) ?? [];
+  }
+
   /** A source's own traffic rule does not count, because it may be a placeholder that has just won. */
   isServed(source: string, kind: string, { name, version }: Resource): boolean {
     if (RULE_KINDS.includes(kind) && this.#union?.owner(kind, name) === source) return false;

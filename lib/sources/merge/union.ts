@@ -252,7 +252,7 @@ export class Union {
     resource: Resource,
     pending: PendingEntries = {},
   ): Hidden | undefined {
-    const source = this.#sources.get(name) ?? { name, order: this.#lastOrder + 1 };
+    const source = this.#sourceNamed(name);
     const claim = { source, resource };
     const { refusedHosts } = pending;
     const winnerOf = refusedHosts && this.#kinds.get(SERVICE_ENTRY)!.indexRivalsOf(source)
@@ -288,6 +288,13 @@ export class Union {
     return { ...hidden, drops: copy.resource.name, yieldedHosts: left, dropsCopy: true };
   }
 
+  /** Returns the hosts of a source's entry whose rules another would decide. It is not served yet. */
+  joinedHosts(name: string, resource: Resource): string[] {
+    const source = this.#sourceNamed(name);
+    if (!this.#kinds.get(SERVICE_ENTRY)!.indexRivalsOf(source)) return [];
+    return this.#hosts.predictRuleOwners({ source, resource }).map(({ host }) => host);
+  }
+
   /** Returns the source served under this name, if any. For a merged entry, it is the owner. */
   owner(kind: string, name: string): string | undefined {
     return this.#kinds.get(kind)?.owner(name)?.name;
@@ -296,6 +303,11 @@ export class Union {
   /** See {@link KindUnion.takeReassigned}. */
   takeReassigned(kind: string): Iterable<string> {
     return this.#kinds.get(kind)?.takeReassigned() ?? [];
+  }
+
+  /** A source that has not been set yet would rank last. */
+  #sourceNamed(name: string): MergeSource {
+    return this.#sources.get(name) ?? { name, order: this.#lastOrder + 1 };
   }
 
   #decideAgain(source: MergeSource | undefined): void {

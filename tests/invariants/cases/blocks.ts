@@ -22,6 +22,25 @@ const MERGING_REPLICA = { ...REPLICA, merges: true };
 const REPLICAS = [REPLICA, MERGING_REPLICA];
 
 export const BLOCK_CASES: Cases = {
+  "the cluster refuses the TLS rule of a new service": on([
+    EDGE,
+    ...REPLICAS,
+    ...confined(REPLICAS),
+  ], [
+    { do: "refuse", kind: "DestinationRule" },
+    { do: "edit", site: "a", split: "all", hasTls: true },
+    { do: "restart" },
+    { do: "accept" },
+  ]),
+  "a site with TLS takes over a host whose owner had another TLS rule": ["", "rules-a"].flatMap((
+    rulesName,
+  ) =>
+    on(SEPARATE, [
+      { do: "edit", site: "b", split: "all", hasTls: true },
+      { do: "edit", site: "a", rulesName, hasTls: true },
+      { do: "remove", site: "b" },
+    ])
+  ),
   "a site renames an entry whose host it is no longer granted": on(confined(RECEIVERS), [
     { do: "edit", site: "b", split: "all", rulesName: "rules-1" },
     { do: "grant", hosts: ["till", "cam"] },

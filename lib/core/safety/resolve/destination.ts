@@ -32,7 +32,20 @@ export interface EndpointLimits {
   readonly mayWrite?: (entry: Resource) => boolean;
 }
 
-export interface Destination<Own extends Change> {
+/** A DestinationRule at the destination. */
+export interface ServedRule extends Pick<TrafficObject, "name" | "isForeign"> {
+  readonly encrypts: boolean;
+}
+
+/** What `tls_waits.ts` reads of a destination. */
+export interface ServedTls {
+  /** Returns the rules of all owners with exactly this host, which may be a wildcard. */
+  rulesFor(host: string): Iterable<ServedRule>;
+  /** Returns the hosts that are served for an entry although the changes take it for new. */
+  retainedHostsOf?(entry: string): readonly string[];
+}
+
+export interface Destination<Own extends Change> extends ServedTls {
   /** Set if a blocked entry's new endpoints are written before the changes that pass. */
   readonly writesSingly?: boolean;
   servedOf(change: Own): Resource | undefined;

@@ -2,7 +2,7 @@
  * When some changes are blocked, serving just the others could break a route. This file decides
  * what is served instead, whether the objects go to a cluster or to a peer. It has no I/O or clock.
  *
- * 1. The changes that depend on a blocked one wait too.
+ * 1. The changes that depend on a blocked one wait too, as a new entry does for its TLS rule.
  * 2. Each ServiceEntry that waits stays served in its previous version, with the newest endpoints
  *    that fit that version and that the destination allows.
  * 3. The result is checked: each routed subset must be defined and have an endpoint, unless the
@@ -28,6 +28,7 @@ import {
 import { keepEntry, type KeptEntry } from "./kept_entry.ts";
 import { type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
 import { findRepair } from "./repairs.ts";
+import { findTlsWaits, type TlsWait } from "./tls_waits.ts";
 
 /** The decision on a change that waits. Its object stays as it is served, except for `entry`. */
 export interface Kept extends Partial<KeptEntry> {
@@ -44,7 +45,10 @@ export function resolve<Own extends Change>(
   const resolution = new Resolution(changes, at, dependences ?? dependencesAmong(changes));
   while (true) {
     const kept = resolution.keep();
-    if (!resolution.repair(kept) && !resolution.protectCanaries(kept)) return kept;
+    const tlsWaits = findTlsWaits(changes, at, (rule) => kept.has(rule));
+    if (resolution.awaitTls(tlsWaits, kept)) continue;
+    if (resolution.repair(kept) || resolution.protectCanaries(kept)) continue;
+    return withTlsMarks(kept, tlsWaits);
   }
 }
 
@@ -78,6 +82,22 @@ class Resolution<Own extends Change> {
       kept.set(change, change.kind === SERVICE_ENTRY ? this.#keepEntry(change, cause) : { cause });
     }
     return kept;
+  }
+
+  /**
+   * Step 1 for the entries that lack their TLS rule. Their other rules wait with them, because
+   * those would act on whoever has the host now. Returns false if there is nothing left to do.
+   */
+  awaitTls(waits: ReadonlyMap<Own, TlsWait<Own>>, kept: ReadonlyMap<Own, Kept>): boolean {
+    const passing = [...waits].filter(([entry]) => !kept.has(entry));
+    for (const [entry, { rule, newHosts }] of passing) {
+      const { cause } = kept.get(rule)!;
+      const rules = this.#dependences.rulesFor(newHosts, entry).filter((one) => !kept.has(one));
+      for (const change of [entry, ...rules]) {
+        this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(rule) });
+      }
+    }
+    return passing.length > 0;
   }
 
   /** Steps 3 and 4. Returns false if there is nothing left to do. */
@@ -217,6 +237,18 @@ class Resolution<Own extends Change> {
     if (change.isGenerated) return this.#at.isOfRegistry?.(change) === true;
     return change.resource !== undefined && isOfRegistry(change.resource);
   }
+}
+
+/** Marks the entries that wait for TLS, and of which no host is served meanwhile. */
+function withTlsMarks<Own extends Change>(
+  kept: Map<Own, Kept>,
+  waits: ReadonlyMap<Own, TlsWait<Own>>,
+): Map<Own, Kept> {
+  for (const [entry, { newHosts }] of waits) {
+    if (entry.before !== undefined || newHosts.length < entry.after!.hosts.length) continue;
+    kept.set(entry, { cause: { ...kept.get(entry)!.cause, awaitsTls: true } });
+  }
+  return kept;
 }
 
 /** Returns what is served for a change. `passing` chooses the version of one that does not wait. */

@@ -11,16 +11,18 @@ import {
 } from "../../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
 import { Collection, type Collections } from "../../snapshot/collection.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
 import { workloadIndexes } from "../../snapshot/selection_indexes.ts";
-import type { Change, Destination, EndpointLimits } from "./destination.ts";
-import { trafficObjectOf } from "./host_changes.ts";
+import type { Change, Destination, EndpointLimits, ServedTls } from "./destination.ts";
+import { RULE, trafficObjectOf } from "./host_changes.ts";
 import { findByHost } from "./host_index.ts";
 import { hasStaleEndpoints } from "./listed_endpoints.ts";
 import type { TrafficObject } from "./needs.ts";
 import { resolve } from "./resolve.ts";
+import { findTlsWaits } from "./tls_waits.ts";
 
 export interface ResourceChange extends ObjectName, Pick<Change, "cause" | "hasRefusedEndpoints"> {
   readonly delivered: Resource | undefined;
@@ -33,6 +35,8 @@ export interface Surroundings {
   readonly limitsOf?: ((served: Resource, newest: Resource) => EndpointLimits) | undefined;
   /** Returns the rules and the endpoints that other sources have for a host. */
   readonly othersFor?: ((kind: string, host: string) => readonly TrafficObject[]) | undefined;
+  /** See {@link ServedTls}. The guard or an HA pair may serve an entry that the set lacks. */
+  readonly retainedHostsOf?: ServedTls["retainedHostsOf"] | undefined;
 }
 
 export interface KeptObject {
@@ -49,13 +53,7 @@ export function resolveChanges(
 ): Map<string, KeptObject> {
   const objects = new Map<string, KeptObject>();
   if (changes.every(({ cause }) => cause === undefined)) return objects;
-  const referring = changes.map((change) => ({
-    ...change,
-    resource: change.desired,
-    before: change.delivered && referencesOfResource(change.kind, change.delivered),
-    after: change.desired && referencesOfResource(change.kind, change.desired),
-  }));
-  const kept = resolve(referring, destinationOf(set, surroundings));
+  const kept = resolve(changes.map(withReferences), destinationOf(set, surroundings));
   for (const [change, { cause, entry, newest }] of kept) {
     const { kind, name, delivered } = change;
     const isStale = entry !== undefined && hasStaleEndpoints(entry, newest!);
@@ -65,18 +63,41 @@ export function resolveChanges(
   return objects;
 }
 
+/** Returns the changes of rules that must be made before that of an entry, for the sake of TLS. */
+export function findAwaitedRules(
+  set: Collections,
+  changes: readonly ResourceChange[],
+): ObjectName[] {
+  const waits = findTlsWaits(changes.map(withReferences), destinationOf(set, {}), () => true);
+  return Array.from(waits.values(), ({ rule }) => rule);
+}
+
+function withReferences(change: ResourceChange): Change & ResourceChange {
+  const { kind, delivered, desired } = change;
+  return {
+    ...change,
+    resource: desired,
+    before: delivered && referencesOfResource(kind, delivered),
+    after: desired && referencesOfResource(kind, desired),
+  };
+}
+
 function destinationOf(
   set: Collections,
-  { limitsOf, othersFor }: Surroundings,
+  { limitsOf, othersFor, retainedHostsOf }: Surroundings,
 ): Destination<Change & ResourceChange> {
+  const objectsFor = (kind: string, host: string): TrafficObject[] => {
+    const own = findByHost(kind, set.get(kind) ?? EMPTY, host);
+    const others = (othersFor?.(kind, host) ?? []).map((one) => ({ ...one, isForeign: true }));
+    return [...own.map((one) => trafficObjectOf(kind, one)), ...others];
+  };
   return {
     servedOf: ({ delivered }) => delivered,
     limitsOf: (_, served, newest) => limitsOf?.(served, newest) ?? {},
-    objectsFor(kind, host) {
-      const own = findByHost(kind, set.get(kind) ?? EMPTY, host);
-      const others = (othersFor?.(kind, host) ?? []).map((one) => ({ ...one, isForeign: true }));
-      return [...own.map((one) => trafficObjectOf(kind, one)), ...others];
-    },
+    objectsFor,
+    rulesFor: (host) =>
+      objectsFor(RULE, host).map((one) => ({ ...one, encrypts: makesCallersEncrypt(one.spec) })),
+    retainedHostsOf: (entry) => retainedHostsOf?.(entry) ?? [],
     workloadsOf({ name, spec: { workloadSelector } }) {
       const all = set.get(WORKLOAD_ENTRY) ?? EMPTY;
       return workloadIndexes.of(all, undefined)
@@ -102,18 +123,8 @@ export function resolveSet(
   cause: BlockCause,
   surroundings: Surroundings = {},
 ): ResolvedSet {
-  const changes = [...new Set([...delivered.keys(), ...desired.keys()])].flatMap((kind) => {
-    const from = delivered.get(kind) ?? EMPTY;
-    const to = desired.get(kind) ?? EMPTY;
-    const { changed, removed } = to.diff(from);
-    return [...changed.map(({ name }) => name), ...removed].map((name): ResourceChange => ({
-      kind,
-      name,
-      delivered: from.get(name),
-      desired: to.get(name),
-      cause: blocked.has(keyOf({ kind, name })) ? cause : undefined,
-    }));
-  });
+  const changes = changesBetween(delivered, desired)
+    .map((change) => blocked.has(keyOf(change)) ? { ...change, cause } : change);
   const kept = resolveChanges(delivered, changes, surroundings);
   let served = delivered;
   for (const [kind, own] of Map.groupBy(changes, ({ kind }) => kind)) {
@@ -126,4 +137,14 @@ export function resolveSet(
     if (after !== before) served = new Map(served).set(kind, after);
   }
   return { served, blocks: Array.from(kept.values(), ({ block }) => block) };
+}
+
+export function changesBetween(delivered: Collections, desired: Collections): ResourceChange[] {
+  return [...new Set([...delivered.keys(), ...desired.keys()])].flatMap((kind) => {
+    const from = delivered.get(kind) ?? EMPTY;
+    const to = desired.get(kind) ?? EMPTY;
+    const { changed, removed } = to.diff(from);
+    return [...changed.map(({ name }) => name), ...removed]
+      .map((name) => ({ kind, name, delivered: from.get(name), desired: to.get(name) }));
+  });
 }

@@ -146,6 +146,8 @@ function* planSite(
   const blocked = plans.flatMap(({ kind, name, problem }) =>
     problem?.severity === "error" ? { kind, name, ...blockCauseOf(problem) } : []
   );
+  const joining = namesOf("member").filter((name) => !input.memberships?.has(name))
+    .map((name) => entries.get(name)!);
   const owners = new Set(plans.map(({ ruleOwner }) => ruleOwner?.owner));
   return {
     plan: {
@@ -160,7 +162,7 @@ function* planSite(
       steps: plans.flatMap(({ name, steps }) => steps.map((step) => ({ ...step, parent: name }))),
       problems: plans.flatMap(({ problem }) => problem ?? []).concat(visible.problems),
     },
-    results: { blocked, votes: plans.flatMap(({ votes }) => votes ?? []) },
+    results: { blocked, joining, votes: plans.flatMap(({ votes }) => votes ?? []) },
     needsRecheck: plans.some(({ awaitsVote }) => awaitsVote),
     dependsOn: ({ kind, owner, selectedAs }) =>
       kind === WORKLOAD_ENTRY ? site.readsMembers && selectedAs !== undefined : owners.has(owner),

@@ -27,6 +27,7 @@ import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/
 import type { ExistingHosts, SourceGrants } from "../../../sources/grants/rights.ts";
 import type { RefusedObject } from "../../../sources/ingest/received.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { findHostConflict } from "./host_conflicts.ts";
 import { membershipOf, ownedObjects, type PlanInput } from "../plan/plan.ts";
 
 /** Returns the same value for all objects of a source, or undefined if it has no restrictions. */
@@ -148,10 +149,13 @@ function* candidatesOf(
     if (live && !served && !isRefused && isKnownCopy?.(resource, live)) {
       return { kind, name, resource, served: wanted, wanted };
     }
-    const isContested = summarizeDesired(resource).hosts.some((host) =>
+    const hasRival = summarizeDesired(resource).hosts.some((host) =>
       !live?.hosts.includes(host) &&
       objects.find(host).values().some((one) => (one.owner ?? label) !== label)
     );
+    // An entry that wins its host gives its rules their right to it, and may wait for one of them.
+    const isContested = hasRival &&
+      findHostConflict({ kind, name, resource, live }, input)?.problem.severity === "error";
     const isBlocked = isRefused || isContested || (live && !served) || hasFailed({ kind, name }) ||
       summarizeDesired(resource).invalid !== undefined ||
       !input.isWatched({ kind, namespace: namespaceOf(name) });

@@ -13,6 +13,7 @@ import type {
   Change,
   Destination,
   EndpointLimits,
+  ServedRule,
 } from "../../../core/safety/resolve/destination.ts";
 import { ROUTE } from "../../../core/safety/resolve/host_changes.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
@@ -97,6 +98,15 @@ export class ClusterDestination implements Destination<PlannedChange> {
     return found.map((one) => ({ ...one, isUnsent: !one.isForeign && !routes.get(one.name) }));
   }
 
+  rulesFor(host: string): ServedRule[] {
+    const { objects, owner } = this.#view;
+    return [...objects.find(ruleKey(host))].filter((live) => !isGone(live)).map((live) => ({
+      name: live.name,
+      encrypts: live.rule?.encrypts === true,
+      isForeign: live.owner === undefined || live.owner !== (owner ?? live.owner),
+    }));
+  }
+
   workloadsOf({ name, spec }: TrafficObject): Iterable<TrafficObject> {
     const { objects, owner } = this.#view;
     const id = spec.workloadSelector?.labels?.[SELECTOR_KEY];
@@ -162,6 +172,7 @@ const NO_REFERENCES: References = {
   hosts: [],
   selector: {},
   denies: false,
+  encrypts: false,
 };
 
 function endpointsStep(

@@ -14,6 +14,7 @@ import { renderResource } from "../../../core/convert/render.ts";
 import { Dependences } from "../../../core/safety/dependence.ts";
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { subsetLabels, type TrafficSpec } from "../../../core/safety/resolve/needs.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { withReferences } from "../live/cluster_change.ts";
 import { encodeLive } from "../live/live_resources.ts";
 import type { LiveRoutes } from "./live_routes.ts";
@@ -22,18 +23,18 @@ import type { WriteStep } from "../plan/step.ts";
 
 export interface Batch {
   readonly steps: readonly WriteStep[];
-  /** The changes of rules that wait for another owner. Complete only without `steps`. */
+  /** The changes that wait for another owner. Complete only without `steps`. */
   readonly waiting: readonly WriteStep[];
 }
 
 /**
- * Only rules wait for another owner's route. Endpoints do not, because their source, a health check or
+ * Rules wait for another owner's route. Endpoints do not, because their source, a health check or
  * a registry may remove them at any time.
  */
 export interface Patience {
   /**
-   * Whether a change may still wait: a rule that drops such a route's subset, or the rewrite of a
-   * route that another site has deleted.
+   * Whether a change may still wait: a rule that drops such a route's subset, the rewrite of a route
+   * that another site has deleted, or an entry that takes over a host (`rule_waits.ts`).
    */
   readonly mayWait: (step: WriteStep) => boolean;
   /** Whether an object must go at once, because its source may no longer have it. */
@@ -57,13 +58,17 @@ export function nextBatch(
     const harmful = findHarmful(phase, routes, postponed.length + waiting.length > 0);
     const isDelayed = (step: WriteStep): boolean =>
       mayWait(step) && (step.kind === RULE ? routes.dropsForeignSubset(step) : !step.isDryRun);
-    const waits = (step: WriteStep): boolean =>
-      RULE_KINDS.includes(step.kind) && (isAwaiting(step) || isDelayed(step)) && !isWithdrawn(step);
+    const waits = (step: WriteStep): boolean => {
+      if (step.kind === SERVICE_ENTRY) return isDelayed(step) || followsAny(step, waiting);
+      if (!RULE_KINDS.includes(step.kind) || isWithdrawn(step)) return false;
+      return isAwaiting(step) || isDelayed(step);
+    };
     const steps: WriteStep[] = [];
     for (const step of phase) {
       if (waits(step)) waiting.push(step);
-      else if (harmful.has(step) || isEarly(step)) postponed.push(step);
-      else steps.push(step);
+      else if (harmful.has(step) || isEarly(step) || followsAny(step, postponed)) {
+        postponed.push(step);
+      } else steps.push(step);
     }
     if (steps.length > 0) return { steps, waiting };
     const seen = new Set(phase);
@@ -75,6 +80,11 @@ export function nextBatch(
   const first = firstPhase(postponed);
   const ofEndpoints = first.filter(({ kind }) => kind !== RULE);
   return { steps: ofEndpoints.length > 0 ? ofEndpoints : first, waiting };
+}
+
+/** Whether a step writes an entry whose TLS rule is among `rules`. */
+function followsAny({ awaitedRule, isDryRun }: WriteStep, rules: readonly WriteStep[]): boolean {
+  return awaitedRule !== undefined && !isDryRun && rules.some((one) => keyOf(one) === awaitedRule);
 }
 
 /** Changes of endpoints alone have no better order, and are too frequent to pay for the search. */

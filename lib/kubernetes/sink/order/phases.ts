@@ -21,6 +21,8 @@ export interface PhasedStep extends Change, ClusterChange {
   /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
   readonly parent?: string;
   readonly departure?: Departure | undefined;
+  /** Set for an entry with a new host: the key of its TLS rule, which has yet to be written. */
+  readonly awaitedRule?: string | undefined;
 }
 
 export const ROUTE_KIND = "VirtualService";
@@ -38,6 +40,8 @@ const PHASES = [
   // The other objects may bring a workload the requests that these policies deny.
   ...POLICY_PHASES.slice(0, POLICY_PHASES.indexOf("endAllowances")),
   "writeOthers",
+  // Proxies would call a new host in plaintext until its TLS rule is written.
+  "followTlsRules",
   // See {@link createsFurtherPort}.
   "createFurtherPorts",
   // Routes refer to hosts and subsets, so they come after them, and go before them.
@@ -118,6 +122,7 @@ function phaseOf(step: PhasedStep): typeof PHASES[number] {
   if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";
   if (verb === "delete") return kind === SERVICE_ENTRY ? "deleteEntries" : "deleteOthers";
   if (createsFurtherPort(step)) return "createFurtherPorts";
+  if (step.awaitedRule !== undefined) return "followTlsRules";
   return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
 }
 

@@ -7,6 +7,7 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
+import { findTlsWaits, type TlsWait } from "../../../core/safety/resolve/tls_waits.ts";
 import { withReferences } from "../live/cluster_change.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
 import { removalDeferred, type SinkProblem } from "../findings.ts";
@@ -33,6 +34,8 @@ interface Decision {
   readonly kept: ReadonlyMap<PlannedChange, Kept>;
   /** The planned changes that wait, without those of generated WorkloadEntries. */
   readonly waiting: readonly PlannedChange[];
+  /** The entries whose TLS rule is not in the cluster yet, whether or not its write is blocked. */
+  readonly tlsWaits: ReadonlyMap<PlannedChange, TlsWait<PlannedChange>>;
 }
 
 /** Divides the `planned` changes into the requests to send now, and the objects that must wait. */
@@ -42,7 +45,7 @@ export function resolveSteps(
   input: StepsInput,
 ): ResolvedSteps {
   const { sourceOf, workloads, progress } = input;
-  const all = [...planned, ...deferredRemovals(input)];
+  const all = withJoins([...planned, ...deferredRemovals(input)], input);
   const isBlocked = all.some(({ cause }) => cause !== undefined) ||
     generated.some((step) => failureOf(step, progress) !== undefined);
   if (!isBlocked && areIndependent(planned)) {
@@ -66,13 +69,15 @@ export function resolveSteps(
     .map((step) => cluster.generated(step, failureOf(step, progress)));
   const kept = resolve([...changes, ...endpoints], cluster, dependences);
   const waiting = changes.filter((change) => kept.has(change));
+  const tlsWaits = findTlsWaits(changes, cluster, () => true);
 
   // 2. A new entry that waits gets no WorkloadEntries. One that is refused inline may pass with them.
-  const timely = withoutEarlyWrites(generated, waiting.filter(({ cause }) => !cause));
+  const early = [...waiting.filter(({ cause }) => !cause), ...tlsWaits.keys()];
+  const timely = withoutEarlyWrites(generated, early);
   if (timely.length < generated.length) return resolveSteps(planned, timely, input);
 
   // 3. Turn the decision into steps and reports.
-  const decision = { input, changes, dependences, kept, waiting };
+  const decision = { input, changes, dependences, kept, waiting, tlsWaits };
   const { blocked, problems } = report(decision);
   return {
     steps: [
@@ -84,6 +89,30 @@ export function resolveSteps(
     blocked: withRetainingEntries(blocked, decision),
     problems,
   };
+}
+
+/**
+ * An entry that joins another site's is served through its WorkloadEntries alone, so it is no
+ * planned change. It becomes one without a step if it has to wait for a TLS rule.
+ */
+function withJoins(
+  planned: readonly Planned[],
+  { workloads, progress }: StepsInput,
+): readonly Planned[] {
+  const { joining = [] } = workloads;
+  if (joining.length === 0) return planned;
+  const joins = joining.map((resource): Planned => {
+    return {
+      kind: SERVICE_ENTRY,
+      name: resource.name,
+      resource,
+      live: undefined,
+      cause: undefined,
+    };
+  }).map(withReferences);
+  const cluster = new ClusterDestination(workloads, progress);
+  const waits = findTlsWaits([...planned.map(withReferences), ...joins], cluster, () => true);
+  return [...planned, ...joins.filter((one) => waits.has(one))];
 }
 
 function areIndependent(planned: readonly Planned[]): boolean {
@@ -114,7 +143,7 @@ function retainable(generated: readonly WriteStep[], input: StepsInput): WriteSt
 }
 
 /** A write is tested first if its rejection would make an earlier or concurrent step wait. */
-function passingSteps({ input, changes, dependences, kept }: Decision): WriteStep[] {
+function passingSteps({ input, changes, dependences, kept, tlsWaits }: Decision): WriteStep[] {
   // A rename passes whole, so a service's new entry and rules are all tested before one is created.
   const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
@@ -125,14 +154,20 @@ function passingSteps({ input, changes, dependences, kept }: Decision): WriteSte
       (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
     const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
       dependences.possibleDependentsOf(change).some(isAtRisk);
-    return { ...step!, isDryRun: step!.isDryRun ?? isDryRun };
+    const rule = tlsWaits.get(change)?.rule;
+    return {
+      ...step!,
+      isDryRun: step!.isDryRun ?? isDryRun,
+      ...(rule && { awaitedRule: keyOf(rule) }),
+    };
   });
 }
 
 /** A failed step that also waits for another is only tested, to learn when its own cause ends. */
-function retriesOf({ waiting, dependences }: Decision): WriteStep[] {
+function retriesOf({ waiting, dependences, tlsWaits }: Decision): WriteStep[] {
   const visited = new Set<string>();
   const dependent = new Set(waiting.flatMap((one) => [...dependences.dependentsOf(one, visited)]));
+  for (const entry of tlsWaits.keys()) dependent.add(entry);
   // The new half of a rename also waits while a blocked change of another kind keeps the old half.
   const failed = waiting.filter(({ step, cause }) => step && cause);
   for (const [kind, own] of Map.groupBy(failed, ({ kind }) => kind)) {

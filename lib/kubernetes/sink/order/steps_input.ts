@@ -3,6 +3,7 @@
  * decision on its deletions, and the results of earlier requests.
  */
 import type { BlockCause, BlockedObject, ObjectName } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
 import type { ClusterChange } from "../live/cluster_change.ts";
 import type { ClusterView } from "./cluster_destination.ts";
 import type { ClusterHold } from "../guard/deletion_guard.ts";
@@ -29,6 +30,8 @@ export interface StepsInput {
     readonly steps: readonly WriteStep[];
     readonly problems: readonly SinkProblem[];
     readonly blocked?: readonly BlockedObject[];
+    /** The entries that are about to add their first endpoints to another site's. */
+    readonly joining?: readonly Resource[];
   };
   /** The problems of the scopes that the plan could not cover. */
   readonly unwatched: readonly SinkProblem[];

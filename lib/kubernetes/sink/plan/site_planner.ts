@@ -3,6 +3,7 @@
  * planner does so through these interfaces, which `replica/sharing/` implements.
  */
 import type { BlockedObject } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
 import type { GrantsOf, OwnerHistory } from "../judge/confinement.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import type { LiveObject } from "../live/objects.ts";
@@ -25,6 +26,8 @@ export interface SitePlan {
     readonly blocked: readonly BlockedObject[];
     /** Hashes of the changes that the site wants for other owners' entries. */
     readonly votes: readonly string[];
+    /** The entries that are about to add their first endpoints to another site's. */
+    readonly joining: readonly Resource[];
   };
   /** Whether the plan can change without a change of any object. */
   readonly needsRecheck: boolean;

@@ -51,6 +51,7 @@ export class UnionConflicts {
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),
       isServed: (kind, resource) => merge.isServed(source, kind, resource),
+      joinedHosts: (entry) => merge.joinedHosts(source, entry),
       existingHosts: (domain, reads) => {
         reads.add(NETWORK_KEY);
         return { ...merge.existingHostsOf(source, domain, reads), network: ranges?.network };

@@ -1,0 +1,251 @@
+/** Neither kind of receiver serves a new entry before the rule that makes its callers encrypt. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { keyOf } from "../../lib/base/model/blocks.ts";
+import { makesCallersEncrypt } from "../../lib/base/model/rule_tls.ts";
+import { covers } from "../../lib/base/model/wildcard.ts";
+import { fullTest } from "../scale.ts";
+import type { Json } from "./memory_api.ts";
+import { memoryCluster, type Replica } from "./replica.ts";
+import type { IstioObject, SiteStream } from "./streams.ts";
+import { World } from "./world.ts";
+
+const HOST = "api.pay.test";
+const RULE = "DestinationRule shop/pay";
+const ENTRY = "ServiceEntry shop/pay";
+const RULES_PATH = "/apis/networking.istio.io/v1/namespaces/shop/destinationrules";
+const SIMPLE = { mode: "SIMPLE" };
+/** A confined site needs a grant for it. */
+const WITH_FILE = { mode: "SIMPLE", caCertificates: "/etc/pay/ca.crt" };
+/** Every block ends within this many milliseconds after its cause. */
+const REACTION_TIME = 30_000;
+
+function entry(address: string, name = "pay", hosts = [HOST]): IstioObject {
+  const ports = [{ number: 80, name: "http", protocol: "HTTP" }];
+  const spec = { hosts, ports, resolution: "STATIC", endpoints: [{ address }] };
+  return { kind: "ServiceEntry", name: `shop/${name}`, spec };
+}
+
+function rule(tls: object, name = "pay", host = HOST): IstioObject {
+  return { kind: "DestinationRule", name: `shop/${name}`, spec: { host, trafficPolicy: { tls } } };
+}
+
+const ROUTE: IstioObject = {
+  kind: "VirtualService",
+  name: "shop/pay",
+  spec: { hosts: [HOST], http: [{ route: [{ destination: { host: HOST } }], timeout: "5s" }] },
+};
+
+function confinement(hosts: string[], fields: string[] = []): { from: object[] } {
+  return { from: [{ source: "*", confined: true, namespaces: ["shop"], hosts, fields }] };
+}
+
+/** Returns the addresses to which a proxy sends the host's requests. */
+function addressesIn(objects: readonly IstioObject[]): string[] {
+  const entries = objects.filter(({ kind, spec }) =>
+    kind === "ServiceEntry" && spec.hosts.includes(HOST)
+  );
+  const selected = ({ spec: { workloadSelector } }: IstioObject): Json[] =>
+    objects.filter(({ kind }) => kind === "WorkloadEntry").map(({ spec }) => spec)
+      .filter(({ labels }) =>
+        labels["pinnace-entry"] === workloadSelector?.labels["pinnace-entry"]
+      );
+  const endpoints = entries.flatMap((one) => one.spec.endpoints ?? selected(one));
+  return endpoints.map(({ address }: Json) => address).sort();
+}
+
+async function served({ receiver, time }: World): Promise<string[]> {
+  await time.sleep(REACTION_TIME);
+  return addressesIn(await receiver.objects());
+}
+
+/** Starts the receiver. The result collects each address that was ever served without TLS. */
+async function watchPlaintext({ receiver }: World): Promise<Set<string>> {
+  const plaintext = new Set<string>();
+  receiver.onWrite = (objects) => {
+    const isEncrypted = objects.some(({ kind, spec }) =>
+      kind === "DestinationRule" && covers(spec.host, HOST) && makesCallersEncrypt(spec)
+    );
+    for (const address of isEncrypted ? [] : addressesIn(objects)) plaintext.add(address);
+  };
+  await receiver.start();
+  return plaintext;
+}
+
+/** A change of grants ends every stream, so the site connects again. */
+async function grantFiles(
+  world: World,
+  hosts: string[],
+  site: string,
+  objects: readonly IstioObject[],
+): Promise<SiteStream> {
+  world.receiver.process.configure(confinement(hosts, ["DestinationRule.*"]));
+  await world.time.sleep(REACTION_TIME);
+  return await world.connect(site, objects);
+}
+
+/** Maps each blocked object to the one that it waits for, or else to its code. */
+function blocksOf({ blocks }: SiteStream): Record<string, string> {
+  return Object.fromEntries(blocks.listed.map((one) => [keyOf(one), one.waitsFor ?? one.code]));
+}
+
+for (const kind of ["single", "replica"] as const) {
+  for (const mode of ["separate", "merge"] as const) {
+    const title = `${kind}, ${mode}`;
+
+    // With a pattern for its hosts, a site's right to the rule comes from its entry.
+    Deno.test(`${title}: a new entry and its route wait until the TLS rule is granted`, async () => {
+      await using world = new World(kind, mode, confinement(["*.pay.test"]));
+      const plaintext = await watchPlaintext(world);
+      const objects = [entry("10.1.0.1"), rule(WITH_FILE), ROUTE];
+      const site = await world.connect("a", objects);
+      assertEquals(await served(world), []);
+      assertEquals(blocksOf(site), {
+        [RULE]: "rejected",
+        [ENTRY]: RULE,
+        "VirtualService shop/pay": RULE,
+      });
+      assertMatch(site.blocks.get(ENTRY)!.reason, /caCertificates/);
+      assertEquals(site.blocks.listed.filter((one) => one.awaitsTls).map(keyOf), [ENTRY]);
+
+      const again = await grantFiles(world, ["*.pay.test"], "a", objects);
+      assertEquals([await served(world), blocksOf(again)], [["10.1.0.1"], {}]);
+      assertEquals([...plaintext], []);
+    });
+
+    fullTest(
+      `${title}: a new host waits for a wildcard rule, but not for one without TLS`,
+      async () => {
+        await using world = new World(kind, mode, confinement(["*.pay.test"]));
+        await world.receiver.start();
+        const wildcard = (tls: object) => rule(tls, "pay", "*.pay.test");
+        const site = await world.connect("a", [entry("10.1.0.1", "pay", ["old.pay.test"])]);
+        const edited = entry("10.1.0.1", "pay", ["old.pay.test", HOST]);
+        await world.publish(site, [edited, wildcard(WITH_FILE)]);
+        assertEquals([await served(world), blocksOf(site)[ENTRY]], [[], RULE]);
+
+        await world.publish(site, [edited, wildcard({ ...WITH_FILE, mode: "DISABLE" })]);
+        assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "rejected" }]);
+      },
+    );
+
+    fullTest(`${title}: a served entry stays, also after a rename and a restart`, async () => {
+      await using world = new World(kind, mode, confinement(["*.pay.test"]));
+      await world.receiver.start();
+      const site = await world.connect("a", [entry("10.1.0.1")]);
+      await world.publish(site, [entry("10.1.0.2"), rule(WITH_FILE)]);
+      assertEquals([await served(world), blocksOf(site)], [["10.1.0.2"], { [RULE]: "rejected" }]);
+
+      await world.receiver.process.stop();
+      site.leave();
+      await world.receiver.start();
+      await world.time.sleep(REACTION_TIME);
+      const again = await world.connect("a", [entry("10.1.0.3", "new"), rule(WITH_FILE)]);
+      assertEquals([await served(world), blocksOf(again)], [["10.1.0.3"], { [RULE]: "rejected" }]);
+    });
+  }
+
+  for (const name of ["pay", "other"]) {
+    fullTest(
+      `${kind}: a site with the TLS rule ${name} joins a host once its owner encrypts`,
+      async () => {
+        await using world = new World(kind, "merge", confinement([HOST]));
+        const plaintext = await watchPlaintext(world);
+        const owner = await world.connect("a", [entry("10.1.0.1"), rule({ mode: "DISABLE" })]);
+        const member = await world.connect("b", [entry("10.2.0.1"), rule(SIMPLE, name)]);
+        const awaited = `DestinationRule shop/${name}`;
+        assertEquals(await served(world), ["10.1.0.1"]);
+        assertEquals(blocksOf(member), { [awaited]: "conflict", [ENTRY]: awaited });
+
+        await world.publish(owner, [entry("10.1.0.1"), rule({ ...SIMPLE, sni: HOST })]);
+        assertEquals(await served(world), ["10.1.0.1", "10.2.0.1"]);
+        assertEquals([blocksOf(member), [...plaintext]], [{ [awaited]: "conflict" }, ["10.1.0.1"]]);
+      },
+    );
+  }
+
+  fullTest(
+    `${kind}: the owner's TLS rule is enough for a site whose own lacks a grant`,
+    async () => {
+      await using world = new World(kind, "merge", confinement([HOST]));
+      await world.receiver.start();
+      await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
+      const member = await world.connect("b", [entry("10.2.0.1"), rule(WITH_FILE)]);
+      assertEquals(await served(world), ["10.1.0.1", "10.2.0.1"]);
+      assertEquals(blocksOf(member), { [RULE]: "rejected" });
+    },
+  );
+
+  fullTest(`${kind}: an entry that displaces another site's does not wait for ever`, async () => {
+    const from = [{ source: "a", namespaces: ["shop", "bank"] }, {
+      source: "b",
+      namespaces: ["bank"],
+    }];
+    await using world = new World(kind, "separate", { from }, memoryCluster(["bank"]));
+    await world.receiver.start();
+    await world.connect("b", [{ ...entry("10.2.0.1"), name: "bank/pay" }]);
+    assertEquals(await served(world), ["10.2.0.1"]);
+    const site = await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
+    assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], {}]);
+  });
+
+  fullTest(`${kind}: the loser of a host does not take over without its TLS rule`, async () => {
+    await using world = new World(kind, "separate", confinement([HOST]));
+    const plaintext = await watchPlaintext(world);
+    const other = entry("10.1.0.9", "first", ["first.shop.svc.cluster.local"]);
+    const winner = await world.connect("a", [other, entry("10.1.0.1", "winner")]);
+    const objects = [entry("10.2.0.1"), rule(WITH_FILE), ROUTE];
+    const loser = await world.connect("b", objects);
+    assertEquals(await served(world), ["10.1.0.1"]);
+    assert((await world.receiver.objects()).every(({ owner }) => owner !== "b"));
+    await world.publish(winner, [other]);
+    assertEquals([await served(world), blocksOf(loser)[ENTRY]], [[], RULE]);
+
+    await grantFiles(world, [HOST], "b", objects);
+    assertEquals([await served(world), [...plaintext]], [["10.2.0.1"], ["10.1.0.1"]]);
+  });
+}
+
+for (const mode of ["separate", "merge"] as const) {
+  Deno.test(`replica, ${mode}: a new entry waits while a webhook denies its rule`, async () => {
+    await using world = new World("replica", mode, confinement(["*.pay.test"]));
+    const replica = world.receiver as Replica;
+    replica.deniedText = "SIMPLE";
+    const plaintext = await watchPlaintext(world);
+    const site = await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
+    assertEquals([await served(world), await replica.objects()], [[], []]);
+    assertEquals(blocksOf(site), { [RULE]: "rejected", [ENTRY]: RULE });
+
+    replica.deniedText = undefined;
+    assertEquals([await served(world), blocksOf(site), [...plaintext]], [["10.1.0.1"], {}, []]);
+  });
+
+  fullTest(`replica, ${mode}: the retry of a failed entry does not overtake its rule`, async () => {
+    await using world = new World("replica", mode, confinement(["*.pay.test"]));
+    const replica = world.receiver as Replica;
+    replica.refusing = "ServiceEntry";
+    const plaintext = await watchPlaintext(world);
+    const site = await world.connect("a", [entry("10.1.0.1"), rule(SIMPLE)]);
+    assertEquals(await served(world), []);
+
+    replica.refusing = undefined;
+    assertEquals([await served(world), blocksOf(site), [...plaintext]], [["10.1.0.1"], {}, []]);
+  });
+
+  fullTest(`replica, ${mode}: a rule with TLS that Pinnace does not manage is enough`, async () => {
+    await using world = new World("replica", mode);
+    const put = (method: string, path: string, tls: object) => {
+      const json = JSON.stringify({ metadata: { name: "pay" }, spec: rule(tls).spec });
+      return world.cluster.send({ method, path, json } as Json, undefined as Json);
+    };
+    await put("POST", RULES_PATH, { mode: "DISABLE" });
+    await world.receiver.start();
+    const site = await world.connect("a", [entry("10.1.0.1"), rule(WITH_FILE)]);
+    assertEquals([await served(world), blocksOf(site)], [[], {
+      [RULE]: "conflict",
+      [ENTRY]: RULE,
+    }]);
+
+    await put("PUT", `${RULES_PATH}/pay`, SIMPLE);
+    assertEquals([await served(world), blocksOf(site)], [["10.1.0.1"], { [RULE]: "conflict" }]);
+  });
+}
