@@ -53,6 +53,7 @@ const PURE_MODULES = [
   "lib/base/util/text.ts",
   "lib/core/snapshot/collection.ts",
   "lib/core/snapshot/instances.ts",
+  "lib/core/safety/resolve/peer_entries.ts",
   "lib/core/safety/resolve/resolve_set.ts",
   "lib/base/wire/utf8.ts",
 ];

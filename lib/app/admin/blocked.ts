@@ -49,7 +49,7 @@ export function listBlocked(all: readonly BlockedAt[], limit: number, name?: str
     const selected = blocks.listed.filter((block) => block.name === (name ?? block.name));
     count += name === undefined ? blocks.size : selected.length;
     for (const block of selected.slice(0, Math.min(share, limit - objects.length))) {
-      const { isHostLost: _, ...shown } = block;
+      const { isHostLost: _, awaitsTls: _awaitsTls, ...shown } = block;
       objects.push({ ...place, ...shown, since: timestampOf(block.since) });
     }
   }

@@ -44,6 +44,8 @@ export interface BlockCause {
   readonly awaitsOtherSites?: boolean;
   /** For a change that only depends on a blocked one, the key of that object. */
   readonly waitsFor?: string | undefined;
+  /** Set for a new entry that is not served at all while its TLS rule is blocked. */
+  readonly awaitsTls?: boolean | undefined;
 }
 
 export interface BlockedObject extends ObjectName, BlockCause {
@@ -180,7 +182,8 @@ export class Blocks {
       const known = this.get(key);
       if (known?.code !== object.code) return { ...object, since: now };
       const isSame = known.reason === object.reason && known.remedy === object.remedy &&
-        known.waitsFor === object.waitsFor && known.staleEndpoints === object.staleEndpoints;
+        known.waitsFor === object.waitsFor && known.staleEndpoints === object.staleEndpoints &&
+        known.awaitsTls === object.awaitsTls;
       return isSame ? known : { ...object, since: known.since };
     });
     const isSame = blocks.length === this.size &&

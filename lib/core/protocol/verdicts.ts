@@ -84,6 +84,7 @@ function readBlock(block: Block): Block {
     remedy: text(block.remedy),
     ...(block.waitsFor !== undefined && { waitsFor: text(block.waitsFor) }),
     ...(block.staleEndpoints === true && { staleEndpoints: true }),
+    ...(block.awaitsTls === true && { awaitsTls: true }),
   };
 }
 

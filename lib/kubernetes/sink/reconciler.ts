@@ -200,8 +200,9 @@ export class Reconciler<State extends DesiredState> {
         const problems = [...outcome.problems, ...broken, ...cancelled];
         const tolerated = [...planned.tolerated, ...cancelled.map(asAltered)];
         onOutcome(state, { ...outcome, blocked, problems }, tolerated);
-        // Broken routes and stale endpoints depend on other owners' objects, which wake no plan.
-        needsRecheck ||= broken.length > 0 || blocked.some(({ staleEndpoints }) => staleEndpoints);
+        // These depend on other owners' objects, which wake no plan.
+        needsRecheck ||= broken.length > 0 ||
+          blocked.some(({ staleEndpoints, awaitsTls }) => staleEndpoints || awaitsTls);
       }
       if (batch.length === 0) {
         const isWaiting = unwatched.length + review.problems.length > 0 ||
