@@ -1,4 +1,4 @@
-/** Shows `tls`, `timeout` and `retries` with real requests, on every route to a proxy. */
+/** Shows a service's keys and the manual's recipes with real requests, on every route to a proxy. */
 import { variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
@@ -21,8 +21,13 @@ function testRoute(route: RouteName, peers: readonly string[]): void {
 testRoute("Envoy directly", [ENVOY]);
 testRoute("a sidecar, by xds://", SIDECAR);
 testRoute("a sidecar, by Kubernetes", [...SIDECAR, ...KUBE_PEERS]);
+testRoute("invited sites of a replica", [...SIDECAR, ...KUBE_PEERS]);
 
-const INVITED: readonly RouteName[] = ["invited sites", "invited sites of a 0.6.0 receiver"];
+const INVITED: readonly RouteName[] = [
+  "invited sites",
+  "invited sites of a 0.6.0 receiver",
+  "invited sites, to Envoy directly",
+];
 
 for (const route of variantsOf("the receiver of providers", INVITED)) {
   testRoute(route, [...SIDECAR, releasePeer("0.6.0")]);

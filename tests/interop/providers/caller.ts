@@ -15,6 +15,7 @@ import { redirect, SOURCE } from "../envoy_meaning/network.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
 import type { Istiod } from "../lib/istiod.ts";
+import { MeshProxy } from "../lib/mesh_proxy.ts";
 import { run } from "../lib/run_command.ts";
 import type { Answer } from "./provider.ts";
 
@@ -22,11 +23,20 @@ import type { Answer } from "./provider.ts";
 const POD = {
   id: "sidecar~10.9.9.9~web-1.shop~shop.svc.cluster.local",
   locality: "here",
-  metadata: { NAMESPACE: "shop", ISTIO_VERSION: "1.31.0", LABELS: { app: "web" } },
+  metadata: {
+    NAMESPACE: "shop",
+    ISTIO_VERSION: "1.31.0",
+    LABELS: { app: "web" },
+    CLUSTER_ID: "Kubernetes",
+    DNS_CAPTURE: "true",
+  },
 };
 
 /** What DNS answers for a host without a virtual IP. Nothing listens there. */
 const ANY_ADDRESS = "192.0.2.250";
+
+/** The virtual IPs of `addresses: auto` and of istiod. */
+const VIRTUAL_RANGES = ["248.0.0.0/6", "240.240.0.0/16"];
 
 /** Envoy's terms for a wrong name and an untrusted chain. */
 export type Refusal = "san" | "error";
@@ -36,6 +46,7 @@ const SYSTEM_CAS = "/etc/ssl/certs/ca-certificates.crt";
 export interface RequestOptions {
   /** Default: 80. On 443, the caller itself encrypts. */
   readonly port?: number;
+  /** What DNS answers if the host has no virtual IP. */
   readonly address?: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -55,18 +66,19 @@ export async function prepareCalls(
   await run("mount", "--bind", roots, SYSTEM_CAS);
   const { cert, key } = await authority.issue();
   await serveSecrets({ cert: cert + authority.cert, key });
-  await run("ip", "route", "add", "local", "248.0.0.0/6", "dev", "lo");
+  for (const range of VIRTUAL_RANGES) await run("ip", "route", "add", "local", range, "dev", "lo");
   await redirect(ports);
   return authority;
 }
 
 export class Caller implements AsyncDisposable {
   readonly #envoy: Envoy;
-  readonly #istiod: Istiod | undefined;
+  /** Stands in for a sidecar's DNS capture. */
+  readonly #dns: MeshProxy | undefined;
 
-  private constructor(envoy: Envoy, istiod?: Istiod) {
+  private constructor(envoy: Envoy, dns?: MeshProxy) {
     this.#envoy = envoy;
-    this.#istiod = istiod;
+    this.#dns = dns;
   }
 
   /** Starts an Envoy that the Pinnace at `ads` configures. */
@@ -76,16 +88,29 @@ export class Caller implements AsyncDisposable {
 
   static async withSidecar(istiod: Istiod): Promise<Caller> {
     const bootstrap = sidecarBootstrap(bootstrapFor({ ads: istiod.xds, delta: true, ...POD }));
-    return new Caller(await Envoy.run(bootstrap), istiod);
+    return new Caller(await Envoy.run(bootstrap), MeshProxy.sidecar(istiod.xds, "shop"));
+  }
+
+  virtualIp(host: string): string | undefined {
+    return this.#dns?.names().get(host)?.find((address) => net.isIPv4(address));
   }
 
   async request(
     host: string,
-    path = "/",
-    { port = 80, address = ANY_ADDRESS, headers }: RequestOptions = {},
+    path?: string,
+    options?: RequestOptions,
   ): Promise<{ status: number; body: string }> {
+    const { status, body } = await this.exchange(host, path, options);
+    return { status, body };
+  }
+
+  async exchange(
+    host: string,
+    path = "/",
+    { port = 80, address, headers }: RequestOptions = {},
+  ): Promise<{ status: number; headers: http.IncomingHttpHeaders; body: string }> {
     const createConnection = (): net.Socket => {
-      const socket = this.#connect(address, port);
+      const socket = this.#connect(host, port, address);
       if (port !== 443) return socket;
       return tls.connect({ socket, servername: host, ca: Deno.readTextFileSync(SYSTEM_CAS) });
     };
@@ -93,7 +118,7 @@ export class Caller implements AsyncDisposable {
       const options = { createConnection, path, headers: { host, ...headers } };
       http.get(options, resolve).on("error", reject);
     });
-    return { status: response.statusCode!, body: await text(response) };
+    return { status: response.statusCode!, headers: response.headers, body: await text(response) };
   }
 
   /** Sends a request that must succeed. */
@@ -105,7 +130,7 @@ export class Caller implements AsyncDisposable {
 
   /** Returns the server's first line, or "" if the proxy closes the connection without one. */
   async greeting(host: string, port: number): Promise<string> {
-    const socket = this.#connect(await this.#resolve(host), port);
+    const socket = this.#connect(host, port);
     return await new Promise<string>((resolve, reject) => {
       socket.once("data", (data) => resolve(String(data).trim()));
       socket.on("end", () => resolve(""));
@@ -116,27 +141,57 @@ export class Caller implements AsyncDisposable {
   }
 
   /** Counts the certificates that the proxy refused for a host, because of their name or chain. */
-  async refusals(host: string, cause: Refusal): Promise<number> {
-    const stats = await this.#envoy.stats(`ssl.fail_verify_${cause}$`);
-    const own = [...stats].filter(([name]) => name.includes(`|${host}`));
-    return own.reduce((total, [_name, count]) => total + count, 0);
+  refusals(host: string, cause: Refusal): Promise<number> {
+    return this.#count(`ssl.fail_verify_${cause}`, host);
+  }
+
+  connectTimeouts(host: string): Promise<number> {
+    return this.#count("upstream_cx_connect_timeout", host);
+  }
+
+  /**
+   * Uses a connection to a host, and asks the kernel when it will next probe the proxy's connection
+   * to the backend. Returns 0 if it never will.
+   */
+  async secondsToKeepalive(host: string, port: number): Promise<number> {
+    const socket = this.#connect(host, port);
+    try {
+      socket.write(`GET / HTTP/1.1\r\nhost: ${host}\r\n\r\n`);
+      await new Promise((resolve, reject) => {
+        socket.once("data", resolve).on("error", reject);
+        socket.on("end", () => reject(new Error(`${host} closed the connection`)));
+      });
+      const clusters = [...await this.#envoy.hosts()].filter(([name]) => name.endsWith(`|${host}`));
+      const backends = clusters.flatMap(([_name, endpoints]) => endpoints);
+      const timers = await Promise.all(backends.map(({ address }) => keepaliveTimers(address)));
+      return Math.max(0, ...timers.flat());
+    } finally {
+      socket.destroy();
+    }
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#dns?.[Symbol.dispose]();
     return this.#envoy[Symbol.asyncDispose]();
   }
 
-  #connect(host: string, port: number): net.Socket {
-    const localAddress = SOURCE[this.#istiod === undefined ? "pinnace" : "istiod"];
-    const socket = net.connect({ host, port, localAddress });
+  #connect(host: string, port: number, address = ANY_ADDRESS): net.Socket {
+    const localAddress = SOURCE[this.#dns === undefined ? "pinnace" : "istiod"];
+    const socket = net.connect({ host: this.virtualIp(host) ?? address, port, localAddress });
     return socket.setTimeout(15_000, () => socket.destroy(new Error("no answer")));
   }
 
-  /** Stands in for a sidecar's DNS capture. */
-  async #resolve(host: string): Promise<string> {
-    const objects = await this.#istiod?.allObjects() ?? [];
-    const entries = objects.filter(({ kind }) => kind === "ServiceEntry")
-      .map(({ spec }) => spec as { hosts: string[]; addresses?: string[] });
-    return entries.find(({ hosts }) => hosts.includes(host))?.addresses?.[0] ?? ANY_ADDRESS;
+  async #count(statistic: string, host: string): Promise<number> {
+    const stats = await this.#envoy.stats(`${statistic}$`);
+    const own = [...stats].filter(([name]) => name.includes(`|${host}`));
+    return own.reduce((total, [_name, count]) => total + count, 0);
   }
+}
+
+/** Returns the seconds until each keepalive probe of the open connections to `address:port`. */
+async function keepaliveTimers(destination: string): Promise<number[]> {
+  const args = ["--tcp", "--numeric", "--options", "dst", destination];
+  const { stdout } = await new Deno.Command("ss", { args }).output();
+  const timers = new TextDecoder().decode(stdout).matchAll(/keepalive,(?:(\d+)min)?(?:(\d+)sec)?/g);
+  return [...timers].map(([, minutes = 0, seconds = 0]) => Number(minutes) * 60 + Number(seconds));
 }

@@ -1,6 +1,5 @@
 /**
- * Services that call providers, and what their callers must see. All cases of a route share one file
- * and one proxy, so each has its own names and addresses.
+ * Services that call providers, and what their callers must see after a single save.
  *
  * @module
  */
@@ -8,14 +7,28 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { ServiceConfig } from "../lib/pinnace.ts";
 import { until } from "../lib/wait.ts";
 import type { Caller, Refusal } from "./caller.ts";
-import type { Provider, ProviderOptions } from "./provider.ts";
+import { fileOf, hostOf, manifest } from "./mesh.ts";
+import type { Provider } from "./provider.ts";
+import {
+  at,
+  eventually,
+  HTTPS_API,
+  responders,
+  sample,
+  type Scenario,
+  type Scenarios,
+  SNI,
+  vendor,
+  type VendorOptions,
+  versioned,
+} from "./scenario.ts";
 
 export interface Case {
-  /** `isUntrusted` gives one a certificate of a CA that the system does not know. */
-  readonly providers: readonly (ProviderOptions & { readonly isUntrusted?: boolean })[];
+  readonly providers: readonly VendorOptions[];
   readonly services: readonly ServiceConfig[];
   /** Istio objects in the same file. */
   readonly manifests?: readonly object[];
+  readonly atSecondSite?: readonly ServiceConfig[];
   /** Is repeated until it passes, because the services take time to reach the proxy. */
   check(caller: Caller, providers: readonly Provider[]): Promise<void>;
   /** Runs once, when `check` has passed. */
@@ -31,6 +44,8 @@ export const PROVIDER_HOSTS = {
   "api.pay.example": "192.0.2.13",
   "files.pay.example": "192.0.2.13",
   "mail.pay.example": "192.0.2.14",
+  "db.vendor.example": "192.0.2.120",
+  [SNI]: "192.0.2.160",
 };
 
 /** Without addresses, each TCP service needs a port number of its own. */
@@ -41,47 +56,23 @@ const GRPC_PORT = 9000;
 /** The ports that callers dial. */
 export const PORTS: readonly number[] = [80, 443, GRPC_PORT, ...Object.values(TCP)];
 
-const SNI = "api.vendor.example";
-
-const HTTPS_API = { ports: ["80:443/HTTP"], tls: { sni: SNI } };
-
-/** With an even share, an endpoint misses them all once in a billion runs. */
-const SAMPLES = 30;
-
-function at(lastByte: number): string {
-  return `192.0.2.${lastByte}`;
+/** Returns scenarios that each save a case while the proxy is running. */
+export function scenariosOf(cases: Cases): Scenarios {
+  const entries = Object.entries(cases).map(([title, one]) => [title, scenarioOf(one)]);
+  return Object.fromEntries(entries);
 }
 
-function vendor(lastByte: number, more: object = {}): ProviderOptions {
-  return { address: at(lastByte), sites: [SNI], ...more };
-}
-
-function versioned(lastByte: number, version: string, more: object = {}): object {
-  return { address: at(lastByte), labels: { version }, ...more };
-}
-
-function manifest(kind: string, name: string, spec: object): object {
+function scenarioOf(one: Case): Scenario {
   return {
-    apiVersion: "networking.istio.io/v1",
-    kind,
-    metadata: { name, namespace: "shop" },
-    spec,
+    async run(mesh, fixtures) {
+      const providers = await fixtures.providers(one.providers);
+      const name = String(one.services[0]!.name);
+      await mesh.save(name, fileOf(one.services, ...one.manifests ?? []));
+      if (one.atSecondSite !== undefined) await mesh.save(name, fileOf(one.atSecondSite), "ams");
+      await eventually("the check passes", () => one.check(mesh.caller, providers));
+      await one.afterwards?.(mesh.caller, providers);
+    },
   };
-}
-
-export function hostOf(service: string): string {
-  return `${service}.shop.svc.cluster.local`;
-}
-
-/** Returns the distinct results of many calls. */
-async function sample(call: () => Promise<string>): Promise<string[]> {
-  const results = new Set<string>();
-  for (let count = 0; count < SAMPLES; count++) results.add(await call());
-  return [...results].sort();
-}
-
-function responders(caller: Caller, host: string): Promise<string[]> {
-  return sample(async () => (await caller.get(host)).from);
 }
 
 /** Returns how often one request for a failing path reaches the provider. */
@@ -391,12 +382,11 @@ export const GATEWAYS: Cases = {
 };
 
 /** Returns one site's copy of a shared service. */
-export function mergedService(targetPort: number): ServiceConfig {
+function mergedService(targetPort: number): ServiceConfig {
   const endpoints = [`merged.paas.example:${targetPort}`];
   return { name: "merged", ports: ["80/HTTP"], endpoints, tls: true, timeout: "1s", retries: 4 };
 }
 
-/** A second site must publish `mergedService(8443)`. */
 export const MERGED: Cases = {
   "the keys apply to the endpoints of both sites": {
     providers: [443, 8443].map((port) => ({
@@ -405,6 +395,7 @@ export const MERGED: Cases = {
       sites: ["merged.paas.example"],
     })),
     services: [mergedService(443)],
+    atSecondSite: [mergedService(8443)],
     async check(caller, providers) {
       await responders(caller, hostOf("merged"));
       assertEquals(providers.map(({ requests }) => requests.has("/")), [true, true]);

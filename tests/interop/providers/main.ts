@@ -1,56 +1,56 @@
 /**
- * Runs every case on the route that the argument names. `providers_test.ts` starts this script in a
- * network namespace of its own.
+ * Runs every scenario on the route that the argument names. `providers_test.ts` starts this script
+ * in a network namespace of its own.
  *
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { dump } from "js-yaml";
 import { Authority } from "../../core/net/tls/certificates.ts";
-import { until } from "../lib/wait.ts";
 import { Machine } from "../recipes/machine.ts";
 import { prepareCalls } from "./caller.ts";
-import { type Case, PORTS } from "./cases.ts";
-import { Provider } from "./provider.ts";
+import { PORTS } from "./cases.ts";
+import type { Mesh } from "./mesh.ts";
+import { assertHarmlessRulesUnnamed, HARMLESS_RULES } from "./other_rules.ts";
+import { KEEPALIVE_PORT } from "./policies.ts";
+import { LEDGER_PORT } from "./recipes.ts";
 import { type RouteName, ROUTES } from "./routes.ts";
+import { type Authorities, Fixtures, type Scenarios } from "./scenario.ts";
 
-function fileOf(cases: readonly Case[]): string {
-  const services = cases.flatMap((one) => one.services);
-  const manifests = cases.flatMap((one) => one.manifests ?? []);
-  return [{ services }, ...manifests].map((one) => dump(one, { noRefs: true })).join("---\n");
+/** Runs scenarios at the same time. Returns a message for each that fails. */
+async function runTogether(
+  scenarios: Scenarios,
+  mesh: Mesh,
+  authorities: Authorities,
+): Promise<string[]> {
+  const results = Object.entries(scenarios).map(async ([title, scenario]) => {
+    await using fixtures = new Fixtures(mesh.caller, authorities);
+    try {
+      await scenario.run(mesh, fixtures);
+      fixtures.assertNoPlaintext();
+      return [];
+    } catch (error) {
+      return [`${title}: ${error}`];
+    }
+  });
+  return (await Promise.all(results)).flat();
 }
 
-/** Returns a message for each case that fails. */
-async function runCases(route: RouteName): Promise<string[]> {
-  const { cases, start } = ROUTES[route];
+async function runRoute(route: RouteName): Promise<string[]> {
+  const { phases, start } = ROUTES[route];
   await using machine = await Machine.create();
   await using stack = new AsyncDisposableStack();
-  const trusted = await prepareCalls(machine.folder, PORTS);
+  const trusted = await prepareCalls(machine.folder, [...PORTS, KEEPALIVE_PORT, LEDGER_PORT]);
   const untrusted = await Authority.create("private");
-  const providers = new Map<Case, Provider[]>();
-  for (const one of Object.values(cases)) {
-    const starting = one.providers.map(async (options) =>
-      stack.use(await Provider.start(options.isUntrusted ? untrusted : trusted, options))
-    );
-    providers.set(one, await Promise.all(starting));
-  }
-  const caller = stack.use(await start(fileOf(Object.values(cases)), machine, stack));
+  const scenarios = phases.flatMap((phase) => Object.values(phase));
+  const existing = [...HARMLESS_RULES, ...scenarios.flatMap((one) => one.existing ?? [])];
+  const mesh = await start({ machine, stack, existing });
   const failures: string[] = [];
-  await Promise.all(
-    Object.entries(cases).map(async ([title, one]) => {
-      const own = providers.get(one)!;
-      try {
-        await until("the check passes", () => one.check(caller, own).then(() => true), {
-          every: 500,
-        });
-        await one.afterwards?.(caller, own);
-      } catch (error) {
-        failures.push(`${title}: ${error}`);
-      }
-    }),
-  );
+  for (const phase of phases) {
+    failures.push(...await runTogether(phase, mesh, { trusted, untrusted }));
+  }
+  if (failures.length === 0) await assertHarmlessRulesUnnamed(mesh);
   return failures;
 }
 
-assertEquals(await runCases(Deno.args[0] as RouteName), []);
+assertEquals(await runRoute(Deno.args[0] as RouteName), []);
 Deno.exit();

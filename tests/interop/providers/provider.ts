@@ -1,6 +1,6 @@
 /**
  * A provider's server. Like a shared load balancer, it chooses a certificate by SNI, and closes
- * every connection that is not TLS or names none of its sites.
+ * every connection that is not TLS or names none of its sites. It counts those that are not TLS.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export interface ProviderOptions {
   readonly address: string;
   /** Default: 443. */
   readonly port?: number;
-  /** The server names that it accepts. */
+  /** The server names that it accepts. Without any, it is an ordinary backend without TLS. */
   readonly sites: readonly string[];
   /** The name in every certificate. Default: the site's. */
   readonly certified?: string;
@@ -30,6 +30,7 @@ export interface Answer {
   readonly host: string;
   /** How often the provider has seen this path and query. */
   readonly tries: number;
+  readonly forwardedProto: string | null;
 }
 
 /** How long `/slow` takes, in milliseconds. */
@@ -48,6 +49,10 @@ export class Provider implements AsyncDisposable {
   readonly address: string;
   /** The number of requests by path and query. */
   readonly requests = new Map<string, number>();
+  /** The requests that came without TLS. Each has its own connection, because that is closed. */
+  plaintext = 0;
+  /** A failing provider answers with 503, and a stalled one never answers. */
+  condition: "working" | "failing" | "stalled" = "working";
   readonly #sitePorts = new Map<string, number>();
   readonly #stack = new AsyncDisposableStack();
 
@@ -58,6 +63,12 @@ export class Provider implements AsyncDisposable {
   static async start(issuer: Authority, options: ProviderOptions): Promise<Provider> {
     const { address, port = 443, sites, certified, isStream } = options;
     const provider = new Provider(address);
+    if (sites.length === 0) {
+      const place = { hostname: address, port };
+      if (isStream) provider.#stack.use(new StreamUpstream({ name: address, ...place }));
+      else provider.#serveHttp("", place);
+      return provider;
+    }
     for (const site of sites) {
       const pair = await issuer.issue({ names: `DNS:${certified ?? site}` });
       const sitePort = isStream
@@ -76,19 +87,21 @@ export class Provider implements AsyncDisposable {
     return this.#stack.disposeAsync();
   }
 
-  #serveHttp(site: string, pair: Pair): number {
+  #serveHttp(site: string, more: Pair | { hostname: string; port: number }): number {
     const stop = this.#stack.adopt(new AbortController(), (one) => one.abort());
     const options = { hostname: "127.0.0.1", port: 0, onListen: () => {}, signal: stop.signal };
-    return Deno.serve({ ...options, ...pair }, (request) => this.#answer(request, site)).addr.port;
+    return Deno.serve({ ...options, ...more }, (request) => this.#answer(request, site)).addr.port;
   }
 
   async #answer(request: Request, sni: string): Promise<Response> {
     const { host, pathname, search } = new URL(request.url);
+    const forwardedProto = request.headers.get("x-forwarded-proto");
     const tries = (this.requests.get(pathname + search) ?? 0) + 1;
     this.requests.set(pathname + search, tries);
     if (pathname === "/slow") await pause(SLOW);
-    const answer: Answer = { from: this.address, sni, host, tries };
-    return Response.json(answer, RESPONSES[pathname]);
+    if (this.condition === "stalled") await new Promise(() => {});
+    const answer: Answer = { from: this.address, sni, host, tries, forwardedProto };
+    return Response.json(answer, RESPONSES[this.condition === "failing" ? "/error" : pathname]);
   }
 
   #accept(client: net.Socket): void {
@@ -97,7 +110,10 @@ export class Provider implements AsyncDisposable {
     let hello = Buffer.alloc(0);
     const collect = (data: Buffer): void => {
       hello = Buffer.concat([hello, data]);
-      if (hello[0] !== HANDSHAKE_RECORD) return void client.destroy();
+      if (hello[0] !== HANDSHAKE_RECORD) {
+        this.plaintext++;
+        return void client.destroy();
+      }
       if (!isWholeRecord(hello)) return;
       client.off("data", collect);
       this.#forward(client, hello);

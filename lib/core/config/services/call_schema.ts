@@ -71,11 +71,11 @@ const attempts = advised(
 const retriesMapping = mapping({
   attempts,
   perTryTimeout: duration("Time limit of each try.", "1ms", "24h").optional(),
-  retryOn: text("Conditions and status codes, separated by commas: connect-failure,503.")
+  retryOn: text("Conditions and status codes, separated by commas: gateway-error,429.")
     .optional(),
   retryRemoteLocalities: z.boolean().describe("Retries in other localities.").optional(),
   retryIgnorePreviousHosts: z.boolean().describe("Avoids endpoints that were tried.").optional(),
-  backoff: duration("Least time between tries.", "1ms", "24h").optional(),
+  backoff: duration("Base of the random wait between tries.", "1ms", "24h").optional(),
 });
 
 export const retriesSchema = z.union([attempts, retriesMapping])

@@ -1,0 +1,140 @@
+/**
+ * Other people's rules for a service's host. Pinnace names exactly those that cancel a key, and its
+ * remedy restores the key.
+ *
+ * @module
+ */
+import { assertNotMatch } from "@std/assert";
+import { until } from "../lib/wait.ts";
+import { atSite, fileOf, hostOf, manifest, type Mesh } from "./mesh.ts";
+import type { Provider } from "./provider.ts";
+import {
+  answeredBy,
+  at,
+  backend,
+  HTTPS_API,
+  type Scenarios,
+  SNI,
+  vendor,
+  versioned,
+} from "./scenario.ts";
+import type { SteadyCalls } from "./steady_calls.ts";
+
+const LIMIT = { connectionPool: { tcp: { maxConnections: 100 } } };
+
+const UNENCRYPTED = /may not be encrypted/;
+
+/** As `join` writes it. Istio then merges the generated rule with one that has no `exportTo`. */
+const MESH_DEFAULT = { exportTo: [] };
+
+function limitFor(name: string, host: string, namespace?: string): object {
+  return manifest("DestinationRule", name, { host, trafficPolicy: LIMIT }, namespace);
+}
+
+/** Every route starts with these, which cancel no key. */
+export const HARMLESS_RULES: readonly object[] = [
+  limitFor("harmless-mesh-wide", "*.local", "istio-system"),
+  limitFor("harmless-same-host", "api.pay.example", "istio-system"),
+  limitFor("harmless-wildcard", "*.pay.example"),
+];
+
+export async function assertHarmlessRulesUnnamed(mesh: Mesh): Promise<void> {
+  for (const command of mesh.statusCommands) {
+    assertNotMatch(await mesh.shows(command, /\bfra\b/), /harmless-/);
+  }
+}
+
+async function remove(mesh: Mesh, kind: string, name: string): Promise<void> {
+  await mesh.cluster.kube.kubectl(["delete", kind, name, "--namespace", "shop"]);
+}
+
+/** From now on, any plaintext fails the scenario. */
+async function awaitEncryption(calls: SteadyCalls, provider: Provider): Promise<void> {
+  await calls.succeed();
+  provider.plaintext = 0;
+  await calls.succeed();
+}
+
+export const CANCELLING_RULES: Scenarios = {
+  "an older connection limit cancels `tls`, until it moves into the service": {
+    existing: [limitFor("git-limits", hostOf("limited-pay"))],
+    async run(mesh, fixtures) {
+      const provider = await fixtures.provider(vendor(110));
+      const calls = fixtures.calls(hostOf("limited-pay"));
+      const service = { ...HTTPS_API, ...MESH_DEFAULT, name: "limited-pay", endpoints: [at(110)] };
+      await mesh.save("limited-pay", fileOf([service]));
+      await until("the rule cancels `tls`", () => provider.plaintext > 0);
+      const named = /shop\/git-limits\b/;
+      const commands = [...mesh.statusCommands, atSite("check"), atSite("ping limited-pay")];
+      for (const command of commands) {
+        await mesh.shows(command, named, UNENCRYPTED, /`trafficPolicy`/);
+      }
+
+      await mesh.save("limited-pay", fileOf([{ ...service, trafficPolicy: LIMIT }]));
+      await remove(mesh, "destinationrule", "git-limits");
+      await awaitEncryption(calls, provider);
+      for (const command of mesh.statusCommands) await mesh.stopsShowing(command, named);
+    },
+  },
+
+  "an older VirtualService cancels `split`, until it is deleted": {
+    existing: [
+      manifest("VirtualService", "git-timeout", {
+        hosts: ["routed"],
+        http: [{ timeout: "5s", route: [{ destination: { host: "routed" } }] }],
+      }),
+    ],
+    async run(mesh, fixtures) {
+      await fixtures.providers([backend(111), backend(112)]);
+      const service = {
+        ...MESH_DEFAULT,
+        name: "routed",
+        ports: ["80:8080/HTTP"],
+        endpoints: [versioned(111, "blue"), versioned(112, "green")],
+        split: { blue: 100, green: 0 },
+      };
+      await mesh.save("routed", fileOf([service]));
+      await answeredBy(mesh.caller, hostOf("routed"), at(111), at(112));
+      const named = /shop\/git-timeout\b/;
+      for (const command of mesh.statusCommands) await mesh.shows(command, named);
+
+      await remove(mesh, "virtualservice", "git-timeout");
+      await answeredBy(mesh.caller, hostOf("routed"), at(111));
+      await mesh.stopsShowing(atSite("status"), named);
+    },
+  },
+
+  "a generated rule hides a wildcard's TLS, until the service has `tls`": {
+    existing: [
+      manifest("DestinationRule", "git-wildcard", {
+        host: "*.secure.vendor.example",
+        trafficPolicy: { tls: { mode: "SIMPLE", sni: SNI } },
+      }),
+    ],
+    async run(mesh, fixtures) {
+      const provider = await fixtures.provider(vendor(113));
+      const host = "api.secure.vendor.example";
+      const calls = fixtures.calls(host);
+      const ports = ["80:443/HTTP"];
+      const service = {
+        ...MESH_DEFAULT,
+        name: "hiding",
+        hosts: [host],
+        ports,
+        endpoints: [at(113)],
+      };
+      await mesh.save("hiding", fileOf([service]));
+      await calls.succeed();
+      fixtures.assertNoPlaintext();
+
+      await mesh.save("hiding", fileOf([{ ...service, trafficPolicy: LIMIT }]));
+      await until("the generated rule hides the wildcard", () => provider.plaintext > 0);
+      const named = /shop\/git-wildcard\b/;
+      await mesh.shows(atSite("status"), named);
+
+      await mesh.save("hiding", fileOf([{ ...service, trafficPolicy: LIMIT, tls: { sni: SNI } }]));
+      await awaitEncryption(calls, provider);
+      await mesh.stopsShowing(atSite("status"), named);
+    },
+  },
+};
