@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { assertEquals } from "@std/assert";
+import { assert } from "@std/assert";
 import { Authority } from "../../core/net/tls/certificates.ts";
 import { Machine } from "../recipes/machine.ts";
 import { prepareCalls } from "./caller.ts";
@@ -52,5 +52,6 @@ async function runRoute(route: RouteName): Promise<string[]> {
   return failures;
 }
 
-assertEquals(await runRoute(Deno.args[0] as RouteName), []);
+const failures = await runRoute(Deno.args[0] as RouteName);
+assert(failures.length === 0, failures.join("\n\n"));
 Deno.exit();

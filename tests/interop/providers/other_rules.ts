@@ -34,7 +34,6 @@ function limitFor(name: string, host: string, namespace?: string): object {
 /** Every route starts with these, which cancel no key. */
 export const HARMLESS_RULES: readonly object[] = [
   limitFor("harmless-mesh-wide", "*.local", "istio-system"),
-  limitFor("harmless-same-host", "api.pay.example", "istio-system"),
   limitFor("harmless-wildcard", "*.pay.example"),
 ];
 
@@ -44,8 +43,10 @@ export async function assertHarmlessRulesUnnamed(mesh: Mesh): Promise<void> {
   }
 }
 
-async function remove(mesh: Mesh, kind: string, name: string): Promise<void> {
-  await mesh.cluster.kube.kubectl(["delete", kind, name, "--namespace", "shop"]);
+/** Runs the command that `output` prints for deleting a rule. */
+async function deleteAsAdvised(mesh: Mesh, output: string, name: string): Promise<void> {
+  const [, words] = new RegExp(`kubectl (delete -n shop \\S+ ${name})\\b`).exec(output)!;
+  await mesh.cluster.kube.kubectl(words!.split(" "));
 }
 
 /** From now on, any plaintext fails the scenario. */
@@ -55,7 +56,23 @@ async function awaitEncryption(calls: SteadyCalls, provider: Provider): Promise<
   await calls.succeed();
 }
 
-export const CANCELLING_RULES: Scenarios = {
+const TIMEOUT_ROUTE = {
+  hosts: ["routed"],
+  http: [{ timeout: "5s", route: [{ destination: { host: "routed" } }] }],
+};
+
+export const CLUSTER_RULES: Scenarios = {
+  "a rule for the host in istio-system leaves `tls` intact": {
+    existing: [limitFor("harmless-same-host", hostOf("intact"), "istio-system")],
+    async run(mesh, fixtures) {
+      await fixtures.provider(vendor(114));
+      const calls = fixtures.calls(hostOf("intact"));
+      const service = { ...HTTPS_API, ...MESH_DEFAULT, name: "intact", endpoints: [at(114)] };
+      await mesh.save("intact", fileOf([service]));
+      await calls.succeed();
+    },
+  },
+
   "an older connection limit cancels `tls`, until it moves into the service": {
     existing: [limitFor("git-limits", hostOf("limited-pay"))],
     async run(mesh, fixtures) {
@@ -66,24 +83,20 @@ export const CANCELLING_RULES: Scenarios = {
       await until("the rule cancels `tls`", () => provider.plaintext > 0);
       const named = /shop\/git-limits\b/;
       const commands = [...mesh.statusCommands, atSite("check"), atSite("ping limited-pay")];
-      for (const command of commands) {
-        await mesh.shows(command, named, UNENCRYPTED, /`trafficPolicy`/);
-      }
+      const remedy = /into the service's `trafficPolicy`/;
+      const outputs = await Promise.all(
+        commands.map((command) => mesh.shows(command, named, UNENCRYPTED, remedy)),
+      );
 
       await mesh.save("limited-pay", fileOf([{ ...service, trafficPolicy: LIMIT }]));
-      await remove(mesh, "destinationrule", "git-limits");
+      await deleteAsAdvised(mesh, outputs[0]!, "git-limits");
       await awaitEncryption(calls, provider);
       for (const command of mesh.statusCommands) await mesh.stopsShowing(command, named);
     },
   },
 
-  "an older VirtualService cancels `split`, until it is deleted": {
-    existing: [
-      manifest("VirtualService", "git-timeout", {
-        hosts: ["routed"],
-        http: [{ timeout: "5s", route: [{ destination: { host: "routed" } }] }],
-      }),
-    ],
+  "an older VirtualService cancels `split`, until it moves into the service's file": {
+    existing: [manifest("VirtualService", "git-timeout", TIMEOUT_ROUTE)],
     async run(mesh, fixtures) {
       await fixtures.providers([backend(111), backend(112)]);
       const service = {
@@ -96,11 +109,37 @@ export const CANCELLING_RULES: Scenarios = {
       await mesh.save("routed", fileOf([service]));
       await answeredBy(mesh.caller, hostOf("routed"), at(111), at(112));
       const named = /shop\/git-timeout\b/;
-      for (const command of mesh.statusCommands) await mesh.shows(command, named);
+      const status = await mesh.shows(atSite("status"), named, /copy it under another name/);
 
-      await remove(mesh, "virtualservice", "git-timeout");
+      const copy = manifest("VirtualService", "own-timeout", TIMEOUT_ROUTE);
+      await mesh.save("routed", fileOf([service], copy));
+      await deleteAsAdvised(mesh, status, "git-timeout");
       await answeredBy(mesh.caller, hostOf("routed"), at(111));
       await mesh.stopsShowing(atSite("status"), named);
+    },
+  },
+
+  "a rule with another `exportTo` is named, until Istio can merge it": {
+    existing: [
+      manifest("DestinationRule", "git-subsets", {
+        host: hostOf("unmerged"),
+        exportTo: ["."],
+        subsets: [{ name: "old", labels: { version: "old" } }],
+      }),
+    ],
+    async run(mesh, fixtures) {
+      const provider = await fixtures.provider(vendor(115));
+      const calls = fixtures.calls(hostOf("unmerged"));
+      const service = { ...HTTPS_API, name: "unmerged", endpoints: [at(115)], exportTo: ["*"] };
+      await mesh.save("unmerged", fileOf([service]));
+      await until("the rule cancels `tls`", () => provider.plaintext > 0);
+      const remedy = /give it `exportTo: (\S+)`[^:]*: kubectl edit (-n shop \S+ git-subsets)\b/;
+      const [, exportTo, object] = remedy.exec(await mesh.shows(atSite("status"), remedy))!;
+
+      const patch = ["--type=merge", `--patch={"spec": {"exportTo": ${exportTo}}}`];
+      await mesh.cluster.kube.kubectl(["patch", ...object!.split(" "), ...patch]);
+      await awaitEncryption(calls, provider);
+      await mesh.stopsShowing(atSite("status"), /shop\/git-subsets\b/);
     },
   },
 

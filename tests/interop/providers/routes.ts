@@ -17,7 +17,7 @@ import {
 } from "./deployments.ts";
 import type { Mesh } from "./mesh.ts";
 import { BEHIND_A_WEBHOOK, NEW_ENTRIES, UPGRADE, WITHOUT_A_GRANT } from "./new_entries.ts";
-import { CANCELLING_RULES } from "./other_rules.ts";
+import { CLUSTER_RULES } from "./other_rules.ts";
 import { EGRESS, OWN_ROUTES } from "./own_routes.ts";
 import { POLICIES } from "./policies.ts";
 import { HTTPS_RECIPE, HTTPS_RECIPE_IN_OPEN_MESH, RECIPES, STANDBY } from "./recipes.ts";
@@ -40,7 +40,7 @@ const OF_AN_EDGE = { ...EVERYWHERE, ...scenariosOf(WILDCARDS), ...OWN_ROUTES };
 
 const OF_A_SITE = { ...EVERYWHERE, ...scenariosOf(MERGED), ...HTTPS_RECIPE };
 
-const IN_A_CLUSTER = { ...BEHIND_A_WEBHOOK, ...CANCELLING_RULES };
+const IN_A_CLUSTER = { ...BEHIND_A_WEBHOOK, ...CLUSTER_RULES };
 
 export const ROUTES = {
   "Envoy directly": {
