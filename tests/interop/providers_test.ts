@@ -1,5 +1,5 @@
 /** Shows a service's keys and the manual's recipes with real requests, on every route to a proxy. */
-import { variantsOf } from "../scale.ts";
+import { runsInFull, variantsOf } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
@@ -26,9 +26,12 @@ testRoute("invited sites of a replica", [...SIDECAR, ...KUBE_PEERS]);
 const INVITED: readonly RouteName[] = [
   "invited sites",
   "invited sites of a 0.6.0 receiver",
-  "invited sites, to Envoy directly",
 ];
 
 for (const route of variantsOf("the receiver of providers", INVITED)) {
   testRoute(route, [...SIDECAR, releasePeer("0.6.0")]);
+}
+
+if (runsInFull("providers of invited sites, in Envoy directly")) {
+  testRoute("invited sites, to Envoy directly", [ENVOY]);
 }

@@ -12,7 +12,7 @@ import { DENIAL } from "./webhook.ts";
 
 const CROWD = 40;
 
-const GRANT = /pinnace grant fra --field \S*caCertificates\b/;
+const GRANT = /pinnace grant fra --field '[^']*caCertificates'/;
 
 /** The finding for an entry that is served without its rule. */
 const NOT_ENCRYPTED = /not encrypted/;

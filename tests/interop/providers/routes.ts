@@ -80,7 +80,7 @@ export const ROUTES = {
   },
 
   "invited sites, to Envoy directly": {
-    phases: [{ ...OF_A_SITE, ...WITHOUT_A_GRANT }],
+    phases: [{ ...NEW_ENTRIES, ...WITHOUT_A_GRANT, ...RECIPES, ...HTTPS_RECIPE }],
     start: receiverWithEnvoy,
   },
 } satisfies Record<string, Route>;
