@@ -10,7 +10,7 @@ import { Machine } from "../recipes/machine.ts";
 import { prepareCalls } from "./caller.ts";
 import { PORTS } from "./cases.ts";
 import type { Mesh } from "./mesh.ts";
-import { assertHarmlessRulesUnnamed, HARMLESS_RULES } from "./other_rules.ts";
+import { HARMLESS_RULES } from "./other_rules.ts";
 import { KEEPALIVE_PORT } from "./policies.ts";
 import { LEDGER_PORT } from "./recipes.ts";
 import { type RouteName, ROUTES } from "./routes.ts";
@@ -48,7 +48,6 @@ async function runRoute(route: RouteName): Promise<string[]> {
   for (const phase of phases) {
     failures.push(...await runTogether(phase, mesh, { trusted, untrusted }));
   }
-  if (failures.length === 0) await assertHarmlessRulesUnnamed(mesh);
   return failures;
 }
 

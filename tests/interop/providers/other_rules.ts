@@ -37,11 +37,16 @@ export const HARMLESS_RULES: readonly object[] = [
   limitFor("harmless-wildcard", "*.pay.example"),
 ];
 
-export async function assertHarmlessRulesUnnamed(mesh: Mesh): Promise<void> {
-  for (const command of mesh.statusCommands) {
-    assertNotMatch(await mesh.shows(command, /\bfra\b/), /harmless-/);
-  }
-}
+/** Runs last, when the cluster has the services of all other scenarios. */
+export const SILENCE: Scenarios = {
+  "no harmless rule is named": {
+    async run(mesh) {
+      for (const command of mesh.statusCommands) {
+        assertNotMatch(await mesh.shows(command, /\bfra\b/), /harmless-/);
+      }
+    },
+  },
+};
 
 /** Runs the command that `output` prints for deleting a rule. */
 async function deleteAsAdvised(mesh: Mesh, output: string, name: string): Promise<void> {

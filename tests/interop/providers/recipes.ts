@@ -90,7 +90,7 @@ export const HTTPS_RECIPE_IN_OPEN_MESH: Scenario = {
 
     await mesh.save("vendor", recipe.replace(", 443/HTTPS", ""));
     await eventually("the second port was needed", () => assertRejects(() => callHttps(caller)));
-    await mesh.shows(atSite("validate"), /warning: [^→]*\bhttps:\/\/.*443\/HTTPS/);
+    await mesh.shows(atSite("validate"), /pods that call https:\/\/[^[]*443\/HTTPS/);
     await mesh.save("vendor", recipe);
     await eventually("the warning's remedy works", () => callHttps(caller));
 

@@ -17,7 +17,7 @@ import {
 } from "./deployments.ts";
 import type { Mesh } from "./mesh.ts";
 import { BEHIND_A_WEBHOOK, NEW_ENTRIES, UPGRADE, WITHOUT_A_GRANT } from "./new_entries.ts";
-import { CLUSTER_RULES } from "./other_rules.ts";
+import { CLUSTER_RULES, SILENCE } from "./other_rules.ts";
 import { EGRESS, OWN_ROUTES } from "./own_routes.ts";
 import { POLICIES } from "./policies.ts";
 import { HTTPS_RECIPE, HTTPS_RECIPE_IN_OPEN_MESH, RECIPES, STANDBY } from "./recipes.ts";
@@ -57,12 +57,13 @@ export const ROUTES = {
     phases: [
       { "the recipe for an HTTPS API keeps existing callers": HTTPS_RECIPE_IN_OPEN_MESH },
       { ...OF_AN_EDGE, ...IN_A_CLUSTER },
+      SILENCE,
     ],
     start: edgeWithCluster,
   },
 
   "invited sites of a replica": {
-    phases: [{ ...OF_A_SITE, ...STANDBY, ...WITHOUT_A_GRANT, ...IN_A_CLUSTER }],
+    phases: [{ ...OF_A_SITE, ...STANDBY, ...WITHOUT_A_GRANT, ...IN_A_CLUSTER }, SILENCE],
     start: replicaWithCluster,
   },
 

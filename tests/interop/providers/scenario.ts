@@ -1,6 +1,6 @@
 /**
  * A scenario edits a site's files while callers are running, and checks what they get. Those of a
- * route share one mesh and run at the same time, so each has its own file, names and addresses.
+ * phase share one mesh and run at the same time, so each has its own file, names and addresses.
  *
  * @module
  */
