@@ -26,6 +26,12 @@ const unknownHost: AnalysisRule = {
   },
 };
 
+/** Returns a namespace whose proxies use the rule: its own, unless `exportTo` leaves that out. */
+function viewerOf(rule: Facts): string {
+  if (isVisibleTo(rule, rule.namespace)) return rule.namespace;
+  return rule.exportTo.find((namespace) => namespace !== "~") ?? rule.namespace;
+}
+
 function checkHost(
   host: string,
   written: string,
@@ -34,7 +40,7 @@ function checkHost(
   objects: AnalysisIndex,
   report: ReportProblem,
 ): void {
-  const { namespace } = member.facts;
+  const namespace = viewerOf(member.facts);
   if (objects.entries.visibleFrom(host, namespace).length > 0) return;
   const hidden = objects.entries.any(host);
   if (hidden !== undefined) {
@@ -79,7 +85,7 @@ const unknownPort: AnalysisRule = {
   check: (objects, report) => {
     for (const [member, { host, port, path, written }] of targetsOf(objects)) {
       if (port === undefined) continue;
-      const groups = objects.entries.visibleFrom(host, member.facts.namespace);
+      const groups = objects.entries.visibleFrom(host, viewerOf(member.facts));
       if (groups.length === 0 || groups.some(({ ports }) => ports.has(port))) continue;
       report(member, () => {
         const known = [...new Set(groups.flatMap(({ ports }) => [...ports]))];
@@ -102,7 +108,7 @@ const unknownSubset: AnalysisRule = {
   check: (objects, report) => {
     for (const [member, { host, subset, path, written }] of targetsOf(objects)) {
       if (subset === "") continue;
-      const groups = objects.policies.visibleFrom(host, member.facts.namespace);
+      const groups = objects.policies.visibleFrom(host, viewerOf(member.facts));
       if (groups.some(({ subsets }) => subsets.has(subset))) continue;
       // If the host is unknown and has no DestinationRule, both may be defined in the cluster.
       const isKnown = objects.entries.any(host) !== undefined ||
@@ -136,9 +142,9 @@ const emptySubset: AnalysisRule = {
   reads: ["policy", "entry", "endpoints"],
   check: (objects, report) => {
     for (const member of objects.members) {
-      const { policy, namespace } = member.facts;
+      const { policy } = member.facts;
       if (policy === undefined || isClusterHost(policy.host.text, objects)) continue;
-      const groups = objects.entries.visibleFrom(policy.host.text, namespace);
+      const groups = objects.entries.visibleFrom(policy.host.text, viewerOf(member.facts));
       if (groups.length === 0 || groups.some(({ isListed }) => !isListed)) continue;
       policy.subsets.forEach(({ labels }, index) => {
         if (groups.some(({ endpoints }) => endpoints.has(labels))) return;

@@ -62,6 +62,19 @@ ${route("{ host: pay.example.com }")}`;
   ]);
 });
 
+Deno.test("analysis: a rule that leaves out its own namespace is judged where it applies", () => {
+  const objects = (entryExport: string) => `
+{ kind: ServiceEntry, name: e, spec: { hosts: [pay.example.com], exportTo: [${entryExport}], ports: [{ number: 80, name: http, protocol: HTTP }] } }
+---
+{ kind: DestinationRule, name: d, spec: { host: pay.example.com, exportTo: [web], subsets: [{ name: v1, labels: { version: v1 } }] } }
+---
+{ kind: VirtualService, name: v, spec: { hosts: [pay.example.com], exportTo: [web], http: [{ route: [{ destination: { host: pay.example.com, subset: v1 } }] }] } }
+`;
+  assertEquals(findingsFor(objects("web")), []);
+  const hidden = findingsFor(objects('"."')).map((line) => /not exported to .*/.exec(line)?.[0]);
+  assertEquals(hidden, Array(2).fill("not exported to namespace web [pinnace/unknown-host]"));
+});
+
 Deno.test("analysis: reports an unknown destination port", () => {
   assertEquals(findingsFor(ENTRY + route("{ host: orders.example.com, port: { number: 8080 } }")), [
     'VirtualService v http.0.route.0.destination.port.number: "orders.example.com" has no port 8080 [pinnace/unknown-port]',
