@@ -4,13 +4,14 @@ import { interopTest } from "./lib/binaries.ts";
 import { CONSUL } from "./lib/consul.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { section } from "./lib/guide.ts";
+import { KUBE_PEERS } from "./lib/kube.ts";
 import { RULES_FILE } from "./lib/monitoring.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
 import { HOSTS } from "./recipes/machine.ts";
 
 interopTest(
   "incidents: each gives the answers that the page quotes, and its remedy ends it",
-  ["istiod", ENVOY, CONSUL],
+  ["istiod", ENVOY, CONSUL, ...KUBE_PEERS],
   () => runInOwnNetwork(new URL("incidents/incident_steps.ts", import.meta.url), HOSTS),
 );
 

@@ -8,7 +8,9 @@ import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "
 import net from "node:net";
 import { Consul } from "../lib/consul.ts";
 import { Envoy } from "../lib/envoy.ts";
+import { Kube } from "../lib/kube.ts";
 import { sendOne } from "../lib/load.ts";
+import { PortForwards } from "../lib/port_forward.ts";
 import { HttpUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
 import { Machine, tokenIn } from "../recipes/machine.ts";
@@ -50,10 +52,14 @@ await using stack = new AsyncDisposableStack();
 const deployment = await Deployment.prepare(machine);
 await machine.run("mkdir -p fra/data && mount -t tmpfs -o size=2m tmpfs fra/data");
 stack.defer(async () => void await machine.run("umount --lazy fra/data"));
+// The cluster has only the caller, because istiod reads the receiver.
+const kube = stack.use(await Kube.start({ crds: ["Sidecar"], namespaces: ["web"] }));
+const forwards = stack.use(await PortForwards.create(kube));
 await deployment.start("fra");
 await ask(request, "receiver", "no sink or connected client gets it");
 const istiod = stack.use(await machine.startIstiod());
-stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
+const proxy = stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
+await forwards.addPod("web", "web-1", proxy);
 
 /** Repeats the first command of an incident until it gives these answers. */
 function ask(incident: Incident, place: Place, ...answers: string[]): Promise<string> {
@@ -66,7 +72,14 @@ function askWith(
   place: Place,
   ...answers: string[]
 ): Promise<string> {
-  return deployment.repeat(place, command, (output) => incident.assertAnswers(output, answers));
+  const line = command.includes(" --from ") ? withCluster(command) : command;
+  return deployment.repeat(place, line, (output) => incident.assertAnswers(output, answers));
+}
+
+/** With a kubeconfig, `ping` needs `--config` to find a single receiver. A failure takes the timeout. */
+function withCluster(ping: string): string {
+  const { PATH, KUBECONFIG } = forwards.envFor("$PATH");
+  return `PATH="${PATH}" KUBECONFIG=${KUBECONFIG} ${ping} ${CONFIG} --timeout 5s`;
 }
 
 function call(host: string): Promise<string> {
@@ -95,12 +108,28 @@ async function requestGets503(): Promise<void> {
   await ask(request, "receiver", "refuses this port");
 
   const blue = backend("blue", "192.0.2.10");
+  await deployment.setServices({ ...ORDERS, tls: { insecureSkipVerify: true } });
+  await ask(request, "receiver", "it accepts connections, but");
+  const healthCheck = { tcp: true, port: 8081, interval: "1s", unhealthyAfter: 1 };
+  await deployment.setServices({ ...ORDERS, healthCheck });
+  await ask(request, "receiver", "no backend passes its health check");
   await deployment.setServices(ORDERS);
   await ask(request, "receiver", "passed");
   await reaches("blue");
   const before = blue.requests;
   await deployment.repeat("receiver", request.commands[1]!, (out) => assertMatch(out, /HTTP 200/));
   assertEquals(blue.requests > before, true);
+}
+
+async function directRequestsOutlastEdge(): Promise<void> {
+  await deployment.setServices({ ...ORDERS, tunnel: false });
+  await deployment.repeat("receiver", request.commands[1]!, (out) => {
+    assertMatch(out, /fra, 192.0.2.10:8080, for port 80/);
+  });
+  await deployment.stop("fra");
+  await ask(request, "receiver", "is disconnected", "passed");
+  assertEquals(await call(HOST), "blue");
+  await deployment.start("fra");
 }
 
 async function nameDoesNotResolve(): Promise<void> {
@@ -111,7 +140,8 @@ async function nameDoesNotResolve(): Promise<void> {
   await deployment.setServices({ ...ORDERS, exportTo: ["."] });
   const answers = ["sidecars see it only in these namespaces", "cannot read the settings"];
   await ask(name, "receiver", ...answers);
-  await ask(callers, "receiver", "sidecars see it only in these namespaces");
+  const hidden = await ask(callers, "receiver", "the service has exportTo");
+  request.assertAnswers(hidden, ["failed at caller"]);
   await fails("");
   await deployment.setServices({ ...ORDERS, exportTo: [".", "web"] });
   await reaches("blue");
@@ -127,7 +157,9 @@ async function sidecarOmitsNamespace(): Promise<void> {
   await deployment.setServices(ORDERS);
   await machine.edit("receiver/pinnace.yaml", /$/, `---\n${JSON.stringify(sidecar)}\n`);
   await fails("Connection refused");
-  await ask(callers, "receiver", "passed");
+  await kube.kubectl(["create", "--filename", "-"], JSON.stringify(sidecar));
+  await ask(callers, "receiver", "the Sidecar … admits only");
+  await kube.kubectl(["delete", "--filename", "-"], JSON.stringify(sidecar));
   await machine.edit("receiver/pinnace.yaml", /"\.\/\*"/, `$&, "${callers.inline("shop/*")}"`);
   await reaches("blue");
   await machine.edit("receiver/pinnace.yaml", /^---\n.*\n/m, "");
@@ -419,6 +451,7 @@ async function routeIsStaged(): Promise<void> {
 }
 
 await requestGets503();
+await directRequestsOutlastEdge();
 await nameDoesNotResolve();
 await sidecarOmitsNamespace();
 await hostLacksGrant();

@@ -4,12 +4,13 @@
  *
  * @module
  */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { print } from "../../../scripts/script.ts";
 import { runsInFull } from "../../scale.ts";
 import { until } from "../lib/wait.ts";
 import { PRIVATE, PUBLIC } from "../tunnel/network.ts";
 import { hostOf } from "../tunnel/site.ts";
+import { startCallingPod } from "./calling_pod.ts";
 import { documented } from "./manual.ts";
 import { kubectl, PATIENTLY } from "./node.ts";
 import { HOME, KUBECONFIG, shell, write } from "./programs.ts";
@@ -33,7 +34,8 @@ const SERVICES = [
 const DNS_CAPTURE = { defaultConfig: { proxyMetadata: { ISTIO_META_DNS_CAPTURE: "true" } } };
 
 /** Throws at the first wrong answer. Leaves the sites as they were. */
-export async function checkPings({ fra }: World): Promise<void> {
+export async function checkPings(world: World): Promise<void> {
+  const { fra } = world;
   const start = now();
   await setMesh(DNS_CAPTURE);
   await fra.publish(SERVICES);
@@ -52,13 +54,15 @@ export async function checkPings({ fra }: World): Promise<void> {
   await expect("pinnace ping dead", "failed at endpoint", /backend is dead.*connection refused/);
 
   // Without the right to exec, these need no time in a pod.
-  const viewer = `${readme} --kubeconfig ${await viewerKubeconfig()}`;
+  const asViewer = `--kubeconfig ${await viewerKubeconfig()}`;
+  const viewer = `${readme} ${asViewer}`;
   const denied = await expect(viewer, "not checked", /not tested: .*forbidden/i);
   await setMesh({});
   await expect(viewer, "not checked", /warning +mesh +DNS capture is off/);
   await setMesh({ ...DNS_CAPTURE, discoverySelectors: [{ matchLabels: { mesh: "on" } }] });
   await expect(viewer, "failed at mesh", /discoverySelectors .* omit the namespace shop/);
   await setMesh(DNS_CAPTURE);
+  await checkCaller(world, asViewer);
 
   if (runsInFull("ping with the printed kubectl command, a shared host and a broken file")) {
     const printed = /run: kubectl --kubeconfig \S+ --context \S+ (.*)/.exec(denied)![1];
@@ -76,6 +80,30 @@ export async function checkPings({ fra }: World): Promise<void> {
   await fra.publish([]);
   await expect(readme, "failed at site", /the cluster has no service orders/);
   print(`ok ping names each cause, in ${Math.round(now() - start)} s`);
+}
+
+/** Compares `--from` with a pod's requests, for a host that two sites serve through their tunnels. */
+async function checkCaller({ istiod }: World, asViewer: string): Promise<void> {
+  await using pod = await startCallingPod(istiod);
+  const host = hostOf("shared");
+  const gets = (status: number): Promise<boolean> =>
+    until(`the pod gets ${status}`, async () => await pod.request(host) === status, PATIENTLY);
+  const ping = "pinnace ping shared --from web";
+  await gets(200);
+  await expect(ping, "passed", /ok +caller +web\/checkout/);
+  await expect(`${ping} ${asViewer}`, "failed at caller", /pods\/portforward/);
+
+  const rule = await write(`${HOME}/encrypt.json`, {
+    apiVersion: "networking.istio.io/v1",
+    kind: "DestinationRule",
+    metadata: { namespace: "web", name: "encrypt" },
+    spec: { host, trafficPolicy: { tls: { mode: "SIMPLE", insecureSkipVerify: true } } },
+  });
+  await kubectl("create", "--validate=false", "--filename", rule);
+  await gets(503);
+  await expect(ping, "failed at caller", /DestinationRule web\/encrypt/);
+  await kubectl("delete", "--filename", rule);
+  assertNotMatch(await shell("ps -e -o args"), /port-forward/);
 }
 
 /** Repeats a command until an edit has arrived, and returns its output. */

@@ -28,6 +28,7 @@ import { Site } from "./site.ts";
 
 export interface World extends Readonly<Record<SiteName, Site>> {
   readonly api: ApiServer;
+  readonly istiod: Istiod;
   readonly envoy: Envoy;
   /** The backend that the service `failover` prefers. */
   primary: Process;
@@ -77,8 +78,8 @@ export async function startWorld(): Promise<World> {
   await install();
   await checkNewPods();
   await Promise.all([fra.join(), ams.join()]);
-  const [envoy] = await Promise.all([startMesh(), ams.checkService()]);
-  return { api, envoy, fra, ams, primary };
+  const [mesh] = await Promise.all([startMesh(), ams.checkService()]);
+  return { api, ...mesh, fra, ams, primary };
 }
 
 async function openSite(name: SiteName, services: Site["services"], number: number): Promise<Site> {
@@ -119,7 +120,7 @@ async function prepareCluster(): Promise<void> {
   await kubectl("create", "namespace", "istio-system");
 }
 
-async function startMesh(): Promise<Envoy> {
+async function startMesh(): Promise<Pick<World, "istiod" | "envoy">> {
   // The access log has Envoy's reason for each failure.
   const mesh = { ...MESH, accessLogFile: `${LOGS}/envoy-access.log` };
   // HBONE needs Istio's own build of Envoy.
@@ -134,5 +135,5 @@ async function startMesh(): Promise<Envoy> {
       Deno.writeTextFileSync(`${LOGS}/${name}.log`, text.join("\n"));
     }
   });
-  return envoy;
+  return { istiod, envoy };
 }

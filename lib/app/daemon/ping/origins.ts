@@ -50,13 +50,16 @@ function connectionStep(name: string, members: readonly FleetSite[]): CheckStep 
   return failed("site", `${name} declares it, but is disconnected${since}${refused}`, RECONNECT);
 }
 
-/** A shared host works while any of its sites does, so the others give only warnings. */
-export function originSteps(origins: readonly Origin[]): CheckStep[] {
+/**
+ * A shared host works while any of its sites does, so the others give only warnings. With
+ * `outlastsSites`, all of them do.
+ */
+export function originSteps(origins: readonly Origin[], outlastsSites = false): CheckStep[] {
   const { lost = [], others = [] } = Object.groupBy(
     origins,
     ({ step }) => step.status === "failed" ? "lost" : "others",
   );
-  const status = others.length === 0 ? "failed" : "warning";
+  const status = others.length === 0 && !outlastsSites ? "failed" : "warning";
   const steps = [
     ...lost.map(({ step }): CheckStep => ({ ...step, status })),
     ...others.map(({ step }) => step),
