@@ -73,7 +73,10 @@ async function takeSteps(
   const stop = (steps: readonly CheckStep[]): PingReport =>
     pingReport({ service: key, hosts: service.hosts, steps });
 
-  const declared = originSteps(origins);
+  // `--from` asks whether requests work, and only those through a tunnel need the edge.
+  const outlastsSites = request.callerNamespace !== undefined &&
+    delivered.endpoints.some(({ tunnel }) => tunnel === undefined);
+  const declared = originSteps(origins, outlastsSites);
   if (hasFailure(declared)) return stop(declared);
   if (hasFailure(delivered.steps)) return stop([...declared, ...delivered.steps]);
   const steps = [...declared, ...delivered.steps, ...relatedProblems(key, origins, destination)];

@@ -16,6 +16,7 @@ import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
 import { type CheckStep, failed, ok, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { namesAndHostsOf, referencesOfResource } from "../../../core/safety/references.ts";
 import { trafficObjectOf } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
@@ -307,8 +308,16 @@ function serviceIn({ collections }: Snapshot, key: string): Service {
 }
 
 function rulesIn({ collections }: Snapshot, { hosts }: Service): TrafficObject[] {
-  return RULE_KINDS.flatMap((kind) =>
-    hosts.flatMap((host) => findByHost(kind, collections.get(kind)!, host.toLowerCase()))
-      .map((rule) => trafficObjectOf(kind, rule))
-  );
+  const own = hosts.map((host) => host.toLowerCase());
+  return RULE_KINDS.flatMap((kind) => {
+    const rules = collections.get(kind)!;
+    const indexed = own.flatMap((host) => findByHost(kind, rules, host));
+    // The index has a VirtualService only under the hosts whose subsets it names. The others
+    // are found by their own hosts, and no object has an empty name.
+    const wanted = namesAndHostsOf({ kind, name: "", hosts: own });
+    const direct = [...rules].filter((rule) =>
+      referencesOfResource(kind, rule).identities.some((one) => wanted.includes(one))
+    );
+    return [...new Set([...indexed, ...direct])].map((rule) => trafficObjectOf(kind, rule));
+  });
 }
