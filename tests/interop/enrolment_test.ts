@@ -216,7 +216,8 @@ interopTest(
       // A scan that the rename has interrupted reports missing records instead.
       await until(
         "the status names the cause",
-        async () => /cannot read the site records/.test(await succeeds("status", ...config)),
+        async () =>
+          /cannot read the site records/.test(await succeeds("status", "--verbose", ...config)),
       );
       await Deno.remove(sites);
       await Deno.rename(`${sites}.away`, sites);

@@ -61,7 +61,10 @@ Deno.test("file mounts: a single-file mount is reported, and a folder mount is n
     await Deno.rename(at("more.yaml"), at("host.yaml"));
     const wait = start("status", "--wait", "--timeout", "0s", "--admin", "127.0.0.1:15014");
     assertEquals((await wait.end()).code, 1);
-    assertMatch(wait.text.join("\n"), /since replaced, .*; mount the folder instead/);
+    assertMatch(
+      wait.text.join(" ").replace(/\s+/g, " "),
+      /since replaced, .*; mount the folder instead/,
+    );
     await logged(process, /since replaced, so the old content is in use: same\.yaml/);
   });
 });

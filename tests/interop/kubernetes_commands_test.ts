@@ -129,7 +129,7 @@ async function singleOwner(t: Deno.TestContext, kube: Kube): Promise<void> {
     assertEquals(await diff(), [conflict]);
     await until("a finding", async () => (await edge.status() as Status).findings.length > 0);
     await until("a blocked object", async () => (await edge.status() as Status).blocked);
-    const { stdout } = await pinnace("status", "--admin", edge.admin);
+    const { stdout } = await pinnace("status", "--verbose", "--admin", edge.admin);
     assertMatch(stdout, /configuration loaded \S+ ago: OK\nrun-time findings: 1 error, 1 warning/);
     assertMatch(stdout, /\nwarning +kubernetes\/unmanaged-copy +shop\/copy /);
     assertMatch(stdout, /\nerror +kubernetes\/name-conflict +shop\/taken +see BLOCKED\n/);

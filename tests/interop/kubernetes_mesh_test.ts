@@ -478,7 +478,7 @@ async function reachesTheMesh(site: Site, release: string): Promise<void> {
   const holders = (await kube.list(LEASES, release)).map(({ spec }) => `${spec.holderIdentity}`);
   assertEquals(holders.map((holder) => holder.startsWith(first.name)), [true], `${holders}`);
   await assertPageAccess(first);
-  assertMatch(await first.exec("status"), /edge\/fra/);
+  assertMatch(await first.exec("status", "--verbose"), /edge\/fra/);
   assertEquals(first.process.text.filter((line) => line.includes("::ffff:")), []);
 
   await publish([orders("10.0.0.1", "10.0.0.2"), BILLING], ["policy.yaml"]);

@@ -15,6 +15,12 @@ const BEFORE_CAUSE = new RegExp(
   "g",
 );
 
+const LIST_START = new RegExp(String.raw`\d ${noun}s? ${STATE}${LEAD} `);
+
+export function hasBlockList(message: string): boolean {
+  return LIST_START.test(message);
+}
+
 /** Starts each cause of a list that has several with `lineBreak`. */
 export function withCausePerLine(message: string, lineBreak: string): string {
   return message.replace(BEFORE_CAUSE, lineBreak);

@@ -85,7 +85,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
     async (context) =>
       context.text(await sources.metrics(), 200, { "content-type": "text/plain; version=0.0.4" }),
   );
-  app.get("/api/v1/status", async (context) => context.json(await statusWithHealth(sources)));
+  app.get("/api/v1/status", async (context) => context.json(await statusWithServices(sources)));
   const { sync } = sources;
   if (sync) app.get("/api/v1/sync", async (context) => context.json(await sync()));
   app.get("/api/v1/peers", (context) => context.json({ peers: sources.status().peers }));
@@ -143,13 +143,18 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
   return app;
 }
 
-async function statusWithHealth(sources: AdminSources): Promise<Status> {
-  const status = sources.status();
-  const snapshot = sources.published()?.snapshot;
+async function statusWithServices(sources: AdminSources): Promise<Status> {
+  if (sources.published() === undefined) return sources.status();
+  const { inputOf } = await import("./ui/page_input.ts");
+  const { listServices } = await import("./service_list.ts");
+  const input = await inputOf(sources, {}, systemSlices());
+  const { status, snapshot, sliced } = input;
   if (snapshot === undefined) return status;
-  const survey = new HealthSurvey(snapshot, { status, sources, fleet: sources.fleet?.() });
-  const serviceHealth = summarizeHealth(await systemSlices().finish(survey.ailing()));
-  return { ...status, ...(serviceHealth && { serviceHealth }) };
+  const ailing = await sliced(new HealthSurvey(snapshot, input).ailing());
+  const serviceHealth = summarizeHealth(ailing);
+  const isIstiodMissing = sources.isIstiodMissing?.() ?? false;
+  const services = await sliced(listServices(snapshot, input, ailing, isIstiodMissing));
+  return { ...status, ...(serviceHealth && { serviceHealth }), services };
 }
 
 /** Whether HTML is the first choice. Java's default `Accept` also starts with it, then has GIF. */

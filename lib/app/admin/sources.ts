@@ -52,6 +52,8 @@ export interface AdminSources {
   /** Returns all sites, or undefined if this is not a receiver. */
   readonly fleet?: () => Fleet | undefined;
   readonly blocked?: () => readonly BlockedAt[];
+  /** Whether the last istiod of a wave has disconnected, and is still expected. */
+  readonly isIstiodMissing?: () => boolean;
   readonly snapshots: () => Promise<readonly ListedSnapshot[]>;
   readonly rollout: RolloutControl;
   /** Dials a service's endpoints, and returns the report of `pinnace ping`. */

@@ -5,6 +5,7 @@ import { eventSchema, time } from "./event_schema.ts";
 import { WITHDRAWAL_REASONS } from "../../base/model/fleet.ts";
 import { PHASES } from "../../core/rollout/wave.ts";
 import { blockedSchema } from "./blocked_schema.ts";
+import { servicesSchema } from "./services_schema.ts";
 
 export const findingSchema = z.object({
   severity: z.enum(["error", "warning"]),
@@ -236,6 +237,9 @@ export const statusSchema = z.object({
   rollout,
   health: healthSummarySchema.optional().describe(
     "Counts of the endpoints that have a health check. Absent if there are none.",
+  ),
+  services: servicesSchema.optional().describe(
+    "The health and delivery of the services. Absent before the first snapshot.",
   ),
   serviceHealth: z.object({
     failing: z.int().describe("Number of services of which no backend, or too few, answer."),

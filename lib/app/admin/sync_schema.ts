@@ -7,6 +7,9 @@ const obstacle = z.object({
   ),
   subject: z.string().optional().describe("The source, wave, service, sink or peer."),
   message: z.string(),
+  brief: z.string().optional().describe("A short form of a long message, without its remedy."),
+  endsByItself: z.boolean().optional().describe("Set for the stages of a route's change."),
+  isFileError: z.boolean().optional().describe("Set if only another edit of the files can end it."),
 });
 
 export const syncSchema = z.object({
@@ -19,7 +22,7 @@ export const syncSchema = z.object({
     subject: z.string().optional().describe("The affected resource."),
     message: z.string(),
   })).optional().describe(
-    "Run-time errors and conflicts between sources: up to 20. They do not affect `synced`.",
+    "Run-time errors, conflicts and ignored `drain` keys: up to 20. They do not affect `synced`.",
   ),
   moreWarnings: z.int().optional().describe("Number of findings that `warnings` omits."),
   snapshot: z.string().optional().describe("ID of the published snapshot."),

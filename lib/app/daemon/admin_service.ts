@@ -159,6 +159,7 @@ export class AdminService implements AsyncDisposable {
           events: (query) => this.#sources.events().list(query),
           consumers: this.#sources.consumers,
           blocked: this.#sources.blocked,
+          isIstiodMissing: () => this.#sources.istiods().isMissing,
           published: () => this.#published(),
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),

@@ -1,12 +1,17 @@
 /** Works out what keeps the files on disk from having reached every sink and peer. */
 import type { EndpointHealth } from "../admin/checks_schema.ts";
 import type { Sync, SyncObstacle } from "../admin/sync_schema.ts";
-import { formatFinding } from "../../base/model/finding.ts";
+import { hasBlockList } from "../admin/block_lists.ts";
+import { drainedIn, hasDrain } from "../admin/drained.ts";
+import { INEFFECTIVE_EDIT_RULES } from "../admin/shown_findings.ts";
+import { awaitsIstiod, type Blocks, stagedCause } from "../../base/model/blocks.ts";
+import { type Finding, formatFinding } from "../../base/model/finding.ts";
+import { DRAIN_RULE } from "../../core/convert/drain.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import type { Suggest } from "../../base/util/shell.ts";
 import { lagPrefix, waveSubject } from "../../base/model/wire_phrases.ts";
 import { truncate, withoutPrefix } from "../../base/util/text.ts";
-import { FILE_MOUNT_RULE, findStaleMount } from "../../core/config/files/file_mounts.ts";
+import { findStaleMount } from "../../core/config/files/file_mounts.ts";
 import type { SinkStatus } from "../../core/plugin/sink.ts";
 import { CONTESTED_NAME_RULE } from "../../sources/merge/conflict_findings.ts";
 import { type Member, shortfallOf } from "../../core/rollout/member.ts";
@@ -26,6 +31,9 @@ export const MAX_LISTED = 20;
 
 /** Longest text from a peer, in UTF-16 code units. */
 const MAX_PEER_TEXT = 2000;
+
+/** With the word before it, a short form then fits into 100 columns. */
+const MAX_BRIEF = 90;
 
 /** Compares the files with the last load, then checks each later stage of the delivery. */
 export async function reportSync(sources: AdminServiceSources, commands: Commands): Promise<Sync> {
@@ -53,14 +61,17 @@ export async function reportSync(sources: AdminServiceSources, commands: Command
 }
 
 /** Lists the run-time errors, then the warnings that can also leave resources unserved. */
-function warningsOf(
-  { findings, publisher, reload }: AdminServiceSources,
-): Pick<Sync, "warnings" | "moreWarnings"> {
+function warningsOf(sources: AdminServiceSources): Pick<Sync, "warnings" | "moreWarnings"> {
+  const { findings, publisher, reload } = sources;
+  const loaded = reload()?.findings.filter(({ rule }) => INEFFECTIVE_EDIT_RULES.includes(rule)) ??
+    [];
   const all = [...publisher().status().store.findings, ...findings()];
   const relevant = [
+    // These come first, because the operator may be about to stop a backend that gets traffic.
+    ...loaded,
+    ...drainsIgnoredForHealth(sources, loaded),
     ...all.filter(({ severity }) => severity === "error"),
     ...all.filter(({ rule }) => rule === CONTESTED_NAME_RULE),
-    ...reload()?.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE) ?? [],
   ];
   const warnings = relevant.slice(0, MAX_LISTED).map(({ rule, subject, message, hint }) => ({
     rule,
@@ -69,6 +80,28 @@ function warningsOf(
   }));
   const moreWarnings = relevant.length - warnings.length;
   return { warnings, ...(moreWarnings > 0 && { moreWarnings }) };
+}
+
+/** A `drain` that the files allow is still ignored while too few other backends pass their check. */
+function drainsIgnoredForHealth(
+  { checks, cache }: AdminServiceSources,
+  known: readonly Finding[],
+): Finding[] {
+  const [results, snapshot] = [checks(), cache.current?.snapshot];
+  if (results === undefined || snapshot === undefined) return [];
+  const isIgnored = (name: string): boolean => {
+    const record = snapshot.services.get(name);
+    return record !== undefined && hasDrain(record) &&
+      drainedIn(snapshot, name, results.endpoints(name)).length === 0 &&
+      !known.some(({ subject }) => subject === name);
+  };
+  return results.ailing().filter(({ name }) => isIgnored(name)).map(({ name }) => ({
+    severity: "warning",
+    rule: DRAIN_RULE.id,
+    subject: name,
+    message: "too few other endpoints are healthy, so the draining ones stay in service",
+    hint: "repair the others before you stop a draining one",
+  }));
 }
 
 function* configObstacles(
@@ -83,12 +116,14 @@ function* configObstacles(
   if (disk.kind === "broken") {
     const first = reload()?.findings.find(({ severity }) => severity === "error");
     const error = first === undefined ? "" : ` (${formatFinding(first)})`;
-    yield config(`the files have errors${error}; to list them, run: ${admin("status")}`);
+    const message = `the files have errors${error}; to list them, run: ${admin("status")}`;
+    yield { ...config(message), isFileError: true };
   }
   const stale = findStaleMount(path, reload()?.findings ?? []);
   if (stale !== undefined) yield config(`${stale.message}; ${stale.hint}`);
   for (const { part, message } of holds().list()) {
-    yield { kind: "held", ...(part !== undefined && { subject: part }), message };
+    const brief = "a removal is held until it is confirmed; see `pinnace status`";
+    yield { kind: "held", ...(part !== undefined && { subject: part }), message, brief };
   }
   for (const { message } of withheld()) yield { kind: "withheld", message };
 }
@@ -100,32 +135,55 @@ function* deliveryObstacles(
 ): Iterable<SyncObstacle> {
   const rollout = sources.rollout();
   const members = rollout.members();
+  yield* istiodObstacles(sources);
   yield* waveObstacles(newest, rollout, members, commands.admin);
   yield* sources.checks()?.waiting().map(checkObstacle) ?? [];
   const sessions = new Map(sources.sessions().map((one) => [one.key, one]));
-  const lags = new Map<string, string>();
+  const lags = new Map<string, { readonly reason: string; readonly blocks?: Blocks | undefined }>();
   for (const member of members) {
     const session = sessions.get(member.key);
     const reason = lagOf(member, session, rollout);
     if (reason === undefined) continue;
     // The name of a sink's member is the name of the sink.
-    if (session === undefined || session.sink !== undefined) lags.set(member.name, reason);
-    else {
+    if (session === undefined || session.sink !== undefined) {
+      lags.set(member.name, { reason, blocks: member.blocks });
+    } else {
       const message = `peer ${member.name} at ${session.address}: ${reason}`;
-      yield { kind: "peer", subject: member.name, message };
+      yield { kind: "peer", subject: member.name, message, ...briefOf(member.blocks) };
     }
-  }
-  const outages = sources.istiods().outages();
-  for (const { message } of outages) yield { kind: "peer", subject: "istiod", message };
-  if (outages.length === 0 && sources.isStageInterrupted()) {
-    const message = "the latest changes wait for istiod to reconnect, " +
-      `for at most ${OUTAGE_TIMEOUT / 60_000} minutes, and then for its proxies to reconnect to it`;
-    yield { kind: "peer", subject: "istiod", message };
   }
   const running = new Map(sources.sinks().map((one) => [one.name, one]));
   for (const { name } of newest.settings.sinks) {
-    const reason = problemOf(running.get(name), commands) ?? lags.get(name);
-    if (reason) yield { kind: "sink", subject: name, message: `sink ${name}: ${reason}` };
+    const lag = lags.get(name);
+    const reason = problemOf(running.get(name), commands) ?? lag?.reason;
+    if (!reason) continue;
+    const brief = hasBlockList(reason) && briefOf(lag?.blocks);
+    yield { kind: "sink", subject: name, message: `sink ${name}: ${reason}`, ...brief };
+  }
+}
+
+/** Names the services and one cause. A missing istiod is the cause of the stages' delay too. */
+function briefOf(blocks: Blocks | undefined): Pick<SyncObstacle, "brief" | "endsByItself"> {
+  const first = blocks?.listed[0];
+  if (blocks === undefined || first === undefined) return {};
+  const names = summarizeNames([...new Set(blocks.listed.map(({ name }) => name))]);
+  if (blocks.hasFault) {
+    return { brief: `blocked (${first.code}): ${names}; see \`pinnace status\`` };
+  }
+  if (blocks.listed.some(awaitsIstiod)) return { brief: "istiod must reconnect to the receiver" };
+  const stage = withoutPrefix(first.reason, stagedCause("").reason);
+  const named = `${names}: ${stage}`;
+  return { brief: named.length <= MAX_BRIEF ? named : stage, endsByItself: true };
+}
+
+function* istiodObstacles(sources: AdminServiceSources): Iterable<SyncObstacle> {
+  const obstacle = { kind: "peer", subject: "istiod", brief: "istiod must reconnect" };
+  const outages = sources.istiods().outages();
+  for (const { message } of outages) yield { ...obstacle, message };
+  if (outages.length === 0 && sources.isStageInterrupted()) {
+    const message = "the latest changes wait for istiod to reconnect, " +
+      `for at most ${OUTAGE_TIMEOUT / 60_000} minutes, and then for its proxies to reconnect to it`;
+    yield { ...obstacle, message, brief: "istiod and its proxies must reconnect" };
   }
 }
 
@@ -136,7 +194,8 @@ function checkObstacle(
   const failure = failures > 0 ? ` (${lastError}); start it, or remove it from the service` : "";
   const message = `${service}: the new endpoint ${endpoint} is not served until its health check ` +
     `passes${failure}`;
-  return { kind: "check", subject: service, message };
+  const brief = `${service}: the new endpoint ${endpoint} must pass its health check`;
+  return { kind: "check", subject: service, message, brief };
 }
 
 export function* waveObstacles(

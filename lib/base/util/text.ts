@@ -17,12 +17,16 @@ export function listFirst(items: readonly string[], limit: number): string {
   return items.slice(0, limit).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** A suggested command: in backticks, or else up to the end of its clause. */
+/** A suggested command: in backticks, or else up to the end of its clause outside quotes. */
 const COMMAND =
-  /`(?:sudo )?(?:pinnace|kubectl|helm) [a-z-][^`]*`?|(?<=: |\brun )(?:sudo )?(?:pinnace|kubectl|helm) [a-z-](?:(?!; | \| ).)*/g;
+  /`(?:sudo )?(?:pinnace|kubectl|helm) [a-z-][^`]*`?|(?<=: |\brun )(?:sudo )?(?:pinnace|kubectl|helm) [a-z-](?:\\'|(?<=[ '])'[^'\n]*'|(?!; | \| ).)*/g;
 
 /** The characters after a cut that tell whether a command starts before it. */
 const COMMAND_LOOKAHEAD = 20;
+
+export function findCommands(text: string): Iterable<RegExpExecArray> {
+  return text.matchAll(COMMAND);
+}
 
 /** Whether a message suggests a command, and so must be shown whole. */
 export function hasCommand(text: string): boolean {

@@ -68,7 +68,7 @@ fullTest("inspection: probe, status, log and events agree about a change", async
   });
 
   await t.step("status shows peers, versions and the change", async () => {
-    const { code, stdout } = await pinnace("status", "--admin", admin);
+    const { code, stdout } = await pinnace("status", "--verbose", "--admin", admin);
     assertEquals(code, 0);
     assertMatch(stdout, /smoke +ads +istio +ServiceEntry +([0-9a-f]{8}) +\1/);
     assertMatch(stdout, /smoke +mcp-source +istio +ServiceEntry +([0-9a-f]{8}) +\1/);

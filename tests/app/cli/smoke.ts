@@ -87,7 +87,7 @@ async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Runni
   const own = ["--config", pinnace.config, "--store", pinnace.store];
   await expect(["--version"], 0, `pinnace ${VERSION}`);
   await expect(["render", "--config", pinnace.config], 0, "ServiceEntry");
-  await expect(["status", ...own], 0, "snapshot");
+  await expect(["status", ...own], 0, "SERVICE");
   await expect(own, 1, "is in use by");
   await using folder = await TempFolder.create();
   const kubeconfig = await folder.write("kubeconfig", FAILING_PLUGIN.kubeconfig);
@@ -97,7 +97,7 @@ async function commands({ command, args, cwd, env = {} }: Launch, pinnace: Runni
   const piped = ["fleet", "--kubeconfig", "/dev/stdin"];
   await expect(piped, 1, FAILING_PLUGIN.message, FAILING_PLUGIN.kubeconfig);
   const token = await Deno.readTextFile(`${pinnace.store}/${TOKEN_FILE}`);
-  await expect(["status", ...own, "--token-file", "/dev/stdin"], 0, "snapshot", token);
+  await expect(["status", ...own, "--token-file", "/dev/stdin"], 0, "SERVICE", token);
   await expect(["join", "--token-file", "/dev/shm/token"], 1, "the runtime forbids /dev");
 }
 

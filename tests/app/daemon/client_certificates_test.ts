@@ -145,7 +145,7 @@ fullTest("client certificates: the status shows them and the use of each port", 
   assertEquals([certificates[0].use, certificates[0].subject], ["sink mesh-a", NAME]);
   assertEquals(certificates[1].problem, `${files.at("nowhere")} does not exist`);
   assertEquals(listen.map(({ use }: { use: string }) => use), ["peers", "sources"]);
-  const { stdout } = await pinnace("status", "--admin", running.admin);
+  const { stdout } = await pinnace("status", "--verbose", "--admin", running.admin);
   assertMatch(stdout, /listening on 127\.0\.0\.1:\d+, accepting sources on 127\.0\.0\.1:\d+\n/);
   assertMatch(stdout, /certificate for sink mesh-a \(spiffe:\S+\) expires in 29d\w*; to renew it/);
   assertMatch(stdout, /certificate for pull xds:\S+: \S+ does not exist\n/);

@@ -29,7 +29,7 @@ fullTest(
     assertEquals([health!.withdrawn, events.length], [1, 1]);
 
     const row = new RegExp(`:${dead} +tcp +unhealthy, withdrawn .*connection refused`);
-    assertMatch((await pinnace("status", ...flags)).stdout, row);
+    assertMatch((await pinnace("status", "--verbose", ...flags)).stdout, row);
     const explain = ["explain", running.config, "a", "--running", "--as", "istio"];
     assertMatch((await pinnace(...explain)).stdout, row);
     const json = JSON.parse((await pinnace(...explain, "--format", "json")).stdout);

@@ -61,7 +61,10 @@ ${services("own")}`,
     const probe = await pinnace("probe", receiver.address, "--timeout", "3s");
     assertEquals([probe.code, probe.stdout], [1, ""]);
     assertStringIncludes(probe.stderr, reason);
-    assertStringIncludes((await pinnace("status", "--admin", receiver.admin)).stdout, reason);
+    assertStringIncludes(
+      (await pinnace("status", "--verbose", "--admin", receiver.admin)).stdout,
+      reason,
+    );
     assertEquals(fetch.received, []);
     const [{ state, lastPushAt }] = (await upper.status()).sources;
     assertEquals([state, lastPushAt], ["connected", undefined]);

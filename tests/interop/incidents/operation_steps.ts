@@ -49,7 +49,7 @@ assertMatch(await deployment.run("receiver", site!), /^shop\/orders .* served +n
 const [status] = await examples("Inspect an instance", "sh");
 const [head] = await examples("Inspect an instance", "text");
 const output = await deployment.repeat("fra", status!, (output) => assertShows(output, head!));
-const page = await fetch(/status page: (\S+)/.exec(output)![1]!);
+const page = await fetch(/Status page: (\S+)/.exec(output)![1]!);
 assertStringIncludes(await page.text(), "<title>Overview · fra");
 
 const [wait] = await examples("Wait for a deployment", "sh");

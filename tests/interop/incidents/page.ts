@@ -1,5 +1,6 @@
 /** Reads the commands and the quoted answers of docs/incidents.md. */
 import { assert } from "@std/assert";
+import { unwrapped } from "../../app/cli/admin/pasting.ts";
 import { blocks, section } from "../lib/guide.ts";
 
 const PAGE = new URL("../../../docs/incidents.md", import.meta.url);
@@ -45,7 +46,7 @@ export class Incident {
     for (const answer of answers) {
       assert(this.#answers.includes(answer), `"${this.title}" does not quote ${answer}`);
       const pattern = new RegExp(answer.split("…").map(RegExp.escape).join(".*"));
-      assert(pattern.test(output), `the output lacks ${answer}:\n${output}`);
+      assert(pattern.test(unwrapped(output)), `the output lacks ${answer}:\n${output}`);
     }
     for (const answer of answers) this.#unseen.delete(answer);
   }

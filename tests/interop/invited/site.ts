@@ -71,7 +71,7 @@ export class Site implements AsyncDisposable {
   /** Waits until the edge's status matches, and returns it. */
   shows(pattern: RegExp): Promise<string> {
     return this.#running!.expect("its status matches", async () => {
-      const status = await this.command("status");
+      const status = await this.command("status", "--verbose");
       assertMatch(status, pattern);
       return status;
     });

@@ -18,7 +18,7 @@ export async function checkNewPods(): Promise<void> {
   for (const log of logs) assertNotMatch(await Deno.readTextFile(log), /\b(?:WARN|ERROR)\b/);
 
   const exec = ["tasks", "exec", "--exec-id=status", containerOf(all[0]!)];
-  assertMatch(await ctr(...exec, ...STATUS.split(" ")), /snapshot/);
+  assertMatch(await ctr(...exec, ...STATUS.split(" ")), /Status page/);
 
   const pid = await pidOf(all[0]!);
   // Deno closes a cache that it cannot use.
@@ -33,7 +33,7 @@ async function checkOpenFiles(pid: string): Promise<void> {
   const command = `/usr/local/bin/${STATUS} --watch`.split(" ");
   await using watch = launch("open-files", "prlimit", "--nofile=1024:3000", ...enter, ...command);
   await watch.expect("it prints the status", async () => {
-    return /snapshot/.test(await Deno.readTextFile(`${LOGS}/open-files.log`));
+    return /Status page/.test(await Deno.readTextFile(`${LOGS}/open-files.log`));
   });
   const child = Number(await execute("pgrep", `--parent=${watch.pid}`));
   const limits = await Deno.readTextFile(`/proc/${child}/limits`);

@@ -45,7 +45,7 @@ export class Site {
   async checkService(): Promise<void> {
     const { machine, name } = this;
     await machine.shell(`sudo pinnace service install --config ${name}/pinnace.yaml`);
-    assertMatch(await machine.shell("sudo pinnace status"), /snapshot/);
+    assertMatch(await machine.shell("sudo pinnace status"), /Status page/);
     await this.publish([{ name: "broken", ports: ["80/HTPT"] }]);
     const warnings = () => machine.shell("journalctl --unit=pinnace --priority=warning");
     await until("the error is logged", async () => (await warnings()).includes("HTPT"), PATIENTLY);

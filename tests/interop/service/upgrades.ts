@@ -60,7 +60,7 @@ export async function followGuide(machine: Machine): Promise<void> {
   for (const [bundle, version] of [["last", LAST_RELEASE], ["current", VERSION]]) {
     await machine.shell(`rm -rf ${PACKAGE}/bundle; cp -r ${bundle} ${PACKAGE}/bundle`);
     await machine.shell(upgrade!);
-    const status = await machine.shell("pinnace status");
+    const status = await machine.shell("pinnace status --verbose");
     assertStringIncludes(status, `pinnace ${version}, up`);
     assertStringIncludes(status, "saved: 1 service");
   }

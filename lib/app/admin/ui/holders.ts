@@ -2,6 +2,7 @@
 import type { Collection } from "../../../core/snapshot/collection.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
+import type { DeliveryState } from "../services_schema.ts";
 import { BLOCKED_TITLE } from "./blocked.ts";
 import { changedServices, type CollectionOfKind, type Service } from "./changed_services.ts";
 import type { State } from "./markup.ts";
@@ -10,6 +11,7 @@ import { Blocks, keyOf } from "../../../base/model/blocks.ts";
 import { GENERATED_KINDS } from "../../../base/model/generated_names.ts";
 
 export interface Holding extends State {
+  readonly state: DeliveryState;
   readonly reason: string;
   /** False if the service is not meant for this consumer. */
   readonly wanted: boolean;
@@ -22,25 +24,43 @@ export interface Holder {
   readonly hasAll?: true;
 }
 
-const holding = (tone: State["tone"], label: string, reason: string, wanted = true): Holding => (
-  { tone, label, reason, wanted }
-);
+function holding(
+  state: DeliveryState,
+  tone: State["tone"],
+  label: string,
+  reason: string,
+): Holding {
+  return { state, tone, label, reason, wanted: state !== "unsent" };
+}
 
-export const HAS_IT: Holding = holding("good", "Has it", "It acknowledged this version");
-const UNKNOWN = holding("warn", "Unknown", "It is not connected");
-const OLDER = holding("idle", "Awaiting rollout", "A wave or a pin keeps this version from it");
-const PENDING = holding("warn", "Unconfirmed", "It has not acknowledged this version");
-const REJECTED = holding("bad", "Rejected", "It rejected a push");
-const STAGED = holding("idle", "Syncing", `See ${BLOCKED_TITLE}`);
-const BLOCKED = holding("bad", "Blocked", `See ${BLOCKED_TITLE}`);
-const REFUSED = holding("bad", "Rejected", `See ${BLOCKED_TITLE}`);
-const UNUSED = holding("idle", "Not sent", "It did not request it, or may not see it", false);
+export const HAS_IT: Holding = holding(
+  "delivered",
+  "good",
+  "Has it",
+  "It acknowledged this version",
+);
+const UNKNOWN = holding("unknown", "warn", "Unknown", "It is not connected");
+const OLDER = holding(
+  "unreleased",
+  "idle",
+  "Awaiting rollout",
+  "A wave or a pin keeps this version from it",
+);
+const PENDING = holding("pending", "warn", "Unconfirmed", "It has not acknowledged this version");
+const REJECTED = holding("rejected", "bad", "Rejected", "It rejected a push");
+const STAGED = holding("staged", "idle", "Syncing", `See ${BLOCKED_TITLE}`);
+const BLOCKED = holding("blocked", "bad", "Blocked", `See ${BLOCKED_TITLE}`);
+const REFUSED = holding("blocked", "bad", "Rejected", `See ${BLOCKED_TITLE}`);
+const UNUSED = holding("unsent", "idle", "Not sent", "It did not request it, or may not see it");
 
 /** Lists the sinks first, then the peers that connected to Pinnace. */
 export function holdersOf({ status, consumers }: PageInput): Holder[] {
   // A replica lists only what its cluster has.
   if (status.replica) {
-    return status.sinks.map(({ name }) => ({ name, consumer: undefined, hasAll: true }));
+    return status.sinks.map(({ name, links }) => {
+      const isUp = links.some(({ state }) => state === "up");
+      return { name, consumer: undefined, ...(isUp && { hasAll: true }) };
+    });
   }
   const bySink = Map.groupBy(consumers, ({ sink }) => sink);
   const sinks = status.sinks.flatMap(({ name, links }): Holder[] => {
@@ -82,7 +102,7 @@ export function* holdingOf(
     if (isUnreleased(service)) return OLDER;
     if (offered?.get(name) === undefined) return UNUSED;
     if (blocks.omitted > 0) {
-      return holding("warn", "Unknown", "It blocks more objects than it can list");
+      return holding("unknown", "warn", "Unknown", "It blocks more objects than it can list");
     }
     if (isUnconfirmed(service)) return member?.refusal === undefined ? PENDING : REJECTED;
     // A direct client has clusters instead of ServiceEntries.

@@ -3,10 +3,7 @@ import { Hono } from "hono";
 import { secureHeaders } from "hono/secure-headers";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { Semaphore } from "../../../base/util/semaphore.ts";
-import { type Slices, systemSlices } from "../../../base/util/slices.ts";
-import { entriesOf } from "../../../core/rollout/overlay.ts";
-import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import { systemSlices } from "../../../base/util/slices.ts";
 import { UI_PATH } from "../authorization.ts";
 import type { AdminSources } from "../sources.ts";
 import { changePage } from "./change.ts";
@@ -18,6 +15,7 @@ import script from "./live.js" with { type: "text" };
 import { html, link, note } from "./markup.ts";
 import { overviewPage } from "./overview.ts";
 import type { Page, PageInput } from "./page.ts";
+import { inputOf } from "./page_input.ts";
 import { peersPage } from "./peers.ts";
 import { servicePage } from "./service.ts";
 import { servicesPage } from "./services.ts";
@@ -100,49 +98,6 @@ export function uiApp(sources: AdminSources): Hono {
   });
   app.onError((error, context) => context.text(`${errorMessage(error)}\n`, 500));
   return app;
-}
-
-async function inputOf(
-  sources: AdminSources,
-  query: PageInput["query"],
-  slices: Slices,
-): Promise<PageInput> {
-  const status = sources.status();
-  const published = sources.published()?.snapshot;
-  const { pin, waves } = status.rollout;
-  const waveSnapshots = new Map(published && [[published.id, published]]);
-  const ids = published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : [];
-  for (const id of ids) {
-    const found = waveSnapshots.get(id) ?? await sources.rollout.find(id);
-    if (typeof found !== "string") {
-      waveSnapshots.set(id, withInstances(found, sources.served?.(id)));
-    }
-  }
-  return {
-    status,
-    snapshot: pin === undefined ? published : waveSnapshots.get(pin.snapshot),
-    waveSnapshots,
-    fleet: sources.fleet?.(),
-    consumers: sources.consumers(),
-    sources,
-    query,
-    now: Date.now(),
-    sliced: (work) => slices.finish(work),
-  };
-}
-
-/**
- * Returns a wave's snapshot with the registry instances that its peers get. Unhealthy endpoints
- * stay in it, because the pages show them with their state.
- */
-function withInstances(snapshot: Snapshot, served: Snapshot | undefined): Snapshot {
-  if (served === undefined) return snapshot;
-  const entries = entriesOf(snapshot);
-  const live = entriesOf(served).diff(entries).changed
-    .filter(({ name }) => snapshot.services.get(name) === undefined);
-  if (live.length === 0) return snapshot;
-  const collections = new Map(snapshot.collections).set(SERVICE_ENTRY, entries.patch(live, []));
-  return { ...snapshot, collections };
 }
 
 function notFound(): Page {

@@ -30,7 +30,7 @@ export function addStatusCommand(program: Command, exit: Exit): void {
   };
   adminCommand(command, action, exit).addOption(formatOption("json"))
     .option("-w, --watch", "Watch for changes until interrupted")
-    .option("-V, --verbose", "Show one row per peer subscription, and every run-time finding")
+    .option("-V, --verbose", "Show the tables of peers, sinks, sources, findings and changes")
     .addOption(
       new Option("--wait", "Exit 0 once every sink and connected peer has the current files")
         .conflicts("watch"),
@@ -41,7 +41,7 @@ export function addStatusCommand(program: Command, exit: Exit): void {
       "With --wait: also wait for this many peers to connect",
       countOf,
     )
-    .description("Show the peers, sinks and sources of a running instance");
+    .description("Show whether the services of a running instance work, and what to do if not");
   withExamples(
     command,
     ["Show the instance at PINNACE_ADMIN or the default address", "status"],

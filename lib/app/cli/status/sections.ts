@@ -81,7 +81,12 @@ function sharedLines(
   return [titleLine(title, groups.length - shown), columns, ...lines];
 }
 
-function truncateLines(lines: readonly string[], limit: number, width?: number): readonly string[] {
+/** Returns the lines that fit into `limit` rows of a terminal, and counts the others. */
+export function truncateLines(
+  lines: readonly string[],
+  limit: number,
+  width?: number,
+): readonly string[] {
   if (heightOf(lines, width) <= limit) return lines;
   const shown = linesWithin(lines, Math.max(1, limit - 1), width);
   return [...shown, `… ${lines.length - shown.length} more lines`].slice(0, limit);

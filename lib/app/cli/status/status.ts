@@ -1,9 +1,10 @@
-/** `pinnace status`: shows the peers, sinks, sources and problems of a running instance. */
+/** `pinnace status`: shows the services and problems of a running instance. */
 import { type Status, statusSchema } from "../../admin/status_schema.ts";
 import { AdminError, type AdminOptions, adminUrl, requestAdmin } from "../admin/client.ts";
 import { findMismatch } from "../admin/identity.ts";
 import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
+import { summaryLines } from "./summary/summary.ts";
 import { statusLines } from "./table.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import {
@@ -21,7 +22,7 @@ export interface StatusOptions extends AdminOptions {
   readonly format: "text" | "json";
   /** Whether to keep refreshing until interrupted. */
   readonly watch: boolean;
-  /** Whether to show one row per subscription, and every run-time finding. */
+  /** Whether to show the tables of connections, findings and changes instead of the summary. */
   readonly verbose: boolean;
 }
 
@@ -97,7 +98,8 @@ function formatStatus(
     return `${safeJson(status, options.watch ? 0 : 2)}\n`;
   }
   const { columns: width, rows } = screen.size() ?? {};
-  const lines = statusLines(status, {
+  const linesOf = options.verbose ? statusLines : summaryLines;
+  const lines = linesOf(status, {
     now: Date.now(),
     colours: screen.colours,
     verbose: options.verbose,

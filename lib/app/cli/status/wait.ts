@@ -8,6 +8,8 @@ import { locate, type Located } from "../admin/locate.ts";
 import { EXIT } from "../exit.ts";
 import { duration, escapeControls } from "../../../base/util/display.ts";
 import { errorText, safeJson, type Screens } from "../output/terminal.ts";
+import { MESSAGE_WIDTH, paragraphLines } from "../output/paragraph.ts";
+import { truncateToWidth } from "../output/text_width.ts";
 import { withCausePerLine } from "../../admin/block_lists.ts";
 
 export interface WaitOptions extends AdminOptions {
@@ -27,9 +29,6 @@ const REPORT_INTERVAL = 1000;
 /** Milliseconds that a request may outlast the timeout. */
 const REQUEST_GRACE = 3000;
 
-/** A message up to this length is repeated, because a reference would save little. */
-const MAX_REPEATED = 100;
-
 /** A signal ends the process, so nothing interrupts a pause. */
 const NEVER = new AbortController().signal;
 
@@ -41,25 +40,16 @@ export async function waitForSync(
 ): Promise<number> {
   let sync: Sync;
   try {
-    const printed = new Set<string>();
-    sync = await poll(options, clock, (now) => {
-      const text = linesOf(now, "waiting: ", printed);
-      printed.clear();
-      for (const { message } of now.waitingFor) printed.add(message);
-      return err.write(text);
-    });
+    sync = await poll(options, clock, (line) => err.write(line));
     await err.write(warningLines(sync));
-    if (!sync.synced) {
-      const lead = `error: the configuration is not in effect after ${duration(options.timeout)}:`;
-      await err.write(`${lead}\n${linesOf(sync, "  ", printed)}`);
-    }
+    if (!sync.synced) await err.write(failureLines(sync, options.timeout));
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     await err.write(errorText(error));
     sync = withoutAnswer(error.message);
   }
   if (options.format === "json") await out.write(`${safeJson(sync, 2)}\n`);
-  else if (sync.synced) await out.write(`${escapeControls(describeSuccess(sync))}\n`);
+  else if (sync.synced) await out.write(`${describeSuccess(sync)}\n`);
   return sync.synced ? EXIT.ok : EXIT.failure;
 }
 
@@ -67,7 +57,7 @@ export async function waitForSync(
 async function poll(
   options: WaitOptions,
   clock: Clock,
-  report: (sync: Sync) => Promise<void>,
+  report: (line: string) => Promise<void>,
 ): Promise<Sync> {
   const deadline = clock.now() + options.timeout;
   const located = locate(options);
@@ -87,11 +77,11 @@ async function poll(
       wasRefused = isRefused;
       sync = withoutAnswer(error.message);
     }
-    if (sync.synced || clock.now() >= deadline) return sync;
-    const text = linesOf(sync, "");
+    if (sync.synced || hasFileError(sync) || clock.now() >= deadline) return sync;
+    const text = progressLine(sync);
     if (text !== reported.text && clock.now() - reported.at >= REPORT_INTERVAL) {
       reported = { at: clock.now(), text };
-      await report(sync);
+      await report(text);
     }
     await clock.sleep(Math.max(0, Math.min(POLL_INTERVAL, deadline - clock.now())), NEVER);
   }
@@ -123,14 +113,33 @@ function withoutAnswer(message: string): Sync {
   return { synced: false, waitingFor: [{ kind: "instance", message }], sinks: 0, peers: 0 };
 }
 
-/** Refers to the long messages that the last report has `printed`, and gives each block a line. */
-function linesOf({ waitingFor }: Sync, lead: string, printed?: ReadonlySet<string>): string {
-  const textOf = ({ kind, subject, message }: SyncObstacle): string =>
-    message.length > MAX_REPEATED && printed?.has(message)
-      ? `${subject === undefined ? kind : `${kind} ${subject}`}: see above`
-      : message;
-  const lines = waitingFor.map((one) => escapeControls(textOf(one)));
-  return lines.map((line) => `${lead}${withCausePerLine(line, "\n    ")}\n`).join("");
+function hasFileError({ waitingFor }: Sync): boolean {
+  return waitingFor.some(({ isFileError }) => isFileError);
+}
+
+/** Names the first obstacle. Its remedy follows if the wait fails. */
+function progressLine({ waitingFor }: Sync): string {
+  const briefs = [
+    ...new Set(waitingFor.map(({ brief, message }) => brief ?? message.split("; ")[0]!)),
+  ];
+  if (briefs[0] === undefined) return "";
+  const more = briefs.length > 1 ? ` (and ${briefs.length - 1} more)` : "";
+  const line = `waiting: ${escapeControls(briefs[0])}`;
+  return `${truncateToWidth(line, MESSAGE_WIDTH - more.length)}${more}\n`;
+}
+
+/** Gives each obstacle, and each cause in a list of blocks, a paragraph with its remedy. */
+function failureLines(sync: Sync, timeout: number): string {
+  const lead = hasFileError(sync)
+    ? "error: the configuration is not in effect, and waiting would not help:"
+    : `error: the configuration is not in effect after ${duration(timeout)}:`;
+  const textOf = ({ message, brief, endsByItself }: SyncObstacle): string =>
+    endsByItself && brief !== undefined ? `still changing in stages: ${brief}` : message;
+  const lines = [...new Set(sync.waitingFor.map(textOf))].flatMap((text) =>
+    withCausePerLine(escapeControls(text), "\n").split("\n")
+      .flatMap((part, at) => paragraphLines(part, MESSAGE_WIDTH, at === 0 ? "  " : "    "))
+  );
+  return [lead, ...lines].map((line) => `${line}\n`).join("");
 }
 
 function warningLines({ warnings = [], moreWarnings }: Sync): string {
@@ -138,12 +147,14 @@ function warningLines({ warnings = [], moreWarnings }: Sync): string {
     `${message.includes(subject) ? "" : `${subject}: `}${message} [${rule}]`
   );
   if (moreWarnings) lines.push(`${moreWarnings} more; \`pinnace status --verbose\` lists them`);
-  return lines.map((line) => `warning: ${escapeControls(line)}\n`).join("");
+  return lines.flatMap((line) => paragraphLines(`warning: ${line}`, MESSAGE_WIDTH))
+    .map((line) => `${line}\n`).join("");
 }
 
-function describeSuccess({ snapshot, sinks, peers }: Sync): string {
+function describeSuccess({ snapshot: id = "", sinks, peers }: Sync): string {
+  const snapshot = escapeControls(id);
   if (sinks + peers === 0) {
-    return `snapshot ${snapshot} is published, but there are no sinks and no peer is connected; ` +
+    return `snapshot ${snapshot} is published, but there are no sinks and no peer is connected\n` +
       "to wait for one, add --min-peers 1";
   }
   const counts = [[sinks, "sink"], [peers, "peer"]] as const;

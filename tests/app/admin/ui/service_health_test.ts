@@ -38,7 +38,7 @@ Deno.test("service health: the pages, `status` and `fleet SITE` agree, failing f
       degraded: 0,
       services: [{ name: "shop/stopped", state: "failing", reason }],
     });
-    const { stdout } = await pinnace("status", "--admin", instance.admin);
+    const { stdout } = await pinnace("status", "--verbose", "--admin", instance.admin);
     assertMatch(stdout, new RegExp(`shop/stopped +failing +${reason}`));
   }
   const { stdout } = await pinnace("fleet", "fra", "--admin", receiver.admin);

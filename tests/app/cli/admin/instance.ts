@@ -8,6 +8,7 @@ import type { Status } from "../../../../lib/app/admin/status.ts";
 import { freePorts } from "../../../interop/lib/ports.ts";
 import { pinnace } from "../command.ts";
 import { InProcess } from "../in_process.ts";
+import { unwrapped } from "./pasting.ts";
 
 /** Returns `count` services with this endpoint. */
 export function services(count: number, endpoint = "10.0.0.1"): object[] {
@@ -61,9 +62,11 @@ export class Instance implements AsyncDisposable {
     return await (await fetch(`http://${this.admin}/api/v1/status`)).json();
   }
 
-  /** Runs `status --wait` for this configuration. */
-  wait(...flags: string[]) {
-    return pinnace("status", "--wait", "--config", this.config, "--store", this.store, ...flags);
+  /** Runs `status --wait` for this configuration. Joins the lines of each message again. */
+  async wait(...flags: string[]) {
+    const own = ["--config", this.config, "--store", this.store];
+    const result = await pinnace("status", "--wait", ...own, ...flags);
+    return { ...result, stderr: unwrapped(result.stderr) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

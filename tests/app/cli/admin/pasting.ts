@@ -6,11 +6,16 @@
 import { assert } from "@std/assert";
 import { type CommandResult, pinnace } from "../command.ts";
 
-/** Returns the command in backquotes, or the one that ends a line. */
+/** Returns the command in backquotes, or the one that ends or fills a line. */
 export function commandIn(text: string): string {
-  const [, quoted, last] = /`(pinnace [^`]*)`|run: (pinnace .*)$/m.exec(text) ?? [];
+  const [, quoted, last] = /`(pinnace [^`]*)`|(?:run: |^ +)(pinnace .*)$/m.exec(text) ?? [];
   assert(quoted ?? last, `no command in: ${text}`);
   return (quoted ?? last)!;
+}
+
+/** Undoes the wrapping of messages, so that a pattern need not know where their lines end. */
+export function unwrapped(text: string): string {
+  return text.replace(/(?<!^ +pinnace .*)\n +/gm, " ");
 }
 
 /** Returns the arguments that `sh` passes to `pinnace` for this command line. */

@@ -38,8 +38,8 @@ fullTest("suggestions: the log, alerts and errors carry the address and the stor
   edge.write({ services: [{ name: "a", ports: ["x"] }] });
   await edge.logged(/"level":"error"/);
   const shown = await pinnace("status", "--admin", edge.admin);
-  assertMatch(shown.stdout, /pinnace\.yaml:1\b.*must be a port/s);
-  assert(shown.stdout.includes(`\nstatus page: http://${edge.admin}/ui/\n`));
+  assertMatch(shown.stdout, /pinnace\.yaml:1\b.*must\s+be\s+a\s+port/s);
+  assert(shown.stdout.includes(`\nStatus page: http://${edge.admin}/ui/\n`));
 });
 
 fullTest(
@@ -54,7 +54,7 @@ fullTest(
     assertMatch(alerts[0]!.message, /more\.yaml cannot be loaded/);
     assertMatch(
       (await pinnace("status", "--admin", edge.admin)).stdout,
-      /config\/syntax +more\.yaml:/,
+      /^more\.yaml:.*\[config\/syntax\]/ms,
     );
   },
 );

@@ -45,7 +45,7 @@ function start(options: Partial<StatusOptions>, out = new RecordingScreen()) {
 
 Deno.test("status: prints a table, or JSON that matches the schema", async () => {
   await using server = await admin(status);
-  const table = start({ admin: server.address });
+  const table = start({ admin: server.address, verbose: true });
   assertEquals([await table.code, table.err.text], [0, ""]);
   assertMatch(table.out.text, /^edge-1 .*\nsnapshot [^]*\nPEERS\nADDRESS /);
   const json = start({ admin: server.address, format: "json" });
@@ -112,9 +112,10 @@ Deno.test("status --watch: shows every section on a small terminal with many pee
   const peers = Array.from({ length: 200 }, (_, key) => ({ ...peer!, key }));
   await using server = await admin(() => ({ ...status(), peers }));
   const screen = new RecordingScreen({ isTerminal: true, columns: 80, rows: 28 });
-  const { out, controller, code } = start({ admin: server.address, watch: true }, screen);
+  const options = { admin: server.address, watch: true, verbose: true };
+  const { out, controller, code } = start(options, screen);
   await until("the first frame", () => out.text.includes("CHANGES"));
-  for (const title of ["PEERS  … 198 more", "SINKS", "SOURCES"]) {
+  for (const title of ["PEERS  … 199 more", "SINKS", "SOURCES"]) {
     assertStringIncludes(out.text, title);
   }
   controller.abort();

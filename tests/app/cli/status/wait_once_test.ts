@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { waitForSync } from "../../../../lib/app/cli/status/wait.ts";
 import { Blocks } from "../../../../lib/base/model/blocks.ts";
 
@@ -21,5 +21,6 @@ Deno.test("status --wait: prints each refusal once, on a line of its own", async
   const options = { admin, format: "text", timeout: 60_000, minPeers: 0 };
   assertEquals(await waitForSync(options, { out: screen, err: screen }, clock), 1);
   assertEquals(text.match(/^ {4}ServiceEntry shop\/\w: /gm)?.length, 2, text);
-  assertStringIncludes(text, "\n  sink hub: see above\n");
+  assertEquals(text.match(/^waiting: /gm)?.length, 1, text);
+  assertEquals(text.split("\n").filter(({ length }) => length > 100), []);
 });

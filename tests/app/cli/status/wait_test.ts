@@ -6,7 +6,7 @@ import { freePorts } from "../../../interop/lib/ports.ts";
 import { until } from "../../../interop/lib/wait.ts";
 import { fullTest } from "../../../scale.ts";
 import { Instance, services } from "../admin/instance.ts";
-import { paste } from "../admin/pasting.ts";
+import { paste, unwrapped } from "../admin/pasting.ts";
 import { pinnace } from "../command.ts";
 
 /** Checks until the failure matches, and returns it. No check may succeed meanwhile. */
@@ -46,7 +46,7 @@ fullTest("status --wait: waits for the start, the sink and each edit", async () 
   write(services(3));
   assertEquals((await edge.wait()).code, 0);
   assertEquals((await receiver.status()).sources[0]!.resources.ServiceEntry, 3);
-  assertMatch((await pinnace("status", "--admin", receiver.admin)).stdout, /: 3 services;/);
+  assertMatch((await pinnace("status", "--admin", receiver.admin)).stdout, /: 3 services,/);
 });
 
 fullTest("status --wait: names a broken file, a hold and a pin, with the command", async () => {
@@ -56,10 +56,13 @@ fullTest("status --wait: names a broken file, a hold and a pin, with the command
   const listed = await paste(await blocked(edge, /the files have errors/));
   assertStringIncludes(listed.stdout, "pinnace.yaml:1:");
 
+  const { code, stderr } = await edge.wait("--timeout", "24h");
+  assertEquals([code, stderr.includes("waiting would not help")], [1, true]);
+
   // `validate` accepts this file.
   edge.write({ services: undefined });
   const refused = await blocked(edge, /`services` is missing.*write `services: \[\]`/);
-  assertMatch((await paste(refused)).stdout, /services-gone.*write `services: \[\]`/s);
+  assertMatch(unwrapped((await paste(refused)).stdout), /services-gone.*write `services: \[\]`/s);
 
   edge.write({ services: services(1) });
   assertEquals((await paste(await blocked(edge, /would remove 19 of 20/))).code, 0);
@@ -104,7 +107,7 @@ fullTest("status --wait: does not succeed while a receiver rejects the push", as
     services: services(1),
   });
   await blocked(edge, /sink .*: 1 object blocked/);
-  const { stdout } = await pinnace("status", "--admin", edge.admin);
+  const { stdout } = await pinnace("status", "--verbose", "--admin", edge.admin);
   assertMatch(stdout, /\nSINKS\n.*\n\S+ +\S+ +behind .*1 object blocked/);
 });
 

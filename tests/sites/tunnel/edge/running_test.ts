@@ -88,7 +88,7 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
     for (const one of [edge, receiver]) {
       statusSchema.parse(await one.status());
       assertMatch(
-        await run(one, "status"),
+        await run(one, "status", "--verbose"),
         /TUNNELS\n.*\n(hq|fra) .* up .* 1 +0\/1 +1 bytes +1 bytes/,
       );
       assertMatch(await get(one, "ui/peers"), /1 open, 1 in total, 0 failed/);
@@ -158,7 +158,7 @@ fullTest("tunnel at the edge: carries traffic, and both ends show it", async (t)
     // Once the site has reported the error as a problem, the line refers to that.
     const error = /Last tunnel error: .*(see the site's problems[^]*)?cannot connect to 127/;
     await until("the error", async () => error.test(await run(receiver, "fleet", "fra")));
-    assertMatch(await run(edge, "status"), /ago: .*cannot connect to 127/);
+    assertMatch(await run(edge, "status", "--verbose"), /ago: .*cannot connect to 127/);
   });
 
   await t.step("a shutdown lets an open connection finish", async () => {

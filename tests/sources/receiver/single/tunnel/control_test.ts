@@ -83,7 +83,7 @@ fullTest("the status of both ends, the fleet and check name a dead backend", asy
   const edge = await mesh.edge("fra", [mesh.service("db", [], { endpoints: ["127.0.0.1:1"] })]);
   await eventually(async () => {
     assertEquals(await greeting(mesh.address, mesh.portsOf("db")[0]!), "refused");
-    assertStringIncludes(await mesh.command("status"), "unreachable: 127.0.0.1:1");
+    assertStringIncludes(await mesh.command("status", "--verbose"), "unreachable: 127.0.0.1:1");
   });
   await shows(edge, "status", "deadBackends");
   assertStringIncludes(await mesh.command("fleet", "fra"), "its tunnel port refuses connections");

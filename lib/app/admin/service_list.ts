@@ -1,0 +1,199 @@
+/**
+ * Lists the services for the status, each with its health and its delivery. Only the listed ones
+ * are decoded, so the cost follows the number of problems rather than that of services.
+ */
+import { awaitsIstiod, type Block } from "../../base/model/blocks.ts";
+import { ISTIOD } from "../../base/model/alerts.ts";
+import { generatorsOf } from "../../base/model/generated_names.ts";
+import { namespaceOf, type Resource } from "../../base/model/resource.ts";
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import { entriesOf } from "../../core/rollout/overlay.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
+import { ownerOfSite } from "../../base/model/fleet.ts";
+import { hasDrain } from "./drained.ts";
+import { HealthSurvey, type NamedHealth } from "./health_survey.ts";
+import { isShownFinding } from "./shown_findings.ts";
+import { specOf } from "./service_spec.ts";
+import {
+  DELIVERY_STATES,
+  type DeliveryState,
+  type ListedService,
+  type ServiceList,
+} from "./services_schema.ts";
+import type { Service } from "./ui/changed_services.ts";
+import { type Holder, holdersOf, type Holding, holdingOf } from "./ui/holders.ts";
+import type { PageInput } from "./ui/page.ts";
+
+const MAX_LISTED = 30;
+
+/** The sinks and peers that are asked about each listed service. */
+const MAX_HOLDERS = 50;
+
+interface Delivery extends Omit<ListedService["delivery"], "state"> {
+  readonly state: DeliveryState;
+}
+
+/** The most serious block of a service's objects. */
+interface ServiceBlock {
+  readonly block: Block;
+  readonly destination?: string | undefined;
+  readonly source?: string | undefined;
+}
+
+export function* listServices(
+  snapshot: Snapshot,
+  input: PageInput,
+  ailing: readonly NamedHealth[],
+  isIstiodMissing: boolean,
+): Generator<void, ServiceList> {
+  const entries = entriesOf(snapshot);
+  const blocks = yield* blocksByService(snapshot, input);
+  const faulty = [...blocks].filter(([, { block }]) => isFault(block)).map(([name]) => name);
+  const warned = input.status.findings.filter(isShownFinding).flatMap((one) => one.subject ?? []);
+  const failing = ailing.filter(({ state }) => state === "failing").map(({ name }) => name);
+  const attention = new Set([
+    ...failing,
+    ...faulty.sort(),
+    ...ailing.map(({ name }) => name),
+    ...warned.filter((name) => entries.get(name) !== undefined).sort(),
+  ]);
+  const count = entries.size + faulty.filter((name) => entries.get(name) === undefined).length;
+  const others = count <= MAX_LISTED
+    ? Array.from(entries, ({ name }) => name).sort()
+    : [...blocks.keys(), ...yield* withDrainIn(snapshot)];
+  const names = new Set([...attention, ...others]).values().take(MAX_LISTED);
+
+  const survey = new HealthSurvey(snapshot, input);
+  const deliveryOf = yield* deliveries(input, isIstiodMissing);
+  const sites = new Map(input.fleet?.sites.map((site) => [ownerOfSite(site), site.name]));
+  const listed: ListedService[] = [];
+  for (const name of names) {
+    const entry = entries.get(name);
+    const blocked = blocks.get(name);
+    if (entry === undefined && !attention.has(name)) continue;
+    const source = sourceOf(snapshot.origins, SERVICE_ENTRY, name) ?? blocked?.source;
+    const site = source === undefined ? undefined : sites.get(source);
+    const found = [blocked && deliveryWith(blocked, entry), entry && deliveryOf(entry)];
+    listed.push({
+      name,
+      ...(site !== undefined && { site }),
+      needsAttention: attention.has(name),
+      ...(entry && { health: { ...survey.of(entry), ...checkCounts(name, input) } }),
+      delivery: found.filter((one) => one !== undefined).sort(worstFirst)[0]!,
+    });
+    yield;
+  }
+  return {
+    count,
+    needAttention: attention.size,
+    ...(isIstiodMissing && { isIstiodMissing }),
+    listed,
+  };
+}
+
+function isFault(block: Block): boolean {
+  return block.code !== "staged" || awaitsIstiod(block);
+}
+
+function* blocksByService(
+  snapshot: Snapshot,
+  { sources }: PageInput,
+): Generator<void, Map<string, ServiceBlock>> {
+  const entries = entriesOf(snapshot);
+  const found = new Map<string, ServiceBlock>();
+  for (const { blocks, ...place } of sources.blocked?.() ?? []) {
+    for (const block of blocks.listed) {
+      const isRefusedHere = place.source !== undefined && block.kind === SERVICE_ENTRY;
+      const name = isRefusedHere
+        ? block.name
+        : generatorsIn(block).find((one) => entries.get(one) !== undefined);
+      yield;
+      if (name === undefined) continue;
+      const known = found.get(name);
+      if (known === undefined || rankOf(block) < rankOf(known.block)) {
+        found.set(name, { block, ...place });
+      }
+    }
+  }
+  return found;
+}
+
+function generatorsIn({ kind, name }: Block): string[] {
+  const namespace = namespaceOf(name);
+  return generatorsOf(kind, name.slice(namespace.length + 1)).map((one) => `${namespace}/${one}`);
+}
+
+/** A stage hides no fault, and a blocked entry says more than a blocked rule. */
+function rankOf(block: Block): number {
+  if (block.code === "staged") return awaitsIstiod(block) ? 2 : 3;
+  return block.kind === SERVICE_ENTRY ? 0 : 1;
+}
+
+function deliveryWith({ block, destination }: ServiceBlock, entry: Resource | undefined): Delivery {
+  if (awaitsIstiod(block)) return { state: "unknown", at: ISTIOD };
+  const at = destination !== undefined && { at: destination };
+  if (block.code === "staged") return { state: "staged", ...at };
+  // Only this instance knows whether it serves an earlier version of what it blocks.
+  const isServed = block.kind !== SERVICE_ENTRY || (destination === undefined && entry);
+  return { state: isServed ? "outdated" : "blocked", ...at, code: block.code };
+}
+
+/** Returns a function that finds the sink or peer in the worst state for a service. */
+function* deliveries(
+  input: PageInput,
+  isIstiodMissing: boolean,
+): Generator<void, (entry: Resource) => Delivery> {
+  const holders = holdersOf(input);
+  const { current = [], others = [] } = Object.groupBy(
+    holders,
+    (holder) => isCurrentPeer(holder, input) ? "current" : "others",
+  );
+  const asked: { at: string; holding: (service: Service) => Holding }[] = [];
+  for (const holder of [...others, ...current].slice(0, MAX_HOLDERS)) {
+    asked.push({ at: holder.name, holding: yield* holdingOf(holder, input) });
+    yield;
+  }
+  return (entry) => {
+    const service = { entry, spec: specOf(entry) };
+    const all: Delivery[] = asked.map(({ at, holding }) => ({ state: holding(service).state, at }))
+      // The caller knows the blocks of all destinations, and more of each.
+      .map((one) => one.state === "blocked" ? { ...one, state: "pending" } : one);
+    if (isIstiodMissing) all.push({ state: "unknown", at: ISTIOD });
+    const [worst] = all.sort(worstFirst);
+    if (worst !== undefined && worst.state !== "unsent") return worst;
+    return { state: holders.length > asked.length ? "unknown" : "unsent" };
+  };
+}
+
+function isCurrentPeer({ consumer }: Holder, { snapshot }: PageInput): boolean {
+  if (consumer?.desired === undefined || consumer.sink !== undefined) return false;
+  const { refusal, answered = 0 } = consumer.member?.() ?? {};
+  return refusal === undefined && answered >= consumer.desired.step &&
+    consumer.desired.id === snapshot?.id;
+}
+
+function worstFirst(a: Delivery, b: Delivery): number {
+  return DELIVERY_STATES.indexOf(a.state) - DELIVERY_STATES.indexOf(b.state);
+}
+
+function checkCounts(name: string, { sources }: PageInput): { checked?: number; passing?: number } {
+  const checks = sources.checks?.(name).filter(({ drained }) => !drained) ?? [];
+  if (checks.length === 0) return {};
+  const passing = checks.filter(({ state }) => state === "healthy").length;
+  return { checked: checks.length, passing };
+}
+
+function* withDrainIn({ services }: Snapshot): Generator<void, string[]> {
+  const names: string[] = [];
+  for (const run of services.runs()) {
+    names.push(...withDrainInRun(run));
+    yield;
+  }
+  return names;
+}
+
+/** Cached, so that the first request after an edit searches only the records near that edit. */
+const withDrainInRun = cachedByIdentity((run: readonly Resource[]): readonly string[] =>
+  run.filter(hasDrain).map(({ name }) => name)
+);

@@ -1,0 +1,47 @@
+/** Schema of `services` in the status. */
+import * as z from "zod";
+
+/** The worst first. */
+export const DELIVERY_STATES = [
+  "blocked",
+  "rejected",
+  "outdated",
+  "unknown",
+  "unreleased",
+  "staged",
+  "pending",
+  "delivered",
+  "unsent",
+] as const;
+
+export type DeliveryState = typeof DELIVERY_STATES[number];
+
+const listedService = z.object({
+  name: z.string().describe("namespace/name."),
+  site: z.string().optional().describe("On a receiver, the site that sends it."),
+  needsAttention: z.boolean(),
+  health: z.object({
+    state: z.string().describe("One of failing, degraded, suspect, unchecked or healthy."),
+    reason: z.string().optional(),
+    checked: z.int().optional().describe("Backends in service that this instance checks."),
+    passing: z.int().optional(),
+    drained: z.int().optional(),
+  }).optional().describe("Absent if this instance refuses the service."),
+  delivery: z.object({
+    state: z.string().describe(`One of ${DELIVERY_STATES.join(", ")}. More may be added.`),
+    at: z.string().optional().describe("The sink or peer in the worst state."),
+    code: z.string().optional().describe("The code of the block, as in `blocked`."),
+  }),
+});
+
+export const servicesSchema = z.object({
+  count: z.int().describe("Number of services, including those that this instance refuses."),
+  needAttention: z.int().describe("Number of those with a problem of their own."),
+  isIstiodMissing: z.boolean().optional().describe("Set if the last istiod has disconnected."),
+  listed: z.array(listedService).describe(
+    "Up to 30, with problems first. Of more, only those with a problem, a stage or a `drain`.",
+  ),
+});
+
+export type ListedService = z.infer<typeof listedService>;
+export type ServiceList = z.infer<typeof servicesSchema>;

@@ -1,0 +1,50 @@
+/** Collects the state from which the pages, and the services of the status, are built. */
+import type { Slices } from "../../../base/util/slices.ts";
+import { entriesOf } from "../../../core/rollout/overlay.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { AdminSources } from "../sources.ts";
+import type { PageInput } from "./page.ts";
+
+export async function inputOf(
+  sources: AdminSources,
+  query: PageInput["query"],
+  slices: Slices,
+): Promise<PageInput> {
+  const status = sources.status();
+  const published = sources.published()?.snapshot;
+  const { pin, waves } = status.rollout;
+  const waveSnapshots = new Map(published && [[published.id, published]]);
+  const ids = published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : [];
+  for (const id of ids) {
+    const found = waveSnapshots.get(id) ?? await sources.rollout.find(id);
+    if (typeof found !== "string") {
+      waveSnapshots.set(id, withInstances(found, sources.served?.(id)));
+    }
+  }
+  return {
+    status,
+    snapshot: pin === undefined ? published : waveSnapshots.get(pin.snapshot),
+    waveSnapshots,
+    fleet: sources.fleet?.(),
+    consumers: sources.consumers(),
+    sources,
+    query,
+    now: Date.now(),
+    sliced: (work) => slices.finish(work),
+  };
+}
+
+/**
+ * Returns a wave's snapshot with the registry instances that its peers get. Unhealthy endpoints
+ * stay in it, because the pages show them with their state.
+ */
+function withInstances(snapshot: Snapshot, served: Snapshot | undefined): Snapshot {
+  if (served === undefined) return snapshot;
+  const entries = entriesOf(snapshot);
+  const live = entriesOf(served).diff(entries).changed
+    .filter(({ name }) => snapshot.services.get(name) === undefined);
+  if (live.length === 0) return snapshot;
+  const collections = new Map(snapshot.collections).set(SERVICE_ENTRY, entries.patch(live, []));
+  return { ...snapshot, collections };
+}

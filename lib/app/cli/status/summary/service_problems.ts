@@ -1,0 +1,137 @@
+/** Explains the problems of single services: blocked objects, failing backends and findings. */
+import { awaitsIstiod, type BlockCause } from "../../../../base/model/blocks.ts";
+import { ISTIOD } from "../../../../base/model/alerts.ts";
+import { formatHostPort } from "../../../../base/util/host_port.ts";
+import { commandsWith } from "../../../../base/util/shell.ts";
+import { hasCommand, withoutPrefix } from "../../../../base/util/text.ts";
+import { NO_ENDPOINTS } from "../../../../sites/fleet/service_health.ts";
+import type { BlockedItem } from "../../../admin/blocked_schema.ts";
+import type { EndpointHealth } from "../../../admin/checks_schema.ts";
+import { locationOf } from "../../../admin/finding_location.ts";
+import { completeRemedy, receiverFlagsOf } from "../../../admin/receiver_commands.ts";
+import { isShownFinding } from "../../../admin/shown_findings.ts";
+import type { Status } from "../../../admin/status_schema.ts";
+import { nameSome, type Problem, problemOf, type Statement } from "./problem.ts";
+
+type Finding = Status["findings"][number];
+
+/** Returns one problem for each remedy. A stage is only a note. */
+export function blockProblems(status: Status): Problem[] {
+  const objects = (status.blocked?.objects ?? []).filter((one) => !isExplainedAbove(one, status));
+  // One command can end several refusals, but a general remedy does not make two causes one.
+  const byRemedy = Map.groupBy(
+    objects,
+    ({ reason, remedy }) => hasCommand(remedy) ? remedy : `${reason} ${remedy}`,
+  );
+  return Array.from(byRemedy.values(), (alike) => {
+    const first = alike[0]!;
+    const remedy = first.source === undefined
+      ? first.remedy
+      : completeRemedy(first.remedy, receiverFlagsOf(status));
+    const reasons = new Map<string, string>();
+    for (const { name, reason } of alike) reasons.set(name, reasons.get(name) ?? reason);
+    const statements = Array.from(reasons, ([subject, message]) => ({ subject, message }));
+    const isNote = first.code === "staged" && !awaitsIstiod(first as BlockCause);
+    return { ...problemOf(statements, remedy), ...(isNote && { isNote }) };
+  });
+}
+
+/** This instance's own holds, and its own loss of istiod, have a problem with a better remedy. */
+function isExplainedAbove(block: BlockedItem, { alerts, services }: Status): boolean {
+  const { code, remedy, destination, source } = block;
+  if (code === "staged") {
+    return services?.isIstiodMissing === true && (destination === ISTIOD || source !== undefined);
+  }
+  const [command] = /pinnace snapshots confirm \w+/.exec(remedy) ?? [];
+  return command !== undefined &&
+    alerts.some(({ kind, message }) => kind === "held" && message.includes(command));
+}
+
+/** Returns one problem for each error of a health check, and for each other cause of bad health. */
+export function backendProblems(status: Status): Problem[] {
+  const failing = (status.health?.endpoints ?? [])
+    .filter(({ state, waiting, failures }) => state === "unhealthy" || (waiting && failures > 0));
+  const byError = Map.groupBy(failing, ({ lastError }) => lastError);
+  const checked = new Set(failing.map(({ service }) => service));
+  const others = (status.serviceHealth?.services ?? []).filter(({ name }) => !checked.has(name));
+  const sites = new Map(status.services?.listed.map(({ name, site }) => [name, site]));
+  const byRemedy = Map.groupBy(
+    // A service beyond the list is only counted, because its site is not known.
+    others.filter(({ name }) => status.services === undefined || sites.has(name)),
+    ({ name, reason }) => remedyFor(reason, sites.get(name), status),
+  );
+  const unchecked = Array.from(byRemedy, ([remedy, alike]) => {
+    const statements = alike.map(({ name, state, reason }) => (
+      { subject: name, message: reason ?? state }
+    ));
+    return problemOf(statements, remedy);
+  });
+  return [...byError.values().map((alike) => checkProblem(alike, status)), ...unchecked];
+}
+
+function checkProblem(endpoints: readonly EndpointHealth[], { alerts }: Status): Problem {
+  const { lastError = "no details" } = endpoints[0]!;
+  const subjects = endpoints.map(({ service }) => service);
+  const addresses = nameSome(endpoints.map(({ address, port }) => formatHostPort(address, port)));
+  const statements = [
+    `${nameSome(subjects)}: the health check of ${addresses} fails: ${lastError}`,
+  ];
+  // Such an alert names the service and the effect, and then repeats the error.
+  const effects = alerts
+    .filter(({ kind, subject = "" }) => kind === "failingOpen" && subjects.includes(subject))
+    .map(({ subject, message }) => (
+      { subject, message: withoutPrefix(message, `${subject}: `).split("; ")[0]! }
+    ));
+  if (effects.length > 0) statements.push(...problemOf(effects, undefined).statements);
+  const remedy = "start or repair the backend, or correct the service's `healthCheck`";
+  return { statements, remedy, subjects };
+}
+
+function remedyFor(reason: string | undefined, site: string | undefined, status: Status): string {
+  if (reason === NO_ENDPOINTS.reason) {
+    return "list a backend under `endpoints`, or remove the service";
+  }
+  if (site !== undefined) {
+    return `for the details, run: ${commandsWith(status.commandFlags)("fleet", site)}`;
+  }
+  const dead = status.sinks.flatMap(({ tunnels = [] }) => tunnels)
+    .flatMap(({ deadBackends = [] }) => deadBackends).map(({ target }) => target);
+  return dead.length === 0
+    ? "start or repair its backends"
+    : `the tunnel cannot connect to ${nameSome(dead)}; start the backend, or correct the endpoint`;
+}
+
+/** Returns the errors in the files, which keep their edits from applying. */
+export function fileProblems(status: Status): Problem[] {
+  const errors = status.findings.filter(({ severity, runtime }) =>
+    severity === "error" && !runtime
+  );
+  return errors.map((one) => {
+    const place = [locationOf(one, status), one.subject].filter(Boolean).join(": ");
+    const message = `${one.message} [${one.rule}]`;
+    return { ...problemOf([{ subject: place || undefined, message }], one.hint), subjects: [] };
+  });
+}
+
+/** Returns one problem for each rule and hint of the other findings, with errors first. */
+export function findingProblems(status: Status): Problem[] {
+  const findings = status.findings
+    .filter((one) => isShownFinding(one) && (one.runtime || one.severity !== "error"))
+    .filter((one) => !repeatsBlock(one, status))
+    .toSorted((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
+  const groups = Map.groupBy(findings, ({ rule, hint }) => `${rule} ${hint}`);
+  return Array.from(groups.values(), (alike) => ({
+    ...problemOf(alike.map(statementOf), alike[0]!.hint),
+    cause: alike[0]!.message,
+  }));
+}
+
+function statementOf({ subject, message, rule }: Finding): Statement {
+  return { subject, message: `${message} [${rule}]` };
+}
+
+function repeatsBlock({ subject, message, hint }: Finding, { blocked }: Status): boolean {
+  return (blocked?.objects ?? []).some(({ name, reason, remedy }) =>
+    message.includes(reason) || (remedy === hint && name === subject)
+  );
+}

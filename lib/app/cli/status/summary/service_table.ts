@@ -1,0 +1,103 @@
+/** Formats the table of services in the summary. */
+import { ISTIOD } from "../../../../base/model/alerts.ts";
+import type { ListedService, ServiceList } from "../../../admin/services_schema.ts";
+import type { Status } from "../../../admin/status_schema.ts";
+import { type Cell, cell, type Column } from "../../output/text_table.ts";
+
+export const SERVICE_COLUMNS: readonly Column[] = [
+  { title: "SERVICE", minWidth: 20 },
+  { title: "SITE", minWidth: 8 },
+  { title: "BACKENDS", minWidth: 12 },
+  { title: "DELIVERED", minWidth: 12 },
+];
+
+/** What a destination has done with a change, by the code of its block. */
+const BLOCK_WORDS: Readonly<Record<string, string>> = {
+  rejected: "refused",
+  unwritable: "not written",
+  held: "held",
+  slow: "being written",
+  conflict: "in conflict",
+  unsupported: "not supported",
+  terminating: "being deleted",
+  deferred: "postponed",
+};
+
+/** An instance of 0.6.0 or earlier names only its ailing services, and nothing of their delivery. */
+export function servicesOf({ services, serviceHealth, snapshot }: Status): ServiceList {
+  if (services !== undefined) return services;
+  const { failing = 0, degraded = 0, services: ailing = [] } = serviceHealth ?? {};
+  return {
+    count: Math.max(snapshot?.services ?? 0, snapshot?.resources.ServiceEntry ?? 0),
+    needAttention: failing + degraded,
+    listed: ailing.map(({ name, state }) => (
+      { name, needsAttention: true, health: { state }, delivery: { state: "unknown" } }
+    )),
+  };
+}
+
+export function serviceRow(service: ListedService, status: Status): Cell[] {
+  const { name, site = "", needsAttention, health } = service;
+  return [
+    needsAttention ? cell(name, "bold") : name,
+    site,
+    health === undefined ? cell("not checked", "dim") : backendsCell(health),
+    deliveryCell(service, status),
+  ];
+}
+
+/** The paragraph below the table has the reason for bad health. */
+function backendsCell(health: NonNullable<ListedService["health"]>): Cell {
+  const { state, reason, checked, passing, drained } = health;
+  const more = drained ? `, ${drained} drained` : "";
+  const share = checked === undefined ? "" : `: ${passing} of ${checked} passing`;
+  switch (state) {
+    case "healthy":
+      return cell(reason ?? "passing", "good");
+    case "failing":
+      return cell(`failing${share}${more}`, "bad");
+    case "degraded":
+      return cell(`degraded${share}${more}`, "warn");
+    case "unchecked":
+      return cell(`${checked === undefined ? "not checked" : "no result yet"}${more}`, "dim");
+    default:
+      return cell(`uncertain${more}`, "warn");
+  }
+}
+
+function deliveryCell({ delivery }: ListedService, status: Status): Cell {
+  const { state, at, code = "" } = delivery;
+  const block = `${BLOCK_WORDS[code] ?? code} ${at === undefined ? "here" : `at ${at}`}`;
+  switch (state) {
+    case "delivered":
+      return cell("yes", "good");
+    case "blocked":
+      return cell(`no: ${block}`, "bad");
+    case "outdated":
+      return cell(`partly: a change is ${block}`, "warn");
+    case "rejected":
+      return cell(`no: rejected by ${at}`, "bad");
+    case "staged":
+      return "not yet: changing in stages";
+    case "unreleased":
+      return "not yet: waiting for the rollout";
+    case "pending":
+      return `not yet: waiting for ${at}`;
+    case "unsent":
+      return cell(`no: ${whyUnsent(status)}`, "warn");
+    default:
+      return cell(at === undefined ? "unknown" : `unknown: ${whyUnknown(at, status)}`, "warn");
+  }
+}
+
+function whyUnsent({ withheld, sinks, peers }: Status): string {
+  if (withheld !== undefined) return "nothing is served yet";
+  return sinks.length + peers.length === 0 ? "no client is connected" : "no sink or client gets it";
+}
+
+function whyUnknown(at: string, { sinks }: Status): string {
+  const isUp = sinks.some(({ name, links }) =>
+    name === at && links.some(({ state }) => state === "up")
+  );
+  return isUp && at !== ISTIOD ? `${at} has not said` : `${at} is not connected`;
+}

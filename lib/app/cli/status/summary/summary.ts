@@ -1,0 +1,151 @@
+/** Formats the default output of `pinnace status`: the services, then each problem once. No I/O. */
+import { duration } from "../../../../base/util/display.ts";
+import { plainCommand } from "../../../../base/util/shell.ts";
+import { listAll, plural } from "../../../../base/util/text.ts";
+import type { ServiceList } from "../../../admin/services_schema.ts";
+import { isShownFinding } from "../../../admin/shown_findings.ts";
+import type { Status } from "../../../admin/status_schema.ts";
+import { MESSAGE_WIDTH, paragraphLines } from "../../output/paragraph.ts";
+import { type Cell, cell, messageLines, tableLines } from "../../output/text_table.ts";
+import { truncateLines } from "../sections.ts";
+import type { StatusLayout } from "../table.ts";
+import {
+  causingAlerts,
+  certificateProblems,
+  otherAlerts,
+  peerProblems,
+  servingProblems,
+  sinkProblems,
+  siteProblems,
+  sourceProblems,
+  unreadReceiver,
+} from "./instance_problems.ts";
+import { nameSome, type Problem, type Selection, selectProblems } from "./problem.ts";
+import {
+  backendProblems,
+  blockProblems,
+  fileProblems,
+  findingProblems,
+} from "./service_problems.ts";
+import { SERVICE_COLUMNS, serviceRow, servicesOf } from "./service_table.ts";
+
+export function summaryLines(status: Status, given: Omit<StatusLayout, "verbose">): string[] {
+  const layout = { ...given, width: Math.min(given.width ?? MESSAGE_WIDTH, MESSAGE_WIDTH) };
+  const { width, now, warning } = layout;
+  const services = servicesOf(status);
+  const selection = problemsIn(status, now);
+  const rows = services.listed.map((one) => serviceRow(one, status));
+  const text = (lines: readonly string[]): string[] =>
+    lines.flatMap((line) => paragraphLines(line, width));
+  const parts = [
+    warning === undefined ? [] : text([warning]),
+    messageLines(headline(status, services, selection), layout, true),
+    [
+      ...rows.length === 0 ? [] : tableLines(SERVICE_COLUMNS, rows, layout),
+      ...text(unlistedLines(services, status)),
+    ],
+    ...selection.problems.map((problem) => problemLines(problem, width)),
+    selection.omitted === 0 ? [] : [`${selection.omitted} more problems; --verbose lists them.`],
+    text(footLines(status, layout)),
+  ];
+  const lines = parts.filter(({ length }) => length > 0)
+    .flatMap((part, at) => at === 0 ? part : ["", ...part]);
+  return [...truncateLines(lines, layout.rows ?? Infinity, given.width)];
+}
+
+/** Causes come before the problems that may quote them. */
+function problemsIn(status: Status, now: number): Selection {
+  return selectProblems([
+    fileProblems(status),
+    causingAlerts(status),
+    backendProblems(status),
+    blockProblems(status),
+    certificateProblems(status, now),
+    ...otherAlerts(status),
+    findingProblems(status),
+    servingProblems(status),
+    unreadReceiver(status),
+    sinkProblems(status, now),
+    peerProblems(status),
+    sourceProblems(status),
+    siteProblems(status),
+  ]);
+}
+
+function headline(
+  { instance, snapshot, findings }: Status,
+  { count, needAttention, listed }: ServiceList,
+  { problems }: Selection,
+): Cell[] {
+  const named = new Set(listed.filter((one) => one.needsAttention).map(({ name }) => name));
+  const others = problems
+    .filter(({ isNote, subjects = [] }) => !isNote && !subjects.some((name) => named.has(name)));
+  const verdicts: Cell[] = [];
+  if (needAttention > 0) {
+    const verb = needAttention === 1 ? "needs" : "need";
+    verdicts.push(cell(`${needAttention} ${verb} attention`, "bad"));
+  }
+  if (others.length > 0) {
+    verdicts.push(
+      cell(plural(others.length, needAttention > 0 ? "other problem" : "problem"), "bad"),
+    );
+  }
+  if (verdicts.length === 0) verdicts.push(cell("no known problem", "good"));
+  const hasErrors = findings.some(({ severity, runtime }) => severity === "error" && !runtime);
+  return [
+    cell(instance, "bold"),
+    `: ${snapshot === undefined ? "nothing is loaded yet" : plural(count, "service")}`,
+    ...verdicts.flatMap((verdict) => [", ", verdict]),
+    hasErrors ? "; edits to a file with an error do not apply" : "",
+  ];
+}
+
+function unlistedLines({ count, needAttention, listed }: ServiceList, status: Status): string[] {
+  const troubled = needAttention - listed.filter((one) => one.needsAttention).length;
+  const rest = count - listed.length - troubled;
+  const services = (size: number): string =>
+    plural(size, listed.length > 0 ? "more service" : "service");
+  const lines: string[] = [];
+  if (troubled > 0) lines.push(`Not listed: ${services(troubled)} with a problem.`);
+  if (rest > 0 && status.services !== undefined) {
+    lines.push(`Not listed: ${services(rest)} with no problem of their own.`);
+  }
+  if (status.replica) lines.push("This replica lists only the services of its own sites.");
+  return lines;
+}
+
+function problemLines({ statements, remedy }: Problem, width: number): string[] {
+  const lines = statements.flatMap((statement) => paragraphLines(statement, width));
+  return remedy === undefined ? lines : [...lines, ...paragraphLines(`→ ${remedy}`, width, "  ")];
+}
+
+function footLines(status: Status, { now, page }: Omit<StatusLayout, "verbose">): string[] {
+  const { version, startedAt, sites, findings, config } = status;
+  const lines = [connectionsLine(status)];
+  const states = sites?.states.map(({ state, count }) => `${count} ${state}`) ?? [];
+  if (states.length > 0) lines.push(`Sites: ${states.join(", ")}.`);
+  const warnings = findings.filter((one) => !isShownFinding(one)).length;
+  if (warnings > 0 && config !== undefined) {
+    const validate = plainCommand("validate", config);
+    lines.push(`The files have ${plural(warnings, "warning")}. To read them, run: ${validate}`);
+  }
+  const uptime = duration(now - Date.parse(startedAt));
+  lines.push(
+    `Pinnace ${version}, up ${uptime}. For connections and recent changes, add --verbose.`,
+  );
+  if (page !== undefined) lines.push(`Status page: ${page}`);
+  return lines;
+}
+
+/** Says whose confirmation "delivered" stands for. */
+function connectionsLine({ sinks, peers }: Status): string {
+  const clients = peers.filter(({ sink }) => sink === undefined).length;
+  const names = nameSome(sinks.map(({ name }) => name));
+  const takers = [
+    ...sinks.length === 0 ? [] : [`the sink${sinks.length === 1 ? "" : "s"} ${names}`],
+    ...clients === 0 ? [] : [plural(clients, "connected client")],
+  ];
+  return takers.length === 0
+    ? "No sink is configured, and no istiod or other client is connected."
+    : `Delivering to ${listAll(takers)}.`;
+}
