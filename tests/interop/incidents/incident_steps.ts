@@ -168,7 +168,7 @@ async function sidecarOmitsNamespace(): Promise<void> {
 async function hostLacksGrant(): Promise<void> {
   const host = "pay.example.org";
   await deployment.setServices(ORDERS, { ...ORDERS, name: "pay", hosts: [host] });
-  await ask(edit, "fra", "BLOCKED", "rejected", "SINKS", "behind");
+  await ask(edit, "fra", "no: refused at");
   assertStringIncludes(await deployment.run("receiver", edit.inline("pinnace fleet fra")), host);
   await askWith(
     request.commands[0]!.replace("orders", "pay"),
@@ -199,7 +199,7 @@ async function serviceVanishes(): Promise<void> {
 
 async function fileIsInvalid(): Promise<void> {
   await deployment.setServices({ ...ORDERS, prots: [] });
-  await ask(edit, "fra", "FINDINGS", "error");
+  await ask(edit, "fra", "edits to a file with an error do not apply");
   await reaches("blue", "pay.example.org");
   await deployment.setServices(ORDERS);
   await fails("", "pay.example.org");
@@ -214,11 +214,10 @@ async function removalIsHeld(): Promise<void> {
   await deployment.setServices(ORDERS, ...many);
   await reaches("blue", host);
   await deployment.setServices(ORDERS);
-  const atSite = await ask(edit, "fra", "alert: held");
+  const atSite = await ask(edit, "fra", "if the removal is intended");
   await deployment.run("fra", /pinnace snapshots confirm .*/.exec(atSite)![0]);
   const atReceiver = await deployment.repeat("fra", edit.commands[0]!, (output) => {
-    assertMatch(output, /receiver +held/);
-    edit.assertAnswers(output, ["BLOCKED", "held"]);
+    assertMatch(output, /pinnace snapshots confirm \w+$/m);
   });
   await reaches("blue", host);
   const [confirm] = /pinnace snapshots confirm \w+/.exec(atReceiver)!;
@@ -300,8 +299,7 @@ async function diskFails(): Promise<void> {
     await machine.attempt("cat /dev/zero >> fra/data/ballast");
     await deployment.setServices(ORDERS, { ...ORDERS, name: `extra-${edits++}` });
     const { output } = await machine.attempt(`cd fra\n${disk.commands[0]}`);
-    const [alert] = /^alert: storeUnwritable.*/m.exec(output)!;
-    disk.assertAnswers(alert, ["alert: storeUnwritable", "No space left on device"]);
+    disk.assertAnswers(output, ["No space left on device"]);
     return true;
   }, { every: 500 });
   await deployment.setServices(ORDERS, { ...ORDERS, name: "cart" });
@@ -312,8 +310,7 @@ async function diskFails(): Promise<void> {
   await ask(disk, "fra", "Read-only file system");
   await machine.run("umount fra/data");
   await deployment.repeat("fra", disk.commands[0]!, (output) => {
-    assertMatch(output, /, saved: 1 service;/);
-    assertEquals(output.includes("alert:"), false, output);
+    assertMatch(output, /^fra: 1 service, no known problem$/m);
   });
 }
 
@@ -332,7 +329,7 @@ async function receiverIsUnreachable(): Promise<void> {
   const check = disconnected.commands[1]!;
   await deployment.stop("receiver");
   await askWith(`${down.commands[0]} ${CONFIG}`, down, "receiver", "cannot reach Pinnace");
-  await ask(edit, "fra", "SINKS", "waiting");
+  await ask(edit, "fra", "the sink … is disconnected");
   await deployment.stop("fra");
   await askWith(check, disconnected, "fra", "failed at TCP");
   await machine.edit("fra/pinnace.yaml", /address: receiver\./, "address: reciever.");
@@ -377,7 +374,12 @@ async function edgeIsStopped(): Promise<void> {
   const expect = '  expect: ["spiffe://pinnace.local/edge/fra"]\n  warmup: unlimited';
   await machine.edit("receiver/pinnace.yaml", /^receive:.*/m, `$&\n${expect}`);
   await deployment.start("receiver");
-  const output = await askWith(`${edit.commands[0]} ${CONFIG}`, edit, "receiver", "not serving");
+  const output = await askWith(
+    `${edit.commands[0]} ${CONFIG}`,
+    edit,
+    "receiver",
+    "peers are not served",
+  );
   down.assertAnswers(output, ["not serving"]);
 }
 
@@ -432,7 +434,7 @@ async function releaseIsUndone(): Promise<void> {
 
   await deployment.run("fra", `${pin!.replace("ID", id)} ${CONFIG}`);
   await reaches("blue");
-  await ask(edit, "fra", "alert: pinned");
+  await ask(edit, "fra", "is pinned");
 
   backend("mended", "192.0.2.12");
   await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.12"] });
@@ -446,7 +448,7 @@ async function routeIsStaged(): Promise<void> {
     { address: "192.0.2.11", labels: { version: "v2" } },
   ];
   await deployment.setServices({ ...ORDERS, endpoints, split: { v1: 0, v2: 100 } });
-  await ask(edit, "fra", "BLOCKED", "staged");
+  await ask(edit, "fra", "changing in stages");
   await reaches("green");
 }
 

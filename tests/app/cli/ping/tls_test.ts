@@ -80,7 +80,7 @@ fullTest("ping: fails, as status does, if a receiver blocks the rule that encryp
       assertEquals(failureOf(await ping("plain", ...flagsOf(at))), "none")
     );
   }
-  const { stdout } = await pinnace("status", ...flagsOf(edge));
+  const { stdout } = await pinnace("status", "--verbose", ...flagsOf(edge));
   assertMatch(stdout, /sink\/not-encrypted +shop\/pay +requests are not encrypted/);
 
   await mesh.configure({ from: [SITES] });
