@@ -380,7 +380,7 @@ async function edgeIsStopped(): Promise<void> {
     "receiver",
     "peers are not served",
   );
-  down.assertAnswers(output, ["not serving"]);
+  down.assertAnswers(output, ["peers are not served"]);
 }
 
 /** Starts the edge. */
