@@ -139,7 +139,7 @@ async function checkHealth(): Promise<void> {
   await assertAnswers(ORDERS, "10 11");
   isHealthy = false;
   await assertAnswers(ORDERS, "10");
-  assertMatch(await machine.run(status!), /^HEALTH\b.*192\.0\.2\.11.*500/ms);
+  assertMatch(await machine.run(status!), /degraded: 1 of 2 passing.*192\.0\.2\.11.*500/s);
   isHealthy = true;
   await assertAnswers(ORDERS, "10 11");
 

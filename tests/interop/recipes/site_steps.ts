@@ -230,7 +230,7 @@ async function replaceWithoutBackup(): Promise<void> {
   const token = tokenIn(await machine.run(invite!));
   receiver = await machine.serve(start!);
   await until("istiod is connected to the empty receiver", async () => {
-    const { output } = await machine.attempt("pinnace status --config receiver/pinnace.yaml");
+    const { output } = await machine.attempt("pinnace status -V --config receiver/pinnace.yaml");
     return output.includes("warming up") && output.includes("istiod-1");
   });
 
