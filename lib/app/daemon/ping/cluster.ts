@@ -8,6 +8,7 @@ import { namespaceOf } from "../../../base/model/resource.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { REPLICA_STAND_IN } from "../../../base/model/stand_in.ts";
+import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
 import { failed, ok, unverified } from "../../../core/plugin/diagnosis/step.ts";
 import { listLeases } from "../../../kubernetes/replica/directory.ts";
 import {
@@ -129,7 +130,7 @@ export class ClusterDestination implements PingDestination {
           ...one,
           origin: originOf(live),
           leavesMachine: true,
-          isIncidental: live.owner === undefined,
+          isIncidental: live.owner === undefined || isMarkedUnhealthy(live.annotations),
         }, live)
       )
     );

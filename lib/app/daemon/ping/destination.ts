@@ -82,7 +82,7 @@ export interface ServedEndpoint {
   readonly tunnel?: TunnelUse | undefined;
   /** The fields that decide which requests it gets. */
   readonly workload: Pick<Endpoint, "labels" | "weight" | "network">;
-  /** Set if only a later wave still has it, or if it is someone else's WorkloadEntry. */
+  /** Set if only a later wave still has it, or for a WorkloadEntry that is withdrawn or foreign. */
   readonly isIncidental?: boolean;
 }
 

@@ -145,9 +145,7 @@ export class InstanceDestination implements PingDestination {
         hasIstiod: given.some(({ kind, sink }) => kind === "istio" && sink === undefined),
         areRemote: hasRemoteClients,
         hasTunnel: given.some(({ sink }) => this.#isTunnelled(service, sink)),
-        hasReceiver: this.#newest.settings.sinks.some(({ name, kind }) =>
-          kind !== "kubernetes" && given.some(({ sink }) => sink === name)
-        ),
+        hasReceiver: this.#hasReceiver(key),
       },
     };
   }
@@ -210,6 +208,14 @@ export class InstanceDestination implements PingDestination {
       if (stream === undefined) return config?.kind === "kubernetes";
       const { address = "localhost" } = sessions.get(stream) ?? {};
       return !isLoopback(parseHostPort(address)?.host ?? address);
+    });
+  }
+
+  /** A sink that is not connected may have got the service earlier. */
+  #hasReceiver(key: string): boolean {
+    return this.#newest.settings.sinks.some(({ name, kind }) => {
+      const own = this.#sources.consumers().filter(({ sink, desired }) => sink === name && desired);
+      return kind !== "kubernetes" && (own.length === 0 || own.some((one) => isGiven(one, key)));
     });
   }
 

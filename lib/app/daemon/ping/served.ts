@@ -24,7 +24,10 @@ interface PortPolicy {
     readonly insecureSkipVerify?: boolean | { readonly value: boolean };
   };
   readonly loadBalancer?: {
-    readonly localityLbSetting?: { readonly failoverPriority?: readonly string[] };
+    readonly localityLbSetting?: {
+      readonly failoverPriority?: readonly string[];
+      readonly distribute?: readonly object[];
+    };
   };
   readonly outlierDetection?: object;
 }
@@ -133,6 +136,7 @@ function targetOf(
   return {
     host,
     port,
+    synonyms: (leadsToItself(service) ? [host] : service.hosts).map((one) => one.toLowerCase()),
     routeType,
     rules: rules.map(({ name }) => name),
     hasPolicy: Object.keys(policy).some((key) => key !== "tls"),
@@ -151,13 +155,16 @@ function onPort(policy: Policy | undefined, number: number): PortPolicy {
   return Object.fromEntries(fields);
 }
 
+/** Without endpoints, each host is its own. */
+function leadsToItself({ endpoints, workloadSelector }: Service): boolean {
+  return endpoints.length === 0 && workloadSelector === undefined;
+}
+
 function endpointsAt(host: string, port: number, delivered: Delivered): ServedEndpoint[] {
   const { service, endpoints } = delivered;
-  // Without endpoints, each host leads to itself.
-  const isOwnEndpoint = service.endpoints.length === 0 && service.workloadSelector === undefined;
   return endpoints
     .filter(({ servicePort, isIncidental }) => servicePort.number === port && !isIncidental)
-    .filter(({ address }) => isOwnEndpoint ? address === host : address !== "");
+    .filter(({ address }) => leadsToItself(service) ? address === host : address !== "");
 }
 
 function backendOf(endpoint: ServedEndpoint, policy: PortPolicy): ServedBackend {
@@ -168,7 +175,8 @@ function backendOf(endpoint: ServedEndpoint, policy: PortPolicy): ServedBackend 
     weight: workload.weight ?? 1,
     rank: rankOf(workload, policy),
     hasSidecar: hasSidecar || tunnel?.isInMesh === true,
-    hasNetwork: workload.network !== "",
+    mayBeAbsent: workload.network !== "" ||
+      !isUnset(policy.loadBalancer?.localityLbSetting?.distribute),
   };
 }
 

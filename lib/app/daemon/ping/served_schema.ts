@@ -22,8 +22,8 @@ const backendSchema = z.object({
   /** Its place in the order of `failover`. The lowest gets the traffic. */
   rank: z.int(),
   hasSidecar: z.boolean(),
-  /** Set if it names a network, so that a proxy may get that network's gateway in its place. */
-  hasNetwork: z.boolean(),
+  /** Set if its network, or a distribution by locality, keeps it from some callers. */
+  mayBeAbsent: z.boolean(),
 });
 
 const subsetSchema = z.object({
@@ -59,6 +59,8 @@ const routeSchema = z.object({
 const targetSchema = z.object({
   host: z.string(),
   port: z.int(),
+  /** The service's hosts that lead to the same endpoints, this one included. In lower case. */
+  synonyms: names,
   routeType: z.enum(["http", "tls", "tcp"]),
   /** The `namespace/name` of each of its DestinationRules. */
   rules: names,

@@ -153,7 +153,7 @@ function summaryOf(
   const hosts = comparisons.flatMap(({ found }) => found.clusters).flatMap((one) => one.hosts);
   const { requests, failedRequests } = totalsOf(hosts);
   const counts = requests === 0
-    ? ""
-    : `; it has sent ${plural(requests, "request")}, of which ${failedRequests} failed`;
-  return ok(CALLER_STEP, `${proxy.text} has ${listAll(parts)}${counts}`);
+    ? "it has counted no request"
+    : `it has counted ${plural(requests, "request")}, of which ${failedRequests} failed`;
+  return ok(CALLER_STEP, `${proxy.text} has ${listAll(parts)}; ${counts}`);
 }

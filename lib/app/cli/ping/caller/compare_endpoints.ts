@@ -41,9 +41,10 @@ export function compareEndpoints(
   ];
   const text = `${faults.join(" and ")}${where}: it has ${listPlaces(cluster.endpoints)}, but ` +
     `Pinnace serves ${listPlaces(subset.endpoints)}`;
-  if (lacking.length > 0 && lacking.every(({ hasNetwork }) => hasNetwork)) {
-    const remedy = "a proxy in another network gets that network's gateway in their place; " +
-      "run ping with --from a pod in their network";
+  // A network's gateway takes the place of its endpoints, so other addresses prove nothing then.
+  if (lacking.length > 0 && lacking.every(({ mayBeAbsent }) => mayBeAbsent)) {
+    const remedy = "their `network`, or `distribute`, keeps them from some callers; run ping " +
+      "with --from a pod in their network and locality";
     return [{ status: "unverified", text, remedy }];
   }
   return [explain(text, subset, cluster, comparison)];

@@ -17,11 +17,15 @@ const KIND = "VirtualService";
 const MAX_SHARES = 10;
 
 export function compareRoutes(comparison: Comparison): Observation[] {
-  const { served, found: { routes } } = comparison;
-  if (routes === undefined) {
+  const { served, found } = comparison;
+  if (found.routes === undefined) {
     const text = "is a gateway, so its routes are its own, and were not compared";
     return [{ status: "unverified", text, remedy: "run ping with --from a pod with a sidecar" }];
   }
+  const rerouted = found.otherRoutes.find((route) =>
+    served.routes.some((one) => isFrom(route, one))
+  );
+  const routes = rerouted === undefined ? found.routes : [rerouted];
   if (routes.length === 0) return [withoutRoute(comparison)];
   const wanted = wantedRoutes(routes, comparison);
   const observations = routes.flatMap((route) => compareRoute(route, wanted, comparison));
@@ -129,7 +133,9 @@ function hasRetries(found: RouteRetries, wanted: RouteRetries): boolean {
 function elsewhere(route: ProxyRoute, { served }: Comparison): Observation[] {
   const { isDefault, shares, rule, refused } = route;
   const host = served.host.toLowerCase();
-  if (!isDefault || refused === 1 || shares.some((one) => one.host === host)) return [];
+  if (!isDefault || refused === 1 || shares.some((one) => served.synonyms.includes(one.host))) {
+    return [];
+  }
   const text = `sends ${describeShares(shares, host)}, and nothing to the service's endpoints`;
   return rule === undefined
     ? [differs(text, "look for another service with this host, or for an EnvoyFilter")]

@@ -10,7 +10,7 @@ import type { RouteRetries, ServedTarget } from "../../../daemon/ping/served_sch
 import { metadataSchema, parseClusterName, ruleOf, WAYPOINT_DIRECTION } from "./istio_names.ts";
 import type { ProxyRoute, ProxyShare, ProxyTarget } from "./proxy_view.ts";
 
-export type TargetName = Pick<ServedTarget, "host" | "port" | "routeType">;
+export type TargetName = Pick<ServedTarget, "host" | "port" | "synonyms" | "routeType">;
 
 export type FoundRoutes = Pick<ProxyTarget, "routes" | "otherRoutes">;
 
@@ -116,7 +116,7 @@ export function sidecarHttpRoutes(dump: unknown, { host, port }: TargetName): Fo
 }
 
 /** `dump` has the listeners of the port. A chain is found by its server name or its destination. */
-export function sidecarTcpRoutes(dump: unknown, { host, port }: TargetName): FoundRoutes {
+export function sidecarTcpRoutes(dump: unknown, { host, port, synonyms }: TargetName): FoundRoutes {
   const name = host.toLowerCase();
   const chains = chainsOf(dump).flatMap((chain) => {
     const route = tcpRoute(chain);
@@ -124,7 +124,7 @@ export function sidecarTcpRoutes(dump: unknown, { host, port }: TargetName): Fou
   });
   const own = chains.find(({ names }) => names.includes(name)) ??
     chains.find(({ route }) =>
-      route.shares.some((one) => one.host === name && one.port === port)
+      route.shares.some((one) => synonyms.includes(one.host) && one.port === port)
     ) ??
     chains.find(({ names }) => names.some((one) => covers(one, name)));
   if (own !== undefined) return { routes: [own.route], otherRoutes: [] };

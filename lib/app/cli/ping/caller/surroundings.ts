@@ -1,6 +1,7 @@
 /** Reads the objects in the caller's cluster that may explain why its proxy differs. */
 import * as z from "zod";
 import { hasLabels } from "../../../../base/model/in_service.ts";
+import { isMarkedUnhealthy } from "../../../../base/model/workload_health.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../../core/snapshot/instances.ts";
 import { hasStatus } from "../../../../kubernetes/api/errors.ts";
 import { type ApiObject, pluralOf } from "../../../../kubernetes/api/resources.ts";
@@ -115,6 +116,7 @@ async function findSharers(
 
   const isSelecting = entries.some((entry) => entry.workloadSelector !== undefined);
   const workloads = (isSelecting ? await list(WORKLOAD_ENTRY) : []).filter(isOthers)
+    .filter(({ metadata }) => !isMarkedUnhealthy(metadata.annotations ?? {}))
     .map(({ metadata, spec = {} }) => {
       const { address, labels } = workloadSchema.parse(spec);
       return { addresses: [address], labels: { ...labels, ...metadata.labels } };

@@ -1,0 +1,76 @@
+/** When `ping --from` tries again. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { untilAgreed } from "../../../../../lib/app/cli/ping/caller/caller.ts";
+import { CallerError } from "../../../../../lib/app/cli/ping/caller/caller_error.ts";
+import { pingReport } from "../../../../../lib/app/daemon/ping/report.ts";
+import { isInStages } from "../../../../../lib/app/daemon/ping/stages.ts";
+import { type CheckStep, failed, ok } from "../../../../../lib/core/plugin/diagnosis/step.ts";
+import { failureOf } from "../rig.ts";
+
+const TIMEOUT = 15_000;
+const AGREES = ok("caller", "it agrees");
+const DIFFERS = failed("caller", "it differs", "wait");
+
+/** Both functions get the time since the start, in milliseconds. */
+async function run(
+  compare: (time: number) => CheckStep,
+  editAt: (time: number) => string | undefined = () => undefined,
+) {
+  let time = 0;
+  const clock = { now: () => time, sleep: (ms: number) => Promise.resolve(void (time += ms)) };
+  const endpoint = { site: "fra", servicePort: 80, address: "a", port: 1, detail: "" };
+  const steps = [ok("delivery", "")];
+  const base = pingReport({ service: "a/b", steps, endpoints: [{ ...endpoint, status: "ok" }] });
+  const follow = () => Promise.resolve({ ...base, served: {}, edit: editAt(time) });
+  const reader = { name: "web/app", compare: () => Promise.resolve([compare(time)]) };
+  const ping = { timeout: TIMEOUT, follow, waitRemedy: "run status --wait" };
+  const report = await untilAgreed(ping, reader, clock, new AbortController().signal);
+  return { report, time };
+}
+
+Deno.test("ping --from: waits for an edit, and fails if a difference remains", async () => {
+  const prompt = await run(() => AGREES);
+  assertEquals(prompt.time, 0);
+  assertEquals(prompt.report.steps.map(({ step }) => step), ["delivery", "caller", "endpoint"]);
+  assertEquals("served" in prompt.report, false);
+  assertEquals((await run((time) => time < 14_500 ? DIFFERS : AGREES)).report.ok, true);
+
+  const { report, time } = await run(() => DIFFERS);
+  assertEquals([report.result, failureOf(report)], ["failed", "caller: it differs; wait"]);
+  assertEquals(Math.ceil(time / 1000), TIMEOUT / 1000);
+});
+
+Deno.test("ping --from: does not pass while an edit is in stages", async () => {
+  const ended = await run(() => AGREES, (time) => time < 5000 ? "staged" : undefined);
+  assertEquals([ended.report.ok, ended.time >= 5000], [true, true]);
+  const { report } = await run(() => AGREES, () => "staged");
+  assertMatch(failureOf(report), /^caller: .* still in stages.*; run status --wait$/);
+  const unloaded = await run(() => AGREES, () => "unloaded");
+  assertEquals([unloaded.report.ok, unloaded.time > 10_000], [true, true]);
+});
+
+Deno.test("ping --from: stops at an error, and keeps a difference past the timeout", async () => {
+  const fail = (error: Error): never => {
+    throw error;
+  };
+  const denied = await run(() => fail(new CallerError("forbidden", "ask")));
+  assertEquals([failureOf(denied.report), denied.time], ["caller: forbidden; ask", 0]);
+  const late = new DOMException("late", "TimeoutError");
+  assertMatch(failureOf((await run(() => fail(late))).report), /web\/app could not be read in/);
+  const cut = await run((time) => time === 0 ? DIFFERS : fail(late));
+  assertEquals(failureOf(cut.report), "caller: it differs; wait");
+});
+
+Deno.test("ping --from: only the stages of the service itself count", () => {
+  const service = { name: "pay", namespace: "shop", hosts: ["pay.example"] };
+  const rules = [{ kind: "VirtualService", name: "web/own", spec: { hosts: ["pay.example"] } }];
+  const counts = (kind: string, name: string, code = "staged") =>
+    isInStages({ service, rules }, [{ blocks: { listed: [{ kind, name, code }] } }]);
+  assertEquals(counts("ServiceEntry", "shop/pay"), true);
+  assertEquals(counts("DestinationRule", "shop/pay-host-2"), true);
+  assertEquals(counts("VirtualService", "web/own"), true);
+  assertEquals(counts("ServiceEntry", "shop/pay", "rejected"), false);
+  assertEquals(counts("ServiceEntry", "shop/other"), false);
+  assertEquals(counts("ServiceEntry", "web/pay"), false);
+  assertEquals(counts("WorkloadEntry", "shop/pay"), false);
+});
