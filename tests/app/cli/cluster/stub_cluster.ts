@@ -11,6 +11,7 @@ interface Stored {
   readonly plural: string;
   readonly metadata: Readonly<Record<string, unknown> & { namespace: string; name: string }>;
   readonly spec: object;
+  readonly status?: object;
 }
 
 export interface StubRequest {
@@ -20,7 +21,8 @@ export interface StubRequest {
   readonly name: string | undefined;
 }
 
-const PATH = /^\/apis\/[^/]+\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/;
+const PATH =
+  /^\/(?:apis\/[^/]+\/[^/]+|api\/v1(?=.*\/pods\b))(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/;
 
 /** The server's clock stands still. */
 const NOW = Date.UTC(2026, 0, 2);
