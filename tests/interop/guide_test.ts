@@ -6,6 +6,10 @@ import { runInOwnNetwork } from "./lib/own_network.ts";
 /** The addresses are not loopback, so they work only if the receiver's ports are open. */
 const HOSTS = { "receiver.example.org": "192.0.2.1", "receiver.istio-system": "192.0.2.2" };
 
+Deno.test("README: the first example works when it is pasted", () => {
+  return runInOwnNetwork(new URL("lib/readme_steps.ts", import.meta.url), {});
+});
+
 interopTest(
   "receiver guide: five commands connect an edge, a receiver and istiod over TLS",
   ["istiod"],

@@ -6,6 +6,7 @@ import { dirname } from "node:path";
 import { pinnace } from "../app/cli/command.ts";
 import { TempFolder } from "../core/net/tls/certificates.ts";
 import { blocks, section } from "./lib/guide.ts";
+import { withoutSystemd } from "./lib/set_ups.ts";
 import { ANSIBLE, CSV, FILE_SD, type Inventory } from "./recipes/inventory_cases.ts";
 
 const RECIPES = await section("recipes.md", "Take services from an inventory");
@@ -242,7 +243,7 @@ Deno.test("inventory: the Ansible script prints each of Ansible's warnings once"
 
 Deno.test("inventory: the crontab converts only a complete download", async () => {
   await using site = await createSite();
-  await Deno.symlink(".", site.at("fra"));
+
   using server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [fetchScript] = blocks(RECIPES, "sh");
   const origin = `http://127.0.0.1:${server.addr.port}`;
@@ -253,7 +254,7 @@ Deno.test("inventory: the crontab converts only a complete download", async () =
   const table = `${printed(CSV, "csv")}db,5432,192.0.2.51\n`;
 
   async function download(status: string, body: string): Promise<Outcome> {
-    const command = job!.split(" ").slice(5).join(" ");
+    const command = withoutSystemd(job!.split(" ").slice(5).join(" "), ".");
     const outcome = run(site, command, { env: { PATH: path!.replace("PATH=", "") } });
     const accepted = await Promise.race([server.accept(), outcome]);
     if ("code" in accepted) return accepted;

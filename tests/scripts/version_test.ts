@@ -23,15 +23,6 @@ Deno.test("version: a new one reaches the package and the chart, and changes no 
   assertStringIncludes(updates.get("README.md"), `./dist/pinnace-${version}.tgz`);
 });
 
-Deno.test("version: a new one leaves the statement of which binary has been run", () => {
-  const updates = versionUpdates("10.0.0");
-  const statement = /binary\sof\s\d\S*/;
-  for (const page of ["README.md", "docs/install.md"]) {
-    const [before] = statement.exec(Deno.readTextFileSync(`${ROOT}/${page}`))!;
-    assertStringIncludes(updates.get(page), before);
-  }
-});
-
 Deno.test("version: the changelog starts with it", () => {
   const changelog = Deno.readTextFileSync(`${ROOT}/CHANGELOG.md`);
   assertEquals(changelog.match(/^## (.*)/m)[1], VERSION);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
 import { load } from "js-yaml";
@@ -55,6 +55,30 @@ export async function restoreInNewCluster(): Promise<void> {
     assertEquals(entries.map(({ metadata }) => metadata.name), ["orders"]);
     return true;
   });
+  await exportSitesCa(run, first.at("fra/tls/tls.crt"));
+  await removePinnace(run, kube);
+}
+
+type Shell = (commands: string) => Promise<string>;
+
+/** The restored CA must be the one that has signed the site's certificate. */
+async function exportSitesCa(run: Shell, certificate: string): Promise<void> {
+  const [command] = blocks(await section("recipes.md", "Call the cluster from a site"), "sh");
+  await run(command!);
+  assertNotMatch(await run("cat sites-ca.crt"), /PRIVATE/);
+  await run(`openssl verify -partial_chain -CAfile sites-ca.crt ${certificate}`);
+}
+
+async function removePinnace(run: Shell, kube: Kube): Promise<void> {
+  const [retire] = blocks(await section("recipes.md", "Retire a site"), "sh");
+  const [remove] = blocks(await section("recipes.md", "Remove Pinnace"), "sh");
+  const context = (await run("kubectl config current-context")).trim();
+  await run(retire!.replace("CONTEXT", context));
+  // No controller empties the namespace here, so kubectl must not wait for that.
+  await run(`${remove!.replaceAll("CONTEXT", context).trimEnd()} --wait=false`);
+  assertEquals(await kube.list(SERVICE_ENTRIES, "shop"), []);
+  assertNotMatch(await run("kubectl get deployments,roles --all-namespaces"), /pinnace/);
+  assertMatch(await run("kubectl get namespace pinnace"), /Terminating/);
 }
 
 /** Returns a function that runs commands of the manual, for a receiver on this machine. */

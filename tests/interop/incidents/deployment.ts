@@ -1,6 +1,7 @@
 /** A single receiver and the tunnelled site `fra`, on one machine with a network of its own. */
 import { assertEquals } from "@std/assert";
 import type { Process } from "../lib/process.ts";
+import { onSingleReceiver, withoutSystemd } from "../lib/set_ups.ts";
 import { until } from "../lib/wait.ts";
 import { type Machine, tokenIn } from "../recipes/machine.ts";
 
@@ -17,6 +18,11 @@ export const ORDERS: Service = {
 };
 
 const TUNNEL = "  tunnel: { address: 192.0.2.2, ports: 21000-21099 }";
+
+/** Returns a script that runs a command of the guide in a folder. */
+export function at(folder: string, command: string): string {
+  return `cd ${folder}\n${withoutSystemd(onSingleReceiver(command, "."), ".")}`;
+}
 
 export class Deployment {
   readonly #servers = new Map<Place, Process>();
@@ -57,13 +63,13 @@ export class Deployment {
 
   /** Runs a command that must succeed. */
   run(place: Place, command: string): Promise<string> {
-    return this.machine.run(`cd ${place}\n${command}`);
+    return this.machine.run(at(place, command));
   }
 
   /** Repeats a command until `check` accepts its output, because a test is faster than a user. */
   repeat(place: Place, command: string, check: (output: string) => void): Promise<string> {
     return until(`the expected output of ${command}`, async () => {
-      const { output } = await this.machine.attempt(`cd ${place}\n${command}`);
+      const { output } = await this.machine.attempt(at(place, command));
       check(output);
       return output;
     }, { every: 500 });

@@ -11,10 +11,11 @@ import { Envoy } from "../lib/envoy.ts";
 import { Kube } from "../lib/kube.ts";
 import { sendOne } from "../lib/load.ts";
 import { PortForwards } from "../lib/port_forward.ts";
+import { singleReceiverCommand } from "../lib/set_ups.ts";
 import { HttpUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
 import { Machine, tokenIn } from "../recipes/machine.ts";
-import { Deployment, ORDERS, type Place } from "./deployment.ts";
+import { at, Deployment, ORDERS, type Place } from "./deployment.ts";
 import { Incident } from "./page.ts";
 
 /** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
@@ -25,7 +26,7 @@ const SIDECAR = {
 
 const HOST = "orders.shop.svc.cluster.local";
 
-/** The page asks for this flag without systemd. Only commands that change something need it here. */
+/** Names the file of the folder in which a command runs. */
 const CONFIG = "--config pinnace.yaml";
 
 /** Only replicas give this answer. `requests/pings.ts` causes it in a cluster. */
@@ -38,7 +39,6 @@ const callers = incidents.get("Only some callers reach a service")!;
 const edit = incidents.get("An edit does not arrive")!;
 const vanished = incidents.get("A service has vanished")!;
 const disconnected = incidents.get("A site is disconnected")!;
-const down = incidents.get("The receiver is down")!;
 const certificate = incidents.get("A certificate has expired")!;
 const tunnel = incidents.get("Connections through the tunnel break")!;
 const churn = incidents.get("Endpoints keep changing")!;
@@ -46,6 +46,7 @@ const disk = incidents.get("The disk is full")!;
 const release = incidents.get("A release must be undone")!;
 const registry = incidents.get("A registry's service is missing")!;
 const start = incidents.get("Pinnace does not start")!;
+const single = await Incident.ofSingleReceiver();
 
 await using machine = await Machine.create();
 await using stack = new AsyncDisposableStack();
@@ -56,7 +57,7 @@ stack.defer(async () => void await machine.run("umount --lazy fra/data"));
 const kube = stack.use(await Kube.start({ crds: ["Sidecar"], namespaces: ["web"] }));
 const forwards = stack.use(await PortForwards.create(kube));
 await deployment.start("fra");
-await ask(request, "receiver", "no sink or connected client gets it");
+await askWith(request.commands[0]!, single, "receiver", "no sink or connected client gets it");
 const istiod = stack.use(await machine.startIstiod());
 const proxy = stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
 await forwards.addPod("web", "web-1", proxy);
@@ -138,8 +139,8 @@ async function nameDoesNotResolve(): Promise<void> {
   assertStringIncludes(output, "did you mean order.shop.svc.cluster.local?");
 
   await deployment.setServices({ ...ORDERS, exportTo: ["."] });
-  const answers = ["sidecars see it only in these namespaces", "cannot read the settings"];
-  await ask(name, "receiver", ...answers);
+  const warned = await ask(name, "receiver", "sidecars see it only in these namespaces");
+  single.assertAnswers(warned, ["cannot read the settings"]);
   const hidden = await ask(callers, "receiver", "the service has exportTo");
   request.assertAnswers(hidden, ["failed at caller"]);
   await fails("");
@@ -178,7 +179,8 @@ async function hostLacksGrant(): Promise<void> {
   );
   const ping = name.commands[0]!.replace(HOST, host);
   const output = await askWith(ping, name, "receiver", "needs a grant");
-  await deployment.run("receiver", /`(pinnace grant .*)`/.exec(output)![1]!);
+  const [, remedy] = /`(pinnace grant .*)`/.exec(output)!;
+  await machine.run(`cd receiver\n${remedy}`);
   await reaches("blue", host);
 }
 
@@ -188,9 +190,8 @@ async function serviceVanishes(): Promise<void> {
   const output = await ask(vanished, "fra", "(by pinnace.yaml)");
   const [removal, before] = output.split("\n");
   assertMatch(removal!, /^\w{16} {2}\S+Z {2}1 resource {2}published {2}removed shop\/pay \(by /);
-  const list = `${vanished.commands[0]} ${CONFIG}`;
-  await askWith(list, vanished, "receiver", "(by spiffe://pinnace.local/edge/fra)");
-  const diff = vanished.inline("pinnace snapshots diff ID").replace("ID", before!.slice(0, 8));
+  await askWith(vanished.commands[0]!, single, "receiver", "(by spiffe://pinnace.local/edge/fra)");
+  const diff = vanished.inline("sudo pinnace snapshots diff ID").replace("ID", before!.slice(0, 8));
   await deployment.repeat("fra", diff, (out) => assertMatch(out, /^- ServiceEntry shop\/pay /m));
 
   await deployment.setServices(ORDERS, { ...ORDERS, name: "pay", hosts: ["pay.example.org"] });
@@ -208,7 +209,7 @@ async function fileIsInvalid(): Promise<void> {
 async function removalIsHeld(): Promise<void> {
   const many = Array.from(
     { length: 30 },
-    (_, at) => ({ ...ORDERS, name: `s${at}`, tunnel: false }),
+    (_, index) => ({ ...ORDERS, name: `s${index}`, tunnel: false }),
   );
   const host = "s0.shop.svc.cluster.local";
   await deployment.setServices(ORDERS, ...many);
@@ -298,7 +299,7 @@ async function diskFails(): Promise<void> {
   await until("an edit raises the alert", async () => {
     await machine.attempt("cat /dev/zero >> fra/data/ballast");
     await deployment.setServices(ORDERS, { ...ORDERS, name: `extra-${edits++}` });
-    const { output } = await machine.attempt(`cd fra\n${disk.commands[0]}`);
+    const { output } = await machine.attempt(at("fra", disk.commands[0]!));
     disk.assertAnswers(output, ["No space left on device"]);
     return true;
   }, { every: 500 });
@@ -328,7 +329,7 @@ async function startFails(): Promise<void> {
 async function receiverIsUnreachable(): Promise<void> {
   const check = disconnected.commands[1]!;
   await deployment.stop("receiver");
-  await askWith(`${down.commands[0]} ${CONFIG}`, down, "receiver", "cannot reach Pinnace");
+  await askWith(edit.commands[0]!, single, "receiver", "cannot reach Pinnace");
   await ask(edit, "fra", "the sink … is disconnected");
   await deployment.stop("fra");
   await askWith(check, disconnected, "fra", "failed at TCP");
@@ -348,7 +349,7 @@ async function receiverCertificateExpires(): Promise<void> {
   await deployment.start("receiver");
   const output = await ask(certificate, "fra", "the server's certificate expired");
   disconnected.assertAnswers(output, ["failed at TLS"]);
-  await machine.run(certificate.commands[1]!);
+  await machine.run(singleReceiverCommand("pinnace certs renew"));
   await askWith(disconnected.commands[1]!, disconnected, "fra", "passed");
 }
 
@@ -364,8 +365,7 @@ async function receiverHasForeignCertificate(): Promise<void> {
 async function edgeIsStopped(): Promise<void> {
   assertMatch(await deployment.run("receiver", disconnected.commands[0]!), /^fra .* disconnected/m);
   await ask(request, "receiver", "is disconnected");
-  const forget = disconnected.inline("pinnace sources forget fra");
-  await deployment.run("receiver", `${forget} ${CONFIG}`);
+  await machine.run(singleReceiverCommand("pinnace sources forget"));
   // The sidecar closes its port with the last service.
   await fails("Connection refused");
 
@@ -375,12 +375,12 @@ async function edgeIsStopped(): Promise<void> {
   await machine.edit("receiver/pinnace.yaml", /^receive:.*/m, `$&\n${expect}`);
   await deployment.start("receiver");
   const output = await askWith(
-    `${edit.commands[0]} ${CONFIG}`,
+    edit.commands[0]!,
     edit,
     "receiver",
     "peers are not served",
   );
-  down.assertAnswers(output, ["peers are not served"]);
+  single.assertAnswers(output, ["peers are not served"]);
 }
 
 /** Starts the edge. */
@@ -394,7 +394,7 @@ async function invitedCertificateExpires(): Promise<void> {
 }
 
 async function copiedCertificateExpires(): Promise<void> {
-  const check = `cd ams\n${certificate.commands[0]}`;
+  const check = at("ams", certificate.commands[0]!);
   await machine.run("pinnace init edge ams --receiver receiver.example.org");
   await expire("ams/tls");
   certificate.assertAnswers((await machine.attempt(check)).output, ["copy it back"]);
@@ -404,14 +404,14 @@ async function copiedCertificateExpires(): Promise<void> {
 
 async function siteIsRevoked(): Promise<void> {
   const [, check, invite, join] = disconnected.commands;
-  const revoke = disconnected.inline("pinnace revoke fra --remove --wait");
-  await deployment.run("receiver", `${revoke} ${CONFIG}`);
+  const revoke = disconnected.inline("pinnace revoke fra --remove --wait --context CONTEXT");
+  await deployment.run("receiver", revoke);
   await fails("");
   const fleet = vanished.inline("pinnace fleet fra");
   assertMatch(await deployment.run("receiver", fleet), /^State: +revoked/m);
   await askWith(check!, disconnected, "fra", "your certificate is revoked");
-  const token = tokenIn(await deployment.run("receiver", `${invite} ${CONFIG}`));
-  await machine.run(join!.replace("TOKEN", token));
+  const token = tokenIn(await deployment.run("receiver", invite!));
+  await machine.run(at(".", join!.replace("TOKEN", token)));
   await reaches("blue");
 }
 
@@ -423,22 +423,22 @@ async function releaseIsUndone(): Promise<void> {
   const [changed, before] = (await deployment.run("fra", list!)).split("\n");
   assertStringIncludes(changed!, `${release.inline("changed")} shop/orders`);
   const id = before!.slice(0, 8);
-  const diff = release.inline("pinnace snapshots diff ID").replace("ID", id);
+  const diff = release.inline("sudo pinnace snapshots diff ID").replace("ID", id);
   await deployment.repeat("fra", diff, (out) => assertMatch(out, /192\.0\.2\.11/));
 
-  const [, atReceiver] = (await deployment.run("receiver", `${list} ${CONFIG}`)).split("\n");
-  await deployment.run("receiver", `${pin!.replace("ID", atReceiver!.slice(0, 8))} ${CONFIG}`);
+  const [, atReceiver] = (await deployment.run("receiver", list!)).split("\n");
+  await deployment.run("receiver", pin!.replace("ID", atReceiver!.slice(0, 8)));
   await reaches("blue");
-  await deployment.run("receiver", `${unpin} ${CONFIG}`);
+  await deployment.run("receiver", unpin!);
   await reaches("green");
 
-  await deployment.run("fra", `${pin!.replace("ID", id)} ${CONFIG}`);
+  await deployment.run("fra", pin!.replace("ID", id));
   await reaches("blue");
   await ask(edit, "fra", "is pinned");
 
   backend("mended", "192.0.2.12");
   await deployment.setServices({ ...ORDERS, endpoints: ["192.0.2.12"] });
-  await deployment.run("fra", `${unpin} ${CONFIG}\n${wait}`);
+  await deployment.run("fra", `${unpin}\n${wait}`);
   await reaches("mended");
 }
 
@@ -475,4 +475,4 @@ await siteIsRevoked();
 await releaseIsUndone();
 await routeIsStaged();
 
-assertEquals([...incidents.values()].flatMap(({ unseen }) => unseen), ANSWERS_OF_REPLICAS);
+assertEquals([...incidents.values(), single].flatMap(({ unseen }) => unseen), ANSWERS_OF_REPLICAS);

@@ -98,7 +98,7 @@ assertStringIncludes(await run("receiver", misplaced), "parent folder, or pass -
 await run("receiver", "cp ../edge/fra/tls/tls.crt . && pinnace certs renew tls.crt && rm tls.crt");
 assertStringIncludes(await run("alone", "pinnace init edge"), "add --xds-host");
 
-const setUp = await section("sites.md", "Run a receiver without Kubernetes access");
+const setUp = await section("single-receiver.md", "Set it up");
 const [values] = blocks(setUp, "yaml") as [string];
 const [limit] = blocks(guide, "yaml") as [string];
 const ca = await Deno.readTextFile(root.at("receiver/ca/ca.crt"));

@@ -17,6 +17,7 @@ import { Envoy } from "./envoy.ts";
 import { blocks, section } from "./guide.ts";
 import { respondingUpstreams, sendOne } from "./load.ts";
 import type { Process } from "./process.ts";
+import { onSingleReceiver, withoutSystemd } from "./set_ups.ts";
 import { tinyproxy } from "./tinyproxy.ts";
 import { HttpUpstream } from "./upstreams.ts";
 import { until } from "./wait.ts";
@@ -48,10 +49,8 @@ async function task(page: string, title: string): Promise<{ sh: string[]; yaml: 
   return { sh: blocks(text, "sh"), yaml: blocks(text, "yaml") };
 }
 
-/** Runs commands with the flag that the pages prescribe for a single receiver. */
 function manage(commands: string): Promise<string> {
-  const local = commands.replaceAll(" --context CONTEXT", "");
-  return machine.run(local.replace(/^pinnace .*/gm, `$& --config ${RECEIVER}`));
+  return machine.run(onSingleReceiver(commands));
 }
 
 async function untilShown(command: string, pattern: RegExp): Promise<void> {
@@ -100,7 +99,7 @@ async function joinAndStart(site: string, invite: string): Promise<Process> {
   const [, commands] = (await task("sites.md", "Add a site")).sh;
   const token = tokenIn(await manage(invite));
   const forSite = commands!.replaceAll("ams", site).replace("TOKEN", token);
-  return await machine.serve(forSite.replace("sudo pinnace service install", "pinnace"));
+  return await machine.serve(withoutSystemd(forSite, site));
 }
 
 async function stop(server: Process): Promise<void> {
@@ -110,9 +109,9 @@ async function stop(server: Process): Promise<void> {
 
 /** Applies all of the pages' settings with one restart. */
 async function configure(receiver: Process): Promise<Process> {
-  const [, receive] = (await task("sites.md", "Run a receiver without Kubernetes access")).yaml;
-  const admin = await task("security.md", "Protect the admin API");
-  const [listen] = (await task("security.md", "Protect the discovery port")).yaml;
+  const [, receive] = (await task("single-receiver.md", "Set it up")).yaml;
+  const admin = await task("single-receiver.md", "Protect the admin API");
+  const [listen] = (await task("single-receiver.md", "Protect the discovery port")).yaml;
   await stop(receiver);
   await machine.run(admin.sh[0]!);
   await machine.edit(RECEIVER, /^receive:\n/m, receive!);
@@ -195,7 +194,7 @@ function probe(port: number, flags = ""): string {
 
 async function grantAndProtectDiscovery(): Promise<void> {
   const [grant, narrow, replace] = (await task("security.md", "Let a site declare more")).sh;
-  const [issue] = (await task("security.md", "Protect the discovery port")).sh;
+  const [issue] = (await task("single-receiver.md", "Protect the discovery port")).sh;
   const [renew] = (await task("security.md", "Renew certificates")).sh;
   backend("orders", "192.0.2.10");
   const orders = service("orders", "192.0.2.10", "hosts: [orders.example.org]");
@@ -230,7 +229,7 @@ async function grantCaller(): Promise<void> {
 }
 
 async function protectAdminApi(): Promise<void> {
-  const [, curl] = (await task("security.md", "Protect the admin API")).sh;
+  const [, curl] = (await task("single-receiver.md", "Protect the admin API")).sh;
   assertStringIncludes(await machine.run(curl!), "pinnace_");
   const anonymous = await machine.attempt(curl!.replace(/--header ".*"/, ""));
   assertStringIncludes(anonymous.output, "error: 401");

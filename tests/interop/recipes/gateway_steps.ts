@@ -9,6 +9,7 @@ import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Kube } from "../lib/kube.ts";
+import { singleReceiverCommand } from "../lib/set_ups.ts";
 import { HttpUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
 import { Machine, recipe, tokenIn } from "./machine.ts";
@@ -62,9 +63,10 @@ async function apply(manifests: string): Promise<void> {
   );
 }
 
-const [exportCa, storeSecret, call] = await recipe(TITLE, "sh");
+// `enrolment/new_cluster.ts` exports the CA of replicas.
+const [_exportCa, storeSecret, call] = await recipe(TITLE, "sh");
 const [manifests] = await recipe(TITLE, "yaml");
-await machine.run(exportCa!);
+await machine.run(singleReceiverCommand("openssl x509"));
 assertEquals((await machine.attempt("grep -c PRIVATE sites-ca.crt")).output, "0\n");
 await machine.run(storeSecret!);
 await apply(`${manifests}---${BACKEND}`);

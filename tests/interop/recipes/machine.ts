@@ -8,6 +8,7 @@ import { TempFolder } from "../../core/net/tls/certificates.ts";
 import { blocks, section } from "../lib/guide.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Process } from "../lib/process.ts";
+import { onSingleReceiver, withoutSystemd } from "../lib/set_ups.ts";
 import { installPinnace } from "../lib/terminals.ts";
 
 export const HOSTS = {
@@ -28,14 +29,27 @@ export const VENDOR_HOSTS = {
   "kafka-3.vendor.example": "192.0.2.76",
 };
 
+/** Returns the code blocks of a section of the guide, with commands that run on a `Machine`. */
+async function adapted(page: string, title: string, language: string): Promise<string[]> {
+  const printed = blocks(await section(page, title), language);
+  if (language !== "sh") return printed;
+  return printed.map((commands) => withoutSystemd(onSingleReceiver(commands)));
+}
+
 /** Returns the code blocks of a recipe. */
-export async function recipe(title: string, language: string): Promise<string[]> {
-  return blocks(await section("recipes.md", title), language);
+export function recipe(title: string, language: string): Promise<string[]> {
+  return adapted("recipes.md", title, language);
 }
 
 /** Returns the code blocks of a task in docs/changes.md. */
-export async function change(title: string, language: string): Promise<string[]> {
-  return blocks(await section("changes.md", title), language);
+export function change(title: string, language: string): Promise<string[]> {
+  return adapted("changes.md", title, language);
+}
+
+/** Returns the code blocks of a task in docs/single-receiver.md, for a site without systemd. */
+export async function receiverTask(title: string, language: string): Promise<string[]> {
+  const printed = blocks(await section("single-receiver.md", title), language);
+  return language === "sh" ? printed.map((commands) => withoutSystemd(commands)) : printed;
 }
 
 /** Returns the token in the output of `invite`. */
@@ -92,10 +106,9 @@ export class Machine implements AsyncDisposable {
     await Deno.rename(edited, this.folder.at(path));
   }
 
-  /** Sets up the single receiver of docs/sites.md, which the recipes presume. */
+  /** Sets up the single receiver of docs/single-receiver.md, and the site `fra`. */
   async setUp(): Promise<{ receiver: Process; edge: Process }> {
-    const task = await section("sites.md", "Run a receiver without Kubernetes access");
-    const [onReceiver, onEdge] = blocks(task, "sh");
+    const [onReceiver, onEdge] = await receiverTask("Set it up", "sh");
     const [_comment, init, invite, start] = onReceiver!.split("\n");
     await this.run(init!);
     const token = tokenIn(await this.run(invite!));

@@ -9,13 +9,14 @@ import { Machine } from "../requests/machine.ts";
 import { HOME } from "../requests/programs.ts";
 import { openClusterNetwork, openSiteNetwork } from "../tunnel/network.ts";
 import { restoreReceiver } from "./receiver.ts";
-import { joinTwoReceivers } from "./two_receivers.ts";
+import { editAndRename, joinTwoReceivers } from "./two_receivers.ts";
 import { followGuide, upgradeBinary, upgradeRelease, upgradeTarball } from "./upgrades.ts";
 
 const SCENARIOS = Object.values({
   upgradeTarball,
   followGuide,
   restoreReceiver,
+  editAndRename,
   ...onlyInFull({ upgradeBinary, upgradeRelease, joinTwoReceivers }),
 });
 

@@ -4,8 +4,9 @@
  * @module
  */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { Incident } from "../incidents/page.ts";
+
 import { blocks, section } from "../lib/guide.ts";
+import { singleReceiverCommand } from "../lib/set_ups.ts";
 import { until } from "../lib/wait.ts";
 import type { Machine } from "../requests/machine.ts";
 import { PATIENTLY } from "../requests/node.ts";
@@ -14,7 +15,7 @@ const CHECK = "pinnace check fra/pinnace.yaml";
 const VARIABLES = "/etc/pinnace/environment";
 
 export async function restoreReceiver(machine: Machine): Promise<void> {
-  const recipe = await section("recipes.md", "Back up and restore");
+  const recipe = await section("single-receiver.md", "Back up and restore");
   const [_backUpFolder, restoreAll, unpackParts, backUp, restoreService] = blocks(recipe, "sh");
   const [unpackAll] = restoreAll!.split("\n");
   await machine.shell("pinnace init receiver --host 127.0.0.1");
@@ -39,12 +40,11 @@ export async function restoreReceiver(machine: Machine): Promise<void> {
 }
 
 async function renewCertificate(machine: Machine): Promise<void> {
-  const incidents = await Incident.readAll();
-  const incident = incidents.get("A certificate has expired")!;
+  const renew = singleReceiverCommand("pinnace certs renew");
   const served = () =>
     machine.shell("openssl s_client -connect 127.0.0.1:9901 < /dev/null | openssl x509");
   const before = await served();
-  await machine.shell(incident.inline("sudo pinnace certs renew /etc/pinnace/tls"));
+  await machine.shell(`sudo ${renew.replace("receiver", "/etc/pinnace")}`);
   const isRenewed = async () => await served() !== before;
   await until("the service has the new certificate", isRenewed, PATIENTLY);
   assertStringIncludes(await machine.shell(CHECK), "passed");

@@ -1,11 +1,13 @@
 /**
- * A site that runs as a service joins a second receiver, by the steps that `join` prints.
+ * A site that runs as a service joins a second receiver, by the steps that `join` prints. It is also
+ * edited and renamed, by the guide's commands.
  *
  * @module
  */
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { processLaunch } from "../../program.ts";
+import { blocks, section } from "../lib/guide.ts";
 import type { Process } from "../lib/process.ts";
 import { until } from "../lib/wait.ts";
 import type { Machine } from "../requests/machine.ts";
@@ -53,8 +55,8 @@ class Receiver {
     return await this.invite();
   }
 
-  async invite(): Promise<string> {
-    const invitation = await this.run("invite", "fra", "--namespace=shop", "--tunnel", "-ojson");
+  async invite(site = "fra"): Promise<string> {
+    const invitation = await this.run("invite", site, "--namespace=shop", "--tunnel", "-ojson");
     return JSON.parse(invitation).token;
   }
 
@@ -123,6 +125,33 @@ export async function joinTwoReceivers(machine: Machine, host: Host): Promise<vo
   await replace();
   await machine.shell(`rm ${INSTALLED}; pinnace service install --config fra/pinnace.yaml`);
   await first.reachesSite();
+}
+
+export async function editAndRename(machine: Machine, host: Host): Promise<void> {
+  const receiver = new Receiver("only", 9921);
+  host.start("backend", Deno.execPath(), "run", "-A", BACKEND, "orders", PRIVATE, "9000");
+  await machine.shell(`pinnace join ${await receiver.setUp()} --dir fra`);
+  await machine.shell("pinnace service install --config fra/pinnace.yaml");
+
+  const task = await section("changes.md", "Make an edit, and know that it has arrived");
+  const [copy, check, apply] = blocks(task, "sh");
+  await machine.shell(copy!);
+  await addService(machine, "/etc/pinnace/next.yaml");
+  // The last command is `diff`, which exits with 1 if there are differences.
+  const checked = await machine.shell(`${check!.trimEnd()} || test $? = 1`);
+  assertStringIncludes(checked, "passed");
+  assertStringIncludes(checked, "+ ServiceEntry shop/orders");
+  await machine.shell(apply!);
+  await receiver.reachesSite();
+
+  const [_invite, join, install] = blocks(await section("recipes.md", "Rename a site"), "sh");
+  const steps = await machine.shell(join!.replace("TOKEN", await receiver.invite("ber")));
+  const [, tls] = /set `tls` of the sink receiver to (\S+),/.exec(steps)!;
+  await edit(machine, INSTALLED, (text) => text.replace(/tls: tls\b/, `tls: ${tls}`));
+  await machine.shell(install!);
+  await receiver.run("revoke", "fra", "--remove", "--wait");
+  await receiver.reachesSite();
+  assertMatch(await receiver.run("fleet", "ber"), /^shop\/orders /m);
 }
 
 /** Pastes the printed lines into the file, and runs the printed command. */
