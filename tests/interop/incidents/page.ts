@@ -16,6 +16,11 @@ export class Incident {
     this.#unseen = new Set(this.#answers);
   }
 
+  /** Returns the answers that only a single receiver gives. */
+  static async ofSingleReceiver(): Promise<Incident> {
+    return new Incident("A single receiver", await section("single-receiver.md", "Incidents"));
+  }
+
   /** Returns all sections by their titles. */
   static async readAll(): Promise<Map<string, Incident>> {
     const incidents = new Map<string, Incident>();

@@ -86,6 +86,7 @@ async function addServiceThroughCopy(): Promise<void> {
   // `diff` exits with 1 if there are differences.
   const { output } = await machine.attempt(check!);
   assertStringIncludes(output, "2 services in 1 file: OK");
+  assertStringIncludes(output, "passed");
   assertStringIncludes(output, "+ ServiceEntry shop/billing");
   const withoutId = (text: string) => text.replace(/\b[0-9a-f]{16}\b/, "ID");
   assertStringIncludes(withoutId(await machine.run(apply!)), withoutId(shown!));

@@ -39,7 +39,7 @@ async function startProviders(machine: Machine, stack: AsyncDisposableStack): Pr
 /** Each example becomes one file of the site. */
 async function publish(machine: Machine): Promise<void> {
   const [grant] = await change(TITLE, "sh");
-  await machine.run(`${grant!.trim()} --config receiver/pinnace.yaml`);
+  await machine.run(grant!);
   await machine.run("mkdir fra/services");
   for (const [index, text] of (await change(TITLE, "yaml")).entries()) {
     await Deno.writeTextFile(machine.folder.at(`fra/services/${index}.yaml`), text);

@@ -7,12 +7,13 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { runsInFull } from "../../scale.ts";
 import { Envoy } from "../lib/envoy.ts";
+import { blocks, section } from "../lib/guide.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Load, respondingUpstreams, sendMany, sendOne, sum } from "../lib/load.ts";
 import type { Process } from "../lib/process.ts";
 import { callStream, HttpUpstream, linesOf, StreamUpstream } from "../lib/upstreams.ts";
 import { DEADLINE, until } from "../lib/wait.ts";
-import { change, Machine, recipe, tokenIn } from "./machine.ts";
+import { change, Machine, receiverTask, recipe, tokenIn } from "./machine.ts";
 
 /** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
 const SIDECAR = {
@@ -58,8 +59,8 @@ function addToReceive(config: string, settings: string): Promise<void> {
 }
 
 /** Returns the blocks of a recipe, which a direct site follows without the tunnel. */
-async function steps(title: string, language: string): Promise<string[]> {
-  const printed = await recipe(title, language);
+async function steps(title: string, language: string, read = recipe): Promise<string[]> {
+  const printed = await read(title, language);
   if (IS_TUNNELLED) return printed;
   return printed.map((block) => block.replace(/ --tunnel|, tunnel: true|^tunnel: .*\n/m, ""));
 }
@@ -168,7 +169,7 @@ async function takeInventories(): Promise<void> {
 }
 
 async function backUp(): Promise<void> {
-  const [command] = await steps("Back up and restore", "sh");
+  const [command] = await steps("Back up and restore", "sh", receiverTask);
   await machine.run(WAIT);
   // The receiver may still be saving the last change. The recipe says to run `tar` again then.
   const { code, output } = await until("tar has read unchanged files", async () => {
@@ -190,7 +191,7 @@ function moveOrders(lastByte: 11 | 12, file = "fra/pinnace.yaml"): Promise<void>
 }
 
 async function restoreWholeFolder(): Promise<void> {
-  const [_backUp, restore] = await steps("Back up and restore", "sh");
+  const [_backUp, restore] = await steps("Back up and restore", "sh", receiverTask);
   await loseReceiver();
   await moveOrders(12);
   const began = performance.now();
@@ -203,8 +204,8 @@ async function restoreWholeFolder(): Promise<void> {
 }
 
 async function restoreWithNewPorts(): Promise<void> {
-  const [_backUp, _whole, restore] = await steps("Back up and restore", "sh");
-  const [settings] = await steps("Back up and restore", "yaml");
+  const [_backUp, _whole, restore] = await steps("Back up and restore", "sh", receiverTask);
+  const [settings] = await steps("Back up and restore", "yaml", receiverTask);
   await loseReceiver();
   await moveOrders(12);
   await machine.run(restore!);
@@ -218,9 +219,9 @@ async function restoreWithNewPorts(): Promise<void> {
 
 async function replaceWithoutBackup(): Promise<void> {
   const title = "Replace a receiver that has no backup";
-  const [create, inviteAndStart, join] = await steps(title, "sh");
+  const [create, inviteAndStart, join] = await steps(title, "sh", receiverTask);
   const [invite, start] = inviteAndStart!.split("\n");
-  const [settings] = await steps(title, "yaml");
+  const [settings] = await steps(title, "yaml", receiverTask);
   await using load = new Load(target("cart"), { rate: 50 });
   await loseReceiver();
   await machine.run(create!);
@@ -269,7 +270,7 @@ async function sendToTwoClusters(): Promise<void> {
   await startSecondReceiver();
   const token = tokenIn(await machine.run(`cd second\n${invite}`));
   await machine.run(join!.replace("TOKEN", token));
-  await machine.edit("fra/pinnace.yaml", /^sinks:.*\n/m, `$&  ${sink}`);
+  await machine.edit("fra/pinnace.yaml", /^sinks:.*\n/m, `$&  ${sink!.replace("/root", "..")}`);
   await using second = await Istiod.start("127.0.0.1:16010", {}, PLAIN_ENVOY.env, PLAIN_ENVOY.mesh);
   await callFrom(second);
   await assertAnswers("orders", "moved", second);
@@ -287,7 +288,8 @@ async function fleet(): Promise<string> {
 }
 
 async function renameAndRetire(): Promise<void> {
-  const [invite, join, start] = await steps("Rename a site", "sh");
+  const [invite, join] = await steps("Rename a site", "sh");
+  const [start] = blocks(await section("install.md", "Without systemd"), "sh");
   const [retire] = await steps("Retire a site", "sh");
   await using load = new Load(target("orders"), { rate: 50 });
   await machine.run(join!.replace("TOKEN", tokenIn(await machine.run(invite!))));
