@@ -76,7 +76,7 @@ export interface WriteException extends Pick<Exception, "page" | "sentence"> {
 const INTERNALS = "contributing/internals.md";
 
 const BLOCKED_AND_AWAY = {
-  page: "reference/conflicts.md",
+  page: INTERNALS,
   sentence: "If a site's entry was blocked or has no endpoints, that site must be connected to " +
     "join the host or to become its owner, unless its entry is identical to the last owner's.",
 };
@@ -89,7 +89,7 @@ const AGREED_AND_AWAY = {
 
 export const EXCEPTIONS = {
   withdrawnVotes: {
-    page: "reference/conflicts.md",
+    page: INTERNALS,
     sentence: "Withdrawn sites are not counted when a change waits for more than half.",
     causeIn(step, host) {
       for (const shared of HOSTS) {
@@ -263,7 +263,7 @@ export const EXCEPTIONS = {
   },
   // Only at one receiver has the site a previous version, and its rule waits only for an edit.
   ruleOfKeptEntry: {
-    page: "reference/safety.md",
+    page: INTERNALS,
     sentence:
       "A change also waits for a blocked object whose new host, Gateway or delegate it needs",
     aspects: ["rules", "blocked rules"],

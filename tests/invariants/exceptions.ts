@@ -53,9 +53,9 @@ export const EXCEPTIONS: readonly Exception[] = [
     applies: ({ host, subject }, moment) => relabelsLastWorkload(moment, host, subject),
   },
   {
-    page: "reference/grants.md",
+    page: "contributing/internals.md",
     sentence:
-      "In a cluster, a new `failoverPriority` waits until no endpoint of the host has these values, not even one of a disconnected site.",
+      "In a cluster, a new `failoverPriority` waits until no endpoint of the host has a locality or network, not even one of a disconnected site.",
     checks: /^fresh: (object neither served nor blocked|removed object stays)/,
     applies: (violation, moment) => awaitsOneLocality(violation, moment),
   },
