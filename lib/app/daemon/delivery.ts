@@ -18,6 +18,7 @@ import {
 import type { Sessions } from "../../core/server/session/sessions.ts";
 import type { CacheFolder } from "../../core/store/cache_folder.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
+import { Istiods } from "../../core/rollout/stages/istiods.ts";
 import { IstiodWatch, type StoredIstiod } from "./istiod_watch.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
@@ -94,10 +95,13 @@ export class Delivery implements Downstream {
       cache: shared.cache,
       folder,
     });
+    const istiods = new Istiods();
+    const refresh = (): void => this.live.overlay.refresh([], monotonicClock.now());
     const stages = this.stages = new IstiodStages({
       file: options.stages,
+      istiods,
       clock: monotonicClock,
-      refresh: () => this.live.overlay.refresh([], monotonicClock.now()),
+      refresh,
       isWithdrawn: hooks.isWithdrawn,
       onReport: hooks.onStaged,
       onUnconfirmed: () =>
@@ -107,12 +111,14 @@ export class Delivery implements Downstream {
     });
     this.istiods = new IstiodWatch({
       file: options.istiods,
+      istiods,
+      onForget: refresh,
       clock: monotonicClock,
       suggest: commands.admin,
       onReport: hooks.onStaged,
     });
     this.retainedTargets = new RetainedTargets(options.retained);
-    const istiods: Partial<SessionObserver> = {
+    const staging: Partial<SessionObserver> = {
       sent: (session) => isIstiod(session.peer) && stages.serves(session),
       closed: (session) => isIstiod(session.peer) && stages.closed(session),
     };
@@ -142,7 +148,7 @@ export class Delivery implements Downstream {
       sender: shared.sender,
       usedViews: options.views,
       viewCache: this.storedViews,
-      observer: combineObservers(telemetry.sessions, observer, istiods, this.istiods.observer),
+      observer: combineObservers(telemetry.sessions, observer, staging, this.istiods.observer),
       collections,
       state: shared.serving,
     });

@@ -1,8 +1,6 @@
 /**
- * While no istiod or Pilot is connected, a change reaches no proxy. This remembers the waves that
- * have served one, and lists the changes that wait for it, until it returns or the operator forgets
- * it. The stages track istiods separately (`Istiods`), because they must count each one, ignore
- * Pilot, and give up after a time.
+ * While no istiod or Pilot is connected, a change reaches no proxy. This lists the changes that wait
+ * in each wave that is missing one, and saves those waves, so that a restart still expects it.
  */
 import { type Alert, ISTIOD } from "../../base/model/alerts.ts";
 import {
@@ -14,6 +12,7 @@ import {
 import type { Clock } from "../../base/util/clock.ts";
 import { forgetArguments, type Suggest } from "../../base/util/shell.ts";
 import { ObjectsBySource } from "../../core/rollout/objects_by_source.ts";
+import type { Istiods } from "../../core/rollout/stages/istiods.ts";
 import { summarizeNames } from "../../core/rollout/rollout_status.ts";
 import {
   isIstiod,
@@ -57,10 +56,13 @@ interface Absence {
 
 export interface IstiodWatchOptions {
   readonly file: Pick<StateFile<StoredIstiod>, "load" | "save">;
+  readonly istiods: Istiods;
   readonly clock: Pick<Clock, "now">;
   readonly suggest: Suggest;
   /** Called with the remote sources whose waiting objects have changed. */
   readonly onReport: (sources: ReadonlySet<string>) => void;
+  /** Called when an istiod is no longer expected, so that the stages end too. */
+  readonly onForget: () => void;
 }
 
 export class IstiodWatch implements Disposable {
@@ -71,7 +73,6 @@ export class IstiodWatch implements Disposable {
     closed: (session) => this.#closed(session),
   };
   readonly #options: IstiodWatchOptions;
-  readonly #streams = new Set<SessionInfo>();
   readonly #absences = new Map<number, Absence>();
   #snapshots: ReadonlyMap<number, Snapshot> = new Map();
   readonly #bySource = new ObjectsBySource<WaitingObject>();
@@ -87,6 +88,7 @@ export class IstiodWatch implements Disposable {
   async restore(): Promise<void> {
     const stored = await this.#options.file.load() ?? [];
     for (const { wave, waiting } of stored) {
+      this.#options.istiods.remember(wave);
       this.#absences.set(wave, {
         baseline: undefined,
         earlier: waiting,
@@ -100,9 +102,7 @@ export class IstiodWatch implements Disposable {
   /** Takes the snapshot of each wave, with its live endpoints. */
   follow(snapshots: ReadonlyMap<number, Snapshot>): void {
     this.#snapshots = snapshots;
-    for (const wave of this.#absences.keys()) {
-      if (!snapshots.has(wave)) this.#absences.delete(wave);
-    }
+    this.#options.istiods.keepWaves((wave) => snapshots.has(wave));
     this.#update();
   }
 
@@ -149,8 +149,10 @@ export class IstiodWatch implements Disposable {
 
   /** Stops expecting the istiods that have left. Returns whether there were any. */
   async forget(): Promise<boolean> {
-    if (this.#absences.size === 0) return false;
+    const { istiods, clock, onForget } = this.#options;
+    if (!istiods.forget(clock.now())) return false;
     this.#absences.clear();
+    onForget();
     this.#report();
     await this.#save();
     return true;
@@ -162,37 +164,29 @@ export class IstiodWatch implements Disposable {
   }
 
   #connected(session: SessionInfo): void {
-    if (this.#streams.has(session)) return;
-    const { wave } = session;
-    const wasAbsent = this.#absences.has(wave);
-    const wasServed = this.#hasStream(wave);
-    this.#streams.add(session);
     // An update visits every stream, and thousands can connect at once.
-    if (wasServed && !wasAbsent) return;
-    // An istiod in a wave that had none may be an absent one that `peers` has moved.
-    if (!wasAbsent) this.#absences.clear();
-    this.#update();
+    if (this.#options.istiods.connect(session)) this.#update();
   }
 
   #closed(session: SessionInfo): void {
-    if (!this.#streams.delete(session)) return;
+    const { istiods } = this.#options;
+    if (!istiods.disconnect(session)) return;
     const { wave } = session;
     const baseline = this.#snapshots.get(wave);
-    if (baseline === undefined || this.#hasStream(wave)) return;
+    if (baseline === undefined) return istiods.keepWaves((one) => one !== wave);
     const unconfirmed = unconfirmedBy(session).take(MAX_READ);
     const earlier = limited(unconfirmed.map((one) => withSource(one, baseline)));
     this.#absences.set(wave, { baseline, earlier, waiting: earlier, since: undefined });
     this.#update();
   }
 
-  #hasStream(wave: number): boolean {
-    return this.#streams.values().some((one) => one.wave === wave);
-  }
-
   #update(): void {
     if (this.#isDisposed) return;
-    for (const { wave } of this.#streams) this.#absences.delete(wave);
     for (const [wave, absence] of this.#absences) {
+      if (!this.#options.istiods.isMissing(wave)) {
+        this.#absences.delete(wave);
+        continue;
+      }
       const snapshot = this.#snapshots.get(wave);
       if (snapshot === undefined) continue;
       const baseline = absence.baseline ??= snapshot;
@@ -213,8 +207,7 @@ export class IstiodWatch implements Disposable {
   }
 
   async #save(): Promise<void> {
-    const connected = this.#streams.values().map(({ wave }) => wave);
-    const waves = [...new Set([...connected, ...this.#absences.keys()])].sort((a, b) => a - b);
+    const waves = [...this.#options.istiods.waves].sort((a, b) => a - b);
     const stored = waves.map((wave) => ({
       wave,
       waiting: this.#absences.get(wave)?.waiting ?? [],

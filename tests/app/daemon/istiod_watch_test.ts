@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { IstiodWatch } from "../../../lib/app/daemon/istiod_watch.ts";
+import { Istiods } from "../../../lib/core/rollout/stages/istiods.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";
 import { FakeIstiod } from "../../core/rollout/stages/fake_istiod.ts";
 import { freePorts } from "../../interop/lib/ports.ts";
@@ -36,6 +37,8 @@ class Bench {
         load: () => Promise.resolve(this.stored),
         save: (items) => Promise.resolve(void (this.stored = structuredClone(items))),
       },
+      istiods: new Istiods(),
+      onForget: () => {},
       clock: { now: () => this.now },
       suggest: (...words) => words.join(" "),
       onReport: () => {},
@@ -169,8 +172,7 @@ Deno.test("istiod watch: outlasts restarts, until it is told to forget", async (
 });
 
 Deno.test("istiod watch: an edit made while stopped waits, until `sources forget istiod`", async () => {
-  const configOf = (address: string): string =>
-    `push: { stagePause: 0s }\nservices:\n${service("orders", [address])}\n`;
+  const configOf = (address: string): string => `services:\n${service("orders", [address])}\n`;
   await using edge = await Running.start(quickLaunch(), configOf("192.0.2.1"));
   const flags = ["--admin", edge.admin, "--store", edge.store];
   using istiod = new FakeIstiod();
@@ -181,7 +183,11 @@ Deno.test("istiod watch: an edit made while stopped waits, until `sources forget
   await edge.run();
   const waited = await pinnace("status", "--wait", "--timeout", "1s", ...flags);
   assertEquals(waited.code, 1);
-  assertMatch(waited.stderr, /no istiod or Pilot is connected.*shop\/orders/);
+  assertMatch(waited.stderr, /no istiod or Pilot is connected.*shop\/orders/s);
+  const { stdout } = await pinnace("status", ...flags);
+  assertMatch(stdout, /^shop\/orders .* unknown: istiod is not connected$/m);
+  assertEquals(stdout.match(/→/g).length, 1, stdout);
+  assertMatch(stdout, /^ +pinnace sources forget istiod /m);
   const listed = await pinnace("snapshots", "list", ...flags);
   assertMatch(listed.stdout, /published {2}changed shop\/orders \(by .+\)\n/);
 
@@ -192,6 +198,11 @@ Deno.test("istiod watch: an edit made while stopped waits, until `sources forget
   assertMatch(compared.stdout, /published {2}changed shop\/orders \(by pinnace\.yaml\)\n/);
   assertEquals((await pinnace("sources", "forget", "istiod", ...flags)).code, 0);
   assertEquals((await pinnace("status", "--wait", ...flags)).code, 0);
+
+  await edge.end("SIGTERM");
+  await edge.write(configOf("192.0.2.3"));
+  await edge.run();
+  assertEquals((await pinnace("status", "--wait", ...flags)).code, 0, "a restart awaits none");
 });
 
 Deno.test("istiod watch: a site waits while its receiver has lost istiod", async () => {

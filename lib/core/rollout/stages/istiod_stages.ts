@@ -13,7 +13,7 @@ import { sameContent } from "../../snapshot/difference.ts";
 import type { Snapshot } from "../../snapshot/snapshot.ts";
 import type { StateFile } from "../../store/state_file.ts";
 import { ObjectsBySource } from "../objects_by_source.ts";
-import { ISTIOD_TIMEOUT, Istiods, type IstiodStream, reconnectTime } from "./istiods.ts";
+import { ISTIOD_TIMEOUT, type Istiods, type IstiodStream, reconnectTime } from "./istiods.ts";
 import { missedChanges } from "./missed_changes.ts";
 import { StageRecorder, type WaveRecord } from "./stage_recorder.ts";
 import { decodeSubstitute, type StoredStages } from "./stored.ts";
@@ -24,6 +24,7 @@ const POLL_INTERVAL = 50;
 
 export interface IstiodStagesOptions extends Pick<StageInput, "isWithdrawn"> {
   readonly file: Pick<StateFile<StoredStages>, "load" | "save">;
+  readonly istiods: Istiods;
   readonly clock: Clock;
   /** Default: {@link systemSlices}. */
   readonly slices?: Slices;
@@ -60,7 +61,7 @@ interface Wave {
 export class IstiodStages implements Disposable {
   readonly #options: IstiodStagesOptions;
   readonly #end = new AbortController();
-  readonly #istiods = new Istiods();
+  readonly #istiods: Istiods;
   readonly #waves = new Map<number, Wave>();
   /** The stages of the previous run, until their wave has its first snapshot. */
   readonly #resumed = new Map<number, StoredStages>();
@@ -72,6 +73,7 @@ export class IstiodStages implements Disposable {
 
   constructor(options: IstiodStagesOptions) {
     const { file, slices = systemSlices() } = this.#options = options;
+    this.#istiods = options.istiods;
     this.#slices = slices;
     this.#recorder = new StageRecorder({ file, slices, waves: () => this.#records() });
   }

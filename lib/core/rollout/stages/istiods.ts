@@ -1,7 +1,10 @@
 /**
+ * Tracks the istiods of each wave, for the stages and for the alert `istiodGone`. A wave whose last
+ * istiod or Pilot has left is _missing_ one, until one connects or the operator forgets it.
+ *
  * A stage may end only when every istiod of its wave has it, including one that has just
- * disconnected and may be restarting. This tracks the connected istiods of each wave, how long an
- * absent one is awaited, and how long its proxies then get to reconnect. It has no I/O or clock.
+ * disconnected and may be restarting. So the stages _await_ an absent istiod for a limited time,
+ * and its proxies then get time to reconnect. Pilot gets no stages. This has no I/O or clock.
  */
 import type { ObjectName } from "../../../base/model/blocks.ts";
 import type { Collection } from "../../snapshot/collection.ts";
@@ -43,12 +46,66 @@ export interface IstiodStream {
 }
 
 export class Istiods {
+  /** Every istiod and Pilot. */
+  readonly #connected = new Set<IstiodStream>();
+  /** The istiods among them that have had a push, and so count for the stages. */
   readonly #streams = new Set<IstiodStream>();
+  readonly #missing = new Set<number>();
   /** By wave, the number of istiods before one left, and the start of the wait for it. */
   readonly #awaited = new Map<number, { readonly count: number; readonly since: number }>();
   /** By wave, the last time without any istiod. */
   readonly #outages = new Map<number, { readonly from: number; readonly to: number }>();
 
+  /** The waves that have an istiod or Pilot, or are missing one. */
+  get waves(): ReadonlySet<number> {
+    return new Set(this.#connected.values().map(({ wave }) => wave)).union(this.#missing);
+  }
+
+  isMissing(wave: number): boolean {
+    return this.#missing.has(wave);
+  }
+
+  /** Registers the stream of an istiod or Pilot. Returns whether its wave had none. */
+  connect(stream: IstiodStream): boolean {
+    const { wave } = stream;
+    if (this.#connected.has(stream)) return false;
+    const wasMissing = this.#missing.delete(wave);
+    const isFirst = !this.#isConnected(wave);
+    this.#connected.add(stream);
+    // An istiod in a wave that had none may be a missing one that `peers` has moved.
+    if (isFirst && !wasMissing) this.#missing.clear();
+    return isFirst || wasMissing;
+  }
+
+  /** Returns whether the stream was the last of its wave, which is then missing one. */
+  disconnect(stream: IstiodStream): boolean {
+    if (!this.#connected.delete(stream) || this.#isConnected(stream.wave)) return false;
+    this.#missing.add(stream.wave);
+    return true;
+  }
+
+  /** Restores a wave that had an istiod or Pilot in the previous run. */
+  remember(wave: number): void {
+    this.#missing.add(wave);
+  }
+
+  /** Follows the settings, which may remove a wave or move a stream into one. */
+  keepWaves(exists: (wave: number) => boolean): void {
+    for (const wave of this.#missing) {
+      if (!exists(wave) || this.#isConnected(wave)) this.#missing.delete(wave);
+    }
+  }
+
+  /** Stops expecting an istiod in the waves that have none. Returns whether one was expected. */
+  forget(now: number): boolean {
+    const awaited = [...this.#awaited.keys()].filter((wave) => this.isInOutage(wave, now));
+    const wasExpected = awaited.length + this.#missing.size > 0;
+    for (const wave of awaited) this.#awaited.delete(wave);
+    this.#missing.clear();
+    return wasExpected;
+  }
+
+  /** Whether the stream counts for the stages. */
   has(stream: IstiodStream): boolean {
     return this.#streams.has(stream);
   }
@@ -116,6 +173,10 @@ export class Istiods {
         return accepted.get(name)?.version === served.get(name)?.version;
       })
     );
+  }
+
+  #isConnected(wave: number): boolean {
+    return this.#connected.values().some((stream) => stream.wave === wave);
   }
 
   #streamsOf(wave: number): IstiodStream[] {

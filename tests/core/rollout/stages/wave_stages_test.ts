@@ -2,7 +2,11 @@ import { assert, assertEquals, assertFalse, assertNotEquals } from "@std/assert"
 import { runToCompletion } from "../../../../lib/base/util/run_to_completion.ts";
 import { Slices } from "../../../../lib/base/util/slices.ts";
 import { IstiodStages } from "../../../../lib/core/rollout/stages/istiod_stages.ts";
-import { ISTIOD_TIMEOUT, OUTAGE_TIMEOUT } from "../../../../lib/core/rollout/stages/istiods.ts";
+import {
+  ISTIOD_TIMEOUT,
+  Istiods,
+  OUTAGE_TIMEOUT,
+} from "../../../../lib/core/rollout/stages/istiods.ts";
 import { WaveStages } from "../../../../lib/core/rollout/stages/wave_stages.ts";
 import { STAGED_KINDS } from "../../../../lib/core/safety/stages/objects.ts";
 import { NO_ORIGINS } from "../../../../lib/core/snapshot/snapshot.ts";
@@ -16,6 +20,7 @@ function stagesOf(clock, snapshot, options = {}) {
   const refresh = () => stages.follow(new Map([[1, snapshot()]]));
   const stages = new IstiodStages({
     file: { load: () => Promise.resolve(undefined), save: () => Promise.resolve() },
+    istiods: new Istiods(),
     clock,
     slices: new Slices({ longest: Infinity, now: () => 0, defer() {} }),
     refresh,
