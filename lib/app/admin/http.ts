@@ -184,6 +184,7 @@ async function listResources(
     snapshot,
     ...(rights && { rights }),
     ...(kind !== undefined && { kind }),
+    hasChecks: context.req.query("checks") === "true",
   });
   if (body === undefined) {
     return context.json({ error: "too many concurrent resource listings; try again later" }, 503);

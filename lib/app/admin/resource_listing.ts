@@ -8,6 +8,8 @@ import type { Resource } from "../../base/model/resource.ts";
 import type { Collection } from "../../core/snapshot/collection.ts";
 import { splitRuns } from "../../core/store/sections.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
+import { checkSettingsOf } from "./check_settings.ts";
 import type { ResourceLine } from "./resource_schema.ts";
 
 /** Selects the resources to list. */
@@ -18,6 +20,8 @@ export interface ListingRequest {
   readonly kind?: string;
   /** Lists only the resources that these permissions cover. Default: all resources. */
   readonly rights?: AccessScope;
+  /** Whether to add the health checks of the listed services. */
+  readonly hasChecks?: boolean;
 }
 
 /** Maximum concurrent listings. Each one keeps a snapshot in memory. */
@@ -71,13 +75,18 @@ export class ResourceListings {
 }
 
 function* chunksOf(
-  { snapshot, instance, kind, rights }: ListingRequest,
+  { snapshot, instance, kind, rights, hasChecks }: ListingRequest,
 ): Generator<Uint8Array, void, void> {
   const collections = [...snapshot.collections].filter(([one]) =>
     (kind === undefined || one === kind) && rights?.kinds?.includes(one) !== false
   ).map(([one, all]) => [one, filterNamespaces(all, rights?.namespaces)] as const);
   const resources = collections.reduce((sum, [, { size }]) => sum + size, 0);
-  yield encodeLines([{ snapshot: snapshot.id, instance, resources }]);
+  yield encodeLines([{
+    snapshot: snapshot.id,
+    instance,
+    resources,
+    ...(hasChecks && { hasChecks }),
+  }]);
   for (const [kind, collection] of collections) {
     for (const run of splitRuns(collection)) {
       yield encodeLines(
@@ -85,7 +94,17 @@ function* chunksOf(
       );
     }
   }
+  if (hasChecks && collections.some(([one]) => one === SERVICE_ENTRY)) {
+    for (const run of splitRuns(filterNamespaces(snapshot.services, rights?.namespaces))) {
+      yield encodeLines(run.flatMap(checkLines));
+    }
+  }
   yield encodeLines([{ end: true }]);
+}
+
+function checkLines(record: Resource): ResourceLine[] {
+  const healthCheck = checkSettingsOf(record);
+  return healthCheck === undefined ? [] : [{ service: record.name, healthCheck } as ResourceLine];
 }
 
 function filterNamespaces(all: Collection, namespaces: readonly string[] | undefined): Collection {

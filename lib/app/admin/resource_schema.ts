@@ -6,6 +6,7 @@ const headerLine = z.object({
   snapshot: z.string().describe("ID of the listed snapshot."),
   instance: z.string(),
   resources: z.int().describe("Number of resource lines that follow."),
+  hasChecks: z.boolean().optional().describe("Set if the health checks follow the resources."),
 });
 
 /** One line per resource, grouped by kind and sorted by name. */
@@ -19,9 +20,17 @@ const resourceLine = z.object({
   bytes: z.base64().describe("The encoded istio.mcp.v1alpha1.Resource, as sent to sinks."),
 });
 
+/** With `checks=true`, one line for each local service that has a health check. */
+const checkLine = z.object({
+  service: z.string().describe("namespace/name."),
+  healthCheck: z.record(z.string(), z.json()).describe(
+    "Its settings, without the headers' values.",
+  ),
+});
+
 /** The last line. A response without it was truncated. */
 const endLine = z.object({ end: z.literal(true) });
 
-export const resourceLineSchema = z.union([headerLine, resourceLine, endLine]);
+export const resourceLineSchema = z.union([headerLine, resourceLine, checkLine, endLine]);
 
 export type ResourceLine = z.infer<typeof resourceLineSchema>;

@@ -8,6 +8,8 @@ import { type FieldChange, fieldChanges } from "../../../core/convert/field_chan
 import { renderResource } from "../../../core/convert/render.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import type { JsonObject } from "../../../base/wire/proto_json.ts";
+import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
+import { portsOf, type ServiceSpec } from "../../admin/service_spec.ts";
 import type { DiffSide, SideObject } from "./side.ts";
 
 const side = z.object({
@@ -20,15 +22,27 @@ const totals = z.object({ objects: z.int(), bytes: z.int() });
 
 const objectSize = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
 
+const added = objectSize.extend({
+  service: z.object({
+    hosts: z.array(z.string()).readonly(),
+    ports: z.array(z.string()).readonly(),
+    endpoints: z.array(z.string()).readonly().describe("Their addresses."),
+    resolution: z.string(),
+    selector: z.record(z.string(), z.string()).optional(),
+  }).optional().describe("Set for a ServiceEntry."),
+});
+
+const fields = z.array(z.object({
+  path: z.string(),
+  old: z.json().optional().describe("Absent if the field was added."),
+  new: z.json().optional().describe("Absent if the field was removed."),
+}));
+
 const changed = z.object({
   name: z.string(),
   oldBytes: z.int(),
   newBytes: z.int(),
-  fields: z.array(z.object({
-    path: z.string(),
-    old: z.json().optional().describe("Absent if the field was added."),
-    new: z.json().optional().describe("Absent if the field was removed."),
-  })),
+  fields,
   problem: z.string().optional().describe("The reason that the fields cannot be compared."),
 });
 
@@ -37,7 +51,7 @@ const collection = z.object({
   collection: z.string().optional().describe("The MCP collection name."),
   old: totals,
   new: totals,
-  added: z.array(objectSize),
+  added: z.array(added),
   removed: z.array(objectSize),
   changed: z.array(changed),
 });
@@ -51,6 +65,9 @@ export const diffSchema = z.object({
   equal: z.boolean(),
   leftOut: z.int().describe("Objects from remote sources, ignored if a side is a configuration."),
   collections: z.array(collection).describe("The collections that have objects on either side."),
+  healthChecks: z.array(z.object({ name: z.string(), fields })).optional().describe(
+    "The services on both sides whose check differs. Absent if a side does not tell its checks.",
+  ),
   total: z.object({ old: totals, new: totals }),
   skipped: z.array(skipped).optional().describe(
     "For a cluster: the objects that a conflict keeps from being written or deleted.",
@@ -83,7 +100,29 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const compared = ({ objects }: DiffSide) => objects.filter(isCompared).map(toCompared);
   const { equal, ...changes } = diffObjects(compared(before), compared(after));
   const leftOut = [...before.objects, ...after.objects].filter((one) => !isCompared(one)).length;
-  return { old: sideOf(before), new: sideOf(after), equal, leftOut, ...changes };
+  const healthChecks = diffChecks(before, after);
+  return {
+    old: sideOf(before),
+    new: sideOf(after),
+    equal: equal && !healthChecks?.length,
+    leftOut,
+    ...changes,
+    ...(healthChecks && { healthChecks }),
+  };
+}
+
+function diffChecks(before: DiffSide, after: DiffSide): DiffReport["healthChecks"] {
+  if (before.checks === undefined || after.checks === undefined) return undefined;
+  const servicesOf = ({ objects }: DiffSide): Set<string> =>
+    new Set(objects.filter(({ kind }) => kind === SERVICE_ENTRY).map((one) => one.resource.name));
+  const settingsOf = ({ checks }: DiffSide, name: string): JsonObject => {
+    const healthCheck = checks!.get(name);
+    return healthCheck === undefined ? {} : { healthCheck };
+  };
+  return [...servicesOf(before).intersection(servicesOf(after))].sort().flatMap((name) => {
+    const changes = fieldChanges(settingsOf(before, name), settingsOf(after, name));
+    return changes.length === 0 ? [] : [{ name, fields: changes.map(toSchemaChange) }];
+  });
 }
 
 /** Compares two sets of objects, kind by kind. */
@@ -145,7 +184,8 @@ function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): C
     ...(name === undefined ? {} : { collection: name }),
     old: totalsOf(oldObjects),
     new: totalsOf(newObjects),
-    added: objectSizes([...newObjects.values()].filter(({ name }) => !oldObjects.has(name))),
+    added: objectSizes([...newObjects.values()].filter(({ name }) => !oldObjects.has(name)))
+      .map((one) => ({ ...one, ...serviceOf(newObjects.get(one.name)!) })),
     removed: objectSizes([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
     changed: both.filter((name) => oldObjects.get(name)!.version !== newObjects.get(name)!.version)
       .sort()
@@ -156,6 +196,25 @@ function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): C
 function objectSizes(objects: readonly ComparedObject[]) {
   return objects.map(({ name, bytes }) => ({ name, bytes }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function serviceOf({ kind, toJson }: ComparedObject): Pick<z.infer<typeof added>, "service"> {
+  if (kind !== SERVICE_ENTRY) return {};
+  let spec: ServiceSpec;
+  try {
+    spec = toJson().spec as ServiceSpec | undefined ?? {};
+  } catch {
+    return {}; // An object from a newer release may not decode. It is still reported as added.
+  }
+  const { hosts = [], endpoints = [], resolution = "NONE", workloadSelector } = spec;
+  const service = {
+    hosts,
+    ports: portsOf(spec),
+    endpoints: endpoints.map(({ address = "" }) => address),
+    resolution,
+    ...(workloadSelector && { selector: workloadSelector.labels ?? {} }),
+  };
+  return { service };
 }
 
 function totalsOf(resources: ByName) {

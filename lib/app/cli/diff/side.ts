@@ -1,5 +1,7 @@
 /** Reads one side of a comparison from a configuration, a stored snapshot or a running instance. */
 import { resourceLineSchema } from "../../admin/resource_schema.ts";
+import { checkSettingsOf } from "../../admin/check_settings.ts";
+import type { JsonObject } from "../../../base/wire/proto_json.ts";
 import { explain } from "../../../base/log/log.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { SnapshotFileError } from "../../../core/store/snapshot_file.ts";
@@ -29,6 +31,8 @@ export interface DiffSide {
   /** Snapshot ID. Absent for a configuration. */
   readonly snapshot?: string;
   readonly objects: readonly SideObject[];
+  /** The health checks, by service. Absent for an instance of 0.6.0 or earlier. */
+  readonly checks?: ReadonlyMap<string, JsonObject>;
   /** Whether the side contains only objects from local files. */
   readonly localOnly: boolean;
   /** Lines on what a running instance of this configuration would serve differently. */
@@ -84,7 +88,17 @@ export async function readSide(
 function configSide(config: string): DiffSide {
   const read = readValidConfig(config);
   const remarks = describeOffline(read);
-  return { label: inputName(config), objects: objectsOf(read), localOnly: true, remarks };
+  const checks = checksIn(read.services.map(({ record }) => record));
+  return { label: inputName(config), objects: objectsOf(read), checks, localOnly: true, remarks };
+}
+
+function checksIn(records: Iterable<Resource>): Map<string, JsonObject> {
+  const checks = new Map<string, JsonObject>();
+  for (const record of records) {
+    const check = checkSettingsOf(record);
+    if (check !== undefined) checks.set(record.name, check);
+  }
+  return checks;
 }
 
 /** Reads a configuration. Throws a {@link SideError} if it has errors. */
@@ -102,6 +116,7 @@ function storedSide(path: string): DiffSide {
     label: path,
     snapshot: snapshot.id,
     objects: [...objectsIn(snapshot)],
+    checks: checksIn(snapshot.services),
     localOnly: false,
   };
 }
@@ -127,20 +142,23 @@ export async function runningSide(
   const label = options.admin ?? "the running instance";
   const selection = new URLSearchParams({
     ...(id !== undefined && { snapshot: id }),
-    ...(only !== undefined && { kind: only }),
+    ...(only === undefined ? { checks: "true" } : { kind: only }),
   });
-  const query = selection.size === 0 ? "" : `?${selection}`;
+  let checks: Map<string, JsonObject> | undefined;
   const objects: SideObject[] = [];
   let snapshot: string | undefined;
   let isComplete = false;
-  for await (const line of streamAdminLines(options, `/api/v1/resources${query}`)) {
+  for await (const line of streamAdminLines(options, `/api/v1/resources?${selection}`)) {
     const read = resourceLineSchema.safeParse(tryParseJson(line));
     if (!read.success) {
       throw new SideError(`unexpected response from ${label}: not a compatible Pinnace version`);
     }
     const { data } = read;
     if ("end" in data) isComplete = true;
-    else if ("snapshot" in data) ({ snapshot } = data);
+    else if ("snapshot" in data) {
+      snapshot = data.snapshot;
+      if (data.hasChecks) checks = new Map();
+    } else if ("healthCheck" in data) checks?.set(data.service, data.healthCheck as JsonObject);
     else {
       const { kind, name, version, source, bytes } = data;
       const resource = { name, version, bytes: Uint8Array.fromBase64(bytes) };
@@ -150,7 +168,7 @@ export async function runningSide(
   if (!isComplete || snapshot === undefined) {
     throw new SideError(`truncated response from ${label}`);
   }
-  return { label, snapshot, objects, localOnly: false };
+  return { label, snapshot, objects, ...(checks && { checks }), localOnly: false };
 }
 
 /** The blocked objects that a comparison names. */

@@ -3,7 +3,7 @@ import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { createStyler, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
-import { plural, truncate } from "../../../base/util/text.ts";
+import { listFirst, plural, truncate } from "../../../base/util/text.ts";
 
 /** Values longer than this are truncated, in UTF-16 code units. */
 const MAX_VALUE_LENGTH = 160;
@@ -11,14 +11,21 @@ const MAX_VALUE_LENGTH = 160;
 /** Maximum number of fields listed per object. The rest are only counted. */
 const MAX_FIELDS = 100;
 
+/** The hosts, ports and endpoints that are named for a new service. */
+const MAX_ITEMS = 20;
+
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
   const styled = createStyler(colours);
-  const { leftOut, collections, equal, skipped = [] } = report;
+  const { leftOut, collections, equal, skipped = [], healthChecks = [] } = report;
   return [
     styled(`--- ${headOf(report.old)}`, "bold"),
     styled(`+++ ${headOf(report.new)}`, "bold"),
     ...collections.flatMap((one) => objectLines(one, styled)),
+    ...healthChecks.flatMap(({ name, fields }) => [
+      styled(`~ health check of ${name}`, "warn"),
+      ...fieldLines(fields, styled),
+    ]),
     ...skipped.map(({ kind, name, reason }) =>
       styled(`! ${kind} ${name}`, "bad") + `  ${escapeControls(reason)}`
     ),
@@ -46,8 +53,31 @@ function objectLines({ kind, added, removed, changed }: CollectionDiff, styled: 
       ...fieldLines(fields, styled),
       ...(problem === undefined ? [] : [`    cannot compare fields: ${escapeControls(problem)}`]),
     ]),
-    ...added.map(({ name, bytes }) => styled(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`),
+    ...added.flatMap(({ name, bytes, service }) => [
+      styled(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`,
+      ...service === undefined ? [] : serviceLines(service),
+    ]),
   ];
+}
+
+type AddedService = NonNullable<CollectionDiff["added"][number]["service"]>;
+
+function serviceLines(service: AddedService): string[] {
+  const lines = [
+    `hosts: ${listFirst(service.hosts, MAX_ITEMS)}`,
+    `ports: ${listFirst(service.ports, MAX_ITEMS)}`,
+    `endpoints: ${describeEndpoints(service)}`,
+  ];
+  return lines.map((line) => `    ${escapeControls(line)}`);
+}
+
+function describeEndpoints({ endpoints, resolution, selector }: AddedService): string {
+  if (endpoints.length > 0) return listFirst(endpoints, MAX_ITEMS);
+  if (selector !== undefined) {
+    const labels = Object.entries(selector).map(([key, value]) => `${key}=${value}`);
+    return `those with the labels ${labels.join(", ")}`;
+  }
+  return resolution === "STATIC" ? "none" : `none listed (resolution ${resolution})`;
 }
 
 function fieldLines(fields: CollectionDiff["changed"][number]["fields"], styled: Styler): string[] {

@@ -8,7 +8,7 @@ import { EXIT } from "../exit.ts";
 import { adsClient } from "./ads.ts";
 import { mcpClient } from "./mcp.ts";
 import type { ProbeOptions } from "./options.ts";
-import { formatPush } from "./print.ts";
+import { formatPush, type PrintedPush } from "./print.ts";
 import { type ProbeEnd, type ProbeEvent, ProbeSession } from "./session.ts";
 import { ProgressLine } from "../output/progress.ts";
 import { duration, escapeControls } from "../../../base/util/display.ts";
@@ -39,9 +39,16 @@ export async function probeUntil(
   const after = () => performance.now() - startedAt;
   const progress = new ProgressLine(err);
   const writer = new Writer();
+  const seen = new Set<string>();
+  let omitted = 0;
   const onEvent = (event: ProbeEvent) => {
     if (event.kind === "progress") {
       return writer.add(() => Promise.resolve(progress.show(event.text)));
+    }
+    if (event.kind === "push") {
+      const isFirst = !seen.has(event.push.type);
+      seen.add(event.push.type);
+      if (isFirst && isLeftOut(event, options)) return void omitted++;
     }
     const at = after();
     writer.add(async () => {
@@ -62,13 +69,23 @@ export async function probeUntil(
   if (out.closed.aborted) return EXIT.ok;
   if (end.kind === "answered") {
     if (options.format === "text") {
-      await err.write(`received ${plural(end.types, "type")} in ${duration(after())}\n`);
+      const empty = omitted === 0 ? "" : `, of which ${omitted} had no resources`;
+      await err.write(`received ${plural(end.types, "type")} in ${duration(after())}${empty}\n`);
     }
     return EXIT.ok;
   }
   if (end.kind === "stopped") return EXIT.ok;
   await err.write(`error: ${escapeControls(end.message)}\n`);
   return EXIT.failure;
+}
+
+/** An empty collection is an answer only if the user has named it, or a program reads the output. */
+function isLeftOut(
+  { push, refused }: Pick<PrintedPush, "push" | "refused">,
+  { named, format }: ProbeOptions,
+): boolean {
+  const isEmpty = push.resources.length + push.removed.length === 0;
+  return isEmpty && refused === undefined && !named && format !== "json";
 }
 
 async function run(

@@ -104,6 +104,32 @@ Deno.test("diff: shows added, removed and changed objects with fields and sizes"
   ]);
 });
 
+Deno.test("diff: shows a new service's hosts, ports and endpoints", async () => {
+  await using dir = await folder({ "a.yaml": OLD, "b.yaml": NEW });
+  const { out } = await run(`${dir.path}/a.yaml`, `${dir.path}/b.yaml`);
+  const lines = ["hosts: new.default.svc.cluster.local", "ports: 80/HTTP", "endpoints: 192.0.2.3"];
+  assertStringIncludes(out, lines.map((line) => `\n    ${line}`).join(""));
+});
+
+Deno.test("diff: shows a changed health check of a file, a store and an instance", async () => {
+  const checked = (path: string, token: string): string =>
+    `${OLD}    healthCheck: { http: ${path}, headers: { x-tenant: ${token} } }\n`;
+  await using dir = await folder({ "a.yaml": checked("/a", "secret1") });
+  await using other = await folder({ "b.yaml": checked("/b", "secret2"), "none.yaml": OLD });
+  const snapshot = published(`${dir.path}/a.yaml`);
+  await using server = await running(snapshot);
+  const stored = await store(`${dir.path}/data`, snapshot, 1);
+  for (const side of [`${dir.path}/a.yaml`, stored, `http://${server.address}`]) {
+    const { code, out } = await run(side, `${other.path}/b.yaml`);
+    assertEquals([code, out.includes("secret"), out.includes("no differences")], [1, false, false]);
+    assertStringIncludes(out, "~ health check of default/old\n");
+    assertStringIncludes(out, 'healthCheck.http: "/a" → "/b"');
+    assertMatch(out, /healthCheck.headers.*x-tenant.*: "\(hidden/);
+    assertMatch((await run(side, `${other.path}/none.yaml`)).out, /healthCheck.*: - /);
+    assertEquals((await run(side, `${dir.path}/a.yaml`)).code, 0);
+  }
+});
+
 Deno.test("diff: the same content is equal as file, folder, snapshot, store and instance", async () => {
   await using dir = await folder({ "a.yaml": OLD });
   const snapshot = published(`${dir.path}/a.yaml`);

@@ -49,8 +49,9 @@ for (const protocol of ["mcp", "ads", "ads-delta"] as const) {
   Deno.test(`probe over ${protocol}: requests every kind and prints the resources`, async () => {
     await using server = await serving();
     const { code, out, err } = await run(server.address, { protocol });
-    assertEquals([code, err.replace(/in .*/, "in …")], [0, "received 15 types in …\n"]);
-    assertEquals(out.match(/^\+\S+ {2}\S+ {2}.*version=\S+ nonce=\S+$/gm)?.length, 15);
+    assertEquals(code, 0);
+    assertMatch(err, /^received 15 types in \S+, of which 14 had no resources\n$/);
+    assertEquals(out.match(/^\+\S+ {2}\S+ {2}.*version=\S+ nonce=\S+$/gm)?.length, 1);
     assertMatch(out, /^ {2}\+ default\/orders [0-9a-f]{16}\n {2}\+ shop\/billing [0-9a-f]{16}$/m);
     await until(
       "the session is closed",

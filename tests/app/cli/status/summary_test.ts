@@ -90,6 +90,9 @@ fullTest("summary: a stopped backend counts unless its drain is in effect", asyn
   await shows(edge, /1 service, no known problem/, /shop\/orders +1 passing, 1 drained/);
   assertEquals((await edge.status()).serviceHealth, undefined);
   assertEquals((await edge.wait()).stderr, "");
+  const pinged = await pinnace("ping", "orders", "--config", edge.config, "--store", edge.store);
+  assertMatch(pinged.stdout, /drained, and so not tested: 127\.0\.0\.1/);
+  assertNotMatch(pinged.stdout, /unhealthy/);
 
   edge.write(config(endpoint(alive, true), endpoint(stopped, false)));
   await shows(edge, /shop\/orders +failing/, /so draining endpoints get traffic/);
