@@ -38,6 +38,7 @@ import {
   type PingProblem,
   type ServedEndpoint,
 } from "./destination.ts";
+import { drainSteps } from "./drained.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
 import { routeSteps } from "./routes.ts";
 
@@ -134,6 +135,7 @@ export class InstanceDestination implements PingDestination {
       steps: [
         ...deliverySteps(key, service, this.#sources, this.#commands),
         ...this.#healthSteps(key),
+        ...drainSteps(key, this.#sources),
       ],
       endpoints: [...endpoints.values()],
       routeSteps: routes,
@@ -226,7 +228,9 @@ export class InstanceDestination implements PingDestination {
 
   #healthSteps(key: string): CheckStep[] {
     const checked = this.#sources.checks()?.endpoints(key) ?? [];
-    const ailing = checked.filter(({ state, waiting }) => state === "unhealthy" || waiting);
+    const ailing = checked.filter(({ state, waiting, drained }) =>
+      !drained && (state === "unhealthy" || waiting)
+    );
     return ailing.slice(0, MAX_UNHEALTHY).map((one) => {
       const state = [describeHealth(one), one.lastError].filter(Boolean).join(": ");
       const detail = `the health check finds ${formatHostPort(one.address, one.port)} ${state}`;
