@@ -102,6 +102,7 @@ const LONG = [
   "dubbo",
   "recipes",
   "providers",
+  "ping_from",
   "kubernetes_replicas",
   "install",
   "isolation",
