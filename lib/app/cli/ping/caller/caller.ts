@@ -59,8 +59,8 @@ export async function untilAgreed(
         : await reader.compare(answer.service, answer.served);
     } catch (error) {
       // An attempt that the timeout has cut short does not replace the last whole one.
-      if (!isTimeout(error) || steps.length === 0) steps = [failureOf(error, reader.name)];
-      break;
+      if (isTimeout(error) && (steps.length > 0 || answer.edit === "staged")) break;
+      return withCallerSteps(answer, [failureOf(error, reader.name)]);
     }
     if (!mayChange(answer, steps) || left() < 2 * MIN_ATTEMPT) break;
     await clock.sleep(Math.min(pause, left() - MIN_ATTEMPT), signal);
@@ -71,8 +71,9 @@ export async function untilAgreed(
     followTime = clock.now() - start;
   }
   if (answer.edit !== "staged") return withCallerSteps(answer, steps);
+  // A comparison with a passing stage would blame the proxy for values that no file has.
   const staged = "an edit of the service is still in stages, so its old endpoints may get traffic";
-  return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy), ...steps]);
+  return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy)]);
 }
 
 /** Whether an edit that is on its way could change the result. */

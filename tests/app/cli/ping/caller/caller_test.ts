@@ -45,6 +45,8 @@ Deno.test("ping --from: does not pass while an edit is in stages", async () => {
   assertEquals([ended.report.ok, ended.time >= 5000], [true, true]);
   const { report } = await run(() => AGREES, () => "staged");
   assertMatch(failureOf(report), /^caller: .* still in stages.*; run status --wait$/);
+  const differing = await run(() => DIFFERS, () => "staged");
+  assertEquals(differing.report.steps, report.steps);
   const unloaded = await run(() => AGREES, () => "unloaded");
   assertEquals([unloaded.report.ok, unloaded.time > 10_000], [true, true]);
 });
