@@ -8,6 +8,8 @@
  *
  * @module
  */
+import http from "node:http";
+import https from "node:https";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { TempFolder } from "../../core/net/tls/certificates.ts";
@@ -25,8 +27,14 @@ const KUBELET_HOSTS = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loop
 
 type ProbeName = "startupProbe" | "readinessProbe" | "livenessProbe";
 
+interface HttpGet {
+  readonly path: string;
+  readonly port: string;
+  readonly scheme?: "HTTP" | "HTTPS";
+}
+
 type Container =
-  & Readonly<Record<ProbeName, { readonly httpGet: { path: string; port: string } }>>
+  & Readonly<Record<ProbeName, { readonly httpGet: HttpGet }>>
   & {
     readonly args: readonly string[];
     readonly env?: readonly Variable[];
@@ -133,12 +141,16 @@ export class Pod implements AsyncDisposable {
     return port.containerPort;
   }
 
-  /** Runs a probe once, and returns whether it passed. */
+  /** Runs a probe once, and returns whether it passed. Like the kubelet, it trusts any certificate. */
   async probe(name: ProbeName, podHost = "127.0.0.1"): Promise<boolean> {
-    const { path, port } = this.#container[name].httpGet;
-    const response = await fetch(`http://${podHost}:${this.port(port)}${path}`);
-    await response.body?.cancel();
-    return response.ok;
+    const { path, port, scheme } = this.#container[name].httpGet;
+    const [client, protocol] = scheme === "HTTPS" ? [https, "https"] : [http, "http"];
+    const url = `${protocol}://${podHost}:${this.port(port)}${path}`;
+    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      client.get(url, { agent: false, rejectUnauthorized: false }, resolve).on("error", reject);
+    });
+    response.resume();
+    return response.statusCode === 200;
   }
 
   /** Runs `pinnace COMMAND` with the container's own arguments, and returns its output. */

@@ -19,13 +19,22 @@ export interface MeshIdentity {
   readonly ca: string;
 }
 
+interface HboneConnection {
+  /** The `address:port` of the waypoint. */
+  readonly to: string;
+  readonly session: http2.ClientHttp2Session;
+  streams: number;
+}
+
+/** What a waypoint allows on one connection. Further streams would wait until one ends. */
+const MAX_STREAMS = 100;
+
 export class AmbientPod implements Disposable {
   readonly #ztunnel: MeshProxy;
   readonly #identity: MeshIdentity;
   /** By the `host:port` of the service. */
   readonly #entrances = new Map<string, Promise<string>>();
-  /** By the `address:port` of the waypoint. */
-  readonly #sessions = new Map<string, http2.ClientHttp2Session>();
+  readonly #connections: HboneConnection[] = [];
   readonly #stack = new DisposableStack();
   readonly #client = this.#stack.use(
     Deno.createHttpClient({ allowHost: true, poolMaxIdlePerHost: 0 }),
@@ -90,19 +99,27 @@ export class AmbientPod implements Disposable {
     }
     const [proxy] = this.#ztunnel.backends(waypoint, HBONE_PORT);
     if (proxy === undefined || virtualIp === undefined) return undefined;
-    const headers = { ":method": "CONNECT", ":authority": `${virtualIp}:${port}` };
-    return this.#sessionTo(proxy).request(headers);
+    const connection = this.#connectionTo(proxy);
+    connection.streams++;
+    return connection.session.request({
+      ":method": "CONNECT",
+      ":authority": `${virtualIp}:${port}`,
+    })
+      .on("close", () => connection.streams--);
   }
 
-  #sessionTo(proxy: string): http2.ClientHttp2Session {
-    const known = this.#sessions.get(proxy);
-    if (known !== undefined && !known.closed && !known.destroyed) return known;
+  #connectionTo(proxy: string): HboneConnection {
+    const usable = this.#connections.find(({ to, session, streams }) =>
+      to === proxy && streams < MAX_STREAMS && !session.closed && !session.destroyed
+    );
+    if (usable !== undefined) return usable;
     // A waypoint's certificate names no host.
     const options = { ...this.#identity, checkServerIdentity: () => undefined };
     const session = http2.connect(`https://${proxy}`, options);
     session.on("error", () => {}); // its streams get the error too
     this.#stack.defer(() => session.destroy());
-    this.#sessions.set(proxy, session);
-    return session;
+    const connection = { to: proxy, session, streams: 0 };
+    this.#connections.push(connection);
+    return connection;
   }
 }
