@@ -120,6 +120,8 @@ export class MeshProxy implements Disposable {
   readonly #client: grpc.Client;
   readonly #stream: grpc.ClientDuplexStream<object, Response>;
   readonly #held = new Map<string, Map<string, Uint8Array>>();
+  /** The decoded resources, because a pod's every connection reads all of them. */
+  readonly #messages = new WeakMap<Uint8Array, unknown>();
   readonly #answered = new Set<string>();
   #error: Error | undefined;
 
@@ -271,7 +273,10 @@ export class MeshProxy implements Disposable {
   #decoded<T>(typeUrl: string): [name: string, resource: T][] {
     this.#throwIfEnded();
     const type = typeUrl.split(".").at(-1)!;
-    return [...this.#held.get(typeUrl) ?? []].map(([name, body]) => [name, decode<T>(type, body)]);
+    return [...this.#held.get(typeUrl) ?? []].map(([name, body]) => {
+      if (!this.#messages.has(body)) this.#messages.set(body, decode<T>(type, body));
+      return [name, this.#messages.get(body) as T];
+    });
   }
 }
 

@@ -1,0 +1,45 @@
+/**
+ * The steps of `waypoint_test.ts`, which starts this script in a network namespace of its own.
+ *
+ * @module
+ */
+import { Process } from "../lib/process.ts";
+import { Changes } from "./changes.ts";
+import { followGuide } from "./guide.ts";
+import { Keys, startProviders } from "./keys.ts";
+import { followRemedy, warnsAtReceiver, warnsOfWrongBindings } from "./warnings.ts";
+import { startWorld } from "./world.ts";
+
+async function main(): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const world = await startWorld(stack);
+  const { mesh, edge, fra, lis } = world;
+  const publishers = [edge, fra, lis];
+  const pod = await mesh.pod("shop", "web");
+  await startProviders(world);
+
+  const keys = publishers.map((publisher) => new Keys(world, publisher, pod));
+  await Promise.all(keys.map((one) => one.publish()));
+  const changes: Changes[] = [];
+  for (const publisher of publishers) {
+    changes.push(stack.use(await Changes.publish(publisher, pod)));
+  }
+  await Promise.all(publishers.map((publisher) => publisher.wait()));
+
+  const [inDepot, inShop] = await Promise.all([
+    followRemedy(world, pod),
+    warnsAtReceiver(world).then(() => followGuide(world)),
+  ]);
+  await Promise.all([
+    warnsOfWrongBindings(world, pod),
+    ...keys.map((one) => one.check(one.publisher === edge ? inDepot : inShop)),
+  ]);
+
+  await Promise.all(changes.map((one) => one.awaitTraffic()));
+  await Promise.all(changes.map((one) => one.connect()));
+  await Promise.all(changes.map((one) => one.apply()));
+}
+
+addEventListener("unhandledrejection", () => Process.killAll());
+await main();
+Deno.exit();
