@@ -100,6 +100,7 @@ const BACKGROUND = [
 /** The longest of the other files start first, so that none of them runs alone at the end. */
 const LONG = [
   "dubbo",
+  "waypoint",
   "recipes",
   "providers",
   "ping_from",
