@@ -17,6 +17,12 @@ import {
   runScenarios,
   type Scenario,
 } from "./kubernetes/scenario.ts";
+import {
+  everyReplicaListsEverySite,
+  FAILURES_ONLY,
+  flapCostsNoMoreWrites,
+  releasesShareReports,
+} from "./kubernetes/site_health.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { freePort } from "./lib/ports.ts";
@@ -121,11 +127,11 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertMatch(table, new RegExp(`^old +${OLD === "0.2.0" ? "no report" : OLD} +ok`, "m"));
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
   const unnamed = await spawnWith({ KUBECONFIG: cluster[1]! }, "fleet", "fra");
-  assertMatch(unnamed.stderr, /no receiver answers .* so the fleet is read from the cluster/);
+  assertEquals(unnamed.stderr, "");
   assertMatch(
     unnamed.stdout,
     new RegExp(
-      `SERVICES\n.*\n${s.name}/fra .* served +not checked: the site reports no failure$`,
+      `SERVICES\n.*\n${s.name}/fra .* served +not checked$`,
       "m",
     ),
   );
@@ -258,9 +264,9 @@ async function reportsKeepSecrets(s: Scenario): Promise<void> {
     services: [...sent, hidden],
   });
   await edge.edit({ services: [...sent, { ...hidden, hiddenKey: 1 }] });
-  await shows(receiver, "fra error config blocked registry health");
+  await shows(receiver, "fra error config health blocked registry");
   const text = await succeeds("fleet", "fra", "--admin", receiver.running.admin);
-  assertMatch(text, /other\/denied.*403.*\/pos: 1 unhealthy endpoint.*refused/s);
+  assertMatch(text, /\/pos: 1 unhealthy endpoint.*refused.*other\/denied.*403/s);
   assert(!JSON.stringify(await fleetOf(receiver)).includes("hidden"), text);
 }
 
@@ -273,13 +279,20 @@ async function olderReceiverGetsNone(s: Scenario): Promise<void> {
   await fails(/upgrade that receiver/, "fleet", "--admin", receiver.running.admin);
 }
 
-interopTest("fleet", [...KUBE_PEERS, releasePeer(OLD)], (t) =>
-  runScenarios(t, {
-    "every replica and the kubeconfig give one answer": replicasAgree,
-    "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
-    "a single receiver keeps the report of an edge that started with a broken file":
-      singleReceiverRemembers,
-    "a report has every kind of problem, but no hidden service or server's message":
-      reportsKeepSecrets,
-    ...(isStarted("0.2.0") && { "an older receiver gets no report": olderReceiverGetsNone }),
-  }, { crds: ["ServiceEntry", "WorkloadEntry"] }));
+interopTest(
+  "fleet",
+  [...KUBE_PEERS, releasePeer(OLD), releasePeer(FAILURES_ONLY)],
+  (t) =>
+    runScenarios(t, {
+      "every replica and the kubeconfig give one answer": replicasAgree,
+      "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
+      "a single receiver keeps the report of an edge that started with a broken file":
+        singleReceiverRemembers,
+      "a report has every kind of problem, but no hidden service or server's message":
+        reportsKeepSecrets,
+      "health: every replica lists every site's services": everyReplicaListsEverySite,
+      "health: a flapping check costs no more writes than before": flapCostsNoMoreWrites,
+      "health: releases read each other's reports": releasesShareReports,
+      ...(isStarted("0.2.0") && { "an older receiver gets no report": olderReceiverGetsNone }),
+    }, { crds: ["ServiceEntry", "WorkloadEntry"] }),
+);

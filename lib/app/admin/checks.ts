@@ -1,4 +1,5 @@
 /** The results of health checks as the admin listener reads them, and their metrics. */
+import type { BackendCounts, CheckFailure } from "../../base/model/check_results.ts";
 import type { EndpointHealth, HealthSummary } from "./checks_schema.ts";
 import type { Meters, MetricReading } from "./meters.ts";
 
@@ -11,6 +12,8 @@ export interface AilingService {
   readonly unhealthy: number;
   readonly withdrawn: number;
   readonly isFailingOpen: boolean;
+  /** The `host:port` of the first unhealthy endpoint, and the cause. */
+  readonly example?: { readonly target: string; readonly failure: CheckFailure | undefined };
 }
 
 export interface CheckCounters {
@@ -30,6 +33,8 @@ export interface CheckResults {
   waiting(): EndpointHealth[];
   /** Returns those that have been ailing longest first. */
   ailing(): readonly AilingService[];
+  /** Counts the backends of each checked service. The result keeps its identity while idle. */
+  backends(): ReadonlyMap<string, BackendCounts>;
   counters(): CheckCounters;
 }
 

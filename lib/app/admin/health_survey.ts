@@ -24,6 +24,7 @@ import {
   serviceHealth,
   type Supplier,
 } from "../../sites/fleet/service_health.ts";
+import { countUnnamed, namedServices } from "../../sites/fleet/reported_services.ts";
 import type { AilingService } from "./checks.ts";
 import { drainedIn } from "./drained.ts";
 import type { AdminSources } from "./sources.ts";
@@ -37,6 +38,11 @@ export interface SurveyInput {
 
 export interface NamedHealth extends ServiceHealth {
   readonly name: string;
+}
+
+export interface AilingCounts {
+  readonly failing: number;
+  readonly degraded: number;
 }
 
 /** The ailing services that the status names. */
@@ -97,6 +103,22 @@ export class HealthSurvey {
     return found.sort((a, b) => byHealth(a, b) || (a.name < b.name ? -1 : 1));
   }
 
+  /** Counts the services that only the counts in their sites' reports show to be ailing. */
+  countUnnamed(ailing: readonly NamedHealth[]): AilingCounts {
+    const counts = { failing: 0, degraded: 0 };
+    const bySource = Map.groupBy(ailing, ({ name }) => this.#sourceOf(name));
+    for (const [owner, { isConnected, report }] of this.#sites) {
+      if (!isConnected || !report?.health?.omitted) continue;
+      const named = namedServices(report.health);
+      const found = bySource.get(owner)?.filter(({ name }) => !named.has(name)) ?? [];
+      for (const state of ["failing", "degraded"] as const) {
+        const counted = found.filter((one) => one.state === state).length;
+        counts[state] += Math.max(0, countUnnamed(report.health, state) - counted);
+      }
+    }
+    return counts;
+  }
+
   *#candidates(): Generator<void, ReadonlySet<string>> {
     const entries = entriesOf(this.#snapshot);
     const names = new Set([...this.#ailing.keys(), ...yield* markedIn(entries)]);
@@ -147,10 +169,17 @@ export class HealthSurvey {
 }
 
 /** Returns the field of the status, or undefined if no service is known to be ailing. */
-export function summarizeHealth(ailing: readonly NamedHealth[]): Status["serviceHealth"] {
-  if (ailing.length === 0) return undefined;
+export function summarizeHealth(
+  ailing: readonly NamedHealth[],
+  unnamed: AilingCounts,
+): Status["serviceHealth"] {
+  if (ailing.length + unnamed.failing + unnamed.degraded === 0) return undefined;
   const failing = ailing.filter(({ state }) => state === "failing").length;
-  return { failing, degraded: ailing.length - failing, services: ailing.slice(0, MAX_LISTED) };
+  return {
+    failing: failing + unnamed.failing,
+    degraded: ailing.length - failing + unnamed.degraded,
+    services: ailing.slice(0, MAX_LISTED),
+  };
 }
 
 function* markedIn(entries: Collection): Generator<void, readonly string[]> {

@@ -150,8 +150,9 @@ async function statusWithServices(sources: AdminSources): Promise<Status> {
   const input = await inputOf(sources, {}, systemSlices());
   const { status, snapshot, sliced } = input;
   if (snapshot === undefined) return status;
-  const ailing = await sliced(new HealthSurvey(snapshot, input).ailing());
-  const serviceHealth = summarizeHealth(ailing);
+  const survey = new HealthSurvey(snapshot, input);
+  const ailing = await sliced(survey.ailing());
+  const serviceHealth = summarizeHealth(ailing, survey.countUnnamed(ailing));
   const isIstiodMissing = sources.isIstiodMissing?.() ?? false;
   const services = await sliced(listServices(snapshot, input, ailing, isIstiodMissing));
   return { ...status, ...(serviceHealth && { serviceHealth }), services };

@@ -24,6 +24,7 @@ import {
 import type { Service } from "./ui/changed_services.ts";
 import { type Holder, holdersOf, type Holding, holdingOf } from "./ui/holders.ts";
 import type { PageInput } from "./ui/page.ts";
+import { type Refusal, refusalsOf } from "./ui/refused_services.ts";
 
 const MAX_LISTED = 30;
 
@@ -49,7 +50,13 @@ export function* listServices(
 ): Generator<void, ServiceList> {
   const entries = entriesOf(snapshot);
   const blocks = yield* blocksByService(snapshot, input);
-  const faulty = [...blocks].filter(([, { block }]) => isFault(block)).map(([name]) => name);
+  // Only the fleet knows what other replicas refuse.
+  const elsewhere = input.status.replica ? refusalsOf(input) : [];
+  const refusals = new Map(
+    elsewhere.filter(({ name }) => !blocks.has(name)).map((one) => [one.name, one]),
+  );
+  const faulty = [...blocks].filter(([, { block }]) => isFault(block)).map(([name]) => name)
+    .concat([...refusals.keys()]);
   const warned = input.status.findings.filter(isShownFinding).flatMap((one) => one.subject ?? []);
   const failing = ailing.filter(({ state }) => state === "failing").map(({ name }) => name);
   const attention = new Set([
@@ -65,6 +72,7 @@ export function* listServices(
   const names = new Set([...attention, ...others]).values().take(MAX_LISTED);
 
   const survey = new HealthSurvey(snapshot, input);
+  const unnamed = survey.countUnnamed(ailing);
   const deliveryOf = yield* deliveries(input, isIstiodMissing);
   const sites = new Map(input.fleet?.sites.map((site) => [ownerOfSite(site), site.name]));
   const listed: ListedService[] = [];
@@ -73,8 +81,13 @@ export function* listServices(
     const blocked = blocks.get(name);
     if (entry === undefined && !attention.has(name)) continue;
     const source = sourceOf(snapshot.origins, SERVICE_ENTRY, name) ?? blocked?.source;
-    const site = source === undefined ? undefined : sites.get(source);
-    const found = [blocked && deliveryWith(blocked, entry), entry && deliveryOf(entry)];
+    const refusal = refusals.get(name);
+    const site = source === undefined ? refusal?.site.name : sites.get(source);
+    const found = [
+      refusal && deliveryOfRefused(refusal),
+      blocked && deliveryWith(blocked, entry),
+      entry && deliveryOf(entry),
+    ];
     listed.push({
       name,
       ...(site !== undefined && { site }),
@@ -86,10 +99,15 @@ export function* listServices(
   }
   return {
     count,
-    needAttention: attention.size,
+    needAttention: attention.size + unnamed.failing + unnamed.degraded,
+    ...(input.incomplete !== undefined && { incomplete: input.incomplete }),
     ...(isIstiodMissing && { isIstiodMissing }),
     listed,
   };
+}
+
+function deliveryOfRefused({ isServed }: Refusal): Delivery {
+  return { state: isServed ? "outdated" : "blocked" };
 }
 
 function isFault(block: Block): boolean {

@@ -37,6 +37,7 @@ const listedService = z.object({
 export const servicesSchema = z.object({
   count: z.int().describe("Number of services, including those that this instance refuses."),
   needAttention: z.int().describe("Number of those with a problem of their own."),
+  incomplete: z.string().optional().describe("On a replica, why services may be missing."),
   isIstiodMissing: z.boolean().optional().describe("Set if the last istiod has disconnected."),
   listed: z.array(listedService).describe(
     "Up to 30, with problems first. Of more, only those with a problem, a stage or a `drain`.",

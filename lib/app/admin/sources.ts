@@ -14,6 +14,7 @@ import type { Status } from "./status.ts";
 import type { Sync } from "./sync_schema.ts";
 import type { BlockedAt } from "./blocked.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
+import type { AllSites } from "../../sources/receiver/backend.ts";
 
 export type SnapshotChange = Pick<ChangeEvent, "resources" | "causes">;
 
@@ -48,6 +49,8 @@ export interface AdminSources {
   readonly events: (query: EventQuery) => readonly ChangeEvent[];
   /** Returns the current snapshot and instance name, or undefined before the first publication. */
   readonly published: () => Pick<ListingRequest, "snapshot" | "instance"> | undefined;
+  /** On a replica, adds the services of the sites that are not connected to it. */
+  readonly withAllSites?: (published: Snapshot) => Promise<AllSites> | undefined;
   readonly consumers: () => readonly Consumer[];
   /** Returns all sites, or undefined if this is not a receiver. */
   readonly fleet?: () => Fleet | undefined;

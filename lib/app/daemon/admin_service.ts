@@ -161,6 +161,7 @@ export class AdminService implements AsyncDisposable {
           blocked: this.#sources.blocked,
           isIstiodMissing: () => this.#sources.istiods().isMissing,
           published: () => this.#published(),
+          withAllSites: (snapshot) => this.#sources.backend().withAllSites?.(snapshot),
           snapshots: () => this.#snapshots(),
           rollout: this.#rolloutControl(),
           confirm: (id) => this.#sources.holds().confirm(id),

@@ -45,7 +45,10 @@ export interface AdminServiceSources {
   readonly served: NonNullable<AdminSources["served"]>;
   /** The reasons that discovery responses and pushes are withheld. */
   readonly withheld: () => readonly WithholdingReason[];
-  readonly backend: () => Pick<ReceiverBackend, "name" | "publishesSources" | "whyNotReady">;
+  readonly backend: () => Pick<
+    ReceiverBackend,
+    "name" | "publishesSources" | "whyNotReady" | "withAllSites"
+  >;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];
   /** Counts of webhook notifications by outcome. */

@@ -54,6 +54,7 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
     findings: files.state?.findings,
     loopbackAt: (sink) => intake.rules.loopbackAt(sink),
     checks: delivery.live.results,
+    records: intake.publisher.newest?.services,
     outages: intake.sources.outages(),
     alerts: alertsOf(parts),
     certificates: clientCertificates.list(),

@@ -48,6 +48,8 @@ export interface HealthEditorOptions {
 }
 
 export class HealthEditor implements EndpointEditor, AsyncDisposable {
+  /** Grows whenever the services, the served states or the decisions may have changed. */
+  revision = 0;
   readonly services: CheckedServices;
   readonly newEndpoints: NewEndpoints;
   readonly #options: HealthEditorOptions;
@@ -93,6 +95,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   }
 
   follow(input: OverlayInput, changed: ReadonlySet<string>): readonly string[] {
+    this.revision++;
     const names = changed.union(this.#selected.follow([input.newest, ...input.served]));
     // A target that starts as unhealthy is withdrawn at once, or it would be served until the save.
     const keys = this.services.update(input, names);
@@ -126,6 +129,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const entry = entriesOf(snapshot).get(name);
     const { decision, edit } = withdraw(record!, entry, failed, check, unproven);
     service!.decision = decision;
+    this.revision++;
     const hasReceiver = snapshot.settings.sinks.some((sink) => !("kubernetes" in sink));
     if (!hasReceiver) return edit;
     return labelIfAllFailed(edit ?? { record: record!, entry }, record!, failed) ?? edit;
@@ -152,6 +156,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const withdrawn = new Set<string>();
     for (const [name, { service, workloads }] of proposals) {
       service.decision = decisions.get(name)!;
+      this.revision++;
       for (const index of service.decision.withdrawn) withdrawn.add(workloads[index]!);
     }
     return Array.from(withdrawn, (name) => asWithdrawn(workloadsOf(snapshot).get(name)!));
@@ -240,6 +245,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
 
   /** Makes this the served state of a target. Returns whether that changed it. */
   #adopt(key: string, goodUntil: number | undefined): boolean {
+    this.revision++;
     if (goodUntil === undefined || this.services.usersOf(key).size === 0) {
       return this.#unhealthy.delete(key);
     }

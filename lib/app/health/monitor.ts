@@ -4,6 +4,7 @@ import { escapeControls } from "../../base/util/display.ts";
 import { errorMessage } from "../../base/util/error_message.ts";
 import { wallTimeOf } from "../../base/util/monotonic_time.ts";
 import { truncate } from "../../base/util/text.ts";
+import type { CheckFailure } from "../../base/model/check_results.ts";
 import type { CheckTiming } from "../../base/model/health_check.ts";
 import { spareDescriptors } from "../../core/net/listen/open_files.ts";
 import type {
@@ -60,6 +61,8 @@ class Entry implements Job {
   checkedAt: number | undefined;
   lastError: string | undefined;
   lastErrorAt: number | undefined;
+  lastFailure: CheckFailure | undefined;
+  wasHealthy = false;
   blocked: string | undefined;
   isExpedited = false;
 
@@ -94,6 +97,7 @@ function asBlocked(error: unknown): ProbeResult {
 }
 
 export class HealthMonitor implements Monitor {
+  firstPasses = 0;
   readonly #options: MonitorOptions;
   readonly #clock: Clock;
   readonly #host: Host;
@@ -181,6 +185,8 @@ export class HealthMonitor implements Monitor {
       ...(checkedAt === undefined ? {} : { checkedAt: this.#wallTime(checkedAt) }),
       ...(lastError === undefined ? {} : { lastError }),
       ...(lastErrorAt === undefined ? {} : { lastErrorAt: this.#wallTime(lastErrorAt) }),
+      ...(entry.lastFailure && { lastFailure: entry.lastFailure }),
+      ...(entry.wasHealthy && { wasHealthy: true }),
       ...(isDamped ? { dampedUntil: this.#wallTime(checkedAt! + remaining) } : {}),
       ...(blocked === undefined ? {} : { blocked }),
     };
@@ -225,6 +231,7 @@ export class HealthMonitor implements Monitor {
     entry.since = saved.since;
     entry.goodUntil = Number.isFinite(saved.goodUntil) ? saved.goodUntil! : saved.since;
     entry.lastError = oneLine(saved.lastError);
+    if (failing instanceof Entry) entry.lastFailure = failing.lastFailure;
   }
 
   #index(key: string, unhealthy: Entry | SavedTarget | undefined): void {
@@ -249,6 +256,8 @@ export class HealthMonitor implements Monitor {
     if (result.outcome === "failed") {
       entry.lastError = oneLine(result.error);
       entry.lastErrorAt = now;
+      const { cause, httpStatus } = result;
+      entry.lastFailure = { cause, ...(httpStatus !== undefined && { httpStatus }) };
     }
     const [before, wasPassing] = [entry.state.state, entry.goodUntil === STILL_PASSING];
     entry.state = afterCheck(entry.state, result.outcome === "passed", entry.timing);
@@ -263,6 +272,10 @@ export class HealthMonitor implements Monitor {
     if (wasPassing !== (entry.goodUntil === STILL_PASSING)) this.#changed.add(key);
     if (entry.state.state === before) return;
     entry.since = this.#wallTime(now);
+    if (entry.state.state === "healthy" && !entry.wasHealthy) {
+      entry.wasHealthy = true;
+      this.firstPasses++;
+    }
     if (before !== "unhealthy" && !entry.isUnhealthy) return;
     this.#index(key, entry.isUnhealthy ? entry : undefined);
     this.#changed.add(key);

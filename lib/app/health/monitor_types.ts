@@ -1,4 +1,5 @@
 /** The interface between the checks and the code that serves, saves and reports their results. */
+import type { CheckFailure } from "../../base/model/check_results.ts";
 import type { Clock } from "../../base/util/clock.ts";
 import type { CheckTarget } from "./target.ts";
 
@@ -21,6 +22,10 @@ export interface TargetHealth {
   /** The latest failure, which is kept after a recovery. One line of at most 300 characters. */
   readonly lastError?: string;
   readonly lastErrorAt?: number;
+  /** The cause of `lastError`. It is not saved. */
+  readonly lastFailure?: CheckFailure;
+  /** Set once the target has been healthy. */
+  readonly wasHealthy?: true;
   /** Set while a target that was flapping passes its checks, but stays unhealthy until this time. */
   readonly dampedUntil?: number;
   /** Why the latest check could not run, if the cause is on our side. The state is then frozen. */
@@ -68,6 +73,8 @@ export interface MonitorOptions {
 
 /** Runs checks. It has no timer or socket while it has no targets. */
 export interface Monitor {
+  /** The number of targets that have become healthy for the first time, since the start. */
+  readonly firstPasses: number;
   /**
    * Starts checking a target, or counts one more user of it. A new target starts as unhealthy if it
    * was restored, or if an unhealthy target at its address and port makes the same request or

@@ -6,6 +6,7 @@ import type { HealthEditor } from "./health_editor.ts";
 import type { Monitor } from "./monitor_types.ts";
 import type { CheckTarget } from "./target.ts";
 import type { Alert } from "../../base/model/alerts.ts";
+import type { BackendCounts } from "../../base/model/check_results.ts";
 import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 /** Maximum endpoints listed in the status. */
@@ -36,6 +37,7 @@ export class HealthReport implements CheckResults {
   readonly #withdrawals: () => WithdrawalCheck;
   /** When each service began to fail open, oldest first, as of the last call of `alerts`. */
   #failingSince = new Map<string, number>();
+  #counted: { readonly at: number; readonly all: ReadonlyMap<string, BackendCounts> } | undefined;
 
   constructor(
     editor: HealthEditor,
@@ -95,9 +97,19 @@ export class HealthReport implements CheckResults {
       const rows = this.#unhealthyRowsOf(name, check);
       const withdrawn = rows.filter((row) => row.withdrawn).length;
       const isFailingOpen = this.#failOpenReason(name) !== undefined;
-      return { name, unhealthy: rows.length, withdrawn, isFailingOpen };
+      const example = rows[0] && { example: this.#failureOf(rows[0].target) };
+      return { name, unhealthy: rows.length, withdrawn, isFailingOpen, ...example };
     });
     return all.filter(({ unhealthy, isFailingOpen }) => unhealthy > 0 || isFailingOpen);
+  }
+
+  backends(): ReadonlyMap<string, BackendCounts> {
+    const at = this.#editor.revision + this.#monitor.firstPasses;
+    if (this.#counted?.at !== at) {
+      const names = [...this.#editor.services.names()];
+      this.#counted = { at, all: new Map(names.map((name) => [name, this.#backendsOf(name)])) };
+    }
+    return this.#counted.all;
   }
 
   counters(): CheckCounters {
@@ -121,6 +133,23 @@ export class HealthReport implements CheckResults {
       `${failing.length - MAX_ALERTS} more services have too few healthy endpoints; ` +
       "check that this instance can reach them";
     return [...alerts, { kind: "failingOpen", since: failing[MAX_ALERTS]![1], message }];
+  }
+
+  /** A backend goes from passing to unhealthy in one step, because each step costs a report. */
+  #backendsOf(name: string): BackendCounts {
+    const counts = { passing: 0, unhealthy: 0, pending: 0, drained: 0 };
+    for (const { target: { key }, drained } of this.#rowsOf(name)) {
+      if (drained) counts.drained++;
+      else if (this.#editor.isUnhealthy(key)) counts.unhealthy++;
+      else if (this.#monitor.healthOf(key)!.wasHealthy) counts.passing++;
+      else counts.pending++;
+    }
+    return { ...counts, isFailingOpen: this.#failOpenReason(name) !== undefined };
+  }
+
+  #failureOf({ key, address, port }: CheckTarget): NonNullable<AilingService["example"]> {
+    const failure = this.#monitor.healthOf(key)?.lastFailure;
+    return { target: formatHostPort(address, port), failure };
   }
 
   #failOpenReason(name: string): string | undefined {

@@ -1,5 +1,7 @@
 /** The reports of edges, and the view of all sites that a receiver makes of them. Times are RFC 3339. */
 import type { Blocks } from "./blocks.ts";
+import type { BackendCounts, CheckFailure } from "./check_results.ts";
+import type { Resource } from "./resource.ts";
 import type { Box, TunnelStatus } from "./tunnel.ts";
 
 export const PROBLEM_KINDS = [
@@ -25,6 +27,8 @@ export interface SiteProblem {
   readonly remedy?: string | undefined;
   /** Set for `health` if every checked endpoint of the service is unhealthy. Since 0.7.0. */
   readonly nonePasses?: true | undefined;
+  /** For `health`, why the endpoint in the message fails its check. Since 0.7.0. */
+  readonly failure?: CheckFailure | undefined;
   /** Set in the fleet if the message is the site's own. The remedy is always the receiver's. */
   readonly isReported?: true | undefined;
 }
@@ -59,6 +63,37 @@ export const ISTIOD_GONE: SiteProblem = {
   remedy: "see `pinnace status` at the receiver",
 };
 
+/** What an edge knows of one service. */
+export interface ReportedService extends BackendCounts {
+  /** Set if it needs listed endpoints, and has none. */
+  readonly isEmpty?: boolean;
+  /** Set if the receiver has refused its ServiceEntry. */
+  readonly isRefused?: boolean;
+}
+
+/** The services of which an edge knows the same. */
+export interface ServiceGroup extends ReportedService {
+  /** Each is a `namespace/name`. */
+  readonly services: readonly string[];
+}
+
+/** Exact, however many names fit. Each service is in one of the first four. */
+export interface ServiceCounts {
+  readonly failing: number;
+  readonly degraded: number;
+  readonly passing: number;
+  readonly unchecked: number;
+  readonly drainedBackends: number;
+}
+
+export interface ReportedHealth {
+  readonly counts: ServiceCounts;
+  /** The failing services first. One of which nothing is known is in no group. */
+  readonly groups: readonly ServiceGroup[];
+  /** The number of names that did not fit. */
+  readonly omitted: number;
+}
+
 /** An edge's account of itself. Nothing in it changes while the edge is idle. */
 export interface SiteReport {
   readonly version: string;
@@ -80,6 +115,8 @@ export interface SiteReport {
   readonly problems: readonly SiteProblem[];
   /** The number of problems that did not fit. */
   readonly omitted: number;
+  /** Absent if the edge, or the replica that has its stream, is older than 0.7.0. */
+  readonly health?: ReportedHealth | undefined;
 }
 
 /** The facts that a receiver keeps about a source that has connected, also while it is away. */
@@ -207,6 +244,12 @@ export interface ReportAudience {
   readonly isFiltered: boolean;
   /** The number of ServiceEntries that it is sent. */
   readonly services: number;
+  /** Those entries. The value keeps its identity while they are unchanged. */
+  readonly entries?: {
+    readonly size: number;
+    get(name: string): Resource | undefined;
+    runs(): (readonly Resource[])[];
+  } | undefined;
   /** Whether it is sent an object with this `namespace/name`. */
   readonly has: (name: string) => boolean;
   readonly blocks: Blocks | undefined;

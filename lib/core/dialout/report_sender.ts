@@ -52,6 +52,7 @@ export function audienceOf(
     sink,
     isFiltered: isFiltered || !isSent(SERVICE_ENTRY),
     services: sent.get(SERVICE_ENTRY)?.size ?? 0,
+    entries: sent.get(SERVICE_ENTRY),
     has: (name) => sent.values().some((collection) => collection.get(name) !== undefined),
     blocks,
     unencrypted: unencryptedAt(session).map(({ service }) => service),

@@ -16,6 +16,7 @@ import kubernetes from "../sink/mod.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { TunnelHub } from "../../sites/tunnel/transport/hub.ts";
 import type {
+  AllSites,
   ArrivingSource,
   Contacts,
   Delivery,
@@ -109,6 +110,11 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
   listed(published: Snapshot): Snapshot {
     this.#listing ??= new ReplicaListing(this.#options.log, published.settings);
     return this.#listing.of(published, this.#options.receiver.sources.delivered());
+  }
+
+  async withAllSites(listed: Snapshot): Promise<AllSites> {
+    return await this.#connected?.withAllSites(listed) ??
+      { snapshot: listed, incomplete: this.#problem };
   }
 
   placementOf(source: string): TunnelPlacement {

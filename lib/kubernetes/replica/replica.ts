@@ -8,7 +8,12 @@ import { policyOf, siteSourceName } from "../../sources/ingest/source_rules.ts";
 import { Throttle } from "../../base/log/log.ts";
 import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
-import type { ArrivingSource, Delivery, DryRunRequest } from "../../sources/receiver/backend.ts";
+import type {
+  AllSites,
+  ArrivingSource,
+  Delivery,
+  DryRunRequest,
+} from "../../sources/receiver/backend.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
@@ -36,6 +41,8 @@ import { RULES } from "../sink/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
 import type { ConnectedReplica, ReplicaAttachment } from "./attachment.ts";
 import { type RefusedDial, RIVAL_REFUSAL } from "../../sites/fleet/refusals.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import { SiteListing } from "./all_sites.ts";
 import { SharedRefusals } from "./shared_refusals.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
@@ -121,6 +128,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   readonly #sweepFailures = new Throttle({ period: 60_000 });
   readonly #sharedHosts: SharedHosts;
   readonly #refusals: SharedRefusals;
+  #listing: SiteListing | undefined;
   #tunnels: ReplicaTunnels | undefined;
   #claims = 0;
   /** The missing permissions, as of the last report. */
@@ -196,6 +204,11 @@ class Replica implements ConnectedReplica, AsyncDisposable {
 
   sharedHosts(): ReturnType<SharedHosts["list"]> {
     return this.#sharedHosts.list();
+  }
+
+  withAllSites(listed: Snapshot): Promise<AllSites> {
+    this.#listing ??= new SiteListing(this.#context, this.#identity);
+    return this.#listing.of(listed);
   }
 
   /** Loads the code for tunnels, once this replica offers them or another has used them. */

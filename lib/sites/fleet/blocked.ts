@@ -1,6 +1,7 @@
 /** The fleet's problems about objects that a receiver does not serve. */
 import { BLOCK_CODES, type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { FleetSite, SiteProblem } from "../../base/model/fleet.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { readProblem } from "./report.ts";
 import { waitsForMessage } from "../../base/model/wire_phrases.ts";
 
@@ -33,8 +34,31 @@ export function formatRefused(objects: readonly BlockedObject[]): string | undef
   return problems.length === 0 ? undefined : JSON.stringify({ problems });
 }
 
-/** Whether a site may have more blocked objects than its problems name. */
+/** Returns the site's blocked ServiceEntries by name, each with its problem if that is listed. */
+export function blockedServices(site: FleetSite): Map<string, SiteProblem | undefined> {
+  const groups = site.report?.health?.groups.filter(({ isRefused }) => isRefused) ?? [];
+  const blocked = new Map<string, SiteProblem | undefined>();
+  for (const name of groups.flatMap(({ services }) => services)) blocked.set(name, undefined);
+  const prefix = keyOf({ kind: SERVICE_ENTRY, name: "" });
+  for (const problem of site.problems) {
+    if (problem.kind !== "blocked" || !problem.subject?.startsWith(prefix)) continue;
+    const name = problem.subject.slice(prefix.length);
+    blocked.set(name, blocked.get(name) ?? problem);
+  }
+  return blocked;
+}
+
+/** Leaves out the entries that are only delayed. */
+export function refusedServices(site: FleetSite): Map<string, SiteProblem | undefined> {
+  return new Map(blockedServices(site).entries().filter(([, one]) => one?.severity !== "warning"));
+}
+
+/** Whether a site may have more blocked objects than its problems and its report name. */
 export function mayHaveUnnamedBlocks({ problems, report }: FleetSite): boolean {
+  if (report?.health?.omitted === 0 && report.counts.blockedObjects > 0) {
+    const refused = report.health.groups.flatMap((one) => one.isRefused ? one.services : []);
+    if (refused.length === report.counts.blockedObjects) return false;
+  }
   const named = problems.filter(({ kind }) => kind === "blocked").length;
   return named >= MAX_NAMED || named < (report?.counts.blockedObjects ?? 0);
 }

@@ -1,7 +1,13 @@
 /**
  * An edge's report names the cause of a failed health check or registry call in fixed words, because
- * the error may quote a token, or differ with each attempt.
+ * the error may quote a token, or differ with each attempt. A check records its cause as data.
  */
+import {
+  CHECK_CAUSES,
+  type CheckCause,
+  type CheckFailure,
+} from "../../base/model/check_results.ts";
+import { isMapping } from "../../base/util/is_mapping.ts";
 
 const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
   [/ECONNREFUSED|connection (?:was )?refused|refused the connection/i, "connection refused"],
@@ -12,8 +18,23 @@ const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
   [/reset|closed/i, "connection closed"],
 ];
 
-/** Returns the fixed words for an error, or undefined if its cause is unknown. */
+/** Returns the fixed words for an error's text, or undefined if its cause is unknown. */
 export function classifyFailure(error: string): string | undefined {
   const status = /\b(?:HTTP|status|answered|returned) ([1-5]\d\d)\b/i.exec(error)?.[1];
   return status ? `HTTP status ${status}` : CAUSES.find(([pattern]) => pattern.test(error))?.[1];
+}
+
+/** Returns undefined for a cause that this release does not know. */
+export function readFailure(value: unknown): CheckFailure | undefined {
+  if (!isMapping(value) || typeof value["cause"] !== "string") return undefined;
+  const { cause, httpStatus } = value;
+  if (!Object.hasOwn(CHECK_CAUSES, cause)) return undefined;
+  const isStatus = typeof httpStatus === "number" && /^\d{3}$/.test(String(httpStatus));
+  return { cause: cause as CheckCause, ...(isStatus && { httpStatus }) };
+}
+
+/** Returns the cause in a `health` message of an edge before 0.7.0, which has it in parentheses. */
+export function causeInWords(message: string): string | undefined {
+  const words = /\(([^()]+)\)/.exec(message)?.[1];
+  return words && classifyFailure(words);
 }

@@ -10,6 +10,7 @@ import {
   type SiteState,
 } from "../../base/model/fleet.ts";
 import { shortName } from "./fleet.ts";
+import { describeServiceCounts } from "./reported_services.ts";
 import type { TunnelStatus } from "../../base/model/tunnel.ts";
 
 /** The version of a site that has sent no report, in filters, counts and metrics. */
@@ -117,6 +118,15 @@ export function summarizeProblems({ problems, report }: FleetSite): string {
   if (problems[0] === undefined) return "";
   const more = problems.length - 1 + (report?.omitted ?? 0);
   return problemText(problems[0]) + (more > 0 ? ` (and ${more} more)` : "");
+}
+
+/** Returns the numbers of a site's services by health, or an empty string if none is known. */
+export function summarizeServices(site: FleetSite): string {
+  const counts = site.report?.health?.counts;
+  // Checks that pass at the site say nothing while its services cannot be reached.
+  if (counts === undefined || !site.isConnected || tunnelStateOf(site) === "down") return "";
+  const { failing, degraded, passing, drainedBackends } = counts;
+  return failing + degraded + passing + drainedBackends > 0 ? describeServiceCounts(counts) : "";
 }
 
 /** Returns the state of a site's tunnel, if it uses one. A tunnel that has never been open is down. */

@@ -4,6 +4,8 @@ import { isMapping } from "../../base/util/is_mapping.ts";
 import { truncate } from "../../base/util/text.ts";
 import { PROBLEM_KINDS, type SiteProblem, type SiteReport } from "../../base/model/fleet.ts";
 import { readBox } from "../../base/model/tunnel.ts";
+import { readFailure } from "./failure_class.ts";
+import { fitNames, readCount, readHealth, withoutNames } from "./reported_services.ts";
 
 export const MAX_REPORT_BYTES = 8192;
 export const MAX_PROBLEMS = 20;
@@ -34,6 +36,7 @@ export function parseReport(text: string): SiteReport | undefined {
   if (!isMapping(counts) || !Array.isArray(problems)) return undefined;
   const expires = readTime(certificateExpires);
   const box = readBox(value["box"]);
+  const health = readHealth(value["health"]);
   return boundReport({
     version,
     services: readCount(services),
@@ -49,31 +52,43 @@ export function parseReport(text: string): SiteReport | undefined {
     },
     problems,
     omitted: readCount(omitted),
+    ...(health && { health }),
   });
 }
 
 /**
  * Returns a report whose JSON fits {@link MAX_REPORT_BYTES}, with errors first and control
- * characters escaped. Problems that are malformed or do not fit are counted in `omitted`.
+ * characters escaped. Problems that are malformed or do not fit are counted in `omitted`. The names
+ * of services get the room that the problems leave.
  */
 export function boundReport(
   report: Omit<SiteReport, "problems"> & { readonly problems: readonly unknown[] },
 ): SiteReport {
   const readable = report.problems.flatMap((problem) => readProblem(problem) ?? []);
   const problems: SiteProblem[] = [];
-  let size = sizeOf(JSON.stringify({ ...report, problems, omitted: MAX_COUNT }));
+  const health = report.health && withoutNames(report.health);
+  let room = MAX_REPORT_BYTES -
+    sizeOf(JSON.stringify({ ...report, problems, omitted: MAX_COUNT, health }));
   for (const problem of errorsFirst(readable).slice(0, MAX_PROBLEMS)) {
-    size += sizeOf(JSON.stringify(problem)) + ",".length;
-    if (size > MAX_REPORT_BYTES) break;
+    const size = sizeOf(JSON.stringify(problem)) + ",".length;
+    if (size > room) break;
+    room -= size;
     problems.push(problem);
   }
   const omitted = readCount(report.omitted + report.problems.length - problems.length);
-  return { ...report, problems, omitted };
+  const named = report.health && { health: fitNames(report.health, room) };
+  return { ...report, problems, omitted, ...named };
 }
 
+/** Keeps the order otherwise, except that a failing service goes before any refused object. */
 export function errorsFirst(problems: readonly SiteProblem[]): SiteProblem[] {
-  const rank = ({ severity }: SiteProblem): number => severity === "error" ? 0 : 1;
-  return problems.toSorted((a, b) => rank(a) - rank(b));
+  const errors = problems.filter(({ severity }) => severity === "error");
+  const warnings = problems.filter(({ severity }) => severity !== "error");
+  const firstRefusal = errors.findIndex(({ kind }) => kind === "blocked");
+  const later = firstRefusal < 0 ? [] : errors.splice(firstRefusal);
+  const failing = later.filter(({ kind }) => kind === "health");
+  const others = later.filter(({ kind }) => kind !== "health");
+  return [...errors, ...failing, ...others, ...warnings];
 }
 
 /** Returns a time in the form of `toISOString`, which sorts as text, or undefined if it is none. */
@@ -91,6 +106,7 @@ export function readProblem(value: unknown): SiteProblem | undefined {
   const line = readCount(value["line"]);
   const column = readCount(value["column"]);
   const remedy = readText(value["remedy"], MAX_MESSAGE);
+  const failure = readFailure(value["failure"]);
   return {
     kind: PROBLEM_KINDS.find((kind) => kind === value["kind"]) ?? "alert",
     severity: value["severity"] === "error" ? "error" : "warning",
@@ -101,15 +117,12 @@ export function readProblem(value: unknown): SiteProblem | undefined {
     ...(column > 0 && { column }),
     ...(remedy && { remedy }),
     ...(value["nonePasses"] === true && { nonePasses: true }),
+    ...(failure && { failure }),
   };
 }
 
 export function readText(value: unknown, maxLength: number): string {
   return typeof value === "string" ? truncate(escapeControls(value), maxLength).toWellFormed() : "";
-}
-
-function readCount(value: unknown): number {
-  return typeof value === "number" && value > 0 ? Math.min(Math.floor(value), MAX_COUNT) : 0;
 }
 
 function sizeOf(text: string): number {

@@ -2,14 +2,22 @@
  * Says whether the backends of a service answer, for the pages, `status` and `fleet SITE`. It uses
  * only what health checks, tunnels and the reports of sites have already found.
  */
-import type { FleetSite } from "../../base/model/fleet.ts";
+import { type BackendCounts, describeFailure } from "../../base/model/check_results.ts";
+import type { FleetSite, ReportedService } from "../../base/model/fleet.ts";
 import { hasLabels } from "../../base/model/in_service.ts";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../base/model/registry_annotation.ts";
 import { SOURCE_LABEL, UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
 import { type DeadBackend, MAX_DEAD_BACKENDS, TUNNEL_ANNOTATION } from "../../base/model/tunnel.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import { listFirst } from "../../base/util/text.ts";
+import { causeInWords } from "./failure_class.ts";
 import { tunnelStateOf } from "./query.ts";
+import {
+  countUnnamed,
+  hasUnnamedAiling,
+  namedServices,
+  stateOfBackends,
+} from "./reported_services.ts";
 
 /** The worst first. A `suspect` service may have one of the failing backends of its site. */
 export const HEALTH_STATES = ["failing", "degraded", "suspect", "unchecked", "healthy"] as const;
@@ -80,6 +88,13 @@ const NONE_PASSES: ServiceHealth = {
   state: "failing",
   reason: "no backend passes its health check",
 };
+const SOME_FAIL: ServiceHealth = { state: "degraded", reason: "a backend fails its health check" };
+const MAY_BE_AILING: ServiceHealth = {
+  state: "suspect",
+  reason: "the site has more problems than its report names",
+};
+
+const NO_ROOM = "the site's report has no room for every service";
 
 export const NO_ENDPOINTS: ServiceHealth = { state: "failing", reason: "it has no endpoints" };
 
@@ -102,10 +117,11 @@ export function isAiling({ state }: ServiceHealth): boolean {
   return state === "failing" || state === "degraded";
 }
 
-/** Whether the state of a site can make one of its services anything but `unchecked`. */
+/** Whether the state of a site can make one of its services failing, degraded or suspect. */
 export function hasBackendTrouble(site: FleetSite): boolean {
   return tunnelStateOf(site) === "down" || site.tunnel?.deadBackends !== undefined ||
-    site.problems.some(({ kind }) => kind === "health");
+    site.problems.some(({ kind }) => kind === "health") ||
+    Boolean(site.report?.health?.counts.failing || site.report?.health?.counts.degraded);
 }
 
 /** Returns those of a namespace's WorkloadEntries that an entry selects. */
@@ -131,11 +147,19 @@ export function serviceHealth(
     return { ...health, place: supplier.site?.name ?? label };
   }).sort(byHealth);
   const { place: _, ...worst } = parts[0]!;
-  if (parts.length === 1 || !isAiling(worst)) return worst;
-  const reasons = parts.filter(isAiling)
-    .map(({ place, reason }) => place === undefined ? reason! : `${reason} (${place})`);
-  const isAllFailing = parts.at(-1)!.state === "failing";
-  return { state: isAllFailing ? "failing" : "degraded", reason: listFirst(reasons, MAX_NAMED) };
+  const isAlike = worst.state !== "healthy" && parts.every(({ reason }) => reason === worst.reason);
+  if (parts.length === 1 || (isAlike && !isAiling(worst) && !worst.drained)) return worst;
+  const drained = parts.reduce((sum, part) => sum + (part.drained ?? 0), 0);
+  const named = isAiling(worst) ? parts.filter((one) => isAiling(one) || one.drained) : parts;
+  const reasons = named.map(({ place, state, reason = healthLabel(state) }) =>
+    place === undefined ? reason : `${reason} (${place})`
+  );
+  const isPartlyFailing = worst.state === "failing" && parts.at(-1)!.state !== "failing";
+  return {
+    state: isPartlyFailing ? "degraded" : worst.state,
+    reason: listFirst(reasons, MAX_NAMED),
+    ...(drained > 0 && { drained }),
+  };
 }
 
 /** Returns the worst that anything tells of the endpoints of one supplier. */
@@ -143,20 +167,22 @@ function partHealth(name: string, entry: JudgedEntry, { site, own }: Supplier): 
   const isTunnelled = entry.annotations?.[TUNNEL_ANNOTATION] !== "false";
   const findings = [
     site && isTunnelled ? fromTunnel(entry, site) : undefined,
+    site && fromReport(name, site),
     fromMarks(entry),
     fromResolution(entry),
-    site && fromReport(name, site),
-    own && fromChecks(own),
+    own && fromCounts(countChecks(own)),
     own && fromDeadBackends(entry, own.deadBackends),
   ];
   const [worst] = findings.filter((one) => one !== undefined).sort(byHealth);
   const health = worst ?? { state: "unchecked", reason: site && whyUnchecked(site) };
-  return withDrained(health, own?.drained);
+  return withDrained(health, own?.drained ?? reportedOf(name, site)?.drained);
 }
 
 function whyUnchecked({ isConnected, report }: FleetSite): string | undefined {
   if (!isConnected) return "the site is disconnected";
-  return report && "the site reports no failure";
+  if (report === undefined) return undefined;
+  if (report.health === undefined) return "the site reports only failures";
+  return countUnnamed(report.health, "passing") > 0 ? NO_ROOM : undefined;
 }
 
 function fromMarks({ endpoints = [], annotations = {} }: JudgedEntry): ServiceHealth | undefined {
@@ -177,28 +203,69 @@ function fromResolution(
   return isEmpty ? NO_ENDPOINTS : undefined;
 }
 
-function fromChecks({ checks: all, isFailingOpen }: OwnEvidence): ServiceHealth | undefined {
-  const checks = all.filter(({ drained }) => !drained);
-  if (checks.length === 0) return undefined;
-  const { healthy = [], unhealthy = [] } = Object.groupBy(checks, ({ state }) => state);
-  if (unhealthy.length === checks.length) return NONE_PASSES;
-  const share = `${unhealthy.length} of ${checks.length} unhealthy`;
-  if (isFailingOpen) return { state: "failing", reason: `${share}, which leaves too few` };
-  if (unhealthy.length > 0) return { state: "degraded", reason: share };
-  if (healthy.length === 0) return { state: "unchecked", reason: "no check has passed yet" };
-  const outOf = healthy.length < checks.length ? ` of ${checks.length}` : "";
-  return { state: "healthy", reason: `${healthy.length}${outOf} passing` };
+function countChecks({ checks, isFailingOpen }: OwnEvidence): BackendCounts {
+  const inService = checks.filter(({ drained }) => !drained);
+  const { healthy = [], unhealthy = [], unknown = [] } = Object.groupBy(
+    inService,
+    ({ state }) => state,
+  );
+  return {
+    passing: healthy.length,
+    unhealthy: unhealthy.length,
+    pending: unknown.length,
+    isFailingOpen,
+  };
+}
+
+/** Judges an instance's own checks, and those that a site reports. */
+function fromCounts(counts: BackendCounts): ServiceHealth | undefined {
+  const { passing = 0, unhealthy = 0, pending = 0 } = counts;
+  const checked = passing + unhealthy + pending;
+  if (checked === 0) return undefined;
+  if (unhealthy === checked) return NONE_PASSES;
+  const share = `${unhealthy} of ${checked} unhealthy`;
+  switch (stateOfBackends(counts)) {
+    case "failing":
+      return { state: "failing", reason: `${share}, which leaves too few` };
+    case "degraded":
+      return { state: "degraded", reason: share };
+    case "passing":
+      return {
+        state: "healthy",
+        reason: pending > 0 ? `${passing} of ${checked} passing` : `${passing} passing`,
+      };
+    case "unchecked":
+      return { state: "unchecked", reason: "no check has passed yet" };
+  }
 }
 
 /** The last report of a site that is away may be of any age. */
+function reportedOf(name: string, site: FleetSite | undefined): ReportedService | undefined {
+  const health = site?.isConnected ? site.report?.health : undefined;
+  return health && namedServices(health).get(name);
+}
+
 function fromReport(name: string, site: FleetSite): ServiceHealth | undefined {
-  if (!site.isConnected) return undefined;
-  const reported = site.problems.filter(({ kind }) => kind === "health");
-  const own = reported.find(({ subject }) => subject === name);
-  if (own?.severity === "error") return TOO_FEW;
-  if (own !== undefined) return { state: "degraded", reason: "a backend fails its health check" };
-  if (reported.length === 0 || !site.report?.omitted) return undefined;
-  return { state: "suspect", reason: "the site has more problems than its report names" };
+  const { isConnected, report } = site;
+  if (!isConnected || report === undefined) return undefined;
+  const reported = reportedOf(name, site);
+  if (reported?.isEmpty) return NO_ENDPOINTS;
+  const problems = report.problems.filter(({ kind }) => kind === "health");
+  const problem = problems.find(({ subject }) => subject === name);
+  if (reported === undefined && problem === undefined) {
+    const mayBeAiling = report.health === undefined
+      ? problems.length > 0 && report.omitted > 0
+      : hasUnnamedAiling(report.health);
+    return mayBeAiling ? MAY_BE_AILING : undefined;
+  }
+  const fromProblem = problem?.severity === "error" ? TOO_FEW : SOME_FAIL;
+  const health = reported === undefined ? fromProblem : fromCounts(reported);
+  if (health === undefined || problem === undefined) return health;
+  const { failure, message } = problem;
+  const cause = report.health === undefined
+    ? causeInWords(message)
+    : failure && describeFailure(failure);
+  return cause === undefined ? health : { ...health, reason: `${health.reason} (${cause})` };
 }
 
 function fromTunnel(entry: JudgedEntry, site: FleetSite): ServiceHealth | undefined {

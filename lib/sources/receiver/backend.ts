@@ -81,6 +81,12 @@ export interface Contacts {
   readonly incomplete?: string | undefined;
 }
 
+export interface AllSites {
+  readonly snapshot: Snapshot;
+  /** Why some services may be missing, if they may. */
+  readonly incomplete?: string | undefined;
+}
+
 /** Decides which stream may push under a source's name. */
 export interface Admission {
   /** Records a refusal for the fleet. The client must have proved its name, as far as it has to. */
@@ -130,6 +136,8 @@ export interface ReceiverBackend extends Admission {
   leftAt?(source: string): number | undefined;
   /** Returns the published snapshot with the sources' objects as clients get them. */
   listed(published: Snapshot): Snapshot;
+  /** Adds the services of the sites that are not connected here. Absent if `listed` has them. */
+  withAllSites?(listed: Snapshot): Promise<AllSites>;
 
   placementOf(source: string): TunnelPlacement;
   /** Resolves, within 23 s, when the mesh no longer needs this process's tunnels. Never rejects. */

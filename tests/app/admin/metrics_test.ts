@@ -13,6 +13,7 @@ const CHECKS: CheckResults = {
   summary: () => ({ healthy: 1, unhealthy: 500, unknown: 0, withdrawn: 250, endpoints: [] }),
   endpoints: () => [],
   waiting: () => [],
+  backends: () => new Map(),
   ailing: () =>
     Array.from({ length: 250 }, (_, n) => (
       { name: `shop/s${n}`, unhealthy: 2, withdrawn: 1, isFailingOpen: n === 0 }

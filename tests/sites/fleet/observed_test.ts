@@ -39,7 +39,12 @@ Deno.test("fleet: no remedy or odd key of a report is shown, and a refused objec
     };
     const site = buildFleet([contact], [], NOW).sites[0]!;
     assertNotMatch(JSON.stringify(site), /bank|hunter/);
-    assertEquals(site.problems.map(({ kind }) => kind), [...PROBLEM_KINDS]);
+    assertEquals(site.problems.map(({ kind }) => kind), [
+      "config",
+      "health",
+      "blocked",
+      ...PROBLEM_KINDS.slice(3),
+    ]);
     assertEquals(site.problems.filter(({ isReported }) => !isReported), observed);
   }
 });

@@ -1,5 +1,6 @@
 /** Names the site and the backend of a tunnelled endpoint, in place of the receiver's address. */
 import type { Resource } from "../../../base/model/resource.ts";
+import { REPLICA_STAND_IN } from "../../../base/model/stand_in.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { sourceOf } from "../../../core/snapshot/snapshot.ts";
 import { shortName } from "../../../sites/fleet/fleet.ts";
@@ -19,6 +20,11 @@ export function tunnelledBackend(
   if (routes[0] !== undefined) {
     const targets = new Set(routes.map(({ target }) => target));
     return `${[...targets].join(", ")} at ${shortName(routes[0].source)}`;
+  }
+  // The cluster has no record of the backends behind a tunnel that another replica holds.
+  if (address.startsWith(REPLICA_STAND_IN)) {
+    const source = address.slice(address.indexOf("/", REPLICA_STAND_IN.length) + 1);
+    return `a backend at ${shortName(source)}`;
   }
   // A replica lists an entry as its site sent it.
   if (!isMarked(SERVICE_ENTRY, entry)) return undefined;

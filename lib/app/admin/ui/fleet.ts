@@ -4,6 +4,7 @@ import {
   countFleet,
   filterFleet,
   problemText,
+  summarizeServices,
   UNKNOWN_VERSION,
   versionOf,
 } from "../../../sites/fleet/query.ts";
@@ -169,7 +170,11 @@ function versionCounts({ sites }: Fleet, selection: Selection): Markup {
 
 function rowOf(site: FleetSite, now: number): MarkupContent[] {
   return [
-    [siteLink(site), detail(site.memberOf && `member of ${site.memberOf}`)],
+    [
+      siteLink(site),
+      detail(site.memberOf && `member of ${site.memberOf}`),
+      detail(summarizeServices(site)),
+    ],
     [badge(SITE_BADGES[site.state]), tunnelDetail(site)],
     site.report?.version ?? html`<span class="muted">${NO_REPORT}</span>`,
     lastContactOf(site, now),

@@ -13,6 +13,8 @@ export interface PageInput {
   readonly snapshot: Snapshot | undefined;
   /** The snapshots that the waves are served, by ID. */
   readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
+  /** On a replica, why `snapshot` may lack the services of other sites. */
+  readonly incomplete?: string | undefined;
   /** Undefined unless this is a receiver. */
   readonly fleet: Fleet | undefined;
   readonly consumers: readonly Consumer[];
@@ -92,9 +94,9 @@ export function pinNote({ rollout: { pin } }: Status): MarkupContent {
 /** Explains, on a replica, that the cluster has more than a page shows. */
 export function replicaNote({ replica }: Status): MarkupContent {
   return replica && note([
-    "This replica lists only what its own sources sent. The cluster also has the services of ",
-    link("fleet", "sites"),
-    " that are disconnected or on other replicas.",
+    "This replica shows only its own sources here. The ",
+    link("fleet", "fleet"),
+    " also has the sites that are disconnected or on other replicas.",
   ]);
 }
 

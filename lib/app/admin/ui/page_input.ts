@@ -11,8 +11,9 @@ export async function inputOf(
   query: PageInput["query"],
   slices: Slices,
 ): Promise<PageInput> {
+  const own = sources.published()?.snapshot;
+  const { snapshot: published = own, incomplete } = own && await sources.withAllSites?.(own) || {};
   const status = sources.status();
-  const published = sources.published()?.snapshot;
   const { pin, waves } = status.rollout;
   const waveSnapshots = new Map(published && [[published.id, published]]);
   const ids = published ? [pin?.snapshot ?? [], waves.map((one) => one.snapshot)].flat() : [];
@@ -25,6 +26,7 @@ export async function inputOf(
   return {
     status,
     snapshot: pin === undefined ? published : waveSnapshots.get(pin.snapshot),
+    incomplete,
     waveSnapshots,
     fleet: sources.fleet?.(),
     consumers: sources.consumers(),

@@ -26,15 +26,7 @@ import {
   section,
   table,
 } from "./markup.ts";
-import {
-  configCommand,
-  type Page,
-  PAGE_SIZE,
-  paged,
-  type PageInput,
-  pinNote,
-  replicaNote,
-} from "./page.ts";
+import { configCommand, type Page, PAGE_SIZE, paged, type PageInput, pinNote } from "./page.ts";
 import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
 import { originOf, parseRecord } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";
@@ -46,8 +38,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
   const listed = pageProblems(input, { name });
   const heading = html`<h1>${name || "Service"}</h1>`;
   if (snapshot === undefined || entry === undefined) {
-    const missing = replicaNote(status) ||
-      note(["This service is not published. ", link("services", "All services")]);
+    const missing = note(["This service is not published. ", link("services", "All services")]);
     return {
       title: "Unknown service",
       status: 404,

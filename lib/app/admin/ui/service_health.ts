@@ -4,6 +4,7 @@ import {
   type HealthState,
   type ServiceHealth,
 } from "../../../sites/fleet/service_health.ts";
+import { describeServiceCounts, hasUnnamedAiling } from "../../../sites/fleet/reported_services.ts";
 import { entriesOf } from "../../../core/rollout/overlay.ts";
 import { HealthSurvey, type NamedHealth } from "../health_survey.ts";
 import {
@@ -20,6 +21,7 @@ import {
 } from "./markup.ts";
 import type { PageInput } from "./page.ts";
 import { originOf, serviceLink } from "./service_summary.ts";
+import { siteLink } from "./site_summary.ts";
 
 /** Maximum services listed on the overview. */
 const MAX_LISTED = 5;
@@ -43,6 +45,22 @@ export function healthCounts(ailing: readonly ServiceHealth[]): MarkupContent {
     const label = `${length.toLocaleString("en-US")} ${healthLabel(state)}`;
     return [" ", badge({ tone: TONES[state], label })];
   });
+}
+
+/** Gives the exact counts of the sites whose reports cannot name all of their ailing services. */
+export function unnamedNote({ fleet }: PageInput): MarkupContent {
+  const sites =
+    fleet?.sites.filter(({ isConnected, report }) =>
+      isConnected && report?.health !== undefined && hasUnnamedAiling(report.health)
+    ) ?? [];
+  return sites.slice(0, MAX_LISTED).map((site) =>
+    note([
+      siteLink(site),
+      ` has more problems than its report can name. It counts ${
+        describeServiceCounts(site.report!.health!.counts)
+      }.`,
+    ])
+  );
 }
 
 export async function ailingServices(input: PageInput): Promise<NamedHealth[]> {

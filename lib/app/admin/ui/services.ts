@@ -1,10 +1,11 @@
-/** The searchable list of services, with the failing ones first. */
+/** The searchable list of services, with the failing and the refused ones first. */
+import type { FleetSite } from "../../../base/model/fleet.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Service } from "./changed_services.ts";
 import { HealthSurvey } from "../health_survey.ts";
 import { tunnelledBackend } from "./backends.ts";
-import { ailingServices, healthCell, healthCounts } from "./service_health.ts";
+import { ailingServices, healthCell, healthCounts, unnamedNote } from "./service_health.ts";
 import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
 import {
   badge,
@@ -15,20 +16,15 @@ import {
   html,
   type MarkupContent,
   note,
+  prose,
   type State,
   table,
 } from "./markup.ts";
-import {
-  type Page,
-  paged,
-  type PageInput,
-  pinNote,
-  replicaNote,
-  searchFor,
-  searchForm,
-} from "./page.ts";
+import { type Page, paged, type PageInput, pinNote, searchFor, searchForm } from "./page.ts";
 import { portsOf, specOf } from "../service_spec.ts";
+import { type Refusal, refusalRow, refusalsOf, refusedEdit } from "./refused_services.ts";
 import { originOf, searchText, serviceLink } from "./service_summary.ts";
+import { siteLink } from "./site_summary.ts";
 
 const COLUMNS = ["Service", "Health", "Ports", "Endpoints", "Origin", "Who has it"];
 
@@ -38,23 +34,38 @@ export async function servicesPage(input: PageInput): Promise<Page> {
     ? new Map<string, Resource>()
     : await sliced(search(snapshot, input));
   const ailing = (await ailingServices(input)).filter(({ name }) => matching.has(name));
+  const refusals = refusalsOf(input);
+  const unserved = refusals.filter(({ isServed }) => !isServed);
+  const edits = new Map(refusals.filter(({ isServed }) => isServed).map((one) => [one.name, one]));
+  const entriesFor = (named: Iterable<{ readonly name: string }>): Resource[] =>
+    [...named].flatMap(({ name }) => matching.get(name) ?? []);
   const found = [
-    ...new Set([...ailing.map(({ name }) => matching.get(name)!), ...matching.values()]),
+    ...new Set([
+      ...entriesFor(ailing.filter(({ state }) => state === "failing")),
+      ...unserved,
+      ...entriesFor(edits.values()),
+      ...entriesFor(ailing),
+      ...matching.values(),
+    ]),
   ];
   const { items, pager } = paged(found, "services", query);
   const list = snapshot === undefined || items.length === 0
     ? note(query["q"] ? "No service matches." : "There are no services here.")
-    : table("Services", COLUMNS, await sliced(rowsOf(items, snapshot, input)));
+    : table("Services", COLUMNS, await sliced(rowsOf(items, edits, snapshot, input)));
   const total = `${count(found.length, "service")}${query["q"] ? " found" : ""}`;
+  const tally = [
+    healthCounts(ailing),
+    unserved.length > 0 && [" ", badge({ tone: "bad", label: `${unserved.length} refused` })],
+  ];
   const form = searchForm("services", "Name, host, address, port or origin", query);
   return {
     title: "Services",
     content: [
-      html`<div class="heading"><h1>Services</h1><p>${total}${
-        healthCounts(ailing)
-      }</p>${form}</div>`,
+      html`<div class="heading"><h1>Services</h1><p>${total}${tally}</p>${form}</div>`,
       pinNote(input.status),
-      replicaNote(input.status),
+      input.incomplete !== undefined &&
+      html`<p class="alert warn"><b>Services may be missing:</b> ${prose(input.incomplete)}</p>`,
+      unnamedNote(input),
       list,
       pager,
     ],
@@ -94,12 +105,14 @@ interface Row extends Service {
 }
 
 function* rowsOf(
-  entries: readonly Resource[],
+  items: readonly (Resource | Refusal)[],
+  edits: ReadonlyMap<string, Refusal>,
   snapshot: Snapshot,
   input: PageInput,
 ): Generator<void, MarkupContent[][]> {
   const rows: Row[] = [];
-  for (const entry of entries) {
+  for (const entry of items) {
+    if ("site" in entry) continue;
     rows.push({ entry, spec: specOf(entry), having: 0, lacking: [] });
     yield;
   }
@@ -113,17 +126,26 @@ function* rowsOf(
     yield;
   }
   const survey = new HealthSurvey(snapshot, input);
-  return rows.map((row) => {
+  const sites = new Map(input.fleet?.sites.map((site) => [site.source, site]));
+  const byName = new Map(rows.map((row) => [row.entry.name, row]));
+  return items.map((item) => {
+    if ("site" in item) return refusalRow(item);
+    const row = byName.get(item.name)!;
     const { entry: { name }, spec = {} } = row;
     return [
       [serviceLink(name), detail(commas(spec.hosts ?? [], 2))],
       healthCell(survey.of(row.entry)),
       commas(portsOf(spec), 3),
       endpointsCell(row, input),
-      originOf(snapshot, name),
-      holdersCell(row),
+      originCell(originOf(snapshot, name), sites),
+      edits.has(name) ? refusedEdit(edits.get(name)!) : holdersCell(row),
     ];
   });
+}
+
+function originCell(origin: string, sites: ReadonlyMap<string, FleetSite>): MarkupContent {
+  const site = sites.get(origin);
+  return site === undefined ? origin : siteLink(site);
 }
 
 function endpointsCell({ entry, spec }: Service, input: PageInput): MarkupContent {

@@ -12,6 +12,7 @@ import {
   type SiteProblem,
   type SiteState,
 } from "../../../base/model/fleet.ts";
+import { describeServiceCounts } from "../../../sites/fleet/reported_services.ts";
 import { receiverFlagsOf, withReceiverFlags } from "../receiver_commands.ts";
 import { describeHosts, describeOwner, describeRole } from "../shared_host_text.ts";
 import { fleetPage } from "./fleet.ts";
@@ -149,11 +150,8 @@ function connectionSection(site: FleetSite, { status, now }: PageInput): Markup 
       "Connected for": isConnected && connectedAt && age(connectedAt, now),
       Replica: isConnected && replica,
       Certificate: certificateExpires && describeExpiry(Date.parse(certificateExpires), now),
-      Services: isLocal &&
-        link(
-          href("services", { q: ownerOfSite(site) }),
-          "Those that are served",
-        ),
+      Services: (isLocal || site.lastContact !== undefined) &&
+        link(href("services", { q: ownerOfSite(site) }), "Each with its health"),
       Delivery: isLocal && link(href("peers", { q: source }), "Resources and last push"),
     }),
   );
@@ -187,12 +185,12 @@ function reportSection({ report, isConnected, lastContact }: FleetSite): Markup 
       : "It sends one when it connects.";
     return section("Report", note(`The site has sent no report. ${why}`));
   }
-  const { version, services, counts } = report;
+  const { version, services, counts, health } = report;
   return section(
     isConnected ? "Report" : "Last report",
     facts({
       Version: link(href("fleet", { version }), version),
-      Services: services,
+      Services: [services, detail(health && describeServiceCounts(health.counts))],
       "Configuration errors": counts.configErrors,
       "Blocked objects": counts.blockedObjects,
       "Unhealthy endpoints": counts.unhealthyEndpoints,

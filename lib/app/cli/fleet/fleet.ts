@@ -1,5 +1,4 @@
 /** Implements `pinnace fleet`. */
-import { DEFAULT_ADMIN } from "../../admin/address.ts";
 import { receiverFlagsOf, withReceiverFlags } from "../../admin/receiver_commands.ts";
 import { statusSchema } from "../../admin/status_schema.ts";
 import { escapeControls } from "../../../base/util/display.ts";
@@ -61,11 +60,7 @@ async function chooseAdmin(flags: FleetFlags, isNamed: boolean): Promise<AdminOp
   const hasCluster = hasDefaultCluster();
   const inFolder = await findFolderReceiver(hasCluster);
   if (inFolder !== undefined) return inFolder;
-  if (!hasCluster) return flags;
-  await standardScreens().err.write(
-    `note: no receiver answers at ${DEFAULT_ADMIN}, so the fleet is read from the cluster\n`,
-  );
-  return undefined;
+  return hasCluster ? undefined : flags;
 }
 
 async function askDetails(located: Located, site: FleetSite): Promise<SiteDetails> {

@@ -1,10 +1,9 @@
 /** The services of one site, for `pinnace fleet SITE`. */
 import { portsOf, type ServiceSpec, specOf } from "../../admin/service_spec.ts";
 import { listFirst } from "../../../base/util/text.ts";
-import { mayHaveUnnamedBlocks } from "../../../sites/fleet/blocked.ts";
+import { blockedServices, mayHaveUnnamedBlocks } from "../../../sites/fleet/blocked.ts";
 import { isLoopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { tunnelStateOf } from "../../../sites/fleet/query.ts";
-import { keyOf } from "../../../base/model/blocks.ts";
 import { type Fleet, type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -144,7 +143,7 @@ export function listServices(
   isForwarded = false,
 ): SiteService[] {
   const parts = new Map(site.sharedHosts?.entries.map((part) => [part.entry, part]));
-  const blocked = new Set(blockedEntries(site));
+  const blocked = new Set(blockedServices(site).keys());
   const names = new Set([...served.keys(), ...parts.keys(), ...blocked]);
   const isPartial = mayHaveUnnamedBlocks(site);
   const stateOf = (name: string, health?: ServiceHealth): SiteService["state"] => {
@@ -183,13 +182,6 @@ function faultOf(site: FleetSite, name: string, health?: ServiceHealth): Fault |
   const state = health?.state;
   if (state === "failing") return tunnelStateOf(site) === "down" ? "tunnelDown" : "unreachable";
   return state === "degraded" || state === "suspect" ? state : undefined;
-}
-
-function blockedEntries({ problems }: FleetSite): string[] {
-  const prefix = keyOf({ kind: SERVICE_ENTRY, name: "" });
-  return problems.flatMap(({ kind, subject }) =>
-    kind === "blocked" && subject?.startsWith(prefix) ? subject.slice(prefix.length) : []
-  );
 }
 
 export function serviceRows(services: readonly SiteService[]): Cell[][] {

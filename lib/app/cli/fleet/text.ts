@@ -8,6 +8,7 @@ import {
   mergeProblems,
   problemText,
   summarizeProblems,
+  summarizeServices,
   tunnelStateOf,
 } from "../../../sites/fleet/query.ts";
 import type {
@@ -50,6 +51,7 @@ const COLUMNS: readonly Column[] = [
   { title: "STATE" },
   { title: "TUNNEL" },
   { title: "LAST CONTACT" },
+  { title: "SERVICES", minWidth: 12 },
   { title: "PROBLEM", minWidth: 20 },
 ];
 
@@ -69,6 +71,7 @@ export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): st
     site.lastContact
       ? relativeTime(Math.min(Date.parse(site.lastContact), layout.now), layout.now)
       : "-",
+    summarizeServices(site),
     summarizeProblems(site),
   ]);
   const counts = Object.entries(countFleet(fleet).states)
@@ -107,6 +110,7 @@ export function siteLines(
     "Invitation expires": time(site.invitation?.expires),
     "Invitation grants": grantLines(site.invitation?.grants).join("; "),
     "Last report": report && describeCounts(report),
+    "Services": summarizeServices(site),
     "Tunnel": tunnel ? `${tunnel.state} since ${time(tunnel.since)}` : tunnelStateOf(site),
     "Tunnel connections": tunnel && describeConnections(tunnel),
     "Tunnel traffic": tunnel && describeTraffic(tunnel),

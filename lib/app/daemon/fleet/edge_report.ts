@@ -4,7 +4,7 @@
  */
 import { type AilingService, type CheckResults, nonePasses } from "../../admin/checks.ts";
 import type { StatusCertificate } from "../../admin/status.ts";
-import { formatHostPort } from "../../../base/util/host_port.ts";
+import { describeFailure } from "../../../base/model/check_results.ts";
 import { plural } from "../../../base/util/text.ts";
 import { VERSION } from "../../../base/util/version.ts";
 import { redact } from "../../../sites/fleet/redact.ts";
@@ -23,6 +23,7 @@ import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
 import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
 import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
+import { reportServices, type ServiceEvidence } from "./service_report.ts";
 import { sinkUse } from "../client_certificates.ts";
 
 /** An entry of `include` whose server is unreachable. */
@@ -37,7 +38,8 @@ export interface EdgeState {
   readonly findings: readonly Finding[] | undefined;
   /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
   readonly loopbackAt?: (sink: string) => readonly string[];
-  readonly checks: Pick<CheckResults, "ailing" | "endpoints"> | undefined;
+  readonly checks: Pick<CheckResults, "ailing" | "endpoints" | "backends"> | undefined;
+  readonly records?: ServiceEvidence["records"];
   readonly outages: readonly Outage[];
   readonly alerts: readonly Alert[];
   readonly certificates: readonly StatusCertificate[];
@@ -75,6 +77,8 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const unlistedBlocks = listed.at(-1)?.code === "staged" ? 0 : unlisted;
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
     .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
+  const health = reportServices({ records: state.records, checked: checks?.backends() }, audience);
+  const empty = health.groups.filter(({ isEmpty }) => isEmpty).flatMap(({ services }) => services);
   const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));
   const certificate = state.certificates.find(({ use }) => use === sinkUse(audience.sink));
 
@@ -99,7 +103,9 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const blockedNames = new Set(blocks.map(({ name }) => name));
   add(loopback.filter((name) => !blockedNames.has(name)), loopbackProblem);
   add(outages, (outage) => outageProblem(outage, audience));
+  // Only these few name a cause, which can change with each check.
   add(ailing, (service) => healthProblem(service, checks!));
+  add(empty, emptyProblem);
   problems.push(...new Set(alerts.map(({ kind }) => kind)).values().map(alertProblem));
 
   // The receiver reports an expiry itself.
@@ -123,6 +129,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     },
     problems,
     omitted,
+    health,
   });
 }
 
@@ -163,16 +170,14 @@ function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience):
 }
 
 function healthProblem(
-  { name, unhealthy, isFailingOpen }: AilingService,
+  { name, unhealthy, isFailingOpen, example }: AilingService,
   checks: Pick<CheckResults, "endpoints">,
 ): SiteProblem {
-  const endpoints = checks.endpoints(name);
-  const first = endpoints.find(({ state }) => state === "unhealthy");
-  const example = first &&
-    `${formatHostPort(first.address, first.port)}${causeOf(first.lastError ?? "")}`;
+  const failure = example?.failure;
   const parts = [
     plural(unhealthy, "unhealthy endpoint"),
-    example && `${unhealthy > 1 ? ", such as" : ":"} ${example}`,
+    example && `${unhealthy > 1 ? ", such as" : ":"} ${example.target}`,
+    failure && ` (${describeFailure(failure)})`,
     isFailingOpen && "; too few are healthy, so the service fails open unless other sites serve it",
   ];
   return {
@@ -181,7 +186,18 @@ function healthProblem(
     subject: name,
     message: parts.filter(Boolean).join(""),
     remedy: REMEDIES.health,
-    ...(nonePasses(endpoints) && { nonePasses: true }),
+    ...(nonePasses(checks.endpoints(name)) && { nonePasses: true }),
+    ...(failure && { failure }),
+  };
+}
+
+function emptyProblem(name: string): SiteProblem {
+  return {
+    kind: "health",
+    severity: "error",
+    subject: name,
+    message: "it has no endpoints, so its requests fail unless other sites serve it",
+    remedy: REMEDIES.health,
   };
 }
 

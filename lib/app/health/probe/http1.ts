@@ -1,7 +1,14 @@
 /** An HTTP/1.1 check. Only the status line counts, and no redirect is followed. */
 import type { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
-import { authorityOf, closedEarly, type Exchange, MAX_BODY, resultOfStatus } from "./request.ts";
+import {
+  authorityOf,
+  closedEarly,
+  type Exchange,
+  MAX_BODY,
+  REQUIRES_TLS,
+  resultOfStatus,
+} from "./request.ts";
 import { failed, type ProbeResult } from "./result.ts";
 
 /** The most bytes that are read, including interim responses and headers. */
@@ -35,11 +42,11 @@ export function httpRequest(
         return;
       }
       const error = status === undefined ? protocolError(response) : undefined;
-      if (error !== undefined) resolve(failed(error));
+      if (error !== undefined) resolve(error);
       else if (room === 0) resolve(failed("the response has no final status"));
     });
     socket.on("error", reject);
-    socket.on("close", () => resolve(failed(closedEarly(target))));
+    socket.on("close", () => resolve(closedEarly(target)));
     const path = check.kind === "http" ? check.path : "/";
     const fields = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`).join("");
     socket.write(
@@ -67,11 +74,11 @@ function withoutInterim(response: string): string {
 }
 
 /** Describes bytes without a status line. Returns undefined if they may be the start of one. */
-function protocolError(start: string): string | undefined {
+function protocolError(start: string): ProbeResult | undefined {
   // A TLS alert record: content type 21, major version 3 (RFC 8446, section 5.1).
-  if (start.startsWith("\x15\x03")) return "the port requires TLS; set `tls`";
+  if (start.startsWith("\x15\x03")) return REQUIRES_TLS;
   const mayFollow = start.length < STATUS_LENGTH && "HTTP/1.".startsWith(start.slice(0, 7));
-  return mayFollow ? undefined : "the response is not HTTP/1.1";
+  return mayFollow ? undefined : failed("the response is not HTTP/1.1");
 }
 
 /**

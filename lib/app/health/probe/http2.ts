@@ -10,7 +10,14 @@ import {
   healthCheckRequestCodec,
   healthCheckResponseCodec,
 } from "../../../base/wire/grpc_messages.ts";
-import { authorityOf, closedEarly, type Exchange, MAX_BODY, resultOfStatus } from "./request.ts";
+import {
+  authorityOf,
+  closedEarly,
+  type Exchange,
+  MAX_BODY,
+  REQUIRES_TLS,
+  resultOfStatus,
+} from "./request.ts";
 import { failed, PASSED, type ProbeResult } from "./result.ts";
 
 /** Bytes before a gRPC message: a compression flag and a length. */
@@ -53,11 +60,12 @@ export function http2Request(socket: Socket, exchange: Exchange): Promise<ProbeR
     });
     stream.on("error", () => {}); // "close" follows
     stream.on("close", () => {
-      if (filter.greeting.startsWith("\x15\x03")) cause = "the port requires TLS; set `tls`";
+      if (filter.greeting.startsWith("\x15\x03")) return resolve(REQUIRES_TLS);
       const reset = stream.rstCode
         ? `the server reset the stream (code ${stream.rstCode})`
         : "the server ended the stream without a status";
-      resolve(failed(cause ?? (filter.greeting === "" ? closedEarly(target) : reset)));
+      const isSilent = cause === undefined && filter.greeting === "";
+      resolve(isSilent ? closedEarly(target) : failed(cause ?? reset, "closed"));
     });
     if (check.kind === "grpc") call(stream, { service: check.service, mayQuote }, resolve);
     else readResponse(stream, exchange, resolve);
@@ -143,7 +151,7 @@ function resultOfCall(
   }
   const status = servingStatus(body);
   if (status === undefined) return failed("the gRPC response is malformed");
-  return status === "SERVING" ? PASSED : failed(`the server reports ${status}`);
+  return status === "SERVING" ? PASSED : failed(`the server reports ${status}`, "notServing");
 }
 
 function servingStatus(body: Buffer): string | undefined {

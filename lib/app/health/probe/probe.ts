@@ -137,9 +137,11 @@ function checkAddress(
     const timedOut = () => {
       const reason = `timed out after ${duration(check.timeout)}`;
       if (stage === "connect") return finish(cannotConnect("unreachable", reason));
-      if (stage === "request") return finish(request ? failed(`the request ${reason}`) : PASSED);
+      if (stage === "request") {
+        return finish(request ? failed(`the request ${reason}`, "noAnswer") : PASSED);
+      }
       const detail = `the TLS handshake ${reason}`;
-      finish({ ...failed(detail), handshake: { code: "timeout", detail, names: [] } });
+      finish({ ...failed(detail, "noAnswer"), handshake: { code: "timeout", detail, names: [] } });
     };
     const exchange = async () => {
       stage = "tls";
@@ -162,8 +164,8 @@ function checkAddress(
       if (isSelf) return finish(connectFailure({ code: "ECONNREFUSED" }));
       exchange().catch((error) => {
         const isCut = stage === "request" && ["EPIPE", "ECONNRESET"].includes(codeOf(error));
-        if (isCut) return finish(failed(closedEarly(target)));
-        finish(secure?.explain(error) ?? failed(errorMessage(error)));
+        if (isCut) return finish(closedEarly(target));
+        finish(secure?.explain(error) ?? failed(errorMessage(error), "closed"));
       });
     });
     try {

@@ -5,7 +5,7 @@ import { expand, withoutSecret } from "../../../core/config/settings/expand.ts";
 import type { HealthCheck } from "../../../base/model/health_check.ts";
 import type { StatusRange } from "../../../base/model/settings.ts";
 import type { CheckTarget } from "../target.ts";
-import { failed, PASSED, type ProbeResult } from "./result.ts";
+import { failed, PASSED, type ProbeFailure, type ProbeResult } from "./result.ts";
 
 export interface Exchange {
   readonly target: CheckTarget;
@@ -23,6 +23,8 @@ export type Request = (socket: Socket, exchange: Exchange) => Promise<ProbeResul
  * application a write error at every check.
  */
 export const MAX_BODY = 10 * 1024;
+
+export const REQUIRES_TLS: ProbeFailure = failed("the port requires TLS; set `tls`", "tls");
 
 const DEFAULT_STATUS: readonly StatusRange[] = [[200, 299]];
 
@@ -61,11 +63,12 @@ export function resultOfStatus(
   if (status.some(([first, last]) => code >= first && code <= last)) return PASSED;
   const isRedirect = code >= 300 && code < 400;
   const remedy = isRedirect ? "; redirects are not followed, but `status` can accept them" : "";
-  return { ...failed(`HTTP status ${code}${remedy}`), httpStatus: code };
+  return { ...failed(`HTTP status ${code}${remedy}`, "status"), httpStatus: code };
 }
 
 /** Describes a connection that closed before the response. */
-export function closedEarly({ check }: CheckTarget): string {
+export function closedEarly({ check }: CheckTarget): ProbeFailure {
   const remedy = check.tls === undefined ? "`tls`" : "a client certificate";
-  return `the server closed the connection without a response; it may require ${remedy}`;
+  const error = `the server closed the connection without a response; it may require ${remedy}`;
+  return failed(error, "closed");
 }

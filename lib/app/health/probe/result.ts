@@ -1,6 +1,7 @@
 /** The contract of a probe, and the attribution of errors to the endpoint or to this process. */
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { ConnectError } from "../../../core/net/connect_error.ts";
+import type { CheckCause, CheckFailure } from "../../../base/model/check_results.ts";
 import type { CheckTarget } from "../target.ts";
 import { CANNOT_CONNECT } from "../../../base/model/wire_phrases.ts";
 
@@ -10,7 +11,7 @@ export type ProbeResult =
   | ProbeFailure
   | { readonly outcome: "blocked"; readonly error: string; readonly outOfFiles?: true };
 
-export interface ProbeFailure {
+export interface ProbeFailure extends CheckFailure {
   readonly outcome: "failed";
   readonly error: string;
   /** Set if the endpoint has answered with a status that the check does not accept. */
@@ -46,8 +47,8 @@ export type Probe = (target: CheckTarget, attempt: Attempt) => Promise<ProbeResu
 
 export const PASSED: ProbeResult = { outcome: "passed" };
 
-export function failed(error: string): ProbeFailure {
-  return { outcome: "failed", error };
+export function failed(error: string, cause: CheckCause = "response"): ProbeFailure {
+  return { outcome: "failed", error, cause };
 }
 
 export function blocked(error: string): ProbeResult {
@@ -55,7 +56,8 @@ export function blocked(error: string): ProbeResult {
 }
 
 export function cannotConnect(cause: Unconnected["cause"], reason: string): ProbeFailure {
-  return { ...failed(CANNOT_CONNECT + reason), unconnected: { cause, reason } };
+  const failure = failed(CANNOT_CONNECT + reason, cause === "unreachable" ? "noAnswer" : cause);
+  return { ...failure, unconnected: { cause, reason } };
 }
 
 const OUT_OF_FILES = "out of file descriptors; raise the open file limit";

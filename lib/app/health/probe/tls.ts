@@ -107,12 +107,12 @@ function isAlert(error: unknown): boolean {
 }
 
 function failureOf(error: unknown, { proxyNames }: CheckTarget): ProbeFailure {
-  if (!(error instanceof ConnectError)) return failed(errorMessage(error));
+  if (!(error instanceof ConnectError)) return failed(errorMessage(error), "closed");
   const { code, detail, names } = error;
   // The error's own advice names the key of a sink.
   const key = proxyNames === undefined ? "healthCheck.tls.ca" : "tls.caCertificates";
   const message = code === "unknownCa" ? `${detail}; name that CA in \`${key}\`` : error.message;
-  return { ...failed(message), handshake: { code, detail, names } };
+  return { ...failed(message, "tls"), handshake: { code, detail, names } };
 }
 
 function namesOf(

@@ -1,0 +1,38 @@
+/** The results of health checks as data: what an instance judges a service by, and a site reports. */
+
+/** The words for each cause of a failed check. Reports carry the keys, so those must not change. */
+export const CHECK_CAUSES = {
+  refused: "connection refused",
+  unresolved: "the name does not resolve",
+  noAnswer: "no answer",
+  tls: "TLS failure",
+  closed: "connection closed",
+  status: "HTTP status",
+  notServing: "the server is not serving",
+  response: "unexpected response",
+} as const;
+
+export type CheckCause = keyof typeof CHECK_CAUSES;
+
+/** Unlike the text of an error, it holds no secret and stays the same while a fault lasts. */
+export interface CheckFailure {
+  readonly cause: CheckCause;
+  /** Set for the cause `status`. */
+  readonly httpStatus?: number | undefined;
+}
+
+/** The numbers of a service's backends in each state. An absent one is 0. */
+export interface BackendCounts {
+  readonly passing?: number;
+  readonly unhealthy?: number;
+  /** Those that have neither passed their check yet, nor failed it often enough. */
+  readonly pending?: number;
+  /** These are in none of the other numbers, and need not have a check. */
+  readonly drained?: number;
+  /** Set if so few are healthy that others get traffic. */
+  readonly isFailingOpen?: boolean;
+}
+
+export function describeFailure({ cause, httpStatus }: CheckFailure): string {
+  return [CHECK_CAUSES[cause], httpStatus].filter(Boolean).join(" ");
+}

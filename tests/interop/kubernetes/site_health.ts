@@ -1,0 +1,153 @@
+/** What replicas know of each site's services, also beside the release before sites named them. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { leaseName } from "../../../lib/kubernetes/replica/lease_rules.ts";
+import { shows } from "../../app/admin/ui/site.ts";
+import { type Launch, processLaunch } from "../../program.ts";
+import { succeeds } from "../enrolment/bench.ts";
+import { freePort } from "../lib/ports.ts";
+import { type Release, releaseLaunch } from "../lib/releases.ts";
+import type { Config } from "./instance.ts";
+import { startPair, startReplica } from "./replicas.ts";
+import { A, B, type Receiver, type Scenario } from "./scenario.ts";
+
+export const FAILURES_ONLY: Release = "0.6.0";
+
+/** The kernel answers a TCP check, also while the test's thread is busy. */
+const CHECK = { tcp: true, interval: "1s", unhealthyAfter: 2, healthyAfter: 1 };
+
+function listen(port = freePort()): AsyncDisposable & { readonly port: number } {
+  const server = Deno.serve({ hostname: "127.0.0.1", port, onListen() {} }, () => new Response());
+  return { port, [Symbol.asyncDispose]: () => server.shutdown() };
+}
+
+function checked(s: Scenario, name: string, port: number, more: Config = {}): Config {
+  return s.service(name, "127.0.0.1", { ports: [`80:${port}/HTTP`], healthCheck: CHECK, ...more });
+}
+
+/** Searches for the first word of each pattern. */
+async function everyPageShows(replicas: readonly Receiver[], ...rows: RegExp[]): Promise<void> {
+  for (const { running } of replicas) {
+    for (const row of rows) await shows(running, `services?q=${/\w+/.exec(row.source)}`, row);
+  }
+}
+
+export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
+  const hosts = [s.host("*"), s.host("shared")];
+  const from = ["fra", "ams"].map((source) => ({ source, namespaces: [s.name], hosts }));
+  const replicas = await startPair(s, { receive: { merge: "endpoints", from } });
+  const [one, two] = replicas;
+  const [alive, dead] = [s.stack.use(listen()).port, freePort()];
+  const endpoints = ["127.0.0.1", { address: "127.0.0.2", drain: true }];
+  const denied = Array.from(
+    { length: 7 },
+    (_, n) => s.service(`denied${n}`, A, { namespace: "x" }),
+  );
+  const fra = await s.start({
+    instance: "fra",
+    sinks: [one.sink],
+    services: [
+      checked(s, "orders", alive, { endpoints }),
+      checked(s, "ledger", dead),
+      checked(s, "shared", alive),
+      s.service("plain"),
+      s.service("empty", A, { endpoints: [], resolution: "STATIC" }),
+      ...denied,
+    ],
+  });
+  // At first, the second replica has no source.
+  await everyPageShows(
+    replicas,
+    /orders\S* \S+ Healthy 1 passing, 1 drained/,
+    /ledger\S* \S+ Failing no backend passes its health check \(connection refused\)/,
+    /plain\S* \S+ Not checked/,
+    /empty\S* \S+ Failing it has no endpoints/,
+    /denied0 Refused blocked/,
+    /denied6 Refused/,
+  );
+  const ams = [s.service("shared", B, { ports: [`80:${alive}/HTTP`] }), s.service("till")];
+  await s.start({ instance: "ams", sinks: [two.sink], services: ams });
+  await everyPageShows(replicas, /till\S* \S+ Not checked/, /shared.*1 passing \(fra\)/);
+  for (const replica of replicas) {
+    await shows(replica.running, "services", /13 services 2 failing 7 refused/);
+    const { serviceHealth, services } = await replica.status();
+    assertEquals([serviceHealth?.failing, services?.count, services?.needAttention], [2, 13, 9]);
+  }
+  const cluster = ["--kubeconfig", await s.kubeconfig()];
+  assertMatch(
+    await succeeds("fleet", ...cluster),
+    /^fra .* 2 failing, 2 passing, 8 not checked, 1 backend drained +\S+ledger: /m,
+  );
+  assertMatch(
+    await succeeds("fleet", "fra", ...cluster),
+    /orders .* served +healthy: 1 passing, 1 drained$.*denied6 +blocked/ms,
+  );
+  await fra.stop();
+  await everyPageShows(replicas, /orders\S* \S+ Not checked the site is disconnected/);
+}
+
+export async function releasesShareReports(s: Scenario): Promise<void> {
+  const old = releaseLaunch(FAILURES_ONLY);
+  const [current, earlier] = await Promise.all([
+    startReplica(s, "current"),
+    startReplica(s, "earlier", {}, old),
+  ]);
+  const [alive, dead] = [s.stack.use(listen()).port, freePort()];
+  const edge = (instance: string, { sink }: Receiver, passing: number): Config => ({
+    instance,
+    sinks: [sink],
+    services: [
+      checked(s, `${instance}db`, dead),
+      checked(s, `${instance}web`, alive),
+      // These names fill the report.
+      ...Array.from(
+        { length: passing - 1 },
+        (_, n) => checked(s, `${instance}x${n}-${"x".repeat(50)}`, alive),
+      ),
+    ],
+  });
+  await Promise.all([
+    s.start(edge("fra", current, 130)),
+    s.start(edge("ams", earlier, 130)),
+    s.start(edge("lis", current, 1), old),
+  ]);
+  await everyPageShows(
+    [current],
+    /fraweb.* Healthy/,
+    /lisweb.* Not checked the site reports only failures/,
+    /amsweb.* Not checked the site reports only failures/,
+    /lisdb.* Failing .*\(connection refused\)/,
+    /amsdb.* Failing .*\(connection refused\)/,
+  );
+  await shows(current.running, "fleet", /fra 1 failing, 130 passing/);
+  for (const site of ["fra", "ams"]) {
+    await shows(earlier.running, `site?name=${site}`, /db .*\(connection refused\).*Services 131/);
+  }
+}
+
+export async function flapCostsNoMoreWrites(s: Scenario): Promise<void> {
+  const replica = await startReplica(s, "one");
+  const port = freePort();
+  const start = (instance: string, launch: Launch): Promise<unknown> =>
+    s.start(
+      { instance, sinks: [replica.sink], services: [checked(s, `${instance}web`, port)] },
+      launch,
+    );
+  await Promise.all([start("fra", processLaunch()), start("lis", releaseLaunch(FAILURES_ONLY))]);
+  const bothFail = (): Promise<void> =>
+    everyPageShows([replica], /fraweb.* Failing .*refused/, /lisweb.* Failing .*refused/);
+  await bothFail();
+  const { length: before } = await s.kube.writes();
+  for (let round = 0; round < 2; round++) {
+    {
+      await using _ = listen(port);
+      await everyPageShows([replica], /fraweb.* Healthy/, /lisweb.* Not checked/);
+    }
+    await bothFail();
+  }
+  const writes = (await s.kube.writes()).slice(before).filter(({ user }) => user === s.name);
+  const [now, then] = ["fra", "lis"].map((site) =>
+    writes.filter(({ name }) => name === leaseName(site) || name === `${site}web`)
+      .map(({ resource }) => resource)
+  );
+  assert(now!.length >= 4 && now!.length <= then!.length, `${now} against ${then}`);
+}
