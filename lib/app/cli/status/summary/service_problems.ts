@@ -23,7 +23,7 @@ export function blockProblems(status: Status): Problem[] {
     objects,
     ({ reason, remedy }) => hasCommand(remedy) ? remedy : `${reason} ${remedy}`,
   );
-  return Array.from(byRemedy.values(), (alike) => {
+  const here = Array.from(byRemedy.values(), (alike) => {
     const first = alike[0]!;
     const remedy = first.source === undefined
       ? first.remedy
@@ -34,6 +34,19 @@ export function blockProblems(status: Status): Problem[] {
     const isNote = first.code === "staged" && !awaitsIstiod(first as BlockCause);
     return { ...problemOf(statements, remedy), ...(isNote && { isNote }) };
   });
+  return [...here, ...refusedElsewhere(status)];
+}
+
+/** A replica has the blocks, with their codes, of only the sites that are connected to it. */
+function refusedElsewhere({ replica, services, commandFlags }: Status): Problem[] {
+  const refused = (services?.listed ?? []).filter(({ site, delivery: { state, code } }) =>
+    replica && site !== undefined && code === undefined && ["blocked", "outdated"].includes(state)
+  );
+  return Array.from(Map.groupBy(refused, ({ site }) => site!), ([site, alike]) =>
+    problemOf(
+      alike.map(({ name }) => ({ subject: name, message: "refused by the receiver" })),
+      `for the details, run: ${commandsWith(commandFlags)("fleet", site)}`,
+    ));
 }
 
 /** This instance's own holds, and its own loss of istiod, have a problem with a better remedy. */

@@ -110,7 +110,8 @@ function unlistedLines({ count, needAttention, listed }: ServiceList, status: St
   if (rest > 0 && status.services !== undefined) {
     lines.push(`Not listed: ${services(rest)} with no problem of their own.`);
   }
-  if (status.replica) lines.push("This replica lists only the services of its own sites.");
+  const incomplete = status.services?.incomplete;
+  if (incomplete !== undefined) lines.push(`Services may be missing: ${incomplete}.`);
   return lines;
 }
 
