@@ -9,7 +9,7 @@ import { type Cell, cell, type Column } from "../output/text_table.ts";
 
 type Findings = Status["findings"];
 
-/** The findings that are listed without `--verbose`. */
+/** The findings that are listed with `--watch`. */
 const MAX_LISTED = 5;
 
 export const FINDING_COLUMNS: readonly Column[] = [
@@ -60,7 +60,9 @@ function isListed(finding: Findings[number]): boolean {
 }
 
 function moreAdvice(findings: Findings, verbose: boolean): string {
-  return verbose || findings.filter(isListed).length <= MAX_LISTED ? "" : "; --verbose lists all";
+  return verbose || findings.filter(isListed).length <= MAX_LISTED
+    ? ""
+    : "; omit --watch to list all";
 }
 
 function counts(findings: Findings): Cell[] {

@@ -102,7 +102,7 @@ function formatStatus(
   const lines = linesOf(status, {
     now: Date.now(),
     colours: screen.colours,
-    verbose: options.verbose,
+    verbose: !options.watch,
     // An instance that does not report `config` is too old to have the page.
     ...(status.config !== undefined && { page: `${adminUrl(options)}ui/` }),
     ...(warning !== "" && { warning: warning.trimEnd() }),

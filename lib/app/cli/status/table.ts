@@ -1,4 +1,4 @@
-/** Formats the status of a running instance as text. Does no I/O. */
+/** Formats the tables of `pinnace status --verbose`. Does no I/O. */
 import { EXPIRY_WARNING_MS } from "../../admin/thresholds.ts";
 import { Mentions } from "../../admin/mentions.ts";
 import type { Status } from "../../admin/status.ts";
@@ -38,7 +38,7 @@ import { expiryPrefix, lagPrefix } from "../../../base/model/wire_phrases.ts";
 export interface StatusLayout extends TableLayout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
   readonly now: number;
-  /** Whether to show one row per subscription, and every run-time finding. */
+  /** Whether to show one row per subscription, and every finding. `--watch` has no room for that. */
   readonly verbose: boolean;
   /** Number of lines available. Unlimited if absent. */
   readonly rows?: number;

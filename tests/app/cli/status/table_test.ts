@@ -230,7 +230,7 @@ Deno.test("status table: lists run-time findings instead of pointing to validate
     findings: [...Array(12).fill(warning), { ...error, subject: "shop/a", hint: "rename it" }],
   });
   const text = lines({ findings }).join("\n");
-  assertStringIncludes(text, "ago: OK\nrun-time findings: 1 error, 12 warnings; --verbose lists");
+  assertStringIncludes(text, "ago: OK\nrun-time findings: 1 error, 12 warnings; omit --watch to");
   assertMatch(text, /MESSAGE\nerror +\S+ +shop\/a +taken; rename it\n(warning .*\n){4}\nPEERS/);
   assertMatch(lines({ findings }, { verbose: true }).join("\n"), /(warning .*\n){12}\nPEERS/);
 });
