@@ -34,6 +34,11 @@ export interface MeshParts {
   readonly receiver?: Receiver;
 }
 
+/** Without the flag, the findings of the other scenarios could crowd one out. */
+export const STATUS = atSite("status --verbose");
+
+const FINDINGS = "http://127.0.0.1:15014/api/v1/findings";
+
 /** Each attempt starts a process, so these waits poll slowly. */
 const COMMAND_WAIT = { every: 2000 };
 
@@ -66,13 +71,20 @@ export class Mesh {
   get statusCommands(): string[] {
     const { receiver } = this.#parts;
     const atReceiver = receiver === undefined ? [] : [`pinnace fleet fra ${receiver.flags}`];
-    return [atSite("status"), ...atReceiver];
+    return [STATUS, ...atReceiver];
   }
 
   /** Adds or replaces one of a site's included files. */
   async save(name: string, text: string, site: Site = "fra"): Promise<void> {
     const written = await this.machine.folder.write(`${site}-${name}`, text);
     await Deno.rename(written, this.machine.folder.at(`${site}/services/${name}.yaml`));
+  }
+
+  /** Returns the subjects of one rule's findings at the site `fra`. */
+  async subjectsOf(rule: string): Promise<string[]> {
+    const response = await fetch(FINDINGS);
+    const { findings }: { findings: { rule: string; subject: string }[] } = await response.json();
+    return findings.filter((one) => one.rule === rule).map(({ subject }) => subject);
   }
 
   /** Returns a command's output in one line, whatever its exit code. */

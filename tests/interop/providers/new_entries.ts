@@ -4,9 +4,10 @@
  *
  * @module
  */
-import { assert, assertEquals, assertNotMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
+import { SERVICE_ENTRIES } from "../lib/kube_resources.ts";
 import { until } from "../lib/wait.ts";
-import { atSite, fileOf, hostOf, manifest, type Mesh } from "./mesh.ts";
+import { fileOf, hostOf, manifest, type Mesh, STATUS } from "./mesh.ts";
 import { at, HTTPS_API, type Scenario, type Scenarios, SNI, vendor } from "./scenario.ts";
 import { DENIAL } from "./webhook.ts";
 
@@ -14,8 +15,10 @@ const CROWD = 40;
 
 const GRANT = /pinnace grant fra --field '[^']*caCertificates'/;
 
-/** The finding for an entry that is served without its rule. */
-const NOT_ENCRYPTED = /not encrypted/;
+/** Whether a service has the finding for an entry that is served without its rule. */
+async function isReportedUnencrypted(mesh: Mesh, service: string): Promise<boolean> {
+  return (await mesh.subjectsOf("sink/not-encrypted")).includes(`shop/${service}`);
+}
 
 function fileWith(name: string, lastByte: number, more: object = {}): string {
   return fileOf([{ ...HTTPS_API, name, endpoints: [at(lastByte)], ...more }]);
@@ -52,6 +55,26 @@ export const BEHIND_A_WEBHOOK: Scenarios = {
     },
   },
 
+  "an entry's first plaintext port waits while its rule is being written": {
+    async run(mesh, fixtures) {
+      await fixtures.provider(vendor(107));
+      const host = hostOf("widened");
+      const passing = { name: "widened", ports: ["8443:443/TLS"], endpoints: [at(107)] };
+      await mesh.save("widened", fileOf([passing]));
+      await until(
+        "the entry is served",
+        () => mesh.cluster.kube.get(SERVICE_ENTRIES, "shop", "widened"),
+      );
+      mesh.cluster.webhook.delayed.add(host);
+      const calls = fixtures.calls(host);
+      await mesh.save(
+        "widened",
+        fileWith("widened", 107, { ports: ["80:443/HTTP", ...passing.ports] }),
+      );
+      await calls.succeed();
+    },
+  },
+
   "an entry waits while a webhook denies its rule": {
     async run(mesh, fixtures) {
       await fixtures.provider(vendor(102));
@@ -63,6 +86,7 @@ export const BEHIND_A_WEBHOOK: Scenarios = {
         await mesh.shows(command, /shop\/denied\b/, new RegExp(DENIAL));
       }
       await calls.fail();
+      assert(!await isReportedUnencrypted(mesh, "denied"), "the status shows a second cause");
       denied.delete(hostOf("denied"));
       // The sink would retry the unchanged rule only after its backoff.
       const trafficPolicy = { connectionPool: { tcp: { maxConnections: 100 } } };
@@ -97,10 +121,10 @@ export const WITHOUT_A_GRANT: Scenarios = {
       let remedy = "";
       for (const command of mesh.statusCommands) {
         const output = await mesh.shows(command, /shop\/private\b/, GRANT);
-        assertNotMatch(output, /shop\/private\b[^.]*\bnot encrypted/);
         remedy = GRANT.exec(output)![0];
       }
       await calls.fail();
+      assert(!await isReportedUnencrypted(mesh, "private"), "the status shows a second cause");
       await mesh.machine.run(`${remedy} ${mesh.receiver.flags}`);
       await calls.succeed();
     },
@@ -116,7 +140,7 @@ export const UPGRADE: Scenario = {
     const calls = fixtures.calls(hostOf("legacy"));
     await mesh.save("legacy", fileWith("legacy", 105, keys));
     await until("0.6.0 serves the entry without its rule", () => provider.plaintext > 0);
-    await mesh.shows(atSite("status"), NOT_ENCRYPTED);
+    await until("the site reports it", () => isReportedUnencrypted(mesh, "legacy"));
 
     await mesh.receiver.upgrade!();
     await fixtures.provider(vendor(106));
@@ -125,7 +149,8 @@ export const UPGRADE: Scenario = {
     const before = provider.plaintext;
     await calls.fail();
     assert(provider.plaintext > before, "the upgrade has withdrawn the entry");
-    const status = await mesh.shows(atSite("status"), NOT_ENCRYPTED, GRANT);
+    await until("the site still reports it", () => isReportedUnencrypted(mesh, "legacy"));
+    const status = await mesh.shows(STATUS, GRANT);
 
     await mesh.machine.run(`${GRANT.exec(status)![0]} ${mesh.receiver.flags}`);
     await calls.succeed();

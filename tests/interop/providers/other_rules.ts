@@ -6,7 +6,7 @@
  */
 import { assertNotMatch } from "@std/assert";
 import { until } from "../lib/wait.ts";
-import { atSite, fileOf, hostOf, manifest, type Mesh } from "./mesh.ts";
+import { atSite, documents, fileOf, hostOf, manifest, type Mesh, STATUS } from "./mesh.ts";
 import type { Provider } from "./provider.ts";
 import {
   answeredBy,
@@ -114,37 +114,36 @@ export const CLUSTER_RULES: Scenarios = {
       await mesh.save("routed", fileOf([service]));
       await answeredBy(mesh.caller, hostOf("routed"), at(111), at(112));
       const named = /shop\/git-timeout\b/;
-      const status = await mesh.shows(atSite("status"), named, /copy it under another name/);
+      const status = await mesh.shows(STATUS, named, /copy it under another name/);
 
       const copy = manifest("VirtualService", "own-timeout", TIMEOUT_ROUTE);
       await mesh.save("routed", fileOf([service], copy));
       await deleteAsAdvised(mesh, status, "git-timeout");
       await answeredBy(mesh.caller, hostOf("routed"), at(111));
-      await mesh.stopsShowing(atSite("status"), named);
+      await mesh.stopsShowing(STATUS, named);
     },
   },
 
-  "a rule with another `exportTo` is named, until Istio can merge it": {
-    existing: [
-      manifest("DestinationRule", "git-subsets", {
-        host: hostOf("unmerged"),
-        exportTo: ["."],
-        subsets: [{ name: "old", labels: { version: "old" } }],
-      }),
-    ],
+  "a newer rule with another `exportTo` cancels `tls`, until Istio can merge the two": {
     async run(mesh, fixtures) {
       const provider = await fixtures.provider(vendor(115));
       const calls = fixtures.calls(hostOf("unmerged"));
       const service = { ...HTTPS_API, name: "unmerged", endpoints: [at(115)], exportTo: ["*"] };
       await mesh.save("unmerged", fileOf([service]));
+      await calls.succeed();
+      fixtures.assertNoPlaintext();
+
+      const subsets = [{ name: "old", labels: { version: "old" } }];
+      const rule = manifest("DestinationRule", "git-subsets", { host: "unmerged", subsets });
+      await mesh.cluster.kube.kubectl(["apply", "-f", "-"], documents([rule]));
       await until("the rule cancels `tls`", () => provider.plaintext > 0);
       const remedy = /give it `exportTo: (\S+)`[^:]*: kubectl edit (-n shop \S+ git-subsets)\b/;
-      const [, exportTo, object] = remedy.exec(await mesh.shows(atSite("status"), remedy))!;
+      const [, exportTo, object] = remedy.exec(await mesh.shows(STATUS, remedy))!;
 
       const patch = ["--type=merge", `--patch={"spec": {"exportTo": ${exportTo}}}`];
       await mesh.cluster.kube.kubectl(["patch", ...object!.split(" "), ...patch]);
       await awaitEncryption(calls, provider);
-      await mesh.stopsShowing(atSite("status"), /shop\/git-subsets\b/);
+      await mesh.stopsShowing(STATUS, /shop\/git-subsets\b/);
     },
   },
 
@@ -174,11 +173,11 @@ export const CLUSTER_RULES: Scenarios = {
       await mesh.save("hiding", fileOf([{ ...service, trafficPolicy: LIMIT }]));
       await until("the generated rule hides the wildcard", () => provider.plaintext > 0);
       const named = /shop\/git-wildcard\b/;
-      await mesh.shows(atSite("status"), named);
+      await mesh.shows(STATUS, named);
 
       await mesh.save("hiding", fileOf([{ ...service, trafficPolicy: LIMIT, tls: { sni: SNI } }]));
       await awaitEncryption(calls, provider);
-      await mesh.stopsShowing(atSite("status"), named);
+      await mesh.stopsShowing(STATUS, named);
     },
   },
 };

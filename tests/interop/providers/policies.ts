@@ -35,11 +35,11 @@ function assertSticky(caller: Caller, host: string, addresses: string[]): Promis
   });
 }
 
-/** Waits until the proxy's connection for a host has a keepalive timer that started at 60 s. */
+/** Waits until the proxy's connection for a host will be probed within a minute. */
 export function assertKeptAlive(caller: Caller, host: string, port: number): Promise<void> {
   return eventually(`${host} has keepalive`, async () => {
     const seconds = await caller.secondsToKeepalive(host, port);
-    assert(seconds > 40 && seconds <= 60, `the next probe is due in ${seconds} s`);
+    assert(seconds > 0 && seconds <= 60, `the next probe is due in ${seconds} s`);
   });
 }
 

@@ -6,6 +6,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { load } from "js-yaml";
 import { blocks, section } from "../lib/guide.ts";
+import { until } from "../lib/wait.ts";
 import { change } from "../recipes/machine.ts";
 import type { Caller } from "./caller.ts";
 import { PROVIDER_HOSTS } from "./cases.ts";
@@ -146,22 +147,28 @@ export const RECIPES: Scenarios = {
 
   "a short `connectTimeout` saves the requests to a machine that is switched off": {
     async run(mesh, fixtures) {
-      await fixtures.provider(backend(142));
+      // With fewer, Envoy may pick the dead endpoint for every retry, because it looks idle.
+      const working = [142, 145, 146, 147];
+      await fixtures.providers(working.map((lastByte) => backend(lastByte)));
       await mesh.machine.run(`nft '${dropping(at(143))}'`);
       await mesh.save(
         "pool",
         fileOf([{
           name: "pool",
           ports: ["80:8080/HTTP"],
-          endpoints: [at(142), at(143)],
+          endpoints: [...working, 143].map(at),
           timeout: "5s",
           tunnel: false, // through a tunnel, the proxy's own connection succeeds
           ...await printedKey("trafficPolicy"),
         }]),
       );
       await eventually("the service is served", () => mesh.caller.get(hostOf("pool")));
-      for (let round = 0; round < 3; round++) await burst(mesh.caller, hostOf("pool"));
-      assert(await mesh.caller.connectTimeouts(hostOf("pool")) > 0, "no connection timed out");
+      const calls = fixtures.calls(hostOf("pool"));
+      await until("three connections time out", async () => {
+        return await mesh.caller.connectTimeouts(hostOf("pool")) >= 3;
+      });
+      await calls.succeed();
+      assertEquals(calls.failures, []);
     },
   },
 

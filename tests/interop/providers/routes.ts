@@ -63,7 +63,11 @@ export const ROUTES = {
   },
 
   "invited sites of a replica": {
-    phases: [{ ...OF_A_SITE, ...STANDBY, ...WITHOUT_A_GRANT, ...IN_A_CLUSTER }, SILENCE],
+    phases: [{ ...NEW_ENTRIES, ...WITHOUT_A_GRANT, ...IN_A_CLUSTER }, {
+      ...POLICIES,
+      ...HTTPS_RECIPE,
+      ...STANDBY,
+    }, SILENCE],
     start: replicaWithCluster,
   },
 
