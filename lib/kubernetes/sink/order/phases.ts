@@ -21,7 +21,7 @@ export interface PhasedStep extends Change, ClusterChange {
   /** Set for a generated WorkloadEntry: the name of its ServiceEntry. */
   readonly parent?: string;
   readonly departure?: Departure | undefined;
-  /** Set for an entry with a new host: the key of its TLS rule, which has yet to be written. */
+  /** Set for an entry with a new host or port: the key of its TLS rule, which is still to be written. */
   readonly awaitedRule?: string | undefined;
 }
 
@@ -40,7 +40,7 @@ const PHASES = [
   // The other objects may bring a workload the requests that these policies deny.
   ...POLICY_PHASES.slice(0, POLICY_PHASES.indexOf("endAllowances")),
   "writeOthers",
-  // Proxies would call a new host in plaintext until its TLS rule is written.
+  // Proxies would call a new host or port in plaintext until its TLS rule is written.
   "followTlsRules",
   // See {@link createsFurtherPort}.
   "createFurtherPorts",

@@ -11,6 +11,7 @@ import { findTlsWaits, type TlsWait } from "../../../core/safety/resolve/tls_wai
 import { withReferences } from "../live/cluster_change.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
 import { removalDeferred, type SinkProblem } from "../findings.ts";
+import { rulesOfNewPorts } from "./new_ports.ts";
 import { positionOf } from "./phases.ts";
 import { deferredRemovals, failureOf, forcedRemovals, type Planned } from "./planned_changes.ts";
 import type { WriteStep } from "../plan/step.ts";
@@ -147,14 +148,16 @@ function passingSteps({ input, changes, dependences, kept, tlsWaits }: Decision)
   // A rename passes whole, so a service's new entry and rules are all tested before one is created.
   const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
-  return changes.filter((change) => change.step && !kept.has(change)).map((change) => {
+  const passing = changes.filter((change) => change.step && !kept.has(change));
+  const portRules = rulesOfNewPorts(passing);
+  return passing.map((change) => {
     const { step, resource } = change;
     const isAtRisk = (other: PlannedChange): boolean =>
       (other.resource === undefined && renamedKinds.includes(other.kind)) ||
       (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
     const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
       dependences.possibleDependentsOf(change).some(isAtRisk);
-    const rule = tlsWaits.get(change)?.rule;
+    const rule = tlsWaits.get(change)?.rule ?? portRules.get(change);
     return {
       ...step!,
       isDryRun: step!.isDryRun ?? isDryRun,
