@@ -21,22 +21,25 @@ const BACKEND = fileURLToPath(new URL("../requests/backend.ts", import.meta.url)
 const { command, args } = processLaunch();
 const PINNACE = [command, ...args];
 
-/** A single receiver with a CA of its own, and one port for tunnelled connections. */
+/** A single receiver with a CA of its own, for a site that tunnels one service. */
 class Receiver {
   readonly #name: string;
   readonly #config: string;
-  readonly #ports: Readonly<Record<"receive" | "tunnel" | "admin", number>>;
+  readonly #ports: Readonly<Record<"receive" | "admin", number>>;
+  readonly #tunnelPorts: readonly number[];
   #process: Process | undefined;
 
-  constructor(name: string, firstPort: number) {
+  constructor(name: string, firstPort: number, tunnelPorts = 1) {
     this.#name = name;
     this.#config = `${HOME}/${name}/receiver/pinnace.yaml`;
-    this.#ports = { receive: firstPort, tunnel: firstPort + 1, admin: firstPort + 2 };
+    this.#ports = { receive: firstPort, admin: firstPort + 1 };
+    this.#tunnelPorts = Array.from({ length: tunnelPorts }, (_, at) => firstPort + 2 + at);
   }
 
   /** Returns the token of the site. */
   async setUp(): Promise<string> {
-    const { receive, tunnel, admin } = this.#ports;
+    const { receive, admin } = this.#ports;
+    const ports = `${this.#tunnelPorts[0]}-${this.#tunnelPorts.at(-1)}`;
     const folder = `${HOME}/${this.#name}`;
     await Deno.mkdir(folder);
     await execute("env", `--chdir=${folder}`, ...PINNACE, "init", "receiver", "--host", PUBLIC);
@@ -47,7 +50,7 @@ class Receiver {
         address: `${PUBLIC}:${receive}`,
         tls: "tls",
         enrol: {},
-        tunnel: { address: "127.0.0.1", ports: `${tunnel}-${tunnel}` },
+        tunnel: { address: "127.0.0.1", ports },
       },
       services: [],
     });
@@ -77,7 +80,8 @@ class Receiver {
   /** Sends a request through the tunnel. */
   async request(): Promise<string> {
     const options = { headers: { connection: "close" }, signal: AbortSignal.timeout(10_000) };
-    return await (await fetch(`http://127.0.0.1:${this.#ports.tunnel}/0`, options)).text();
+    const attempts = this.#tunnelPorts.map((port) => fetch(`http://127.0.0.1:${port}/0`, options));
+    return await (await Promise.any(attempts)).text();
   }
 
   async reachesSite(): Promise<void> {
@@ -128,7 +132,8 @@ export async function joinTwoReceivers(machine: Machine, host: Host): Promise<vo
 }
 
 export async function editAndRename(machine: Machine, host: Host): Promise<void> {
-  const receiver = new Receiver("only", 9921);
+  // The old name's tunnel port stays reserved, so the new name needs a second one.
+  const receiver = new Receiver("only", 9921, 2);
   host.start("backend", Deno.execPath(), "run", "-A", BACKEND, "orders", PRIVATE, "9000");
   await machine.shell(`pinnace join ${await receiver.setUp()} --dir fra`);
   await machine.shell("pinnace service install --config fra/pinnace.yaml");
