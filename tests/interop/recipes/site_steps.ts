@@ -5,7 +5,9 @@
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { cpSync } from "node:fs";
 import { runsInFull } from "../../scale.ts";
+import { ROOT } from "../../source_files.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { blocks, section } from "../lib/guide.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
@@ -158,6 +160,9 @@ async function takeInventories(): Promise<void> {
   }
   for (const lastByte of [30, 31, 40, 41, 50]) backend(String(lastByte), lastByte);
   backend("51", 51, 8081);
+  cpSync(`${ROOT}/docs/examples/inventory`, machine.folder.at("fra/inventory"), {
+    recursive: true,
+  });
   await machine.run("mkdir fra/services");
   await machine.edit("fra/pinnace.yaml", /^services:/m, `${include}services:`);
   // `inventory_test.ts` runs the download.
