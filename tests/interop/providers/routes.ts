@@ -56,7 +56,8 @@ export const ROUTES = {
   "a sidecar, by Kubernetes": {
     phases: [
       { "the recipe for an HTTPS API keeps existing callers": HTTPS_RECIPE_IN_OPEN_MESH },
-      { ...OF_AN_EDGE, ...IN_A_CLUSTER },
+      OF_AN_EDGE,
+      IN_A_CLUSTER,
       SILENCE,
     ],
     start: edgeWithCluster,
