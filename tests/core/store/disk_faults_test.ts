@@ -3,7 +3,7 @@ import { exploreDiskFaults } from "../../chaos/disk_faults.ts";
 import { FULL } from "../../scale.ts";
 
 /** Samples different calls for each fault. `deno task chaos` covers every call. */
-const QUICK = { seed: 1, states: 3, changes: 3, every: FULL ? 12 : 60 };
+const QUICK = { seed: 1, states: 3, changes: 5, every: FULL ? 12 : 60 };
 
 Deno.test("disk faults: serves everything and loses nothing if a call fails, hangs or crashes", async () => {
   const { calls, lives, starts } = await exploreDiskFaults(QUICK);

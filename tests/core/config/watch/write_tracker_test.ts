@@ -197,7 +197,8 @@ Deno.test("in-place writes: an addition without a final newline waits for its wr
 
 Deno.test("renamed files: stay whole if their mode is set after the rename", () => {
   using site = tracked();
-  site.folder.replace("c.yaml", services("a").trimEnd());
+  // After a write in place, the blank key would be refused.
+  site.folder.replace("c.yaml", `${services("a")}push:\n`);
   site.after("adjusted");
   site.clock.now = 5000;
   assertEquals([site.names(), site.last!.ok], [["a"], true]);

@@ -62,10 +62,17 @@ Deno.test("early TLS alert: fails a gRPC dial with its cause", async () => {
   );
 });
 
+const FAILED = {
+  outcome: "failed",
+  error: REQUIRED,
+  cause: "tls",
+  handshake: { code: "handshake", detail: REQUIRED, names: [] },
+};
+
 for (
   const [check, result] of [
-    [{ kind: "http", path: "/" }, { outcome: "failed", error: REQUIRED }],
-    [{ kind: "grpc", service: "" }, { outcome: "failed", error: REQUIRED }],
+    [{ kind: "http", path: "/" }, FAILED],
+    [{ kind: "grpc", service: "" }, FAILED],
     // A later alert is never seen, so failing on an early one would make the endpoint flap.
     [{ kind: "tcp" }, { outcome: "passed" }],
   ]
