@@ -11,6 +11,7 @@ import {
 import { matchingServices } from "../find_service.ts";
 import { type CalledEndpoint, callOf, endpointsFor, leadsToCalledHost } from "./call.ts";
 import type { Delivered, PingDestination } from "./destination.ts";
+import { reportedDrainSteps } from "./drained.ts";
 import { healthSteps } from "./health.ts";
 import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
 import {
@@ -79,7 +80,12 @@ async function takeSteps(
   const declared = originSteps(origins, outlastsSites);
   if (hasFailure(declared)) return stop(declared);
   if (hasFailure(delivered.steps)) return stop([...declared, ...delivered.steps]);
-  const steps = [...declared, ...delivered.steps, ...relatedProblems(key, origins, destination)];
+  const steps = [
+    ...declared,
+    ...reportedDrainSteps(key, origins),
+    ...delivered.steps,
+    ...relatedProblems(key, origins, destination),
+  ];
   const ports = service.ports.filter((port) => isWanted(port, request));
   const unusable = portFailure(request, service, ports);
   if (unusable !== undefined) return stop([...steps, unusable]);

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import type { Status } from "../../../../lib/app/admin/status.ts";
 import { summaryLines } from "../../../../lib/app/cli/status/summary/summary.ts";
+import { FakeIstiod } from "../../../core/rollout/stages/fake_istiod.ts";
 import { freePorts } from "../../../interop/lib/ports.ts";
 import { until } from "../../../interop/lib/wait.ts";
 import { fullTest } from "../../../scale.ts";
@@ -69,6 +70,31 @@ fullTest("summary: explains one missing grant once, at the site and at the recei
     assertNotMatch(text, /NACK|parked|behind|rejected|blocked/);
   }
 });
+
+fullTest(
+  "summary: a kind that is not granted has one remedy, and a site's drain shows",
+  async () => {
+    const address = `127.0.0.1:${freePorts(1)[0]}`;
+    const from = [{ source: "fra", kinds: ["ServiceEntry"] }];
+    await using receiver = await Instance.start({ receive: { address, from } });
+    const endpoints = ["127.0.0.1", { address: "127.0.0.2", drain: true }];
+    await using edge = await Instance.start({
+      instance: "fra",
+      sinks: [address],
+      services: [
+        service("orders", { endpoints, ports: [`80:${freePorts(1)[0]}/HTTP`], timeout: "2s" }),
+      ],
+    });
+    const text = await shows(edge, /shop\/orders .* partly: /, /has not requested VirtualService/);
+    assertEquals(occurrences(text, "pinnace grant"), 1, text);
+    await shows(receiver, /shop\/orders +fra +not checked, 1 drained/);
+    using istiod = new FakeIstiod();
+    await istiod.connect(receiver.listen);
+    await until("istiod has the service", () => istiod.endpoints.length === 1);
+    const flags = ["--config", receiver.config, "--store", receiver.store];
+    assertMatch((await pinnace("ping", "orders", ...flags)).stdout, /drained at fra.*1 backend/);
+  },
+);
 
 fullTest("summary: a stopped backend counts unless its drain is in effect", async () => {
   await using backend = await Instance.start({ services: [] });

@@ -26,12 +26,18 @@ const AFTER_NACK = "change or revert what it rejected; if the fault was its own,
 
 export function causingAlerts(status: Status): Problem[] {
   const alerts = status.alerts.filter(({ kind }) => CAUSING_ALERTS.includes(kind));
-  const problems = alerts.map((alert) => alertProblem(alert, status));
+  const blockedAs = (code: string): string[] =>
+    (status.blocked?.objects ?? []).filter((one) => one.code === code).map(({ name }) => name);
+  const problems = alerts.map((alert): Problem => ({
+    ...alertProblem(alert, status),
+    subjects: blockedAs(alert.kind === "held" ? "held" : "staged"),
+  }));
   const isAlerted = alerts.some(({ kind }) => kind === "istiodGone");
   if (!status.services?.isIstiodMissing || isAlerted) return problems;
   const forget = commandsWith(status.commandFlags)(...forgetArguments(ISTIOD));
   return [...problems, {
     statements: ["no istiod is connected any more, so changes reach no proxy"],
+    subjects: blockedAs("staged"),
     remedy:
       `check that it runs and can reach this instance; if it is gone for good, run: ${forget}`,
   }];
@@ -180,7 +186,7 @@ function isBlockedHere(source: string, { blocked }: Status): boolean {
 }
 
 /** A site whose listed services have a problem needs no further mention. */
-export function siteProblems({ sites, services, commandFlags }: Status): Problem[] {
+export function siteProblems({ sites, services, sources, commandFlags }: Status): Problem[] {
   const explained = new Set(
     services?.listed.filter((one) => one.needsAttention).map((one) => one.site),
   );
@@ -196,8 +202,12 @@ export function siteProblems({ sites, services, commandFlags }: Status): Problem
     const subject = isOne ? `the site ${left[0]}` : plural(total, "site");
     const some = isOne || left.length === 0 ? "" : `, such as ${left.slice(0, 3).join(", ")}`;
     const fleet = commandsWith(commandFlags)("fleet", ...isOne ? left : ["--state", state]);
+    const reported = isOne && state === "error"
+      ? sources.find(({ name }) => name === left[0] || name.endsWith(`/${left[0]}`))?.report
+        ?.problem
+      : undefined;
     problems.push({
-      statements: [`${subject} ${condition}${some}`],
+      statements: [`${subject} ${condition}${some}${reported ? `: ${reported}` : ""}`],
       remedy: `for the details, run: ${fleet}`,
     });
   }

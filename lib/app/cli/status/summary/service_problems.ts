@@ -134,9 +134,15 @@ export function findingProblems(status: Status): Problem[] {
     .toSorted((a, b) => Number(b.severity === "error") - Number(a.severity === "error"));
   const groups = Map.groupBy(findings, ({ rule, hint }) => `${rule} ${hint}`);
   return Array.from(groups.values(), (alike) => ({
-    ...problemOf(alike.map(statementOf), alike[0]!.hint),
+    ...problemOf(alike.map(statementOf), remedyOf(alike[0]!, status)),
     cause: alike[0]!.message,
   }));
+}
+
+/** A missing TLS rule is an effect of what keeps its sink behind, and that problem has the remedy. */
+function remedyOf({ rule, hint }: Finding, { sinks }: Status): string | undefined {
+  const isEffect = rule === "sink/not-encrypted" && sinks.some(({ behind }) => behind);
+  return isEffect ? undefined : hint;
 }
 
 function statementOf({ subject, message, rule }: Finding): Statement {
