@@ -4,9 +4,10 @@
  */
 import { awaitsIstiod, type Block } from "../../base/model/blocks.ts";
 import { ISTIOD } from "../../base/model/alerts.ts";
-import { generatorsOf } from "../../base/model/generated_names.ts";
+import { GENERATED_KINDS, generatorsOf } from "../../base/model/generated_names.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
+import type { Consumer } from "../../core/plugin/consumer.ts";
 import { entriesOf } from "../../core/rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
@@ -172,16 +173,29 @@ function* deliveries(
     asked.push({ at: holder.name, holding: yield* holdingOf(holder, input) });
     yield;
   }
+  const sinks = holders.filter(({ consumer }) => consumer?.sink !== undefined);
   return (entry) => {
     const service = { entry, spec: specOf(entry) };
     const all: Delivery[] = asked.map(({ at, holding }) => ({ state: holding(service).state, at }))
       // The caller knows the blocks of all destinations, and more of each.
       .map((one) => one.state === "blocked" ? { ...one, state: "pending" } : one);
+    for (const { name: at, consumer } of sinks) {
+      if (lacksRule(consumer!, entry.name)) all.push({ state: "outdated", at, code: "rejected" });
+    }
     if (isIstiodMissing) all.push({ state: "unknown", at: ISTIOD });
     const [worst] = all.sort(worstFirst);
     if (worst !== undefined && worst.state !== "unsent") return worst;
     return { state: holders.length > asked.length ? "unknown" : "unsent" };
   };
+}
+
+/** A receiver does not request the kinds that a site may not send, and so reports no block. */
+function lacksRule(consumer: Consumer, name: string): boolean {
+  if (consumer.accepted?.(SERVICE_ENTRY)?.get(name) === undefined) return false;
+  return GENERATED_KINDS.some((kind) =>
+    consumer.requests?.(kind) === false &&
+    consumer.desired?.view.collections.get(kind)?.get(name) !== undefined
+  );
 }
 
 function isCurrentPeer({ consumer }: Holder, { snapshot }: PageInput): boolean {

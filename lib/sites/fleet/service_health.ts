@@ -240,7 +240,7 @@ function fromCounts(counts: BackendCounts): ServiceHealth | undefined {
 }
 
 /** The last report of a site that is away may be of any age. */
-function reportedOf(name: string, site: FleetSite | undefined): ReportedService | undefined {
+export function reportedOf(name: string, site: FleetSite | undefined): ReportedService | undefined {
   const health = site?.isConnected ? site.report?.health : undefined;
   return health && namedServices(health).get(name);
 }
