@@ -127,7 +127,7 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertMatch(table, new RegExp(`^old +${OLD === "0.2.0" ? "no report" : OLD} +ok`, "m"));
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
   const unnamed = await spawnWith({ KUBECONFIG: cluster[1]! }, "fleet", "fra");
-  assertEquals(unnamed.stderr, "");
+  assertMatch(unnamed.stderr, /^Using the context test .*\n$/);
   assertMatch(
     unnamed.stdout,
     new RegExp(

@@ -25,7 +25,7 @@ import {
 import type { Service } from "./ui/changed_services.ts";
 import { type Holder, holdersOf, type Holding, holdingOf } from "./ui/holders.ts";
 import type { PageInput } from "./ui/page.ts";
-import { type Refusal, refusalsOf } from "./ui/refused_services.ts";
+import { refusalsOf, type RefusedService } from "./refused_services.ts";
 
 const MAX_LISTED = 30;
 
@@ -52,7 +52,7 @@ export function* listServices(
   const entries = entriesOf(snapshot);
   const blocks = yield* blocksByService(snapshot, input);
   // Only the fleet knows what other replicas refuse.
-  const elsewhere = input.status.replica ? refusalsOf(input) : [];
+  const elsewhere = input.status.replica ? refusalsOf(input.fleet, snapshot) : [];
   const refusals = new Map(
     elsewhere.filter(({ name }) => !blocks.has(name)).map((one) => [one.name, one]),
   );
@@ -107,7 +107,7 @@ export function* listServices(
   };
 }
 
-function deliveryOfRefused({ isServed }: Refusal): Delivery {
+function deliveryOfRefused({ isServed }: RefusedService): Delivery {
   return { state: isServed ? "outdated" : "blocked" };
 }
 

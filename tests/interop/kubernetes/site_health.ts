@@ -1,4 +1,7 @@
-/** What replicas know of each site's services, also beside the release before sites named them. */
+/**
+ * What replicas know of each site's services, also beside the release before sites named them.
+ * The scenarios share a cluster, where a site's name owns objects, so each has its own names.
+ */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { leaseName } from "../../../lib/kubernetes/replica/lease_rules.ts";
 import { shows } from "../../app/admin/ui/site.ts";
@@ -33,7 +36,7 @@ async function everyPageShows(replicas: readonly Receiver[], ...rows: RegExp[]):
 
 export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
   const hosts = [s.host("*"), s.host("shared")];
-  const from = ["fra", "ams"].map((source) => ({ source, namespaces: [s.name], hosts }));
+  const from = ["par", "rom"].map((source) => ({ source, namespaces: [s.name], hosts }));
   const replicas = await startPair(s, { receive: { merge: "endpoints", from } });
   const [one, two] = replicas;
   const [alive, dead] = [s.stack.use(listen()).port, freePort()];
@@ -42,8 +45,8 @@ export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
     { length: 7 },
     (_, n) => s.service(`denied${n}`, A, { namespace: "x" }),
   );
-  const fra = await s.start({
-    instance: "fra",
+  const par = await s.start({
+    instance: "par",
     sinks: [one.sink],
     services: [
       checked(s, "orders", alive, { endpoints }),
@@ -64,24 +67,25 @@ export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
     /denied0 Refused blocked/,
     /denied6 Refused/,
   );
-  const ams = [s.service("shared", B, { ports: [`80:${alive}/HTTP`] }), s.service("till")];
-  await s.start({ instance: "ams", sinks: [two.sink], services: ams });
-  await everyPageShows(replicas, /till\S* \S+ Not checked/, /shared.*1 passing \(fra\)/);
+  const rom = [s.service("shared", B, { ports: [`80:${alive}/HTTP`] }), s.service("till")];
+  await s.start({ instance: "rom", sinks: [two.sink], services: rom });
+  await everyPageShows(replicas, /till\S* \S+ Not checked/, /shared.*1 passing \(par\)/);
   for (const replica of replicas) {
     await shows(replica.running, "services", /13 services 2 failing 7 refused/);
     const { serviceHealth, services } = await replica.status();
-    assertEquals([serviceHealth?.failing, services?.count, services?.needAttention], [2, 13, 9]);
+    const refused = services?.listed.filter(({ delivery }) => delivery.state === "blocked");
+    assertEquals([serviceHealth?.failing, services?.count, refused?.length], [2, 13, 7]);
   }
   const cluster = ["--kubeconfig", await s.kubeconfig()];
   assertMatch(
     await succeeds("fleet", ...cluster),
-    /^fra .* 2 failing, 2 passing, 8 not checked, 1 backend drained +\S+ledger: /m,
+    /^par .* 2 failing, 2 passing, 8 not checked, 1 backend drained +\S+ledger: /m,
   );
   assertMatch(
-    await succeeds("fleet", "fra", ...cluster),
-    /orders .* served +healthy: 1 passing, 1 drained$.*denied6 +blocked/ms,
+    await succeeds("fleet", "par", ...cluster),
+    /orders [^\n]* served[^\n]* healthy: 1 passing, 1 drained$.*denied6 +blocked/ms,
   );
-  await fra.stop();
+  await par.stop();
   await everyPageShows(replicas, /orders\S* \S+ Not checked the site is disconnected/);
 }
 
@@ -106,46 +110,48 @@ export async function releasesShareReports(s: Scenario): Promise<void> {
     ],
   });
   await Promise.all([
-    s.start(edge("fra", current, 130)),
-    s.start(edge("ams", earlier, 130)),
-    s.start(edge("lis", current, 1), old),
+    s.start(edge("ber", current, 130)),
+    s.start(edge("osl", earlier, 130)),
+    s.start(edge("mad", current, 1), old),
   ]);
   await everyPageShows(
     [current],
-    /fraweb.* Healthy/,
-    /lisweb.* Not checked the site reports only failures/,
-    /amsweb.* Not checked the site reports only failures/,
-    /lisdb.* Failing .*\(connection refused\)/,
-    /amsdb.* Failing .*\(connection refused\)/,
+    /berweb.* Healthy/,
+    /madweb.* Not checked the site reports only failures/,
+    /oslweb.* Not checked the site reports only failures/,
+    /maddb.* Failing .*\(connection refused\)/,
+    /osldb.* Failing .*\(connection refused\)/,
   );
-  await shows(current.running, "fleet", /fra 1 failing, 130 passing/);
-  for (const site of ["fra", "ams"]) {
+  await shows(current.running, "fleet", /ber 1 failing, 130 passing/);
+  for (const site of ["ber", "osl"]) {
     await shows(earlier.running, `site?name=${site}`, /db .*\(connection refused\).*Services 131/);
   }
 }
 
 export async function flapCostsNoMoreWrites(s: Scenario): Promise<void> {
-  const replica = await startReplica(s, "one");
+  // Otherwise the renewals of each site's Lease would count as well.
+  const sinks = [await s.sink({}, { liveness: "replica" })];
+  const replica = await startReplica(s, "one", { sinks });
   const port = freePort();
   const start = (instance: string, launch: Launch): Promise<unknown> =>
     s.start(
       { instance, sinks: [replica.sink], services: [checked(s, `${instance}web`, port)] },
       launch,
     );
-  await Promise.all([start("fra", processLaunch()), start("lis", releaseLaunch(FAILURES_ONLY))]);
+  await Promise.all([start("vie", processLaunch()), start("zur", releaseLaunch(FAILURES_ONLY))]);
   const bothFail = (): Promise<void> =>
-    everyPageShows([replica], /fraweb.* Failing .*refused/, /lisweb.* Failing .*refused/);
+    everyPageShows([replica], /vieweb.* Failing .*refused/, /zurweb.* Failing .*refused/);
   await bothFail();
   const { length: before } = await s.kube.writes();
   for (let round = 0; round < 2; round++) {
     {
       await using _ = listen(port);
-      await everyPageShows([replica], /fraweb.* Healthy/, /lisweb.* Not checked/);
+      await everyPageShows([replica], /vieweb.* Healthy/, /zurweb.* Not checked/);
     }
     await bothFail();
   }
   const writes = (await s.kube.writes()).slice(before).filter(({ user }) => user === s.name);
-  const [now, then] = ["fra", "lis"].map((site) =>
+  const [now, then] = ["vie", "zur"].map((site) =>
     writes.filter(({ name }) => name === leaseName(site) || name === `${site}web`)
       .map(({ resource }) => resource)
   );

@@ -4,7 +4,7 @@ import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { AdminSources } from "../sources.ts";
 import type { Status } from "../status.ts";
-import { code, href, html, link, type Markup, type MarkupContent, note } from "./markup.ts";
+import { code, href, html, link, type Markup, type MarkupContent, note, prose } from "./markup.ts";
 import type { Fleet } from "../../../base/model/fleet.ts";
 
 export interface PageInput {
@@ -89,6 +89,11 @@ export function pinNote({ rollout: { pin } }: Status): MarkupContent {
       code(pin.snapshot),
       ". Later changes are not served, apart from health and registry instances.",
     ]);
+}
+
+export function incompleteNote({ incomplete }: PageInput): MarkupContent {
+  return incomplete !== undefined &&
+    html`<p class="alert warn"><b>Services may be missing:</b> ${prose(incomplete)}</p>`;
 }
 
 /** Explains, on a replica, that the cluster has more than a page shows. */

@@ -26,7 +26,15 @@ import {
   section,
   table,
 } from "./markup.ts";
-import { configCommand, type Page, PAGE_SIZE, paged, type PageInput, pinNote } from "./page.ts";
+import {
+  configCommand,
+  incompleteNote,
+  type Page,
+  PAGE_SIZE,
+  paged,
+  type PageInput,
+  pinNote,
+} from "./page.ts";
 import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
 import { originOf, parseRecord } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";
@@ -45,6 +53,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
       content: [
         heading,
         pinNote(status),
+        incompleteNote(input),
         missing,
         blockedSection(listed, input.now),
         changesOf([name], input),

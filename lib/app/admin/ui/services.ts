@@ -1,5 +1,5 @@
 /** The searchable list of services, with the failing and the refused ones first. */
-import type { FleetSite } from "../../../base/model/fleet.ts";
+import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Service } from "./changed_services.ts";
@@ -16,13 +16,21 @@ import {
   html,
   type MarkupContent,
   note,
-  prose,
   type State,
   table,
 } from "./markup.ts";
-import { type Page, paged, type PageInput, pinNote, searchFor, searchForm } from "./page.ts";
+import {
+  incompleteNote,
+  type Page,
+  paged,
+  type PageInput,
+  pinNote,
+  searchFor,
+  searchForm,
+} from "./page.ts";
 import { portsOf, specOf } from "../service_spec.ts";
-import { type Refusal, refusalRow, refusalsOf, refusedEdit } from "./refused_services.ts";
+import { refusalsOf, type RefusedService } from "../refused_services.ts";
+import { refusalRow, refusedEdit } from "./refused_services.ts";
 import { originOf, searchText, serviceLink } from "./service_summary.ts";
 import { siteLink } from "./site_summary.ts";
 
@@ -34,8 +42,11 @@ export async function servicesPage(input: PageInput): Promise<Page> {
     ? new Map<string, Resource>()
     : await sliced(search(snapshot, input));
   const ailing = (await ailingServices(input)).filter(({ name }) => matching.has(name));
-  const refusals = refusalsOf(input);
-  const unserved = refusals.filter(({ isServed }) => !isServed);
+  const refusals = refusalsOf(input.fleet, snapshot);
+  const matches = searchFor(query);
+  const unserved = refusals.filter(({ name, site, isServed }) =>
+    !isServed && matches(() => `${name} ${ownerOfSite(site)}`)
+  );
   const edits = new Map(refusals.filter(({ isServed }) => isServed).map((one) => [one.name, one]));
   const entriesFor = (named: Iterable<{ readonly name: string }>): Resource[] =>
     [...named].flatMap(({ name }) => matching.get(name) ?? []);
@@ -63,8 +74,7 @@ export async function servicesPage(input: PageInput): Promise<Page> {
     content: [
       html`<div class="heading"><h1>Services</h1><p>${total}${tally}</p>${form}</div>`,
       pinNote(input.status),
-      input.incomplete !== undefined &&
-      html`<p class="alert warn"><b>Services may be missing:</b> ${prose(input.incomplete)}</p>`,
+      incompleteNote(input),
       unnamedNote(input),
       list,
       pager,
@@ -105,8 +115,8 @@ interface Row extends Service {
 }
 
 function* rowsOf(
-  items: readonly (Resource | Refusal)[],
-  edits: ReadonlyMap<string, Refusal>,
+  items: readonly (Resource | RefusedService)[],
+  edits: ReadonlyMap<string, RefusedService>,
   snapshot: Snapshot,
   input: PageInput,
 ): Generator<void, MarkupContent[][]> {

@@ -57,7 +57,7 @@ Deno.test("replica: the page and the status report a site that is down, not one 
   );
   assertMatch(await read(fleet, ""), / 1 alert .*Site muc is disconnected for 2h/);
   assertMatch(await read(fleet, "peers"), /fra .* Moved .* connected to replica replica-b/);
-  assertMatch(await read(fleet, "service?name=shop/pos", 404), /The cluster also has/);
+  assertMatch(await read(fleet, "service?name=shop/pos", 404), /This service is not published/);
   const layout = { now: Date.now(), colours: false, verbose: false };
   const text = statusLines(replicaStatus(fleet), layout).join("\n");
   assertMatch(text, /^sites: 1 disconnected \(muc\), 1 ok;/m);
