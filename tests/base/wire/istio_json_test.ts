@@ -256,7 +256,15 @@ Deno.test("Istio JSON: reports all problems with their paths as written", () => 
     ["value", "http.1.cors_policy.max_age", "use 5s if you mean seconds"],
     ["value", "http.1.route.0.destination.port.number", undefined],
     ["unknown-field", "htpp", "did you mean http?"],
-    ["unknown-field", "exact", undefined],
+    ["unknown-field", "exact", "valid fields: hosts, gateways, http, tls, tcp, exportTo"],
+  ]);
+});
+
+Deno.test("Istio JSON: finds a field's place two levels down, and notices a percent sign", () => {
+  const value = { tcpKeepalive: {}, outlierDetection: { maxEjectionPercent: "50%" } };
+  assertEquals(problemsOf(`${NETWORKING}.TrafficPolicy`, value).map(({ hint }) => hint), [
+    "move it under `connectionPool.tcp`",
+    "remove the percent sign",
   ]);
 });
 

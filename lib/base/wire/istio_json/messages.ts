@@ -135,14 +135,32 @@ function reportDuplicateSpelling({ name }: FieldReader, key: string, context: Pa
 }
 
 /** Suggests the nested message that an unknown field belongs in, or a similar field name. */
-function unknownHint(key: string, type: protobuf.Type): string | undefined {
+function unknownHint(key: string, type: protobuf.Type): string {
   const names = type.fieldsArray.map(({ name }) => name);
   const plain = protobuf.util.camelCase(key);
-  const parents = type.fieldsArray.filter(({ resolvedType }) =>
-    resolvedType instanceof protobuf.Type && Object.hasOwn(resolvedType.fields, plain)
-  );
-  if (parents.length === 1) return `move it under \`${parents[0]!.name}\``;
-  return didYouMean(key, names);
+  const moveTo = (places: readonly NestedMessage[]): string | undefined => {
+    const homes = places.filter((place) => Object.hasOwn(place.type.fields, plain));
+    return homes.length === 1 ? `move it under \`${homes[0]!.path.join(".")}\`` : undefined;
+  };
+  const children = messagesIn({ path: [], type });
+  return moveTo(children) ?? didYouMean(key, names) ?? moveTo(children.flatMap(messagesIn)) ??
+    (names.length === 0 ? "remove it" : `valid fields: ${names.join(", ")}`);
+}
+
+/** A message type, and the fields that lead to it. */
+interface NestedMessage {
+  readonly path: readonly string[];
+  readonly type: protobuf.Type;
+}
+
+/** Leaves out Google's types, such as durations, because JSON does not name their fields. */
+function messagesIn({ path, type }: NestedMessage): NestedMessage[] {
+  return type.fieldsArray.flatMap((field) => {
+    const { name, resolvedType } = field.resolve() as protobuf.Field;
+    const hasFields = resolvedType instanceof protobuf.Type &&
+      !resolvedType.fullName.startsWith(".google.protobuf.");
+    return hasFields ? [{ path: [...path, name], type: resolvedType }] : [];
+  });
 }
 
 function fieldReader(field: protobuf.Field, rank: number, readerOf: ReaderOf): FieldReader {

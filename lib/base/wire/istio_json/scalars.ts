@@ -76,7 +76,8 @@ function integerReader(limits: Limits): Reader {
       return context.reject("is too large to be exact as a number", () => "quote the value");
     }
     if (typeof value !== "string") return context.mustBe(expected, value);
-    return integerOf(trimmed(value), limits) ?? context.mustBe(expected, value);
+    const hint = () => /^\d+ ?%$/.test(value) ? "remove the percent sign" : undefined;
+    return integerOf(trimmed(value), limits) ?? context.mustBe(expected, value, hint);
   };
 }
 

@@ -5,7 +5,7 @@ import type { Service } from "../../../base/model/service.ts";
 import type { Path } from "../../../base/util/value_path.ts";
 import { WireError } from "../../../base/wire/codec.ts";
 import type { DestinationRule } from "../../../base/wire/istio.ts";
-import { readIstioJson } from "../../../base/wire/istio_json.ts";
+import { type JsonProblem, readIstioJson } from "../../../base/wire/istio_json.ts";
 import { destinationRuleCodec } from "../../../base/wire/messages.ts";
 import {
   type PortPolicy,
@@ -29,8 +29,10 @@ import {
 const OWNED_RULE: RuleInfo = { id: "pinnace/policy-owned", severity: "error" };
 /** A part of the policy does not apply to the service's ports. */
 const PORT_RULE: RuleInfo = { id: "pinnace/policy-port", severity: "warning" };
+/** The policy has TLS settings without a mode. */
+const MODE_RULE: RuleInfo = { id: "pinnace/policy-tls-mode", severity: "warning" };
 
-export const POLICY_KEY_RULES: readonly RuleInfo[] = [OWNED_RULE, PORT_RULE];
+export const POLICY_KEY_RULES: readonly RuleInfo[] = [OWNED_RULE, PORT_RULE, MODE_RULE];
 
 const ROOT: Path = ["trafficPolicy"];
 
@@ -39,7 +41,7 @@ export function checkPolicyKey(service: Service): Finding[] {
   if (service.trafficPolicy === undefined) return [];
   const subject = `${service.namespace}/${service.name}`;
   const { message, problems } = readIstioJson(TRAFFIC_POLICY_TYPE, service.trafficPolicy);
-  const unread = problems.map((problem) => jsonFinding(problem, subject, ROOT));
+  const unread = problems.map((problem) => jsonFinding(withKeyHint(problem), subject, ROOT));
   if (message === undefined) return unread;
   const policy: WrittenPolicy = message;
   const owned = toFindings(OWNED_RULE, subject, ROOT, [...ownedFields(policy, service)]);
@@ -50,7 +52,30 @@ export function checkPolicyKey(service: Service): Finding[] {
     ...unread,
     ...checkAsRule(withOutlierDefaults(policy, service), service),
     ...toFindings(PORT_RULE, subject, ROOT, unused),
+    ...toFindings(MODE_RULE, subject, ROOT, [...missingModes(policy)]),
   ];
+}
+
+/** Keys of a service that sound like a part of its traffic policy. */
+const SIBLING_KEY = /^(?:subsets|split|failover|timeout|retries|healthCheck|exportTo)$/;
+
+function withKeyHint(problem: JsonProblem): JsonProblem {
+  const { path } = problem;
+  if (path.length !== 1 || !SIBLING_KEY.test(String(path[0]))) return problem;
+  return { ...problem, hint: "move it out of `trafficPolicy`, because it is a key of the service" };
+}
+
+/** Without a mode, Istio sends plaintext. The key `tls` differs, because it defaults to SIMPLE. */
+function* missingModes(policy: WrittenPolicy): Iterable<RuleViolation> {
+  for (const [path, { tls }] of settingsIn(policy)) {
+    if (tls === undefined || tls.mode !== undefined) continue;
+    yield {
+      path: [...path, "tls"],
+      message: "requests are not encrypted, because `tls` in a `trafficPolicy` defaults to mode " +
+        "DISABLE",
+      hint: "add `mode: SIMPLE`, or write `mode: DISABLE` if plaintext is intended",
+    };
+  }
 }
 
 /** Runs the checks of a manifest. The policy has the same path in a rule as in a service. */
