@@ -74,7 +74,7 @@ export function unencryptedFindings(consumers: readonly Consumer[]): Finding[] {
       subject: one.service,
       message: describeUnencrypted(one, consumer),
       hint: consumer.blocks?.get(keyOf(one.block))
-        ? "the list of blocked objects has the cause"
+        ? "follow the remedy for the blocked rule, which `status` also shows"
         : explainBlock(one.block),
     }))
   );
