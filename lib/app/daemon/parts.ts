@@ -105,6 +105,7 @@ export class Parts implements ReportedParts {
         sources().review();
       },
       onBlocked: () => sources().review(),
+      onIstiod: () => this.files.istiodConnected(),
       onStaged: (names) => sources().review(names),
       // The stored snapshot is published before its sources are loaded.
       isWithdrawn: (name, object) => this.state.isRestored && !sources().mayHave(name, object),

@@ -38,7 +38,8 @@ async function loadWorkerRole(role: string): Promise<(thread: WorkerThread) => v
       collectOnRequest();
       return (thread) => {
         thread.addEventListener("message", collectAfterLargeRequests());
-        startWorker(thread, { converter: istioConverter() });
+        // An istiod may connect at any time. Until then, `ConfigFollower` withholds these warnings.
+        startWorker(thread, { converter: istioConverter(["sidecar"]) });
       };
     }
     case "validate":

@@ -7,3 +7,10 @@ export const CONNECT_TIMEOUTS: Readonly<Record<Caller, number>> = {
   ambient: 10_000,
   envoy: 5000,
 };
+
+/** The rules that report only what happens to some kind of caller. */
+export const CALLER_RULES: readonly string[] = [
+  "pinnace/missing-https-port",
+  "pinnace/tls-file-everywhere",
+  "pinnace/timeout-before-retry",
+];

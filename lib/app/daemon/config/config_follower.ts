@@ -7,6 +7,7 @@ import { watchFirstHere } from "../../../core/config/watch/first_watch.ts";
 import { ConfigWatcher, type WatchTimes } from "../../../core/config/watch/watch.ts";
 import { watchInWorker } from "../../../core/config/watch/watch_worker.ts";
 import { explain, type Log } from "../../../base/log/log.ts";
+import { CALLER_RULES } from "../../../base/model/caller.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import { monotonicClock } from "../../../base/util/clock.ts";
 import type { Publisher } from "../../../core/publish/publisher.ts";
@@ -75,6 +76,9 @@ export class ConfigFollower implements AsyncDisposable {
   /** Milliseconds until the unfinished files of the last load count as complete. */
   #wait: number | undefined;
   #started = false;
+  /** Whether the last usable settings have a sink, which implies a mesh. */
+  #hasSinks = false;
+  #hasIstiod = false;
   /** Cancels the wait for clients. */
   readonly #deferring = new AbortController();
   /** Holds back reloads from {@link defer} until {@link resume}. */
@@ -96,14 +100,14 @@ export class ConfigFollower implements AsyncDisposable {
       hostName,
       events: () => this.#watcher.takeEvents(),
       onPositions: ({ id, findings }) => {
-        if (this.#reloader.setPositions(id, findings)) this.#findings.logNow(findings);
+        if (this.#reloader.setPositions(id, findings)) this.#findings.logNow(this.state!.findings);
       },
     });
     this.#reloader = new Reloader({
       loader: this.#loader,
       publisher,
       now: monotonicClock.now,
-      onLoaded: (result, state) => this.#loaded(result, state),
+      onLoaded: (result) => this.#loaded(result),
     });
     const inWorker = watchInWorker({ createWorker: () => this.#worker("watch") });
     // Other systems may lock the folders of a watch that is never closed.
@@ -126,9 +130,19 @@ export class ConfigFollower implements AsyncDisposable {
     });
   }
 
-  /** The result of the last load. */
+  /** The result of the last load. It warns of sidecars' defaults only if there is a mesh. */
   get state(): ReloadState | undefined {
-    return this.#reloader.state;
+    const { state } = this.#reloader;
+    if (state === undefined || this.#hasSinks || this.#hasIstiod) return state;
+    const findings = state.findings.filter(({ rule }) => !CALLER_RULES.includes(rule));
+    return { ...state, findings };
+  }
+
+  /** Reports the warnings about sidecars from now on. */
+  istiodConnected(): void {
+    if (this.#hasIstiod) return;
+    this.#hasIstiod = true;
+    if (this.#started) this.#findings.report(this.state!.findings);
   }
 
   /**
@@ -233,10 +247,12 @@ export class ConfigFollower implements AsyncDisposable {
     return this.state?.ok && digest ? { kind: "loaded", digest } : { kind: "broken" };
   }
 
-  #loaded(result: LoadResult, state: ReloadState): void {
+  #loaded(result: LoadResult): void {
     const { log, settings, serving, loaded } = this.#options;
     if (result.stats.filesParsed + result.causes.length > 0) this.#changedAt = monotonicClock.now();
     const inEffect = settings();
+    this.#hasSinks = ((result.settings ?? inEffect)?.sinks.length ?? 0) > 0;
+    const state = this.state!;
     if (inEffect === undefined && result.settings !== undefined) {
       log.configure(result.settings.log); // Apply the log settings to the first lines too.
     }
