@@ -54,6 +54,8 @@ interface DeliveryHooks
   /** A function, because the record is created after the delivery. */
   readonly namespaces: () => NamespaceRecord;
   readonly onBlocked: () => void;
+  /** Called with each response to an istiod. */
+  readonly onIstiod: () => void;
   readonly onStaged: IstiodStagesOptions["onReport"];
   readonly isWithdrawn: IstiodStagesOptions["isWithdrawn"];
   readonly report: (audience: ReportAudience) => SiteReport;
@@ -119,7 +121,11 @@ export class Delivery implements Downstream {
     });
     this.retainedTargets = new RetainedTargets(options.retained);
     const staging: Partial<SessionObserver> = {
-      sent: (session) => isIstiod(session.peer) && stages.serves(session),
+      sent: (session) => {
+        if (!isIstiod(session.peer)) return;
+        stages.serves(session);
+        hooks.onIstiod();
+      },
       closed: (session) => isIstiod(session.peer) && stages.closed(session),
     };
     this.live = new LiveEndpoints(
