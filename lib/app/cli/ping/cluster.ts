@@ -25,7 +25,7 @@ import {
 } from "../cluster/connection.ts";
 import { searchNamespaces } from "../fleet/cluster.ts";
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
-import { pingFrom } from "./caller/caller.ts";
+import { type CallerPing, pingFrom } from "./caller/caller.ts";
 import type { CallerName } from "./caller/name.ts";
 import { withoutReplica } from "./no_replica.ts";
 import { Pods } from "./pods.ts";
@@ -39,7 +39,7 @@ const WAIT_AT_SITE = "run `pinnace status --wait` at the site, and ping again";
 /** `config` is that of a replica. */
 export async function pingCluster(
   request: PingRequest,
-  flags: ReceiverFlags & { readonly from?: CallerName },
+  flags: ReceiverFlags & Pick<CallerPing, "onWait"> & { readonly from?: CallerName },
   config?: { readonly folder: string; readonly settings: Settings },
 ): Promise<PingReport> {
   const sink = config && replicaSink(config.settings);
@@ -51,6 +51,7 @@ export async function pingCluster(
       return pingFrom(flags.from, opened, {
         timeout: request.timeout,
         follow: (timeout) => follow({ ...request, timeout }, opened, namespace),
+        onWait: flags.onWait,
         waitRemedy: WAIT_AT_SITE,
       });
     });

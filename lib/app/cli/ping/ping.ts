@@ -17,6 +17,7 @@ import { takeDefaultConfig } from "../input/default_config.ts";
 import { safeJson } from "../output/terminal.ts";
 import { readConfig } from "../read_config.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
+import type { CallerPing } from "./caller/caller.ts";
 import type { CallerName } from "./caller/name.ts";
 import type * as cluster from "./cluster.ts";
 import { pingInstance } from "./instance.ts";
@@ -29,6 +30,8 @@ export interface PingFlags extends AdminOptions, ReceiverFlags {
   readonly format?: "text" | "json";
 }
 
+type Options = PingFlags & Pick<CallerPing, "onWait">;
+
 /** The part of `--timeout` for the steps. The rest is for printing. */
 const TIME_SHARE = 0.95;
 
@@ -38,16 +41,20 @@ const POD_CONFIG = `${SERVICE_FOLDER}/pinnace.yaml`;
 const TRY_FROM = "To see what a caller's proxy in an Istio mesh has, add --from NAMESPACE[/POD].";
 
 export function ping(request: PingRequest, command: Command): Promise<number> {
-  return reportErrors(async ({ out }) => {
+  return reportErrors(async ({ out, err }) => {
     const flags = withDefaults(command.opts(), command);
-    const report = await follow({ ...request, timeout: TIME_SHARE * request.timeout }, flags);
     const isJson = flags.format === "json";
+    const onWait = async (notice: string): Promise<void> => {
+      if (!isJson) await err.write(linesToText([notice]));
+    };
+    const timeout = TIME_SHARE * request.timeout;
+    const report = await follow({ ...request, timeout }, { ...flags, onWait });
     await out.write(isJson ? `${safeJson(report, 2)}\n` : describe(report, flags, out.colours));
     return report.ok ? EXIT.ok : EXIT.failure;
   });
 }
 
-async function follow(request: PingRequest, flags: PingFlags): Promise<PingReport> {
+async function follow(request: PingRequest, flags: Options): Promise<PingReport> {
   const { admin, config, store, tokenFile, kubeconfig, context, receiverNamespace } = flags;
   if ((kubeconfig ?? context ?? receiverNamespace) !== undefined) {
     const replica = replicaConfig(config);
@@ -73,7 +80,7 @@ async function follow(request: PingRequest, flags: PingFlags): Promise<PingRepor
   return await (replica ? pingCluster(request, flags, replica) : askInstance(request, flags));
 }
 
-async function askInstance(request: PingRequest, flags: PingFlags): Promise<PingReport> {
+async function askInstance(request: PingRequest, flags: Options): Promise<PingReport> {
   if (flags.from === undefined) return await pingInstance(request, flags);
   const { pingInstanceFrom } = await import("./caller/at_instance.ts");
   return await pingInstanceFrom(request, flags.from, flags);

@@ -13,13 +13,14 @@ import type { CallerName } from "./name.ts";
 export async function pingInstanceFrom(
   request: PingRequest,
   from: CallerName,
-  flags: AdminOptions & ReceiverFlags,
+  flags: AdminOptions & ReceiverFlags & Pick<CallerPing, "onWait">,
 ): Promise<PingReport> {
   const { admin, config, store, tokenFile, kubeconfig, context } = flags;
   const status = ["status", "--wait", ...optionArguments({ admin, config, store, tokenFile })];
   const ping: CallerPing = {
     timeout: request.timeout,
     follow: (timeout) => pingInstance({ ...request, timeout }, flags),
+    onWait: flags.onWait,
     waitRemedy: `run \`pinnace ${shellWords(status)}\`, and ping again`,
   };
   try {

@@ -1,7 +1,8 @@
 /** Implements `ping --from`: repeats the steps until the caller's proxy agrees, or the time is up. */
 import { errorMessage } from "../../../../base/util/error_message.ts";
 import { type Clock, monotonicClock } from "../../../../base/util/clock.ts";
-import { type CheckStep, failed, hasFailure } from "../../../../core/plugin/diagnosis/step.ts";
+import { truncate } from "../../../../base/util/text.ts";
+import { type CheckStep, failed } from "../../../../core/plugin/diagnosis/step.ts";
 import { ApiError, OutageError } from "../../../../kubernetes/api/errors.ts";
 import { type PingAnswer, type PingReport, withCallerSteps } from "../../../daemon/ping/report.ts";
 import type { Connection } from "../../cluster/connection.ts";
@@ -17,6 +18,8 @@ export interface CallerPing {
   readonly follow: (timeout: number) => Promise<PingAnswer>;
   /** Says how to run `status --wait`. */
   readonly waitRemedy: string;
+  /** Gets a sentence that says what is being waited for, once for each kind of wait. */
+  readonly onWait: (notice: string) => Promise<void>;
 }
 
 /** The part of the remaining time that the other steps get. The rest is for the proxy. */
@@ -31,6 +34,17 @@ const MIN_ATTEMPT = 250;
 /** The other steps are repeated only with this multiple of their duration, and these ms, left. */
 const RESERVE = { factor: 3, min: 1500 } as const;
 
+/** An edit usually arrives within these milliseconds, so a shorter wait is not announced. */
+const QUIET_WAIT = 1500;
+
+/** The part of a failure that a notice quotes, in UTF-16 code units. The report has all of it. */
+const MAX_NOTICE = 300;
+
+const EDITS = {
+  staged: "an edit of the service is still in stages",
+  unloaded: "an edit of the files is not loaded yet",
+} as const;
+
 export async function pingFrom(
   from: CallerName,
   opened: Connection,
@@ -42,7 +56,7 @@ export async function pingFrom(
 }
 
 export async function untilAgreed(
-  { timeout, follow, waitRemedy }: CallerPing,
+  { timeout, follow, waitRemedy, onWait }: CallerPing,
   reader: Pick<ProxyReader, "name" | "compare">,
   clock: Clock,
   signal: AbortSignal,
@@ -52,6 +66,8 @@ export async function untilAgreed(
   let answer = await follow(TIME_SHARE * timeout);
   let followTime = timeout - left();
   let steps: readonly CheckStep[] = [];
+  const quietUntil = clock.now() + QUIET_WAIT;
+  const announced = new Set<PingAnswer["edit"]>();
   for (let pause: number = PAUSE.first;; pause = Math.min(2 * pause, PAUSE.max)) {
     try {
       steps = answer.served === undefined
@@ -62,7 +78,12 @@ export async function untilAgreed(
       if (isTimeout(error) && (steps.length > 0 || answer.edit === "staged")) break;
       return withCallerSteps(answer, [failureOf(error, reader.name)]);
     }
-    if (!mayChange(answer, steps) || left() < 2 * MIN_ATTEMPT) break;
+    const reason = reasonToWait(answer, steps);
+    if (reason === undefined || left() < 2 * MIN_ATTEMPT) break;
+    if (clock.now() >= quietUntil && !announced.has(answer.edit)) {
+      announced.add(answer.edit);
+      await onWait(`Trying again for up to ${Math.ceil(left() / 1000)}s, ${reason}.`);
+    }
     await clock.sleep(Math.min(pause, left() - MIN_ATTEMPT), signal);
     // With too little time, an endpoint that works would fail.
     if (left() < Math.max(RESERVE.factor * followTime, RESERVE.min)) continue;
@@ -72,15 +93,20 @@ export async function untilAgreed(
   }
   if (answer.edit !== "staged") return withCallerSteps(answer, steps);
   // A comparison with a passing stage would blame the proxy for values that no file has.
-  const staged = "an edit of the service is still in stages, so its old endpoints may get traffic";
+  const staged = `${EDITS.staged}, so its old endpoints may get traffic`;
   return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy)]);
 }
 
-/** Whether an edit that is on its way could change the result. */
-function mayChange({ edit, served, steps }: PingAnswer, caller: readonly CheckStep[]): boolean {
-  if (edit !== undefined) return true;
+/** Returns undefined unless an edit that is on its way could change the result. */
+function reasonToWait(
+  { edit, served, steps }: PingAnswer,
+  caller: readonly CheckStep[],
+): string | undefined {
+  if (edit !== undefined) return `because ${EDITS[edit]}`;
+  if (served === undefined) return undefined;
   const delivery = steps.filter(({ step }) => step === "delivery");
-  return served !== undefined && hasFailure([...delivery, ...caller]);
+  const failure = [...delivery, ...caller].find(({ status }) => status === "failed");
+  return failure && `in case an edit is on its way: ${truncate(failure.detail, MAX_NOTICE)}`;
 }
 
 /** Keeps the earlier answer if the time has run out for the next. */

@@ -23,9 +23,11 @@ async function run(
   const base = pingReport({ service: "a/b", steps, endpoints: [{ ...endpoint, status: "ok" }] });
   const follow = () => Promise.resolve({ ...base, served: {}, edit: editAt(time) });
   const reader = { name: "web/app", compare: () => Promise.resolve([compare(time)]) };
-  const ping = { timeout: TIMEOUT, follow, waitRemedy: "run status --wait" };
+  const notices: string[] = [];
+  const onWait = (notice: string) => Promise.resolve(void notices.push(notice));
+  const ping = { timeout: TIMEOUT, follow, onWait, waitRemedy: "run status --wait" };
   const report = await untilAgreed(ping, reader, clock, new AbortController().signal);
-  return { report, time };
+  return { report, time, notices };
 }
 
 Deno.test("ping --from: waits for an edit, and fails if a difference remains", async () => {
@@ -49,6 +51,15 @@ Deno.test("ping --from: does not pass while an edit is in stages", async () => {
   assertEquals(differing.report.steps, report.steps);
   const unloaded = await run(() => AGREES, () => "unloaded");
   assertEquals([unloaded.report.ok, unloaded.time > 10_000], [true, true]);
+});
+
+Deno.test("ping --from: says once what it waits for, unless the wait is short", async () => {
+  assertEquals((await run((time) => time < 1500 ? DIFFERS : AGREES)).notices, []);
+  const { notices } = await run(() => DIFFERS, (time) => time < 5000 ? "staged" : undefined);
+  assertEquals(notices, [
+    "Trying again for up to 14s, because an edit of the service is still in stages.",
+    "Trying again for up to 10s, in case an edit is on its way: it differs.",
+  ]);
 });
 
 Deno.test("ping --from: stops at an error, and keeps a difference past the timeout", async () => {
