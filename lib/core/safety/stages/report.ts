@@ -13,8 +13,8 @@ const DESCRIPTIONS: Readonly<Record<StageName, string>> = {
   drain: "the old subsets and endpoints stay until no proxy uses them",
 };
 
-const AWAITS_WAYPOINT = `the old subsets and endpoints stay ${WAYPOINT_DRAIN_TIME / 1000} s ` +
-  "longer, because a waypoint keeps open connections on the old route";
+const AWAITS_WAYPOINT = `old subsets and endpoints stay ${WAYPOINT_DRAIN_TIME / 1000} s ` +
+  "longer, because a waypoint keeps using old routes";
 
 export function stageBlocks(
   { name, objects, awaitsWaypoint }: RunningStage,
