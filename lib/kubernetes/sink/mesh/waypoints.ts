@@ -68,27 +68,37 @@ function hasAmbientMode(
 
 function gapOf(entry: WaypointUse, { environments }: Mesh): Gap | undefined {
   const { name, live, rules } = entry;
-  const add = `istioctl waypoint apply --namespace ${namespaceOf(name)} --enroll-namespace`;
   if (typeof live === "string") {
     const text = `whether a waypoint applies its keys in ambient mode is unknown, because ${live}`;
     return { status: "unverified", text, remedy: "run `pinnace ping` once it is served" };
   }
   const { waypoint, labels } = live;
   if (waypoint?.isBound) return waypoint.name ? exportGap(entry, waypoint.name) : undefined;
+  const remedy = waypointRemedy(namespaceOf(name), labels, waypoint !== undefined);
   if (waypoint !== undefined) {
     const cause = `istiod refuses the waypoint (${waypoint.reason}: ${waypoint.message})`;
-    const remedy =
-      `repair that waypoint, correct the label ${USE_WAYPOINT} of the service or its ` +
-      `namespace, or add a waypoint: ${add} --overwrite`;
     return { status: "warning", text: describeLoss(cause, rules), remedy };
   }
   if (environments.values().some(({ AMBIENT_ENABLE_STATUS }) => isFalse(AMBIENT_ENABLE_STATUS))) {
     const text = "istiod does not report its waypoint, because AMBIENT_ENABLE_STATUS is off";
     return { status: "unverified", text, remedy: "run: istioctl ztunnel-config service" };
   }
-  const optOut = labels[USE_WAYPOINT] === "none" ? `remove its label ${USE_WAYPOINT}, and ` : "";
-  const remedy = `${optOut}add a waypoint: ${add}`;
   return { status: "warning", text: describeLoss("there is no waypoint", rules), remedy };
+}
+
+/** Takes the namespace and labels of an entry that is not bound to a waypoint. */
+export function waypointRemedy(
+  namespace: string,
+  labels: Readonly<Record<string, string>>,
+  isRefused: boolean,
+): string {
+  const add = `add a waypoint: istioctl waypoint apply --namespace ${namespace} --enroll-namespace`;
+  if (isRefused) {
+    // istioctl keeps a namespace's label unless it gets --overwrite.
+    return `repair that waypoint, correct the label ${USE_WAYPOINT} of the service or its ` +
+      `namespace, or ${add} --overwrite`;
+  }
+  return labels[USE_WAYPOINT] === "none" ? `remove its label ${USE_WAYPOINT}, and ${add}` : add;
 }
 
 /** A waypoint gets only the rules that its namespace sees, and only for an entry that it sees. */

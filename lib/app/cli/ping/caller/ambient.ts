@@ -6,6 +6,7 @@ import {
   type RefusedWaypoint,
   waypointBindingOf,
 } from "../../../../kubernetes/sink/live/waypoint_binding.ts";
+import { waypointRemedy } from "../../../../kubernetes/sink/mesh/waypoints.ts";
 import type { ServedService } from "../../../daemon/ping/served_schema.ts";
 import { type Connection, kubectlCommand } from "../../cluster/connection.ts";
 import { CALLER_STEP } from "./compare.ts";
@@ -32,7 +33,7 @@ export async function waypointOf(
     return failed(CALLER_STEP, `${subject}, and its cluster lacks the ServiceEntry ${key}`, remedy);
   }
   const binding = waypointBindingOf(entry.status);
-  if (!binding?.isBound) return withoutWaypoint(subject, service, binding);
+  if (!binding?.isBound) return withoutWaypoint(subject, service, binding, entry.metadata.labels);
   if (binding.name === undefined) {
     const remedy = "name one of the waypoint's pods with --from";
     return failed(CALLER_STEP, `${subject}, and istiod does not name the waypoint`, remedy);
@@ -54,6 +55,7 @@ export function withoutWaypoint(
   subject: string,
   service: ServedService,
   refusal: RefusedWaypoint | undefined,
+  labels: Readonly<Record<string, string>> = {},
 ): CheckStep {
   const refused = refusal && ` (istiod says ${refusal.reason}: ${refusal.message})`;
   const lack = `${subject}, and the service has no waypoint${refused ?? ""}`;
@@ -62,10 +64,7 @@ export function withoutWaypoint(
     const detail = `${lack}, which it does not need; ztunnel carries the requests, and is not read`;
     return unverified(CALLER_STEP, detail);
   }
-  const add = `istioctl waypoint apply --namespace ${service.namespace} --enroll-namespace`;
-  const remedy = refusal === undefined
-    ? `add one: ${add}`
-    : `correct the label istio.io/use-waypoint, or add the waypoint: ${add}`;
+  const remedy = waypointRemedy(service.namespace, labels, refusal !== undefined);
   return failed(CALLER_STEP, `${lack}, so ${lost}`, remedy);
 }
 

@@ -2,7 +2,12 @@
 import { errorMessage } from "../../../../base/util/error_message.ts";
 import { type Clock, monotonicClock } from "../../../../base/util/clock.ts";
 import { truncate } from "../../../../base/util/text.ts";
-import { type CheckStep, failed } from "../../../../core/plugin/diagnosis/step.ts";
+import {
+  type CheckStep,
+  failed,
+  hasFailure,
+  unverified,
+} from "../../../../core/plugin/diagnosis/step.ts";
 import { ApiError, OutageError } from "../../../../kubernetes/api/errors.ts";
 import { type PingAnswer, type PingReport, withCallerSteps } from "../../../daemon/ping/report.ts";
 import type { Connection } from "../../cluster/connection.ts";
@@ -45,6 +50,12 @@ const EDITS = {
   unloaded: "an edit of the files is not loaded yet",
 } as const;
 
+const NOT_REPEATED = unverified(
+  CALLER_STEP,
+  "there was no time to read again what Pinnace serves, so the proxy may have a newer edit",
+  "ping again with --timeout 1m",
+);
+
 export async function pingFrom(
   from: CallerName,
   opened: Connection,
@@ -66,6 +77,7 @@ export async function untilAgreed(
   let answer = await follow(TIME_SHARE * timeout);
   let followTime = timeout - left();
   let steps: readonly CheckStep[] = [];
+  const first = answer;
   const quietUntil = clock.now() + QUIET_WAIT;
   const announced = new Set<PingAnswer["edit"]>();
   for (let pause: number = PAUSE.first;; pause = Math.min(2 * pause, PAUSE.max)) {
@@ -91,7 +103,10 @@ export async function untilAgreed(
     answer = await repeated(follow(TIME_SHARE * left()), answer);
     followTime = clock.now() - start;
   }
-  if (answer.edit !== "staged") return withCallerSteps(answer, steps);
+  if (answer.edit !== "staged") {
+    const mayBeOutdated = answer === first && hasFailure(steps);
+    return withCallerSteps(answer, mayBeOutdated ? [...steps, NOT_REPEATED] : steps);
+  }
   // A comparison with a passing stage would blame the proxy for values that no file has.
   const staged = `${EDITS.staged}, so its old endpoints may get traffic`;
   return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy)]);

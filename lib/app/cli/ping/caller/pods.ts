@@ -65,6 +65,11 @@ export async function findCaller(connection: Connection, from: CallerName): Prom
   const pod = name === undefined
     ? await withPermission("list", "pods", namespace, choosePod(connection, namespace))
     : await withPermission("get", "pods", namespace, getPod(connection, namespace, name));
+  if (pod === undefined && await lacksNamespace(connection, namespace)) {
+    const remedy = "correct the name, or choose the caller's cluster with --context; to see its " +
+      `namespaces, run: ${kubectlCommand(connection, "get", "namespaces")}`;
+    throw new CallerError(`the cluster has no namespace ${namespace}`, remedy);
+  }
   if (pod === undefined) {
     const message = name === undefined
       ? `the namespace ${namespace} has no ready pod`
@@ -157,6 +162,17 @@ async function getPod(
   } catch (error) {
     if (hasStatus(error, 404)) return undefined;
     throw error;
+  }
+}
+
+/** Many accounts may not read namespaces, and then the answer is false. */
+async function lacksNamespace({ resources, signal }: Connection, name: string): Promise<boolean> {
+  const path = `/api/v1/namespaces/${encodeURIComponent(name)}`;
+  try {
+    await resources.client.call({ path, failFast: true }, signal);
+    return false;
+  } catch (error) {
+    return hasStatus(error, 404);
   }
 }
 

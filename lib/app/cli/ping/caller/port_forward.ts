@@ -57,7 +57,9 @@ export class PortForward implements AsyncDisposable {
   /** Sends a GET request, and parses its answer. Rejects with a CallerError or the signal's reason. */
   async get(path: string, signal: AbortSignal): Promise<unknown> {
     const port = await untilAborted(this.#port, signal);
-    if (port === undefined) throw await this.#failure("kubectl port-forward has ended");
+    if (port === undefined) {
+      throw await this.#failure("kubectl port-forward has ended", "kubectl is installed");
+    }
     try {
       const url = new URL(`http://${LOOPBACK}:${port}${path}`);
       using response = await sendRequest({ url }, { method: "GET", signal });
@@ -66,7 +68,10 @@ export class PortForward implements AsyncDisposable {
       return parseJson(text);
     } catch (error) {
       signal.throwIfAborted();
-      throw await this.#failure(errorMessage(error));
+      throw await this.#failure(
+        errorMessage(error),
+        `the pod's Envoy answers on port ${ADMIN_PORT}`,
+      );
     }
   }
 
@@ -84,7 +89,8 @@ export class PortForward implements AsyncDisposable {
     this.#errors = (this.#errors + text).slice(-MAX_OUTPUT);
   }
 
-  async #failure(reason: string): Promise<CallerError> {
+  /** `condition` is what the remedy asks to check. */
+  async #failure(reason: string, condition: string): Promise<CallerError> {
     await new Promise((resolve) => setTimeout(resolve, LAST_WORDS));
     const printed = truncate(this.#errors.trim().replaceAll(/\s+/g, " "), MAX_ERROR);
     const why = [truncate(reason.trim(), MAX_ERROR), printed].filter(Boolean).join(": ");
@@ -92,7 +98,7 @@ export class PortForward implements AsyncDisposable {
     const command = kubectlCommand(this.#connection, ...this.#arguments());
     const remedy = /forbidden/i.test(printed)
       ? `you need get on pods and create on pods/portforward in the namespace ${this.#pod.namespace}`
-      : `check that kubectl is installed, that the pod's Envoy runs, and that this works: ${command}`;
+      : `check that ${condition}, and that this works: ${command}`;
     return new CallerError(message, remedy);
   }
 }

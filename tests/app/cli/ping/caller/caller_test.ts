@@ -15,13 +15,17 @@ const DIFFERS = failed("caller", "it differs", "wait");
 async function run(
   compare: (time: number) => CheckStep,
   editAt: (time: number) => string | undefined = () => undefined,
+  followTime = 0,
 ) {
   let time = 0;
   const clock = { now: () => time, sleep: (ms: number) => Promise.resolve(void (time += ms)) };
   const endpoint = { site: "fra", servicePort: 80, address: "a", port: 1, detail: "" };
   const steps = [ok("delivery", "")];
   const base = pingReport({ service: "a/b", steps, endpoints: [{ ...endpoint, status: "ok" }] });
-  const follow = () => Promise.resolve({ ...base, served: {}, edit: editAt(time) });
+  const follow = () => {
+    time += followTime;
+    return Promise.resolve({ ...base, served: {}, edit: editAt(time) });
+  };
   const reader = { name: "web/app", compare: () => Promise.resolve([compare(time)]) };
   const notices: string[] = [];
   const onWait = (notice: string) => Promise.resolve(void notices.push(notice));
@@ -60,6 +64,16 @@ Deno.test("ping --from: says once what it waits for, unless the wait is short", 
     "Trying again for up to 14s, because an edit of the service is still in stages.",
     "Trying again for up to 10s, in case an edit is on its way: it differs.",
   ]);
+});
+
+Deno.test("ping --from: says if it was too slow to confirm a difference", async () => {
+  const statuses = async (step: CheckStep, followTime: number) => {
+    const { report } = await run(() => step, undefined, followTime);
+    return report.steps.filter((one) => one.step === "caller").map(({ status }) => status);
+  };
+  assertEquals(await statuses(DIFFERS, 6000), ["failed", "unverified"]);
+  assertEquals(await statuses(DIFFERS, 1000), ["failed"]);
+  assertEquals(await statuses(AGREES, 6000), ["ok"]);
 });
 
 Deno.test("ping --from: stops at an error, and keeps a difference past the timeout", async () => {

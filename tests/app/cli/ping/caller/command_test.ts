@@ -122,6 +122,9 @@ Deno.test("ping --from: at an edge, says why there is no proxy to read", async (
     /^caller: the namespace web has no pod gone; .* get pods$/,
   );
   assertMatch(await failure("empty"), /^caller: the namespace empty has no ready pod/);
+  cluster.namespaceErrors.set("wbe", 404).set("hidden", 403);
+  assertMatch(await failure("wbe/app"), /^caller: the cluster has no namespace wbe; .*--context/);
+  assertMatch(await failure("hidden"), /^caller: the namespace hidden has no ready pod/);
   assertMatch(await failure("web", [...cluster.flags, "--context", "x"]), /^caller: .*--context/);
   cluster.intercept = ({ plural }) => plural === "pods" ? 403 : undefined;
   assertMatch(await failure("web"), /you need list on pods in the namespace web/);
@@ -166,6 +169,7 @@ fullTest("ping --from: says why a proxy cannot be read, and shows its text as te
   rig.respond = () => new Response("\x1b[2Jbroken", { status: 500 });
   const refused = await rig.run("--from", "web");
   assertMatch(refused, /^1 .*FAILED +caller +cannot read .* HTTP 500: \\u\{1b\}\[2Jbroken/s);
+  assertMatch(refused, /Remedy: check that the pod's Envoy answers on port 15000,/);
   rig.respond = () => Response.json({ configs: [{ cluster: 7 }] });
   assertMatch(await rig.run("--from", "web"), /^1 .* not understood, at configs.0.cluster/s);
   rig.respond = () => new Response(new Uint8Array(65 << 20).fill(0x20));

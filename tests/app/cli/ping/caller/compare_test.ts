@@ -348,6 +348,12 @@ Deno.test("ping --from: without a waypoint, fails only a service that needs one"
   assertEquals((await stepFor(SPLIT)).status, "failed");
   const encrypted = await stepFor({ rule: { trafficPolicy: { tls: { mode: "SIMPLE" } } } });
   assertMatch(`${encrypted.detail} ${encrypted.remedy}`, /plaintext.* istioctl waypoint apply/);
+
+  const split = await serve(SPLIT);
+  const refusal = { isBound: false, reason: "WaypointIsNotReady", message: "" } as const;
+  assertMatch(withoutWaypoint("web/app", split, refusal).remedy!, / --overwrite$/);
+  const optOut = { "istio.io/use-waypoint": "none" };
+  assertMatch(withoutWaypoint("web/app", split, undefined, optOut).remedy!, /^remove its label/);
 });
 
 Deno.test("ping --from: keeps its filters within the size that Envoy allows by default", async () => {
