@@ -31,6 +31,11 @@ export interface ConfigRecord {
   readonly namespaces?: readonly string[];
   /** The instance name that the server of each `xds://` source last gave. */
   readonly servers?: Readonly<Record<string, string>>;
+  /**
+   * Whether the last process kept `files.state` up to date. Releases up to 0.6.0 drop this field,
+   * and leave that file as it is.
+   */
+  readonly keepsEndings?: boolean;
   readonly loaded?: CleanLoad;
 }
 

@@ -115,6 +115,21 @@ fullTest("restart: refuses a file that was cut before or during the stop", async
   await waitForState(edge, 1, []);
 });
 
+fullTest("restart: ignores how the files ended before a downgrade to 0.6.0", async () => {
+  await using edge = await withFolder({ "a.yaml": many(3) });
+  await waitForState(edge, 3, []);
+  await edge.end("SIGTERM");
+  // That release rewrites the record, and does not note that a file has lost its final newline.
+  const id = JSON.stringify({
+    ...await readConfigRecord(edge.store, disk),
+    keepsEndings: undefined,
+  });
+  await new ConfigRecordStore(edge.store, disk, async () => {}).save({ id }, new AbortController());
+  put(edge, "a.yaml", many(2).trimEnd());
+  await edge.run();
+  await waitForState(edge, 2, []);
+});
+
 fullTest("restart: keeps withholding if a broken file has no stored copy", async () => {
   const files = { "a.yaml": services("a"), "b.yaml": "services: [" };
   await using edge = await withFolder(files, "", processLaunch());

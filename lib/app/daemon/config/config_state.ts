@@ -83,6 +83,7 @@ export class ConfigState implements AsyncDisposable {
       ...(loaded && { loaded }),
       ...(namespaces && { namespaces }),
       ...(servers && { servers }),
+      keepsEndings: true,
       outdated: record !== undefined && (record.outdated || record.copied),
       config: { absolute: config, relative: relative(records.place, config) },
     };
@@ -161,9 +162,10 @@ export class ConfigState implements AsyncDisposable {
 
   /** Binds the store to this configuration. */
   async begin(restored: StoredSnapshot | undefined): Promise<void> {
-    await this.#endings.restore();
     const { snapshot: stored, superseded = false } = restored ?? {};
     const { record, withhold } = this.#options;
+    const isAfterOldRelease = record !== undefined && !record.keepsEndings;
+    if (!isAfterOldRelease) await this.#endings.restore();
     const instance = record?.instance ?? stored?.settings.instance ?? this.defaultInstance;
     const incomplete = stored === undefined || this.#record.incomplete;
     this.#complete = !incomplete;

@@ -62,9 +62,9 @@ export class FileSourceStore implements SourceStore, WatchedStore, AsyncDisposab
   readonly #files: FileSystem;
   readonly #options: SourceStoreOptions;
   readonly #folder: StoreFolder;
-  /** By source name. */
   /** Whether a save has failed, with no successful check since. */
   #hasFailed = false;
+  /** By source name. */
   readonly #states = new Map<string, FileState>();
   /** The states whose journal may be open, least recently used first. */
   readonly #appended = new Set<FileState>();
