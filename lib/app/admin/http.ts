@@ -145,7 +145,7 @@ export function adminApp({ host, token, rules, sources }: AdminOptions): Hono {
 
 async function statusWithServices(sources: AdminSources): Promise<Status> {
   if (sources.published() === undefined) return sources.status();
-  const { inputOf } = await import("./ui/page_input.ts");
+  const { inputOf } = await import("./page_input.ts");
   const { listServices } = await import("./service_list.ts");
   const input = await inputOf(sources, {}, systemSlices());
   const { status, snapshot, sliced } = input;

@@ -22,9 +22,9 @@ import {
   type ListedService,
   type ServiceList,
 } from "./services_schema.ts";
-import type { Service } from "./ui/changed_services.ts";
-import { type Holder, holdersOf, type Holding, holdingOf } from "./ui/holders.ts";
-import type { PageInput } from "./ui/page.ts";
+import type { Service } from "./changed_services.ts";
+import { type Holder, holdersOf, type Holding, holdingOf } from "./holders.ts";
+import type { PageInput } from "./page_input.ts";
 import { refusalsOf, type RefusedService } from "./refused_services.ts";
 
 const MAX_LISTED = 30;

@@ -44,6 +44,7 @@ class Fixture implements AsyncDisposable {
       checks: () => undefined,
       served: () => undefined,
       withheld: () => [],
+      istiods: () => ({ isMissing: false }),
       backend: () => ({ name: "single", publishesSources: true, whyNotReady: undefined }),
       forget: (name) => Promise.resolve({ ok: true, message: name }),
       alerts: () => this.#publisher.status().alerts,

@@ -8,7 +8,7 @@ import { isMarked } from "../../../sites/tunnel/marks.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { ownerOfSite } from "../../../base/model/fleet.ts";
 import type { EndpointSpec } from "../service_spec.ts";
-import type { PageInput } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 
 /** Returns a text such as `192.0.2.1:8080 at fra`, or undefined unless a tunnel leads there. */
 export function tunnelledBackend(

@@ -1,12 +1,12 @@
 /** The table of blocked objects, for the overview and the page of a service. */
-import { PAGE_SIZE, type PageInput } from "./page.ts";
+import { PAGE_SIZE } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { age, type MarkupContent, note, prose, section, table } from "./markup.ts";
 import { listBlocked, placeOfBlock } from "../blocked.ts";
 import type { BlockedList } from "../blocked_schema.ts";
+import { BLOCKED_TITLE } from "../holders.ts";
 import { Mentions } from "../mentions.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
-
-export const BLOCKED_TITLE = "Blocked objects";
 
 /** The blocked objects that a page lists, and the problems that it has explained so far. */
 export interface PageProblems {

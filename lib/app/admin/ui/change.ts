@@ -22,7 +22,8 @@ import {
   note,
   utc,
 } from "./markup.ts";
-import { adminCommand, type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
+import { adminCommand, type Page, PAGE_SIZE, paged } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 
 /** Limits for one resource. The command on the page prints the complete diff. */
 const MAX_FIELDS = 40;

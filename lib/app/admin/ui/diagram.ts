@@ -14,7 +14,7 @@ import {
   type MarkupContent,
   type State,
 } from "./markup.ts";
-import type { PageInput } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { filesState, States } from "./states.ts";
 
 /** Nodes on one side. With more, the last one stands for the rest. */

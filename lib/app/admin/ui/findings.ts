@@ -17,7 +17,8 @@ import {
   prose,
   table,
 } from "./markup.ts";
-import { adminCommand, type Page, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+import { adminCommand, type Page, paged, searchFor, searchForm } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 
 type Finding = Status["findings"][number];
 

@@ -29,7 +29,8 @@ import {
   section,
   table,
 } from "./markup.ts";
-import { type Page, PAGE_SIZE, paged, type PageInput, searchFor, searchForm } from "./page.ts";
+import { type Page, PAGE_SIZE, paged, searchFor, searchForm } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import {
   incompleteNotice,
   lastContactOf,

@@ -3,7 +3,8 @@ import { formatHostPort } from "../../../base/util/host_port.ts";
 import { describeHealth } from "../checks.ts";
 import type { EndpointHealth } from "../checks_schema.ts";
 import { age, badge, count, detail, type MarkupContent, note, section, table } from "./markup.ts";
-import { paged, type PageInput } from "./page.ts";
+import { paged } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { serviceLink } from "./service_summary.ts";
 
 /** Maximum endpoints listed on the overview. */

@@ -19,7 +19,8 @@ import {
   section,
   table,
 } from "./markup.ts";
-import { type Page, PAGE_SIZE, paged, type PageInput } from "./page.ts";
+import { type Page, PAGE_SIZE, paged } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 
 export async function historyPage(input: PageInput): Promise<Page> {
   const { items, pager } = paged(input.sources.events({}), "history", input.query);

@@ -1,6 +1,7 @@
 /** The frame around every page: the head, the navigation and the footer. */
 import { age, badge, count, html, type Markup, type MarkupContent, utc } from "./markup.ts";
-import type { Page, PageInput } from "./page.ts";
+import type { Page } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { problemsOf } from "./problems.ts";
 
 /** Each entry of the navigation, with the pages that belong to it. The first is its target. */

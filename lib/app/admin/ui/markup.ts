@@ -3,6 +3,9 @@ import { html as escapingHtml } from "hono/html";
 import type { HtmlEscapedString } from "hono/utils/html";
 import { duration, escapeControls } from "../../../base/util/display.ts";
 import { hasCommand, truncate } from "../../../base/util/text.ts";
+import type { State, Tone } from "../shown_state.ts";
+
+export type { State, Tone };
 
 export type Markup = HtmlEscapedString;
 
@@ -17,17 +20,6 @@ export function html(strings: TemplateStringsArray, ...values: readonly MarkupCo
 function visible(value: MarkupContent): unknown {
   if (Array.isArray(value)) return value.map(visible);
   return typeof value === "string" ? escapeControls(value) : value;
-}
-
-/** The colour class of a state. */
-export type Tone = "good" | "warn" | "bad" | "idle";
-
-/** A state is always shown with its label, so that it does not depend on colour. */
-export interface State {
-  readonly tone: Tone;
-  readonly label: string;
-  /** Draws the badge in inverse colours, for a state that an operator has imposed. */
-  readonly isImposed?: boolean;
 }
 
 const URGENCY: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, idle: 2, good: 3 };

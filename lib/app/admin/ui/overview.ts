@@ -8,7 +8,7 @@ import type { Status } from "../status.ts";
 import { diagram } from "./diagram.ts";
 import { healthOverview } from "./health.ts";
 import { changedNames, changeTable } from "./history.ts";
-import { lackingServices } from "./holders.ts";
+import { lackingServices } from "../holders.ts";
 import {
   action,
   age,
@@ -29,7 +29,8 @@ import {
   table,
   type Tone,
 } from "./markup.ts";
-import { type Page, type PageInput, replicaNote } from "./page.ts";
+import { type Page, replicaNote } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { type PageProblem, problemsOf } from "./problems.ts";
 import { ailingServices, servicesOverview } from "./service_health.ts";
 import { serviceLink } from "./service_summary.ts";

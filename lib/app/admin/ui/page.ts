@@ -1,33 +1,8 @@
-/** The inputs and the result of rendering a page, and the searching and paging of lists. */
+/** The result of rendering a page, and the searching and paging of lists. */
 import { commandsWith, plainCommand } from "../../../base/util/shell.ts";
-import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
-import type { Consumer } from "../../../core/plugin/consumer.ts";
-import type { AdminSources } from "../sources.ts";
+import type { PageInput } from "../page_input.ts";
 import type { Status } from "../status.ts";
 import { code, href, html, link, type Markup, type MarkupContent, note, prose } from "./markup.ts";
-import type { Fleet } from "../../../base/model/fleet.ts";
-
-export interface PageInput {
-  readonly status: Status;
-  /** The pinned snapshot, or else the published one. */
-  readonly snapshot: Snapshot | undefined;
-  /** The snapshots that the waves are served, by ID. */
-  readonly waveSnapshots: ReadonlyMap<string, Snapshot>;
-  /** On a replica, why `snapshot` may lack the services of other sites. */
-  readonly incomplete?: string | undefined;
-  /** Undefined unless this is a receiver. */
-  readonly fleet: Fleet | undefined;
-  readonly consumers: readonly Consumer[];
-  readonly sources: Pick<
-    AdminSources,
-    "blocked" | "events" | "snapshots" | "rollout" | "checks" | "ailing" | "tunnelRoute"
-  >;
-  readonly query: Readonly<Record<string, string>>;
-  /** Milliseconds since the epoch. */
-  readonly now: number;
-  /** Runs a long computation in time slices, so that pushes continue. */
-  readonly sliced: <Result>(work: Generator<void, Result>) => Promise<Result>;
-}
 
 export interface Page {
   readonly title: string;

@@ -19,15 +19,8 @@ import {
   section,
   table,
 } from "./markup.ts";
-import {
-  adminCommand,
-  type Page,
-  paged,
-  type PageInput,
-  replicaNote,
-  searchFor,
-  searchForm,
-} from "./page.ts";
+import { adminCommand, type Page, paged, replicaNote, searchFor, searchForm } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import {
   canForget,
   type Condition,
@@ -40,7 +33,8 @@ import {
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { siteLink } from "./site_summary.ts";
 import { TUNNEL_BADGES, TUNNEL_COLUMNS, tunnelRow } from "./tunnel.ts";
-import { BLOCKED_TITLE, pageProblems } from "./blocked.ts";
+import { BLOCKED_TITLE } from "../holders.ts";
+import { pageProblems } from "./blocked.ts";
 import type { Mentions } from "../mentions.ts";
 import { listTunnels } from "../tunnel_text.ts";
 

@@ -11,7 +11,8 @@ import { EXPIRY_WARNING_MS } from "../thresholds.ts";
 import { locationOf } from "../finding_location.ts";
 import { checkFix } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
-import { adminCommand, configCommand, type PageInput } from "./page.ts";
+import { adminCommand, configCommand } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import {
   canForget,
   type Condition,

@@ -2,14 +2,14 @@
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
-import { selects, type Service } from "./changed_services.ts";
+import { selects, type Service } from "../changed_services.ts";
 import { HealthSurvey } from "../health_survey.ts";
 import { tunnelledBackend } from "./backends.ts";
 import { healthCell } from "./service_health.ts";
 import { findingTable } from "./findings.ts";
 import { healthSection } from "./health.ts";
 import { changeTable } from "./history.ts";
-import { holdersOf, type Holding, holdingOf } from "./holders.ts";
+import { holdersOf, type Holding, holdingOf } from "../holders.ts";
 import {
   action,
   badge,
@@ -26,15 +26,8 @@ import {
   section,
   table,
 } from "./markup.ts";
-import {
-  configCommand,
-  incompleteNote,
-  type Page,
-  PAGE_SIZE,
-  paged,
-  type PageInput,
-  pinNote,
-} from "./page.ts";
+import { configCommand, incompleteNote, type Page, PAGE_SIZE, paged, pinNote } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { type EndpointSpec, portsOf, type ServiceSpec, specOf } from "../service_spec.ts";
 import { originOf, parseRecord } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";

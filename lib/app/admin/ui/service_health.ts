@@ -19,7 +19,7 @@ import {
   table,
   type Tone,
 } from "./markup.ts";
-import type { PageInput } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { originOf, serviceLink } from "./service_summary.ts";
 import { siteLink } from "./site_summary.ts";
 

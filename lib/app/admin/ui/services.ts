@@ -2,11 +2,11 @@
 import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
-import type { Service } from "./changed_services.ts";
+import type { Service } from "../changed_services.ts";
 import { HealthSurvey } from "../health_survey.ts";
 import { tunnelledBackend } from "./backends.ts";
 import { ailingServices, healthCell, healthCounts, unnamedNote } from "./service_health.ts";
-import { HAS_IT, holdersOf, holdingOf } from "./holders.ts";
+import { HAS_IT, holdersOf, holdingOf } from "../holders.ts";
 import {
   badge,
   byUrgency,
@@ -19,15 +19,8 @@ import {
   type State,
   table,
 } from "./markup.ts";
-import {
-  incompleteNote,
-  type Page,
-  paged,
-  type PageInput,
-  pinNote,
-  searchFor,
-  searchForm,
-} from "./page.ts";
+import { incompleteNote, type Page, paged, pinNote, searchFor, searchForm } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { portsOf, specOf } from "../service_spec.ts";
 import { refusalsOf, type RefusedService } from "../refused_services.ts";
 import { refusalRow, refusedEdit } from "./refused_services.ts";

@@ -35,7 +35,8 @@ import {
   table,
   utc,
 } from "./markup.ts";
-import type { Page, PageInput } from "./page.ts";
+import type { Page } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import { incompleteNotice, lastContactOf, SITE_BADGES, siteName } from "./site_summary.ts";
 import { tunnelSection } from "./tunnel.ts";
 

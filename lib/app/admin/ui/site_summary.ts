@@ -11,7 +11,7 @@ import {
   prose,
   type State,
 } from "./markup.ts";
-import type { PageInput } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 
 export const SITE_BADGES: Readonly<Record<SiteState, State>> = {
   error: { tone: "bad", label: "Error" },

@@ -5,7 +5,7 @@ import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Status } from "../status.ts";
 import { ACK_OVERDUE_MS } from "../thresholds.ts";
 import type { State } from "./markup.ts";
-import type { PageInput } from "./page.ts";
+import type { PageInput } from "../page_input.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
 import { SITE_BADGES } from "./site_summary.ts";

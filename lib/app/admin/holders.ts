@@ -1,14 +1,16 @@
 /** Works out which sinks and peers have a service, from the resources that they acknowledged. */
-import type { Collection } from "../../../core/snapshot/collection.ts";
-import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
-import type { Consumer } from "../../../core/plugin/consumer.ts";
-import type { DeliveryState } from "../services_schema.ts";
-import { BLOCKED_TITLE } from "./blocked.ts";
+import type { Collection } from "../../core/snapshot/collection.ts";
+import type { Snapshot } from "../../core/snapshot/snapshot.ts";
+import type { Consumer } from "../../core/plugin/consumer.ts";
+import type { DeliveryState } from "./services_schema.ts";
 import { changedServices, type CollectionOfKind, type Service } from "./changed_services.ts";
-import type { State } from "./markup.ts";
-import type { PageInput } from "./page.ts";
-import { Blocks, keyOf } from "../../../base/model/blocks.ts";
-import { GENERATED_KINDS } from "../../../base/model/generated_names.ts";
+import type { State } from "./shown_state.ts";
+import type { PageInput } from "./page_input.ts";
+import { Blocks, keyOf } from "../../base/model/blocks.ts";
+import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
+
+/** The heading of the page's table of blocked objects. */
+export const BLOCKED_TITLE = "Blocked objects";
 
 export interface Holding extends State {
   readonly state: DeliveryState;

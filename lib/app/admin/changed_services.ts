@@ -2,10 +2,10 @@
  * Finds the services that a difference affects: through their ServiceEntry, a WorkloadEntry that
  * they select, or a traffic rule that names one of their hosts.
  */
-import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { Collection } from "../../../core/snapshot/collection.ts";
-import { type LabelMap, readWorkloadLabels } from "../../../base/wire/entry_head.ts";
-import { type ServiceSpec, specOf } from "../service_spec.ts";
+import { namespaceOf, type Resource } from "../../base/model/resource.ts";
+import { Collection } from "../../core/snapshot/collection.ts";
+import { type LabelMap, readWorkloadLabels } from "../../base/wire/entry_head.ts";
+import { type ServiceSpec, specOf } from "./service_spec.ts";
 
 export interface Service {
   readonly entry: Resource;
