@@ -81,9 +81,12 @@ fullTest("enrolment: status and fleet show why a new service waits for TLS", asy
   ]);
   assertEquals(problems[1]!.message, "waits for DestinationRule shop/ledger");
   const { stdout: status } = await pinnace("status", ...bench.config("fra"));
-  assertMatch(status, /ServiceEntry shop\/ledger .* waits for DestinationRule shop\/ledger/);
+  assertMatch(status, /^shop\/ledger +not checked +no: /m);
+  assertEquals(status.match(/^shop\/ledger: /gm)?.length, 1, status);
+  const { stdout: verbose } = await pinnace("status", "--verbose", ...bench.config("fra"));
+  assertMatch(verbose, /ServiceEntry shop\/ledger .* waits for DestinationRule shop\/ledger/);
   assertMatch(status.replace(/\s+/g, " "), /pinnace grant fra --field/);
-  assertNotMatch(status, /not-encrypted/);
+  assertNotMatch(status + verbose, /not-encrypted/);
 
   await succeeds("grant", "fra", "--field", "DestinationRule.*", ...bench.receiver);
   const hasPorts = (count: number) => async (): Promise<boolean> =>
