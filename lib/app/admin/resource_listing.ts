@@ -60,17 +60,26 @@ export class ResourceListings {
         }, this.#timeout);
       },
       pull: async (controller) => {
-        // Yield to other tasks, because a local reader can consume chunks as fast as they are
-        // built.
-        await new Promise((next) => setTimeout(next, 0));
+        const chunk = await nextChunk(chunks);
         if (ended) return;
-        const chunk = chunks.next();
         if (chunk.done !== true) return controller.enqueue(chunk.value);
         end();
         controller.close();
       },
       cancel: end,
     }, { highWaterMark: 1 });
+  }
+}
+
+/** Skips empty chunks, because writing one stalls a response over TLS. */
+async function nextChunk(
+  chunks: Iterator<Uint8Array, void>,
+): Promise<IteratorResult<Uint8Array, void>> {
+  for (;;) {
+    // Yield to other tasks, because a local reader can consume chunks as fast as they are built.
+    await new Promise((next) => setTimeout(next, 0));
+    const chunk = chunks.next();
+    if (chunk.done === true || chunk.value.length > 0) return chunk;
   }
 }
 
