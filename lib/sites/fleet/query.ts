@@ -1,6 +1,6 @@
 /** Selects and describes sites, for the command, the API and the pages. */
 import { nearest } from "../../base/util/nearest.ts";
-import { listFirst } from "../../base/util/text.ts";
+import { hasCommand, listFirst } from "../../base/util/text.ts";
 import {
   type Fleet,
   type FleetSite,
@@ -9,6 +9,9 @@ import {
   type SiteProblem,
   type SiteState,
 } from "../../base/model/fleet.ts";
+import { waitsForMessage } from "../../base/model/wire_phrases.ts";
+import { keyOf } from "../../base/model/blocks.ts";
+import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { shortName } from "./fleet.ts";
 import { describeServiceCounts } from "./reported_services.ts";
 import type { TunnelStatus } from "../../base/model/tunnel.ts";
@@ -97,9 +100,27 @@ export function problemText({ file, line, column, subject, message }: SiteProble
   return [place, subject, message].filter(Boolean).join(": ");
 }
 
+/** Leaves out a blocked rule if the command that unblocks an entry is its remedy too. */
+function withoutEffects(problems: readonly SiteProblem[]): SiteProblem[] {
+  const prefix = keyOf({ kind: SERVICE_ENTRY, name: "" });
+  const isEntry = ({ subject = "" }: SiteProblem): boolean => subject.startsWith(prefix);
+  const isCause = ({ kind, message }: SiteProblem): boolean =>
+    kind === "blocked" && !message.startsWith(waitsForMessage(""));
+  const remedies = new Set(
+    problems.filter((one) => isCause(one) && isEntry(one)).map(({ remedy }) => remedy),
+  );
+  return problems.filter((one) => {
+    const { kind, remedy = "" } = one;
+    return kind !== "blocked" || isEntry(one) || !hasCommand(remedy) || !remedies.has(remedy);
+  });
+}
+
 /** Joins the problems that differ only in their subject, so that each cause is explained once. */
 export function mergeProblems(problems: readonly SiteProblem[]): SiteProblem[] {
-  const byCause = Map.groupBy(problems, ({ subject: _, ...cause }) => JSON.stringify(cause));
+  const byCause = Map.groupBy(
+    withoutEffects(problems),
+    ({ subject: _, ...cause }) => JSON.stringify(cause),
+  );
   return Array.from(byCause.values(), (alike) => {
     const subjects = new Set(alike.flatMap(({ subject }) => subject ?? []));
     return { ...alike[0]!, subject: [...subjects].join(", ") || undefined };
@@ -115,9 +136,10 @@ export function lastTunnelError({ tunnel, problems }: FleetSite): string | undef
 
 /** Returns a site's first problem and the number of others, or an empty string. */
 export function summarizeProblems({ problems, report }: FleetSite): string {
-  if (problems[0] === undefined) return "";
-  const more = problems.length - 1 + (report?.omitted ?? 0);
-  return problemText(problems[0]) + (more > 0 ? ` (and ${more} more)` : "");
+  const [first, ...others] = withoutEffects(problems);
+  if (first === undefined) return "";
+  const more = others.length + (report?.omitted ?? 0);
+  return problemText(first) + (more > 0 ? ` (and ${more} more)` : "");
 }
 
 /** Returns the numbers of a site's services by health, or an empty string if none is known. */

@@ -57,6 +57,9 @@ const COLUMNS: readonly Column[] = [
 
 const LABEL_WIDTH = 21;
 
+const WHEN_DISCONNECTED =
+  "To see why, run `pinnace check` at the site. If that passes, start the edge.";
+
 /** `total` is the number of sites before filtering. */
 export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): string[] {
   const { sites } = fleet;
@@ -121,6 +124,7 @@ export function siteLines(
     .flatMap(([label, value]) =>
       value ? [[cell(`${label}:`.padEnd(LABEL_WIDTH), "dim"), value]] : []
     );
+  if (site.state === "disconnected" && problems.length === 0) lines.push([], [WHEN_DISCONNECTED]);
   if (problems.length > 0) lines.push([], ...problems.flatMap(problemLines));
   if (problems.length > 0 && report?.omitted) {
     lines.push([`and ${report.omitted} more that did not fit into the report`]);

@@ -171,8 +171,8 @@ export async function secureClient(
     socket.destroy();
     if (signal.aborted || error instanceof ConnectError) throw error;
     if (!isReset(error) || socket.bytesRead > before) throw tlsError(error, material);
-    const reason =
-      `${CLOSED}; the port may be plaintext, or at its connection limit, or ${OLD_CIPHERS}`;
+    const reason = `${CLOSED}; the port may be plaintext, a load balancer with no server behind ` +
+      `it, or at its connection limit, or ${OLD_CIPHERS}`;
     throw new ConnectError("closed", reason, { cause: error });
   }
 }

@@ -161,3 +161,20 @@ Deno.test("status: a finding with the remedy of a blocked object only refers to 
     assertMatch(text, /a\/b +shop\/a +see BLOCKED\n/);
   }
 });
+
+Deno.test("fleet: a missing grant is explained by its entry, and not again by its rule", () => {
+  const blocked = (subject: string, message: string, host: string) =>
+    ({
+      kind: "blocked",
+      severity: "error",
+      subject,
+      message,
+      remedy: `\`${grant(host)}\``,
+    }) as const;
+  const rule = blocked("DestinationRule shop/a", "no entry", "a");
+  const other = blocked("DestinationRule shop/b", "no entry", "b");
+  const entry = blocked("ServiceEntry shop/a", "needs a grant", "a");
+  assertEquals(mergeProblems([rule, other, entry]), [other, entry]);
+  const waiting = { ...entry, message: "waits for DestinationRule shop/a" };
+  assertEquals(mergeProblems([rule, waiting]), [rule, waiting]);
+});

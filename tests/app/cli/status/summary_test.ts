@@ -1,6 +1,7 @@
 /** The default output of `pinnace status`, at running instances and for a prepared status. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import type { Status } from "../../../../lib/app/admin/status.ts";
+import { fleetRemedy } from "../../../../lib/app/cli/status/summary/problem.ts";
 import { summaryLines } from "../../../../lib/app/cli/status/summary/summary.ts";
 import { FakeIstiod } from "../../../core/rollout/stages/fake_istiod.ts";
 import { freePorts } from "../../../interop/lib/ports.ts";
@@ -177,4 +178,28 @@ Deno.test("summary: two connections that fail in the same words are two problems
   ];
   const text = print({ sinks: [{ name: "hub", address: "a:1", links }] });
   assertEquals(occurrences(text, "connection refused"), 2, text);
+});
+
+Deno.test("summary: does not claim that a sink's confirmation reaches the proxies", () => {
+  const text = print({});
+  assertMatch(text, /"Delivered" means confirmed by the sink/);
+  assertMatch(text, /`ping --from` shows it/);
+  assertNotMatch(print({ sinks: [] }), /`ping --from` shows it/);
+});
+
+Deno.test("summary: says that a refusal is about the rule that a service waits for", () => {
+  const since = status().startedAt;
+  const block = { name: "shop/pay", code: "rejected", since, reason: "names a file", remedy: "r" };
+  const rule = { ...block, kind: "DestinationRule" };
+  const entry = { ...block, kind: "ServiceEntry", waitsFor: "DestinationRule shop/pay" };
+  const text = unwrapped(print({ blocked: { count: 2, objects: [rule, entry] } }));
+  assertMatch(text, /shop\/pay: waits for its DestinationRule, .*`tls`.* blocked: names a file/);
+  assertEquals(occurrences(text, "names a file"), 1, text);
+  assertNotMatch(print({ blocked: { count: 1, objects: [rule] } }), /waits for its/);
+});
+
+Deno.test("summary: a replica's fleet command works outside its pod", () => {
+  const base = { ...status(), commandFlags: "--admin 127.0.0.1:1" };
+  assertMatch(fleetRemedy(base, "fra"), /pinnace fleet fra --admin/);
+  assertMatch(fleetRemedy({ ...base, replica: true }, "fra"), /pinnace fleet fra$/);
 });

@@ -9,7 +9,7 @@ import { hasBlockList } from "../../../admin/block_lists.ts";
 import { completeRemedy, receiverFlagsOf } from "../../../admin/receiver_commands.ts";
 import type { Status } from "../../../admin/status_schema.ts";
 import { ACK_OVERDUE_MS, EXPIRY_WARNING_MS } from "../../../admin/thresholds.ts";
-import { nameSome, type Problem } from "./problem.ts";
+import { fleetRemedy, nameSome, type Problem } from "./problem.ts";
 
 type Alert = Status["alerts"][number];
 type Sink = Status["sinks"][number];
@@ -186,7 +186,8 @@ function isBlockedHere(source: string, { blocked }: Status): boolean {
 }
 
 /** A site whose listed services have a problem needs no further mention. */
-export function siteProblems({ sites, services, sources, commandFlags }: Status): Problem[] {
+export function siteProblems(status: Status): Problem[] {
+  const { sites, services, sources } = status;
   const explained = new Set(
     services?.listed.filter((one) => one.needsAttention).map((one) => one.site),
   );
@@ -201,14 +202,13 @@ export function siteProblems({ sites, services, sources, commandFlags }: Status)
       : `${total === 1 ? "is" : "are"} disconnected, so edits there do not arrive`;
     const subject = isOne ? `the site ${left[0]}` : plural(total, "site");
     const some = isOne || left.length === 0 ? "" : `, such as ${left.slice(0, 3).join(", ")}`;
-    const fleet = commandsWith(commandFlags)("fleet", ...isOne ? left : ["--state", state]);
     const reported = isOne && state === "error"
       ? sources.find(({ name }) => name === left[0] || name.endsWith(`/${left[0]}`))?.report
         ?.problem
       : undefined;
     problems.push({
       statements: [`${subject} ${condition}${some}${reported ? `: ${reported}` : ""}`],
-      remedy: `for the details, run: ${fleet}`,
+      remedy: fleetRemedy(status, ...isOne ? left : ["--state", state]),
     });
   }
   if (sites?.incomplete === undefined) return problems;

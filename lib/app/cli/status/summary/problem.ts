@@ -1,5 +1,7 @@
 /** The problems that the summary explains, and the rule by which each cause appears once. */
+import { commandsWith } from "../../../../base/util/shell.ts";
 import { listFirst } from "../../../../base/util/text.ts";
+import type { Status } from "../../../admin/status_schema.ts";
 
 /** One paragraph of the summary. */
 export interface Problem {
@@ -37,6 +39,12 @@ const COMPARED_LENGTH = 200;
 
 export function nameSome(names: Iterable<string>): string {
   return listFirst([...new Set(names)], MAX_NAMED);
+}
+
+/** A replica's own flags work only in its pod, and without them `fleet` reads the cluster. */
+export function fleetRemedy({ replica, commandFlags }: Status, ...words: string[]): string {
+  const fleet = commandsWith(replica ? undefined : commandFlags)("fleet", ...words);
+  return `for the details, run: ${fleet}`;
 }
 
 /** Joins the subjects that have the same message. */

@@ -2,8 +2,8 @@
 import { awaitsIstiod, type BlockCause } from "../../../../base/model/blocks.ts";
 import { ISTIOD } from "../../../../base/model/alerts.ts";
 import { formatHostPort } from "../../../../base/util/host_port.ts";
-import { commandsWith } from "../../../../base/util/shell.ts";
 import { hasCommand, withoutPrefix } from "../../../../base/util/text.ts";
+import { SERVICE_ENTRY } from "../../../../core/snapshot/instances.ts";
 import { NO_ENDPOINTS } from "../../../../sites/fleet/service_health.ts";
 import type { BlockedItem } from "../../../admin/blocked_schema.ts";
 import type { EndpointHealth } from "../../../admin/checks_schema.ts";
@@ -11,7 +11,7 @@ import { locationOf } from "../../../admin/finding_location.ts";
 import { completeRemedy, receiverFlagsOf } from "../../../admin/receiver_commands.ts";
 import { isShownFinding } from "../../../admin/shown_findings.ts";
 import type { Status } from "../../../admin/status_schema.ts";
-import { nameSome, type Problem, problemOf, type Statement } from "./problem.ts";
+import { fleetRemedy, nameSome, type Problem, problemOf, type Statement } from "./problem.ts";
 
 type Finding = Status["findings"][number];
 
@@ -29,7 +29,7 @@ export function blockProblems(status: Status): Problem[] {
       ? first.remedy
       : completeRemedy(first.remedy, receiverFlagsOf(status));
     const reasons = new Map<string, string>();
-    for (const { name, reason } of alike) reasons.set(name, reasons.get(name) ?? reason);
+    for (const one of alike) reasons.set(one.name, reasons.get(one.name) ?? reasonOf(one, alike));
     const statements = Array.from(reasons, ([subject, message]) => ({ subject, message }));
     const isNote = first.code === "staged" && !awaitsIstiod(first as BlockCause);
     return { ...problemOf(statements, remedy), ...(isNote && { isNote }) };
@@ -37,15 +37,24 @@ export function blockProblems(status: Status): Problem[] {
   return [...here, ...refusedElsewhere(status)];
 }
 
+/** The reason of a service that waits for its rule names fields of that rule, not of the file. */
+function reasonOf({ name, code, reason }: BlockedItem, alike: readonly BlockedItem[]): string {
+  const rule = alike.find((one) => one.kind === SERVICE_ENTRY && one.name === name)?.waitsFor;
+  if (code === "staged" || !rule?.startsWith("DestinationRule ")) return reason;
+  return "waits for its DestinationRule, so that no request goes without `tls` or its other " +
+    `settings. That rule is blocked: ${reason}`;
+}
+
 /** A replica has the blocks, with their codes, of only the sites that are connected to it. */
-function refusedElsewhere({ replica, services, commandFlags }: Status): Problem[] {
+function refusedElsewhere(status: Status): Problem[] {
+  const { replica, services } = status;
   const refused = (services?.listed ?? []).filter(({ site, delivery: { state, code } }) =>
     replica && site !== undefined && code === undefined && ["blocked", "outdated"].includes(state)
   );
   return Array.from(Map.groupBy(refused, ({ site }) => site!), ([site, alike]) =>
     problemOf(
       alike.map(({ name }) => ({ subject: name, message: "refused by the receiver" })),
-      `for the details, run: ${commandsWith(commandFlags)("fleet", site)}`,
+      fleetRemedy(status, site),
     ));
 }
 
@@ -104,9 +113,7 @@ function remedyFor(reason: string | undefined, site: string | undefined, status:
   if (reason === NO_ENDPOINTS.reason) {
     return "list a backend under `endpoints`, or remove the service";
   }
-  if (site !== undefined) {
-    return `for the details, run: ${commandsWith(status.commandFlags)("fleet", site)}`;
-  }
+  if (site !== undefined) return fleetRemedy(status, site);
   const dead = status.sinks.flatMap(({ tunnels = [] }) => tunnels)
     .flatMap(({ deadBackends = [] }) => deadBackends).map(({ target }) => target);
   return dead.length === 0

@@ -29,6 +29,10 @@ import {
 } from "./service_problems.ts";
 import { SERVICE_COLUMNS, serviceRow, servicesOf } from "./service_table.ts";
 
+/** A sink also confirms an edit while istiod is stopped. */
+const BEYOND_SINKS =
+  "Whether istiod has updated a proxy is not known here; `ping --from` shows it.";
+
 export function summaryLines(status: Status, given: Omit<StatusLayout, "verbose">): string[] {
   const layout = { ...given, width: Math.min(given.width ?? MESSAGE_WIDTH, MESSAGE_WIDTH) };
   const { width, now, warning } = layout;
@@ -123,6 +127,7 @@ function problemLines({ statements, remedy }: Problem, width: number): string[] 
 function footLines(status: Status, { now, page }: Omit<StatusLayout, "verbose">): string[] {
   const { version, startedAt, sites, findings, config } = status;
   const lines = [connectionsLine(status)];
+  if (status.sinks.length > 0) lines.push(BEYOND_SINKS);
   const states = sites?.states.map(({ state, count }) => `${count} ${state}`) ?? [];
   if (states.length > 0) lines.push(`Sites: ${states.join(", ")}.`);
   const warnings = findings.filter((one) => !isShownFinding(one)).length;
@@ -148,5 +153,5 @@ function connectionsLine({ sinks, peers }: Status): string {
   ];
   return takers.length === 0
     ? "No sink is configured, and no istiod or other client is connected."
-    : `Delivering to ${listAll(takers)}.`;
+    : `"Delivered" means confirmed by ${listAll(takers)}.`;
 }
