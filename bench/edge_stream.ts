@@ -44,6 +44,10 @@ export class EndedError extends Error {}
 /** It ignores flow control, because it sends less than the receiver's window. */
 export class EdgeStream {
   isAnswered = false;
+  /** Whether the receiver has sent its HTTP/2 settings, which ends the dial. */
+  isConnected = false;
+  /** The milliseconds that it then has for its first answer. */
+  firstDeadline: number = ANSWER_DEADLINE;
   readonly #label: StreamLabel;
   readonly #report: SiteReport | undefined;
   readonly #options = {
@@ -146,7 +150,8 @@ export class EdgeStream {
   #control(type: number, flags: number, payload: Uint8Array): void {
     const { FrameFlag: { ack, endStream }, FrameType } = h2;
     if (type === FrameType.settings && flags !== ack) {
-      if (!this.isAnswered) this.#extend(ANSWER_DEADLINE);
+      this.isConnected = true;
+      if (!this.isAnswered) this.#extend(this.firstDeadline);
       this.#write(h2.settingsAck());
     }
     if (type === FrameType.ping) this.#write(h2.frame(type, ack, 0, payload));

@@ -9,6 +9,7 @@ import { VERSION } from "../lib/base/util/version.ts";
 import { convertService } from "../lib/core/convert/convert.ts";
 import type { SiteReport } from "../lib/base/model/fleet.ts";
 import type { Service } from "../lib/base/model/service.ts";
+import { ANSWER_DEADLINE, longerDeadline } from "../lib/core/dialout/heartbeat.ts";
 import { TimeoutError } from "../lib/core/net/connect_error.ts";
 import { emptySnapshot } from "../lib/core/snapshot/snapshot.ts";
 import { endpoint, service } from "../tests/core/convert/service.ts";
@@ -67,6 +68,7 @@ export class SimulatedEdge {
   #answered: string | undefined;
   #snapshot = emptySnapshot(SETTINGS);
   #edits = 0;
+  #firstDeadline = ANSWER_DEADLINE;
   #stream: EdgeStream | undefined;
   #redial: ReturnType<typeof setTimeout> | undefined;
 
@@ -100,11 +102,13 @@ export class SimulatedEdge {
     const { instance, connect } = this.#options;
     const label = { process: this.process, id: crypto.randomUUID(), replaces };
     const stream = this.#stream = new EdgeStream(instance, label, this.#snapshot, this.#report());
+    stream.firstDeadline = this.#firstDeadline;
     this.dials++;
     stream.run(connect).catch((error) => {
       if (this.#stream !== stream) return;
       this.#close();
       if (stream.isAnswered) this.#answered = label.id;
+      this.#adaptDeadline(stream, error);
       // A real edge reads from the status which stream to replace, and tries again at once.
       const isDeclined = error instanceof EndedError && !stream.isAnswered;
       if (isDeclined && this.#answered && !replaces) return this.dial(attempt, this.#answered);
@@ -122,6 +126,16 @@ export class SimulatedEdge {
     this.#close();
     this.process = crypto.randomUUID();
     this.#answered = undefined;
+    this.#firstDeadline = ANSWER_DEADLINE;
+  }
+
+  /** Follows the rule of a real edge. Those of earlier releases always allow 5 s. */
+  #adaptDeadline({ isAnswered, isConnected }: EdgeStream, error: unknown): void {
+    if (this.#options.release !== undefined) return;
+    if (isAnswered) this.#firstDeadline = ANSWER_DEADLINE;
+    else if (isConnected && error instanceof TimeoutError) {
+      this.#firstDeadline = longerDeadline(this.#firstDeadline);
+    }
   }
 
   #report(): SiteReport | undefined {
