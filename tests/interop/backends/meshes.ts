@@ -16,15 +16,18 @@ export const MESHES: Readonly<Record<string, Run>> = {
     const at = (address: string) => ({
       services: [s.service("web", "", { endpoints: [`${address}:1`, `${address}:2`] })],
     });
-    const has = (ip: string) =>
+    const has = (address: string) =>
       until("both instances", () => {
-        assertEquals(ztunnel.backends(`${s.name}/${s.host("web")}`, 80), [`${ip}:1`, `${ip}:2`]);
+        assertEquals(ztunnel.backends(`${s.name}/${s.host("web")}`, 80), [
+          `${address}:1`,
+          `${address}:2`,
+        ]);
         return true;
       });
     const edge = await s.start(at(A));
     await has(A);
     await edge.edit(at("vm.example.org"));
-    await has("");
+    await has("vm.example.org");
     await edge.edit(at(B));
     await has(B);
   },
