@@ -19,7 +19,7 @@ export class ThreadlessWorker extends EventTarget {
     const scope = this.#scope as unknown as Worker;
     if (name === "load") {
       registerKinds();
-      startWorker(scope, { converter: istioConverter() });
+      startWorker(scope, { converter: istioConverter(["sidecar"]) });
     } else if (name === "validate") startValidationWorker(scope);
     else if (name === "watch") {
       scope.addEventListener("message", ({ data }) => {
