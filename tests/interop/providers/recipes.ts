@@ -58,6 +58,8 @@ async function followHttpsRecipe(mesh: Mesh, fixtures: Fixtures): Promise<string
   // The cases have a service with the recipe's name.
   const renamed = recipe!.replace("name: pay", "name: vendor");
   await mesh.save("vendor", renamed);
+  // A new port of a served entry can reach the proxy just before its rule, as safety.md says.
+  await until("the proxy has the rule", () => caller.encrypts(SNI, 80));
   await eventually("http:// works", () => caller.get(SNI));
   await eventually("https:// still works", () => callHttps(caller));
   return renamed;
