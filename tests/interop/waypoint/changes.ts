@@ -23,6 +23,12 @@ type MachineName = keyof typeof MACHINES;
 /** Istio's drain time, in milliseconds. After it, a waypoint closes the idle connections. */
 const DRAIN_TIME = 45_000;
 
+/**
+ * Measured from this test, they can be closed shortly before the drain time is over. A closed
+ * connection counts as drained from this much earlier; an error response never does. Milliseconds.
+ */
+const DRAIN_MARGIN = 5000;
+
 /** One idle connection is used after each interval, until the stages have ended. Milliseconds. */
 const IDLE = { connections: 28, interval: 2000 };
 
@@ -106,7 +112,8 @@ class Trial implements AsyncDisposable {
       await pause(IDLE.interval);
       const answer = await connection.ask();
       const now = performance.now();
-      const hasDrained = answer === "closed" && now - this.#connectedAt >= DRAIN_TIME;
+      const age = now - this.#connectedAt;
+      const hasDrained = answer === "closed" && age >= DRAIN_TIME - DRAIN_MARGIN;
       if (!hasDrained) answers.set(Math.round((now - start) / 1000), answer);
     }
     return answers;

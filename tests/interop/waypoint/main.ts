@@ -4,7 +4,6 @@
  * @module
  */
 import { Process } from "../lib/process.ts";
-import { pause } from "../lib/wait.ts";
 import { Changes } from "./changes.ts";
 import { followGuide } from "./guide.ts";
 import { Keys, startProviders } from "./keys.ts";
@@ -37,8 +36,6 @@ async function main(): Promise<void> {
   ]);
 
   await Promise.all(changes.map((one) => one.awaitTraffic()));
-  // Otherwise an earlier update could start the drain time before the connections are opened.
-  await pause(5000);
   await Promise.all(changes.map((one) => one.connect()));
   await Promise.all(changes.map((one) => one.apply()));
 }
