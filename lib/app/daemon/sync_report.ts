@@ -87,7 +87,8 @@ function drainsIgnoredForHealth(
   { checks, cache }: AdminServiceSources,
   known: readonly Finding[],
 ): Finding[] {
-  const [results, snapshot] = [checks(), cache.current?.snapshot];
+  const results = checks();
+  const snapshot = cache.current?.snapshot;
   if (results === undefined || snapshot === undefined) return [];
   const isIgnored = (name: string): boolean => {
     const record = snapshot.services.get(name);

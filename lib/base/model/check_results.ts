@@ -25,7 +25,7 @@ export interface CheckFailure {
 export interface BackendCounts {
   readonly passing?: number;
   readonly unhealthy?: number;
-  /** Those that have neither passed their check yet, nor failed it often enough. */
+  /** The endpoints that have neither passed their check yet, nor failed it often enough. */
   readonly pending?: number;
   /** These are in none of the other numbers, and need not have a check. */
   readonly drained?: number;

@@ -63,7 +63,7 @@ export const ISTIOD_GONE: SiteProblem = {
   remedy: "see `pinnace status` at the receiver",
 };
 
-/** What an edge knows of one service. */
+/** The health of one service, as its edge reports it. */
 export interface ReportedService extends BackendCounts {
   /** Set if it needs listed endpoints, and has none. */
   readonly isEmpty?: boolean;

@@ -138,7 +138,8 @@ function includeCount({ settings }: FileContent): number {
 function shortensLastService({ file, content, outline }: Save): boolean {
   const entries = content.manifests.map(({ value }) => value)
     .filter(({ kind }) => kind === "ServiceEntry");
-  const [service, entry] = [content.services.at(-1), entries.at(-1)];
+  const service = content.services.at(-1);
+  const entry = entries.at(-1);
   const last = outline.endsWithDocument ? service ?? entry : entry ?? service;
   if (last === undefined) return false;
   const before = itemsOf(file.effective).find((item) => keyOf(item) === keyOf(last));

@@ -48,7 +48,10 @@ export async function probeUntil(
     if (event.kind === "push") {
       const isFirst = !seen.has(event.push.type);
       seen.add(event.push.type);
-      if (isFirst && isLeftOut(event, options)) return void omitted++;
+      if (isFirst && isLeftOut(event, options)) {
+        omitted++;
+        return;
+      }
     }
     const at = after();
     writer.add(async () => {

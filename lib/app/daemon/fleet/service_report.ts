@@ -13,7 +13,7 @@ import { drainedIn, hasDrain } from "../../admin/drained.ts";
 export interface ServiceEvidence {
   /** The records of the edge's own services. */
   readonly records: Collection | undefined;
-  /** Of the services that have a check. */
+  /** The counts of backends, for each service that has a check. */
   readonly checked: ReadonlyMap<string, BackendCounts> | undefined;
 }
 

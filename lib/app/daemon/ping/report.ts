@@ -64,7 +64,7 @@ export const pingSchema = z.object({
   ),
 });
 
-/** What an instance answers. Only a request with a caller gets `served`, which is never printed. */
+/** An instance's answer. Only a request with a caller gets `served`, which is never printed. */
 export const pingAnswerSchema = pingSchema.extend({ served: servedSchema.optional() });
 
 export type PingReport = z.infer<typeof pingSchema>;

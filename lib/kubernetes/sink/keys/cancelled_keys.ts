@@ -194,7 +194,8 @@ function haveCommonCallers({ namespace }: OwnRule, one: RuleOutline, other: Rule
   // A rule with a workload selector is never exported.
   const callersOf = ({ isSelective, exportTo }: RuleOutline): "*" | readonly string[] =>
     isSelective ? [namespace] : audienceOf({ namespace, exportTo });
-  const [ours, theirs] = [callersOf(one), callersOf(other)];
+  const ours = callersOf(one);
+  const theirs = callersOf(other);
   if (ours === "*" || theirs === "*") return ours.length > 0 && theirs.length > 0;
   return ours.some((caller) => theirs.includes(caller));
 }

@@ -26,7 +26,7 @@ export const CALLER_STEP = "caller";
 
 export interface CompareInput {
   readonly service: ServedService;
-  /** What the proxy has for each of the service's targets, in their order. */
+  /** The proxy's configuration for each of the service's targets, in their order. */
   readonly found: readonly ProxyTarget[];
   readonly proxy: ProxyName;
   readonly surroundings: CallerSurroundings;

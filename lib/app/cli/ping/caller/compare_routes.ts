@@ -81,17 +81,20 @@ function differencesOf(route: ProxyRoute, wanted: ServedRoute, { served }: Compa
   const differences: string[] = [];
   const isSplit = wanted.shares.some((one) => one.subset !== "" || !isSameHost(one.host, host));
   if ((isOwn || isSplit) && !hasShares(route.shares, wanted.shares)) {
-    const [its, yours] = [route, wanted].map(({ shares }) => describeShares(shares, host));
+    const its = describeShares(route.shares, host);
+    const yours = describeShares(wanted.shares, host);
     differences.push(`sends ${its}, but the file says ${yours}`);
   }
   if (wanted.shares.length === 0) return differences;
   const timeout = wanted.timeout ?? (isOwn ? 0 : route.timeout);
   if (route.timeout !== timeout) {
-    const [its, yours] = [route.timeout, timeout].map(describeTimeout);
+    const its = describeTimeout(route.timeout);
+    const yours = describeTimeout(timeout);
     differences.push(`has ${its}, but the file says ${yours}`);
   }
   if (wanted.retries !== undefined && !hasRetries(route.retries, wanted.retries)) {
-    const [its, yours] = [route.retries, wanted.retries].map(describeRetries);
+    const its = describeRetries(route.retries);
+    const yours = describeRetries(wanted.retries);
     differences.push(`has ${its}, but the file says ${yours}`);
   }
   return differences;

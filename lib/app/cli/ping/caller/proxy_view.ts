@@ -1,4 +1,4 @@
-/** What a proxy has for a service, as `ping --from` compares it. Durations are in milliseconds. */
+/** A proxy's configuration of a service, for `ping --from`. Durations are in milliseconds. */
 import type { RouteRetries, RouteShare } from "../../../daemon/ping/served_schema.ts";
 
 /** The Istio object that a part of the proxy's configuration comes from. */

@@ -5,7 +5,7 @@ import type { Status } from "../../../admin/status_schema.ts";
 
 /** One paragraph of the summary. */
 export interface Problem {
-  /** What is wrong. Several statements share one remedy. */
+  /** The sentences that describe the problem. They share one remedy. */
   readonly statements: readonly string[];
   readonly remedy?: string | undefined;
   /**

@@ -11,7 +11,7 @@ export const SERVICE_COLUMNS: readonly Column[] = [
   { title: "DELIVERED", minWidth: 12 },
 ];
 
-/** What a destination has done with a change, by the code of its block. */
+/** The words for a change that a destination has not applied, by the code of its block. */
 const BLOCK_WORDS: Readonly<Record<string, string>> = {
   rejected: "refused",
   unwritable: "not written",
