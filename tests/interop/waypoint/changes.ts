@@ -20,14 +20,12 @@ const MACHINES = { first: "192.0.2.10", second: "192.0.2.11" };
 
 type MachineName = keyof typeof MACHINES;
 
-/** Istio's drain time, in milliseconds. After it, a waypoint closes the idle connections. */
-const DRAIN_TIME = 45_000;
-
 /**
- * Measured from this test, they can be closed shortly before the drain time is over. A closed
- * connection counts as drained from this much earlier; an error response never does. Milliseconds.
+ * The time after a change of routes from which a waypoint may close an idle connection, in
+ * milliseconds. Envoy closes each at a random moment in the last 10 s of Istio's drain time of 45 s.
+ * That is the effect of its runtime flag `use_connection_event_drain`, which is on by default.
  */
-const DRAIN_MARGIN = 5000;
+const FIRST_CLOSE = 35_000;
 
 /** One idle connection is used after each interval, until the stages have ended. Milliseconds. */
 const IDLE = { connections: 28, interval: 2000 };
@@ -113,7 +111,7 @@ class Trial implements AsyncDisposable {
       const answer = await connection.ask();
       const now = performance.now();
       const age = now - this.#connectedAt;
-      const hasDrained = answer === "closed" && age >= DRAIN_TIME - DRAIN_MARGIN;
+      const hasDrained = answer === "closed" && age >= FIRST_CLOSE;
       if (!hasDrained) answers.set(Math.round((now - start) / 1000), answer);
     }
     return answers;
