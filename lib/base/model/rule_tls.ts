@@ -8,8 +8,12 @@ export interface TlsPolicy {
   };
 }
 
+interface PortPolicy extends TlsPolicy {
+  readonly port?: { number?: number };
+}
+
 interface TrafficPolicy extends TlsPolicy {
-  readonly portLevelSettings?: readonly (TlsPolicy & { readonly port?: { number?: number } })[];
+  readonly portLevelSettings?: readonly PortPolicy[];
 }
 
 /** The fields of a DestinationRule, as a decoded message or as Istio's JSON has them. */
@@ -24,15 +28,67 @@ export interface TlsRule {
  * inherit nothing: https://istio.io/latest/docs/reference/config/networking/destination-rule/#TrafficPolicy
  */
 export function originatedBy({ trafficPolicy }: TlsRule, number: number): ServiceTls | undefined {
-  const own = trafficPolicy?.portLevelSettings?.find(({ port }) => port?.number === number);
-  return originationOf(own ?? trafficPolicy);
+  return originationOf(settingsOf(trafficPolicy, number));
 }
 
 /** Whether the rule turns on TLS for any port or subset. The mesh's own mutual TLS counts too. */
 export function makesCallersEncrypt(rule: TlsRule): boolean {
-  return [rule, ...rule.subsets ?? []]
-    .flatMap(({ trafficPolicy }) => [trafficPolicy, ...trafficPolicy?.portLevelSettings ?? []])
-    .some((policy) => (policy?.tls?.mode ?? "DISABLE") !== "DISABLE");
+  return policiesOf(rule).flatMap((policy) => [policy, ...policy.portLevelSettings ?? []])
+    .some(hasTls);
+}
+
+/** The ports on which a rule turns on TLS, for any subset. */
+export interface EncryptedPorts {
+  /** Whether it does so on the ports that are not among the `exceptions`. */
+  readonly byDefault: boolean;
+  readonly exceptions: readonly number[];
+}
+
+export const NO_ENCRYPTED_PORTS: EncryptedPorts = { byDefault: false, exceptions: [] };
+
+export function encryptedPortsOf(rule: TlsRule): EncryptedPorts {
+  const policies = policiesOf(rule);
+  const byDefault = policies.some(hasTls);
+  const exceptions = policies
+    .flatMap(({ portLevelSettings = [] }) => portLevelSettings.map(numberOf))
+    .filter((port) => policies.some((policy) => hasTls(settingsOf(policy, port))) !== byDefault);
+  return { byDefault, exceptions };
+}
+
+export function includesPort({ byDefault, exceptions }: EncryptedPorts, port: number): boolean {
+  return exceptions.includes(port) !== byDefault;
+}
+
+/**
+ * Returns `rule` with the settings of each further port that `other` encrypts by a setting of its
+ * own. Returns `rule` itself if there is no such port.
+ */
+export function withTlsPortsOf<Rule extends TlsRule>(rule: Rule, other: TlsRule): Rule {
+  const encrypted = encryptedPortsOf(rule);
+  const added = (other.trafficPolicy?.portLevelSettings ?? [])
+    .filter((one) => hasTls(one) && !includesPort(encrypted, numberOf(one)));
+  if (added.length === 0) return rule;
+  const numbers = added.map(numberOf);
+  const staying = (rule.trafficPolicy?.portLevelSettings ?? [])
+    .filter((one) => !numbers.includes(numberOf(one)));
+  const trafficPolicy = { ...rule.trafficPolicy, portLevelSettings: [...staying, ...added] };
+  return { ...rule, trafficPolicy };
+}
+
+function policiesOf(rule: TlsRule): TrafficPolicy[] {
+  return [rule, ...rule.subsets ?? []].flatMap(({ trafficPolicy }) => trafficPolicy ?? []);
+}
+
+function settingsOf(policy: TrafficPolicy | undefined, port: number): TlsPolicy | undefined {
+  return policy?.portLevelSettings?.find((one) => numberOf(one) === port) ?? policy;
+}
+
+function numberOf({ port }: PortPolicy): number {
+  return port?.number ?? 0;
+}
+
+function hasTls(policy: TlsPolicy | undefined): boolean {
+  return (policy?.tls?.mode ?? "DISABLE") !== "DISABLE";
 }
 
 function originationOf(policy: TlsPolicy = {}): ServiceTls | undefined {

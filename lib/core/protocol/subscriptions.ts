@@ -2,7 +2,7 @@
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { entriesToOffer } from "../safety/resolve/peer_entries.ts";
+import { entriesToOffer, rulesToOffer } from "../safety/resolve/peer_entries.ts";
 import { isPlaceholder } from "./initial_versions.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
@@ -144,7 +144,7 @@ export class Subscriptions {
   /** Queues a subscription that a request has changed, since it may have something to send. */
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
-    this.#updateEntries();
+    this.#orderForTls();
     if (subscription.served.xds === "Cluster" && subscription.pendingNonce === undefined) {
       this.#endWarming();
     }
@@ -180,7 +180,7 @@ export class Subscriptions {
     if (this.#transition !== undefined) this.#transition.retarget(snapshot);
     else this.#begin(before, snapshot);
     for (const subscription of this.#byType.values()) this.#updateTarget(subscription, snapshot);
-    this.#updateEntries();
+    this.#orderForTls();
     this.#advance();
   }
 
@@ -296,10 +296,11 @@ export class Subscriptions {
   }
 
   /**
-   * Keeps new entries back until the peer has their TLS rules. The first push of a stream is
-   * complete, or it would withdraw what the peer has from an earlier stream.
+   * Keeps new hosts and ports back until the peer has their TLS rules, and the TLS of a port until
+   * the peer has lost that port. The first push of a stream is complete, or it would withdraw what
+   * the peer has from an earlier stream.
    */
-  #updateEntries(): void {
+  #orderForTls(): void {
     const entries = this.#entries;
     const rules = this.#rules;
     const sent = entries?.inFlight ?? entries?.accepted;
@@ -314,6 +315,11 @@ export class Subscriptions {
     const canKeep = offer === wanted.entries ||
       !offer.diff(wanted.entries).changed.some(isPlaceholder);
     if (entries.retarget(canKeep ? offer : wanted.entries)) this.#waiting.add(entries);
+    // A peer that gives verdicts gets no rule before the entries of the same change.
+    if (this.#blocks !== undefined) return;
+    const sentRules = rules.inFlight ?? held.rules;
+    const offeredRules = rulesToOffer({ entries: sent, rules: sentRules }, wanted);
+    if (rules.retarget(offeredRules)) this.#waiting.add(rules);
   }
 
   /**

@@ -6,7 +6,13 @@
 import type { StringMap } from "../../base/wire/messages.ts";
 import type { ObjectName } from "../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import { makesCallersEncrypt, type TlsRule } from "../../base/model/rule_tls.ts";
+import {
+  type EncryptedPorts,
+  encryptedPortsOf,
+  makesCallersEncrypt,
+  NO_ENCRYPTED_PORTS,
+  type TlsRule,
+} from "../../base/model/rule_tls.ts";
 import { canonicalJson } from "../../base/util/canonical_json.ts";
 import { decodeObject } from "../snapshot/decode_object.ts";
 import type { Labelled } from "./resolve/needs.ts";
@@ -25,6 +31,8 @@ interface Route {
 export interface ReferringSpec extends TlsRule {
   readonly hosts?: readonly string[];
   readonly address?: string;
+  /** A WorkloadEntry has a mapping instead. */
+  readonly ports?: readonly { readonly number?: number }[];
   readonly labels?: StringMap;
   readonly subsets?: readonly { readonly name?: string; readonly labels?: StringMap }[];
   readonly endpoints?: readonly { readonly labels?: StringMap }[];
@@ -58,6 +66,9 @@ export interface References {
   readonly denies: boolean;
   /** Whether it is a DestinationRule that makes callers encrypt. */
   readonly encrypts: boolean;
+  readonly encryptedPorts: EncryptedPorts;
+  /** The port numbers of a ServiceEntry. */
+  readonly ports: readonly number[];
 }
 
 export function referencesOf(
@@ -99,6 +110,8 @@ export function referencesOf(
   const ruledEntries = kind === "DestinationRule"
     ? hosts.map((one) => `ServiceEntry for ${one}`)
     : [];
+  const encrypts = kind === "DestinationRule" && makesCallersEncrypt(spec);
+  const ports = kind === "ServiceEntry" ? spec.ports ?? [] : [];
   // The result is cached for each object. Unlike a spread, `slice` and `concat` leave no spare room.
   return {
     identities: identities.slice(),
@@ -109,7 +122,9 @@ export function referencesOf(
     hosts: (kind === "VirtualService" ? [...new Set(hostsOfSubsets(spec))] : hosts).slice(),
     selector,
     denies: spec.action === "DENY",
-    encrypts: kind === "DestinationRule" && makesCallersEncrypt(spec),
+    encrypts,
+    encryptedPorts: encrypts ? encryptedPortsOf(spec) : NO_ENCRYPTED_PORTS,
+    ports: ports.map(({ number = 0 }) => number),
   };
 }
 

@@ -1,4 +1,4 @@
-/** No push lets a peer apply a new entry before it has that entry's TLS rule. */
+/** No push lets a peer serve a host or a port without the TLS rule that its source has for it. */
 import { assertEquals } from "@std/assert";
 import { Blocks } from "../../../lib/base/model/blocks.ts";
 import { kindByName, MCP_RESOURCE_TYPE_URL, shortTypeName } from "../../../lib/base/model/kind.ts";
@@ -15,6 +15,7 @@ import {
   MORE_FOLLOWS,
   VERDICTS_TYPE,
 } from "../../../lib/core/protocol/verdicts.ts";
+import { referencesOfResource } from "../../../lib/core/safety/references.ts";
 import { Collection } from "../../../lib/core/snapshot/collection.ts";
 import { snapshotOf } from "./fixtures.ts";
 
@@ -25,17 +26,36 @@ const KINDS = [ENTRY, RULE, ROUTE] as const;
 
 type Kind = typeof KINDS[number];
 
-/** The names of the services, by the kind of object that they have. Every rule has TLS. */
+/**
+ * The services, by the kind of object that they have. Every rule has TLS. A name such as `pay:80:81`
+ * gives an entry those ports, and limits a rule's TLS to them.
+ */
 type Contents = Partial<Record<Kind, readonly string[]>>;
 
-function resourceOf(kind: Kind, name: string): Resource {
-  const host = `${name}.test`;
-  const spec = kind === RULE
-    ? { host, trafficPolicy: { tls: { mode: "SIMPLE" } } }
-    : { hosts: [host] };
+function specOf(kind: Kind, host: string, ports: readonly { number: number }[]): object {
+  if (kind === ROUTE) return { hosts: [host] };
+  if (kind === ENTRY) return { hosts: [host], ports };
+  const tls = { mode: "SIMPLE" };
+  const portLevelSettings = ports.map((port) => ({ port, tls }));
+  return { host, trafficPolicy: ports.length === 0 ? { tls } : { portLevelSettings } };
+}
+
+function resourceOf(kind: Kind, service: string): Resource {
+  const [name = "", ...numbers] = service.split(":");
+  const ports = numbers.map((number) => ({ number: Number(number) }));
   const codec = specCodec(kind);
-  const body = codec.pack(readIstioJson(codec.typeName, spec).message!);
-  return encodeResource({ namespace: "shop", name, labels: {}, annotations: {} }, body);
+  const { message } = readIstioJson(codec.typeName, specOf(kind, `${name}.test`, ports));
+  const metadata = { namespace: "shop", name, labels: {}, annotations: {} };
+  return encodeResource(metadata, codec.pack(message!));
+}
+
+function serviceOf(kind: string, resource: Resource): string {
+  const { ports, encryptedPorts } = referencesOfResource(kind, resource);
+  return [resource.name.replace("shop/", ""), ...ports, ...encryptedPorts.exceptions].join(":");
+}
+
+function withTls(...services: string[]): Contents {
+  return { [ENTRY]: services, [RULE]: services };
 }
 
 class Peer {
@@ -58,6 +78,15 @@ class Peer {
     const peer = new Peer(kinds, givesVerdicts);
     peer.publish({});
     for (const kind of kinds) peer.answer(kind);
+    return peer;
+  }
+
+  /** Returns a peer that has acknowledged the entry and the rule of one service. */
+  static serving(service: string, givesVerdicts = false): Peer {
+    const peer = Peer.synced(KINDS, givesVerdicts);
+    peer.publish(withTls(service));
+    peer.answer(RULE);
+    peer.answer(ENTRY);
     return peer;
   }
 
@@ -90,7 +119,7 @@ class Peer {
       const { type, nonce, content } = push;
       this.#nonces.set(shortTypeName(type), nonce);
       const resources = content.kind === "full" ? [...content.collection] : content.diff.changed;
-      const names = resources.map(({ name }) => name.replace("shop/", ""));
+      const names = resources.map((one) => serviceOf(shortTypeName(type), one));
       yield [shortTypeName(type), ...names, ...nonce.endsWith(MORE_FOLLOWS) ? ["+"] : []].join(" ");
     }
   }
@@ -140,4 +169,52 @@ Deno.test("a new entry waits with a TLS rule that is queued behind an unanswered
   const pushes = peer.answer(ROUTE).map((one) => one.replace(/ .*?(\+?)$/, "$1"));
   assertEquals(pushes.slice(0, 2).sort(), ["DestinationRule+", "ServiceEntry+"]);
   assertEquals(pushes.slice(2), [ROUTE]);
+});
+
+Deno.test("a new port follows the ACK of the rule that encrypts it", () => {
+  const peer = Peer.serving("pay:80");
+  assertEquals(peer.publish(withTls("pay:80:81")), ["DestinationRule pay:80:81"]);
+  assertEquals(peer.answer(RULE), ["ServiceEntry pay:80:81"]);
+});
+
+Deno.test("a new port does not wait for a rule that leaves its TLS as it is", () => {
+  const unencrypted = { [ENTRY]: ["pay:80:443"], [RULE]: ["pay:80:81"] };
+  assertEquals(Peer.serving("pay:80").publish(unencrypted)[0], "ServiceEntry pay:80:443");
+  const encrypted = { [ENTRY]: ["pay:80"], [RULE]: ["pay:80"] };
+  assertEquals(Peer.serving("pay").publish(encrypted)[0], "ServiceEntry pay:80");
+});
+
+Deno.test("a removed port keeps its TLS until the peer has lost it", () => {
+  const peer = Peer.serving("pay:80:81");
+  assertEquals(peer.publish(withTls("pay:80")), ["ServiceEntry pay:80"]);
+  assertEquals(peer.answer(ENTRY), ["DestinationRule pay:80"]);
+});
+
+Deno.test("a peer that rejects the removal of a port keeps its TLS, and gets other rules", () => {
+  const peer = Peer.serving("pay:80:81");
+  peer.publish(withTls("pay:80"));
+  assertEquals(peer.answer(ENTRY, "no"), []);
+  assertEquals(peer.publish(withTls("pay:80", "web")), ["DestinationRule pay:80:81 web"]);
+});
+
+Deno.test("a rule is removed after the last port that it encrypts", () => {
+  const peer = Peer.serving("pay:80");
+  assertEquals(peer.publish({ [ENTRY]: ["pay:443"] }), ["ServiceEntry pay:443"]);
+  assertEquals(peer.answer(ENTRY), [RULE]);
+});
+
+Deno.test("while one port replaces another, the rule encrypts both", () => {
+  const peer = Peer.serving("pay:80");
+  assertEquals(peer.publish(withTls("pay:81")), ["DestinationRule pay:81:80"]);
+  assertEquals(peer.answer(RULE), ["ServiceEntry pay:81"]);
+  assertEquals(peer.answer(ENTRY), ["DestinationRule pay:81"]);
+  assertEquals(peer.answer(RULE), []);
+});
+
+Deno.test("a peer that gives verdicts gets new ports with their rule, also behind a push", () => {
+  const peer = Peer.serving("pay:80", true);
+  const earlier = { [ENTRY]: ["pay:80"], [RULE]: ["pay:80", "web"] };
+  assertEquals(peer.publish(earlier), ["DestinationRule pay:80 web"]);
+  assertEquals(peer.publish(withTls("pay:81")), []);
+  assertEquals(peer.answer(RULE), ["DestinationRule pay:81 +", "ServiceEntry pay:81"]);
 });

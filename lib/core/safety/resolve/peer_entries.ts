@@ -1,13 +1,25 @@
 /**
  * A peer gets entries and rules in separate pushes, and may be slow to answer one, or reject it.
- * This file keeps the entries that would overtake their TLS rule out of a push (`tls_waits.ts`).
+ * This file keeps out of a push the entries that would overtake their TLS rule (`tls_waits.ts`),
+ * and the end of a port's TLS while the peer still has the port (`tls_holds.ts`).
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { withTlsPortsOf } from "../../../base/model/rule_tls.ts";
 import type { Collection, Collections } from "../../snapshot/collection.ts";
+import { decodeObject } from "../../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
+import type { RuleSpec } from "../stages/edit.ts";
+import { encode } from "../stages/encode.ts";
 import { RULE } from "./host_changes.ts";
-import { changesBetween, findAwaitedRules, resolveSet } from "./resolve_set.ts";
+import {
+  changesBetween,
+  findAwaitedRules,
+  findHeldRules,
+  resolveSet,
+  type ResourceChange,
+} from "./resolve_set.ts";
 
 export interface EntriesAndRules {
   readonly entries: Collection;
@@ -21,12 +33,38 @@ const NOT_TAKEN: BlockCause = { code: "slow", reason: "", remedy: "" };
 export function entriesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Collection {
   if (held.rules.version === wanted.rules.version) return wanted.entries;
   const { changed } = wanted.rules.diff(held.rules);
-  if (!changed.some((rule) => referencesOfResource(RULE, rule).encrypts)) return wanted.entries;
+  if (!changed.some(encrypts)) return wanted.entries;
   const from = collectionsOf(held);
   const to = collectionsOf(wanted);
   const awaited = findAwaitedRules(from, changesBetween(from, to));
   if (awaited.length === 0) return wanted.entries;
   return resolveSet(from, to, new Set(awaited.map(keyOf)), NOT_TAKEN).served.get(SERVICE_ENTRY)!;
+}
+
+/**
+ * Returns the rules to offer such a peer. A rule that waits for an entry still gets its new ports,
+ * because the entry may wait for those.
+ */
+export function rulesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Collection {
+  if (held.rules.version === wanted.rules.version) return wanted.rules;
+  if (held.entries.version === wanted.entries.version) return wanted.rules;
+  const { changed: replaced } = held.rules.diff(wanted.rules);
+  if (!replaced.some(encrypts)) return wanted.rules;
+  const waiting = findHeldRules(changesBetween(collectionsOf(held), collectionsOf(wanted)));
+  return wanted.rules.patch(waiting.map(withServedTls), []);
+}
+
+function withServedTls({ delivered, desired }: ResourceChange): Resource {
+  if (desired === undefined) return delivered!;
+  const served = decodeObject(RULE, delivered!);
+  const wanted = decodeObject(RULE, desired);
+  const spec = withTlsPortsOf(wanted.spec, served.spec) as RuleSpec["spec"];
+  const origin = { ...wanted, resource: desired } as RuleSpec;
+  return encode(RULE, origin, spec).resource;
+}
+
+function encrypts(rule: Resource): boolean {
+  return referencesOfResource(RULE, rule).encrypts;
 }
 
 function collectionsOf({ entries, rules }: EntriesAndRules): Collections {

@@ -28,6 +28,7 @@ import {
 import { keepEntry, type KeptEntry } from "./kept_entry.ts";
 import { type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
 import { findRepair } from "./repairs.ts";
+import { findTlsHolds } from "./tls_holds.ts";
 import { findTlsWaits, type TlsWait } from "./tls_waits.ts";
 
 /** The decision on a change that waits. Its object stays as it is served, except for `entry`. */
@@ -47,6 +48,8 @@ export function resolve<Own extends Change>(
     const kept = resolution.keep();
     const tlsWaits = findTlsWaits(changes, at, (rule) => kept.has(rule));
     if (resolution.awaitTls(tlsWaits, kept)) continue;
+    const tlsHolds = findTlsHolds(changes, (entry) => kept.has(entry));
+    if (resolution.holdTls(tlsHolds, kept)) continue;
     if (resolution.repair(kept) || resolution.protectCanaries(kept)) continue;
     return withTlsMarks(kept, tlsWaits);
   }
@@ -86,16 +89,27 @@ class Resolution<Own extends Change> {
 
   /**
    * Step 1 for the entries that lack their TLS rule. Their other rules wait with them, because
-   * those would act on whoever has the host now. Returns false if there is nothing left to do.
+   * those would act on whoever has the host now, or name a port that it lacks. Returns false if
+   * there is nothing left to do.
    */
   awaitTls(waits: ReadonlyMap<Own, TlsWait<Own>>, kept: ReadonlyMap<Own, Kept>): boolean {
     const passing = [...waits].filter(([entry]) => !kept.has(entry));
-    for (const [entry, { rule, newHosts }] of passing) {
+    for (const [entry, { rule, growingHosts }] of passing) {
       const { cause } = kept.get(rule)!;
-      const rules = this.#dependences.rulesFor(newHosts, entry).filter((one) => !kept.has(one));
+      const rules = this.#dependences.rulesFor(growingHosts, entry).filter((one) => !kept.has(one));
       for (const change of [entry, ...rules]) {
         this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(rule) });
       }
+    }
+    return passing.length > 0;
+  }
+
+  /** Step 1 for the rules that would leave a served port without TLS. Returns false if none does. */
+  holdTls(holds: ReadonlyMap<Own, Own>, kept: ReadonlyMap<Own, Kept>): boolean {
+    const passing = [...holds].filter(([rule]) => !kept.has(rule));
+    for (const [rule, entry] of passing) {
+      const { cause } = kept.get(entry)!;
+      this.#causes.set(rule, { ...cause, waitsFor: cause.waitsFor ?? keyOf(entry) });
     }
     return passing.length > 0;
   }

@@ -22,6 +22,7 @@ import { findByHost } from "./host_index.ts";
 import { hasStaleEndpoints } from "./listed_endpoints.ts";
 import type { TrafficObject } from "./needs.ts";
 import { resolve } from "./resolve.ts";
+import { findTlsHolds } from "./tls_holds.ts";
 import { findTlsWaits } from "./tls_waits.ts";
 
 export interface ResourceChange extends ObjectName, Pick<Change, "cause" | "hasRefusedEndpoints"> {
@@ -70,6 +71,11 @@ export function findAwaitedRules(
 ): ObjectName[] {
   const waits = findTlsWaits(changes.map(withReferences), destinationOf(set, {}), () => true);
   return Array.from(waits.values(), ({ rule }) => rule);
+}
+
+/** Returns the changes of rules that must follow that of an entry, for the sake of TLS. */
+export function findHeldRules(changes: readonly ResourceChange[]): ResourceChange[] {
+  return [...findTlsHolds(changes.map(withReferences), () => true).keys()];
 }
 
 function withReferences(change: ResourceChange): Change & ResourceChange {

@@ -7,6 +7,7 @@ import { MAX_ENDPOINTS } from "../../../core/convert/crd/field_limits.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { NO_ENCRYPTED_PORTS } from "../../../base/model/rule_tls.ts";
 import { isOfRegistry, SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { References } from "../../../core/safety/references.ts";
 import type {
@@ -173,6 +174,8 @@ const NO_REFERENCES: References = {
   selector: {},
   denies: false,
   encrypts: false,
+  encryptedPorts: NO_ENCRYPTED_PORTS,
+  ports: [],
 };
 
 function endpointsStep(

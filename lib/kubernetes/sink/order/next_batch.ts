@@ -2,13 +2,14 @@
  * Writes in the wrong order can break a route for a moment. This chooses the requests (steps) that
  * one owner can safely send next. No I/O.
  *
- * `phases.ts` gives the usual order. A step that would break a route is postponed, and later steps
- * overtake it, up to the phases of routes. If no step is safe, a DestinationRule first gets its new
- * subsets beside the old ones. If that does not help either, the postponed step is sent: no order
- * is safe, or the source wants the broken result.
+ * `phases.ts` gives the usual order. A step that would break a route, or leave a port without its
+ * TLS, is postponed, and later steps overtake it, up to the phases of routes. If no step is safe, a
+ * DestinationRule first gets its new subsets and TLS ports beside the old ones. If that does not
+ * help either, the postponed step is sent: no order is safe, or the source wants the broken result.
  */
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
+import { type TlsRule, withTlsPortsOf } from "../../../base/model/rule_tls.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import { Dependences } from "../../../core/safety/dependence.ts";
@@ -63,18 +64,20 @@ export function nextBatch(
       if (!RULE_KINDS.includes(step.kind) || isWithdrawn(step)) return false;
       return isAwaiting(step) || isDelayed(step);
     };
+    const isUnsafe = (step: WriteStep): boolean =>
+      harmful.has(step) || isEarly(step) || followsAny(step, postponed) ||
+      (step.awaitsEntry === true && !step.isDryRun);
     const steps: WriteStep[] = [];
     for (const step of phase) {
       if (waits(step)) waiting.push(step);
-      else if (harmful.has(step) || isEarly(step) || followsAny(step, postponed)) {
-        postponed.push(step);
-      } else steps.push(step);
+      else if (isUnsafe(step)) postponed.push(step);
+      else steps.push(step);
     }
     if (steps.length > 0) return { steps, waiting };
     const seen = new Set(phase);
     rest = rest.filter((step) => !seen.has(step));
   }
-  const additions = [...postponed, ...waiting].flatMap((step) => addingSubsets(step) ?? []);
+  const additions = [...postponed, ...waiting].flatMap((step) => additionsOf(step) ?? []);
   if (additions.length > 0) return { steps: additions, waiting };
   // Once its endpoints have changed, a route can follow without a moment of undefined subsets.
   const first = firstPhase(postponed);
@@ -134,16 +137,19 @@ function dependenceOn(
   return (step) => keys.has(keyOf(step));
 }
 
-/** Returns the part of a rule's update that only adds subsets, if it has any. */
-function addingSubsets(step: WriteStep): WriteStep | undefined {
+/** Returns the part of a rule's update that only adds subsets and TLS ports, if it has any. */
+function additionsOf(step: WriteStep): WriteStep | undefined {
   if (step.kind !== RULE || step.verb !== "update") return undefined;
-  const served: TrafficSpec = JSON.parse(step.live!.spec);
-  const wanted: TrafficSpec = renderResource(step.resource!).spec;
-  const added = wanted.subsets?.filter(({ name = "" }) => !subsetLabels(served, name)) ?? [];
-  if (served.host !== wanted.host || added.length === 0) return undefined;
-  const resource = encodeLive(step.live!, {
-    ...served,
-    subsets: [...served.subsets ?? [], ...added],
-  });
+  const served: TrafficSpec & TlsRule = JSON.parse(step.live!.spec);
+  const wanted: TrafficSpec & TlsRule = renderResource(step.resource!).spec;
+  if (served.host !== wanted.host) return undefined;
+  const spec = withTlsPortsOf(withSubsetsOf(served, wanted), wanted);
+  if (spec === served) return undefined;
+  const resource = encodeLive(step.live!, spec);
   return resource && { ...step, resource };
+}
+
+function withSubsetsOf<Rule extends TrafficSpec>(rule: Rule, other: TrafficSpec): Rule {
+  const added = other.subsets?.filter(({ name = "" }) => !subsetLabels(rule, name)) ?? [];
+  return added.length === 0 ? rule : { ...rule, subsets: [...rule.subsets ?? [], ...added] };
 }

@@ -7,11 +7,11 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
+import { findTlsHolds } from "../../../core/safety/resolve/tls_holds.ts";
 import { findTlsWaits, type TlsWait } from "../../../core/safety/resolve/tls_waits.ts";
 import { withReferences } from "../live/cluster_change.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
 import { removalDeferred, type SinkProblem } from "../findings.ts";
-import { rulesOfNewPorts } from "./new_ports.ts";
 import { positionOf } from "./phases.ts";
 import { deferredRemovals, failureOf, forcedRemovals, type Planned } from "./planned_changes.ts";
 import type { WriteStep } from "../plan/step.ts";
@@ -37,6 +37,8 @@ interface Decision {
   readonly waiting: readonly PlannedChange[];
   /** The entries whose TLS rule is not in the cluster yet, whether or not its write is blocked. */
   readonly tlsWaits: ReadonlyMap<PlannedChange, TlsWait<PlannedChange>>;
+  /** The rules that end the TLS of a port that is still in the cluster, each with that entry. */
+  readonly tlsHolds: ReadonlyMap<PlannedChange, PlannedChange>;
 }
 
 /** Divides the `planned` changes into the requests to send now, and the objects that must wait. */
@@ -71,6 +73,7 @@ export function resolveSteps(
   const kept = resolve([...changes, ...endpoints], cluster, dependences);
   const waiting = changes.filter((change) => kept.has(change));
   const tlsWaits = findTlsWaits(changes, cluster, () => true);
+  const tlsHolds = findTlsHolds(changes, () => true);
 
   // 2. A new entry that waits gets no WorkloadEntries. One that is refused inline may pass with them.
   const early = [...waiting.filter(({ cause }) => !cause), ...tlsWaits.keys()];
@@ -78,7 +81,7 @@ export function resolveSteps(
   if (timely.length < generated.length) return resolveSteps(planned, timely, input);
 
   // 3. Turn the decision into steps and reports.
-  const decision = { input, changes, dependences, kept, waiting, tlsWaits };
+  const decision = { input, changes, dependences, kept, waiting, tlsWaits, tlsHolds };
   const { blocked, problems } = report(decision);
   return {
     steps: [
@@ -144,12 +147,12 @@ function retainable(generated: readonly WriteStep[], input: StepsInput): WriteSt
 }
 
 /** A write is tested first if its rejection would make an earlier or concurrent step wait. */
-function passingSteps({ input, changes, dependences, kept, tlsWaits }: Decision): WriteStep[] {
+function passingSteps(decision: Decision): WriteStep[] {
+  const { input, changes, dependences, kept, tlsWaits, tlsHolds } = decision;
   // A rename passes whole, so a service's new entry and rules are all tested before one is created.
   const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
   const passing = changes.filter((change) => change.step && !kept.has(change));
-  const portRules = rulesOfNewPorts(passing);
   return passing.map((change) => {
     const { step, resource } = change;
     const isAtRisk = (other: PlannedChange): boolean =>
@@ -157,20 +160,23 @@ function passingSteps({ input, changes, dependences, kept, tlsWaits }: Decision)
       (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
     const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
       dependences.possibleDependentsOf(change).some(isAtRisk);
-    const rule = tlsWaits.get(change)?.rule ?? portRules.get(change);
+    const rule = tlsWaits.get(change)?.rule;
+    // The phases order a deletion.
+    const awaitsEntry = resource !== undefined && tlsHolds.get(change)?.resource !== undefined;
     return {
       ...step!,
       isDryRun: step!.isDryRun ?? isDryRun,
       ...(rule && { awaitedRule: keyOf(rule) }),
+      ...(awaitsEntry && { awaitsEntry }),
     };
   });
 }
 
 /** A failed step that also waits for another is only tested, to learn when its own cause ends. */
-function retriesOf({ waiting, dependences, tlsWaits }: Decision): WriteStep[] {
+function retriesOf({ waiting, dependences, tlsWaits, tlsHolds }: Decision): WriteStep[] {
   const visited = new Set<string>();
   const dependent = new Set(waiting.flatMap((one) => [...dependences.dependentsOf(one, visited)]));
-  for (const entry of tlsWaits.keys()) dependent.add(entry);
+  for (const change of [...tlsWaits.keys(), ...tlsHolds.keys()]) dependent.add(change);
   // The new half of a rename also waits while a blocked change of another kind keeps the old half.
   const failed = waiting.filter(({ step, cause }) => step && cause);
   for (const [kind, own] of Map.groupBy(failed, ({ kind }) => kind)) {
