@@ -181,12 +181,6 @@ export class Caller implements AsyncDisposable {
     return socket.setTimeout(15_000, () => socket.destroy(new Error("no answer")));
   }
 
-  /** Whether the proxy has a cluster with TLS for the port. It sends no request. */
-  async encrypts(host: string, port: number): Promise<boolean> {
-    const names = (await this.#envoy.stats("ssl.handshake")).keys();
-    return names.some((name) => name.includes(`outbound|${port}||${host}`));
-  }
-
   async #count(statistic: string, host: string): Promise<number> {
     const stats = await this.#envoy.stats(`${statistic}$`);
     const own = [...stats].filter(([name]) => name.includes(`|${host}`));

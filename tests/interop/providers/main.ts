@@ -10,10 +10,11 @@ import { Machine } from "../recipes/machine.ts";
 import { prepareCalls } from "./caller.ts";
 import { PORTS } from "./cases.ts";
 import type { Mesh } from "./mesh.ts";
+import { SECOND_PORT } from "./new_entries.ts";
 import { HARMLESS_RULES } from "./other_rules.ts";
 import { KEEPALIVE_PORT } from "./policies.ts";
 import { LEDGER_PORT } from "./recipes.ts";
-import { type RouteName, ROUTES } from "./routes.ts";
+import { type Route, type RouteName, ROUTES } from "./routes.ts";
 import { type Authorities, Fixtures, type Scenarios } from "./scenario.ts";
 
 /** Runs scenarios at the same time. Returns a message for each that fails. */
@@ -21,12 +22,13 @@ async function runTogether(
   scenarios: Scenarios,
   mesh: Mesh,
   authorities: Authorities,
+  { servesEntriesEarly }: Route,
 ): Promise<string[]> {
   const results = Object.entries(scenarios).map(async ([title, scenario]) => {
     await using fixtures = new Fixtures(mesh.caller, authorities);
     try {
       await scenario.run(mesh, fixtures);
-      fixtures.assertNoPlaintext();
+      if (!servesEntriesEarly) fixtures.assertNoPlaintext();
       return [];
     } catch (error) {
       return [`${title}: ${error}`];
@@ -35,22 +37,23 @@ async function runTogether(
   return (await Promise.all(results)).flat();
 }
 
-async function runRoute(route: RouteName): Promise<string[]> {
-  const { phases, start } = ROUTES[route];
+async function runRoute(route: Route): Promise<string[]> {
+  const { phases, start } = route;
   await using machine = await Machine.create();
   await using stack = new AsyncDisposableStack();
-  const trusted = await prepareCalls(machine.folder, [...PORTS, KEEPALIVE_PORT, LEDGER_PORT]);
+  const ports = [...PORTS, KEEPALIVE_PORT, LEDGER_PORT, SECOND_PORT];
+  const trusted = await prepareCalls(machine.folder, ports);
   const untrusted = await Authority.create("private");
   const scenarios = phases.flatMap((phase) => Object.values(phase));
   const existing = [...HARMLESS_RULES, ...scenarios.flatMap((one) => one.existing ?? [])];
   const mesh = await start({ machine, stack, existing });
   const failures: string[] = [];
   for (const phase of phases) {
-    failures.push(...await runTogether(phase, mesh, { trusted, untrusted }));
+    failures.push(...await runTogether(phase, mesh, { trusted, untrusted }, route));
   }
   return failures;
 }
 
-const failures = await runRoute(Deno.args[0] as RouteName);
+const failures = await runRoute(ROUTES[Deno.args[0] as RouteName]);
 assert(failures.length === 0, failures.join("\n\n"));
 Deno.exit();

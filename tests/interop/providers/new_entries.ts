@@ -11,7 +11,12 @@ import { fileOf, hostOf, manifest, type Mesh, STATUS } from "./mesh.ts";
 import { at, HTTPS_API, type Scenario, type Scenarios, SNI, vendor } from "./scenario.ts";
 import { DENIAL } from "./webhook.ts";
 
+export const SECOND_PORT = 8081;
+
 const CROWD = 40;
+
+/** Changes a denied rule, which the sink would otherwise retry only after its backoff. */
+const LIMIT = { connectionPool: { tcp: { maxConnections: 100 } } };
 
 const GRANT = /pinnace grant fra --field '[^']*caCertificates'/;
 
@@ -40,6 +45,18 @@ export const NEW_ENTRIES: Scenarios = {
       const services = names.map((name) => ({ ...HTTPS_API, name, endpoints: [at(100)] }));
       await mesh.save("crowd", fileOf(services));
       await Promise.all(callers.map((calls) => calls.succeed()));
+    },
+  },
+
+  "a port that is replaced while it has callers sends no plaintext": {
+    async run(mesh, fixtures) {
+      await fixtures.provider(vendor(108));
+      const host = hostOf("moved");
+      const [first, second] = [80, SECOND_PORT].map((port) => fixtures.calls(host, { port }));
+      await mesh.save("moved", fileWith("moved", 108));
+      await first!.succeed();
+      await mesh.save("moved", fileWith("moved", 108, { ports: [`${SECOND_PORT}:443/HTTP`] }));
+      await Promise.all([first!.fail(), second!.succeed()]);
     },
   },
 };
@@ -75,6 +92,24 @@ export const BEHIND_A_WEBHOOK: Scenarios = {
     },
   },
 
+  "a new port waits while a webhook denies its rule, and the old one keeps working": {
+    async run(mesh, fixtures) {
+      await fixtures.provider(vendor(109));
+      const host = hostOf("grown");
+      const [first, second] = [80, SECOND_PORT].map((port) => fixtures.calls(host, { port }));
+      await mesh.save("grown", fileWith("grown", 109));
+      await first!.succeed();
+      mesh.cluster.webhook.denied.add(host);
+      const ports = ["80:443/HTTP", `${SECOND_PORT}:443/HTTP`];
+      await mesh.save("grown", fileWith("grown", 109, { ports }));
+      await mesh.shows(STATUS, /ServiceEntry shop\/grown\b.{0,40}waits for DestinationRule/);
+      await Promise.all([first!.succeed(), second!.fail()]);
+      mesh.cluster.webhook.denied.delete(host);
+      await mesh.save("grown", fileWith("grown", 109, { ports, trafficPolicy: LIMIT }));
+      await Promise.all([first!.succeed(), second!.succeed()]);
+    },
+  },
+
   "an entry waits while a webhook denies its rule": {
     async run(mesh, fixtures) {
       await fixtures.provider(vendor(102));
@@ -88,9 +123,7 @@ export const BEHIND_A_WEBHOOK: Scenarios = {
       await calls.fail();
       assert(!await isReportedUnencrypted(mesh, "denied"), "the status shows a second cause");
       denied.delete(hostOf("denied"));
-      // The sink would retry the unchanged rule only after its backoff.
-      const trafficPolicy = { connectionPool: { tcp: { maxConnections: 100 } } };
-      await mesh.save("denied", fileWith("denied", 102, { trafficPolicy }));
+      await mesh.save("denied", fileWith("denied", 102, { trafficPolicy: LIMIT }));
       await calls.succeed();
     },
   },
@@ -158,5 +191,6 @@ export const UPGRADE: Scenario = {
     const { length } = calls.failures;
     await calls.succeed();
     assertEquals(calls.failures.slice(length), []);
+    fixtures.assertNoPlaintext();
   },
 };

@@ -23,9 +23,11 @@ import { POLICIES } from "./policies.ts";
 import { HTTPS_RECIPE, HTTPS_RECIPE_IN_OPEN_MESH, RECIPES, STANDBY } from "./recipes.ts";
 import type { Scenarios } from "./scenario.ts";
 
-interface Route {
+export interface Route {
   /** The phases run one after another, and the scenarios of each at the same time. */
   readonly phases: readonly Scenarios[];
+  /** Set if a new entry does not wait for its TLS rule, so that its first requests may lack TLS. */
+  readonly servesEntriesEarly?: boolean;
   start(setting: Setting): Promise<Mesh>;
 }
 
@@ -82,6 +84,7 @@ export const ROUTES = {
       { ...OF_A_SITE, ...STANDBY },
       { "an upgrade withdraws no entry that is served without its rule": UPGRADE },
     ],
+    servesEntriesEarly: true, // as docs/reference/safety.md says of such a receiver
     start: (setting) => receiverWithIstiod(binary(releasePeer("0.6.0")), setting),
   },
 

@@ -7,7 +7,7 @@
 import { assertEquals } from "@std/assert";
 import type { Authority } from "../../core/net/tls/certificates.ts";
 import { until } from "../lib/wait.ts";
-import type { Caller } from "./caller.ts";
+import type { Caller, RequestOptions } from "./caller.ts";
 import type { Mesh } from "./mesh.ts";
 import { Provider, type ProviderOptions } from "./provider.ts";
 import { SteadyCalls } from "./steady_calls.ts";
@@ -56,8 +56,8 @@ export class Fixtures implements AsyncDisposable {
   }
 
   /** Starts an application that calls `http://HOST/`. */
-  calls(host: string): SteadyCalls {
-    return this.#stack.use(new SteadyCalls(() => this.#caller.get(host)));
+  calls(host: string, options?: RequestOptions): SteadyCalls {
+    return this.#stack.use(new SteadyCalls(() => this.#caller.get(host, "/", options)));
   }
 
   /** A scenario that expects plaintext resets the provider's count once that has ended. */
