@@ -95,6 +95,13 @@ Deno.test("command line: admin commands exit 1 if nothing answers", async () => 
   }
 });
 
+Deno.test("command line: the status of a stopped instance has a remedy", async () => {
+  await using dir = await folder({ "p.yaml": `admin: 127.0.0.1:2\n${GOOD}` });
+  const { code, stderr } = await pinnace("status", "--config", `${dir.path}/p.yaml`);
+  assertEquals(code, 1);
+  assertMatch(stderr, /cannot reach Pinnace at 127.0.0.1:2: .*; check that it is running\n/);
+});
+
 Deno.test("command line: invalid status and probe options exit 2 before connecting", async () => {
   const wrong: [string[], string][] = [
     [["status", "--admin", "a:1", "--format", "xml"], "Allowed choices are text, json"],

@@ -128,6 +128,7 @@ async function withAdminError<T>({ address, options }: Target, operation: Promis
 const ORIGIN_HINTS: Partial<Record<Located["origin"], string>> = {
   default: "; for another address, use --admin, --config or PINNACE_ADMIN",
   PINNACE_ADMIN: "; the address comes from PINNACE_ADMIN",
+  "--config": "; check that it is running",
 };
 
 /** The destination and credentials of a request. */
