@@ -152,3 +152,45 @@ for (const mode of ["separate", "merge"] as const) {
     }
   }
 }
+
+const SITES = { a: "10.1.0.1", b: "10.2.0.1", c: "10.3.0.1" };
+
+type Site = keyof typeof SITES;
+
+const EDITS = [[[80], [80, 81]], [[80, 81], [80]], [[80], [81]], [[HTTPS], [HTTPS, 80]]];
+
+/** The site `a` is the owner. */
+const ORDERS: Site[][] = [["a", "b", "c"], ["b", "a", "c"], ["b", "c", "a"], ["a", "b"], [
+  "b",
+  "a",
+]];
+
+for (const kind of ["single", "replica"] as const) {
+  for (const [before, after] of EDITS) {
+    for (const order of ORDERS) {
+      fullTest(
+        `${kind}: ${order} change a shared host's ports from ${before} to ${after}`,
+        async () => {
+          await using world = new World(kind, "merge", CONFINED);
+          const plaintext = await watchPlaintext(world);
+          const streams = new Map<Site, SiteStream>();
+          for (const site of order.toSorted()) {
+            streams.set(
+              site,
+              await world.connect(site, service(before!, { address: SITES[site] })),
+            );
+            await served(world);
+          }
+          for (const site of order) {
+            await world.publish(streams.get(site)!, service(after!, { address: SITES[site] }));
+            await served(world);
+            assertEquals([...plaintext], [], `after the edit of ${site}`);
+          }
+          assertEquals(await served(world), [after, after!.filter((one) => one !== HTTPS)]);
+          assertEquals(Array.from(streams.values(), blocksOf), order.map(() => ({})));
+          assertEquals([...plaintext], []);
+        },
+      );
+    }
+  }
+}

@@ -28,13 +28,13 @@ export interface TlsRule {
  * inherit nothing: https://istio.io/latest/docs/reference/config/networking/destination-rule/#TrafficPolicy
  */
 export function originatedBy({ trafficPolicy }: TlsRule, number: number): ServiceTls | undefined {
-  return originationOf(settingsOf(trafficPolicy, number));
+  const own = settingsIn(trafficPolicy).find((one) => numberOf(one) === number);
+  return originationOf(own ?? trafficPolicy);
 }
 
 /** Whether the rule turns on TLS for any port or subset. The mesh's own mutual TLS counts too. */
 export function makesCallersEncrypt(rule: TlsRule): boolean {
-  return policiesOf(rule).flatMap((policy) => [policy, ...policy.portLevelSettings ?? []])
-    .some(hasTls);
+  return policiesOf(rule).flatMap((policy) => [policy, ...settingsIn(policy)]).some(hasTls);
 }
 
 /** The ports on which a rule turns on TLS, for any subset. */
@@ -48,11 +48,12 @@ export const NO_ENCRYPTED_PORTS: EncryptedPorts = { byDefault: false, exceptions
 
 export function encryptedPortsOf(rule: TlsRule): EncryptedPorts {
   const policies = policiesOf(rule);
-  const byDefault = policies.some(hasTls);
-  const exceptions = policies
-    .flatMap(({ portLevelSettings = [] }) => portLevelSettings.map(numberOf))
-    .filter((port) => policies.some((policy) => hasTls(settingsOf(policy, port))) !== byDefault);
-  return { byDefault, exceptions };
+  const listed = policies.flatMap(settingsIn).filter(hasTls).map(numberOf);
+  const defaults = policies.filter(hasTls);
+  if (defaults.length === 0) return { byDefault: false, exceptions: listed };
+  const overridden = defaults.map((policy) => new Set(settingsIn(policy).map(numberOf)))
+    .reduce((common, ports) => common.intersection(ports));
+  return { byDefault: true, exceptions: [...overridden.difference(new Set(listed))] };
 }
 
 export function includesPort({ byDefault, exceptions }: EncryptedPorts, port: number): boolean {
@@ -65,11 +66,11 @@ export function includesPort({ byDefault, exceptions }: EncryptedPorts, port: nu
  */
 export function withTlsPortsOf<Rule extends TlsRule>(rule: Rule, other: TlsRule): Rule {
   const encrypted = encryptedPortsOf(rule);
-  const added = (other.trafficPolicy?.portLevelSettings ?? [])
+  const added = settingsIn(other.trafficPolicy)
     .filter((one) => hasTls(one) && !includesPort(encrypted, numberOf(one)));
   if (added.length === 0) return rule;
   const numbers = added.map(numberOf);
-  const staying = (rule.trafficPolicy?.portLevelSettings ?? [])
+  const staying = settingsIn(rule.trafficPolicy)
     .filter((one) => !numbers.includes(numberOf(one)));
   const trafficPolicy = { ...rule.trafficPolicy, portLevelSettings: [...staying, ...added] };
   return { ...rule, trafficPolicy };
@@ -79,16 +80,16 @@ function policiesOf(rule: TlsRule): TrafficPolicy[] {
   return [rule, ...rule.subsets ?? []].flatMap(({ trafficPolicy }) => trafficPolicy ?? []);
 }
 
-function settingsOf(policy: TrafficPolicy | undefined, port: number): TlsPolicy | undefined {
-  return policy?.portLevelSettings?.find((one) => numberOf(one) === port) ?? policy;
+function settingsIn(policy: TrafficPolicy | undefined): readonly PortPolicy[] {
+  return policy?.portLevelSettings ?? [];
 }
 
 function numberOf({ port }: PortPolicy): number {
   return port?.number ?? 0;
 }
 
-function hasTls(policy: TlsPolicy | undefined): boolean {
-  return (policy?.tls?.mode ?? "DISABLE") !== "DISABLE";
+function hasTls({ tls }: TlsPolicy): boolean {
+  return (tls?.mode ?? "DISABLE") !== "DISABLE";
 }
 
 function originationOf(policy: TlsPolicy = {}): ServiceTls | undefined {

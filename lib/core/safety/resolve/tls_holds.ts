@@ -38,9 +38,13 @@ export function findTlsHolds<Own extends ObjectChange>(
 export function portsByHost(
   entries: readonly (References | undefined)[],
 ): Map<string, ReadonlySet<number>> {
-  const found = new Map<string, ReadonlySet<number>>();
+  const found = new Map<string, Set<number>>();
   for (const { hosts, ports } of entries.filter((one) => one !== undefined)) {
-    for (const host of hosts) found.set(host, new Set([...found.get(host) ?? [], ...ports]));
+    for (const host of hosts) {
+      const known = found.get(host) ?? new Set();
+      for (const port of ports) known.add(port);
+      found.set(host, known);
+    }
   }
   return found;
 }
