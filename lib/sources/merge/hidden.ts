@@ -11,8 +11,8 @@ import { LOCAL_PART } from "../../core/publish/source_states.ts";
 import type { LostClaim, MergeClaim } from "./claim.ts";
 import type { BlockedRule } from "./member_rules.ts";
 
-const FORGET =
-  "`pinnace sources forget NAME` at the receiver, where `pinnace sources list` has the names";
+const FORGET = "`pinnace sources forget NAME` at the receiver, after finding the name with " +
+  "`pinnace sources list`";
 
 /** A resource that is not served because another source owns its name, or else its `host`. */
 export interface Hidden {

@@ -28,7 +28,8 @@ export function differentDefinition(name: string, entry: LiveObject): SinkProble
 export function awaitsOtherSites(name: string, minority: Minority): SinkProblem {
   const { reason, remedy } = describeMinority(
     minority,
-    "`pinnace cluster remove NAME --context CONTEXT`; `pinnace cluster list` has the names",
+    "`pinnace cluster remove NAME --context CONTEXT`, after finding the name with " +
+      "`pinnace cluster list`",
   );
   return problem(RULES.sharedHost, { kind: SERVICE_ENTRY, name }, reason, remedy);
 }
