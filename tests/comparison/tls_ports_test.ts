@@ -55,8 +55,11 @@ function portsIn(objects: readonly IstioObject[]): number[] {
 async function watchPlaintext({ receiver }: World): Promise<Set<number>> {
   const plaintext = new Set<number>();
   receiver.onWrite = (objects) => {
+    // Of several rules for a host, any may be the one that Istio applies.
+    const rules = objects.filter(({ kind }) => kind === "DestinationRule");
     for (const port of portsIn(objects).filter((one) => one !== HTTPS)) {
-      if (!originatedBy(specOf(objects, "DestinationRule"), port)) plaintext.add(port);
+      const isEncrypted = rules.length > 0 && rules.every(({ spec }) => originatedBy(spec, port));
+      if (!isEncrypted) plaintext.add(port);
     }
   };
   await receiver.start();
@@ -130,6 +133,26 @@ for (const mode of ["separate", "merge"] as const) {
         },
       );
     }
+  }
+
+  for (const edited of [[80], [80, 82]]) {
+    fullTest(
+      `replica, ${mode}: a renamed rule waits while the edit to ${edited} is denied`,
+      async () => {
+        await using world = new World("replica", mode, CONFINED);
+        const replica = world.receiver as Replica;
+        const plaintext = await watchPlaintext(world);
+        const site = await world.connect("a", service([80, 81]));
+        await served(world);
+        replica.deniedText = "p80";
+        const [entry, rule] = service(edited);
+        await world.publish(site, [entry!, { ...rule!, name: "shop/renamed" }]);
+        assertEquals([await served(world), [...plaintext]], [[[80, 81], [80, 81]], []]);
+
+        replica.deniedText = undefined;
+        assertEquals([await served(world), blocksOf(site)], [[edited, edited], {}]);
+      },
+    );
   }
 
   for (const refused of ["ServiceEntry", "DestinationRule"] as const) {

@@ -153,13 +153,14 @@ function passingSteps(decision: Decision): WriteStep[] {
   const removesRule = changes.some((one) => !one.resource && RULE_KINDS.includes(one.kind));
   const renamedKinds = removesRule ? [SERVICE_ENTRY, ...RULE_KINDS] : [];
   const passing = changes.filter((change) => change.step && !kept.has(change));
+  const losingTls = new Set(tlsHolds.values());
   return passing.map((change) => {
     const { step, resource } = change;
     const isAtRisk = (other: PlannedChange): boolean =>
       (other.resource === undefined && renamedKinds.includes(other.kind)) ||
       (other.step !== undefined && positionOf(other.step) <= positionOf(step!));
     const isDryRun = resource !== undefined && !input.progress.tested.has(resource) &&
-      dependences.possibleDependentsOf(change).some(isAtRisk);
+      (losingTls.has(change) || dependences.possibleDependentsOf(change).some(isAtRisk));
     const rule = tlsWaits.get(change)?.rule;
     // The phases order a deletion.
     const awaitsEntry = resource !== undefined && tlsHolds.get(change)?.resource !== undefined;
