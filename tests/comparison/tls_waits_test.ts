@@ -219,6 +219,33 @@ for (const mode of ["separate", "merge"] as const) {
     assertEquals([await served(world), blocksOf(site), [...plaintext]], [["10.1.0.1"], {}, []]);
   });
 
+  Deno.test(`replica, ${mode}: a new port is written after the rule that encrypts it`, async () => {
+    await using world = new World("replica", mode, confinement(["*.pay.test"]));
+    const withPorts = (numbers: number[]): IstioObject[] => {
+      const ports = numbers.map((number) => ({ number, name: `p${number}`, protocol: "HTTP" }));
+      const portLevelSettings = numbers.map((number) => ({ port: { number }, tls: SIMPLE }));
+      const base = entry("10.1.0.1");
+      return [
+        { ...base, spec: { ...base.spec, ports } },
+        { ...rule(SIMPLE), spec: { host: HOST, trafficPolicy: { portLevelSettings } } },
+      ];
+    };
+    const seen = new Set<string>();
+    world.receiver.onWrite = (objects) => {
+      const specOf = (kind: string) => objects.find((one) => one.kind === kind)?.spec;
+      const ports = specOf("ServiceEntry")?.ports.length ?? 0;
+      const encrypted = specOf("DestinationRule")?.trafficPolicy.portLevelSettings.length ?? 0;
+      if (ports > 0) seen.add(`${ports} served, ${encrypted} encrypted`);
+    };
+    await world.receiver.start();
+    for (const numbers of [[80], [80, 81]]) {
+      await world.connect("a", withPorts(numbers));
+      assertEquals(await served(world), ["10.1.0.1"]);
+    }
+    const expected = ["1 served, 1 encrypted", "1 served, 2 encrypted", "2 served, 2 encrypted"];
+    assertEquals([...seen], expected);
+  });
+
   fullTest(`replica, ${mode}: the retry of a failed entry does not overtake its rule`, async () => {
     await using world = new World("replica", mode, confinement(["*.pay.test"]));
     const replica = world.receiver as Replica;
