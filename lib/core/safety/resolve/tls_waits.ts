@@ -68,7 +68,7 @@ function additionsOf(
   });
 }
 
-/** For a whole host, TLS on any port counts. */
+/** Whether a rule encrypts a new port, or any port of a new host. */
 function encryptsAddition(rule: References, { port }: Addition): boolean {
   return port === undefined ? rule.encrypts : includesPort(rule.encryptedPorts, port);
 }
@@ -121,7 +121,7 @@ class RulesByHost<Own extends ObjectChange> {
     return awaited;
   }
 
-  /** Of a rule that does not change, TLS on any port counts. */
+  /** Returns the served rules for a pattern. An unchanged one encrypts if it does on any port. */
   #servedFor(pattern: string, addition: Addition): ServedRule[] {
     const unchanged = [...this.#at.rulesFor(pattern)]
       .filter(({ name, isForeign }) =>
