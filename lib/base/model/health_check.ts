@@ -24,6 +24,8 @@ export type HealthCheck = ProbeKind & CheckTiming & CheckRequest & {
   readonly port: string | number;
   /** Its paths are as written: unexpanded, and relative to the configuration folder. */
   readonly tls?: ClientTlsSettings;
+  /** Set if the check passes only on a database's primary, which is then the only one served. */
+  readonly primary?: true;
 };
 
 /** Whether an endpoint has a network address. A Unix socket is on the machine of each client. */

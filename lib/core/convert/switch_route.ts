@@ -1,0 +1,32 @@
+/**
+ * The route that ends a proxy's connections when a service's primary changes. Envoy keeps the
+ * connections to a removed endpoint, but drains a filter chain whose configuration has changed:
+ * https://www.envoyproxy.io/docs/envoy/latest/intro/arch_overview/listeners/listener_filters#filter-chain-only-update
+ * So the route has the same destination twice, and each switch gives the two other weights.
+ */
+import { canonicalJson } from "../../base/util/canonical_json.ts";
+
+/** Istio 1.7 and earlier require the weights of a route to add up to this. */
+export const TOTAL_WEIGHT = 100;
+
+/** The first destination's weight as converted and stored. The overlay replaces it. */
+export const STORED_WEIGHT = 50;
+
+interface Target {
+  readonly destination?: unknown;
+  readonly weight?: number | undefined;
+}
+
+/** Returns the destinations of a `tcp` or `tls` route. `weight` is from 1 to 99. */
+export function switchTargets<One extends Target>(target: One, weight = STORED_WEIGHT): One[] {
+  return [{ ...target, weight }, { ...target, weight: TOTAL_WEIGHT - weight }];
+}
+
+/** Returns the `weight` of {@link switchTargets}, or undefined if the destinations are others. */
+export function switchWeightOf(targets: readonly Target[]): number | undefined {
+  if (targets.length !== 2) return undefined;
+  const [first, second] = targets;
+  if ((first!.weight ?? 0) + (second!.weight ?? 0) !== TOTAL_WEIGHT) return undefined;
+  const isSame = canonicalJson(first!.destination) === canonicalJson(second!.destination);
+  return isSame ? first!.weight : undefined;
+}
