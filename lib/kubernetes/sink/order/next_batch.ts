@@ -55,12 +55,16 @@ export function nextBatch(
     const phase = firstPhase(rest);
     if (postponed.length > 0 && followsRoutes(phase[0]!)) break;
     const isAwaiting = dependenceOn(waiting, rest);
+    const yieldsToWaiting = dependenceOn(waiting.filter(isEntry), rest);
     const isEarly = dependenceOn(postponed, rest);
     const harmful = findHarmful(phase, routes, postponed.length + waiting.length > 0);
     const isDelayed = (step: WriteStep): boolean =>
       mayWait(step) && (step.kind === RULE ? routes.dropsForeignSubset(step) : !step.isDryRun);
     const waits = (step: WriteStep): boolean => {
-      if (step.kind === SERVICE_ENTRY) return isDelayed(step) || followsAny(step, waiting);
+      if (isEntry(step)) {
+        if (isDelayed(step) || followsAny(step, waiting)) return true;
+        return yieldsToWaiting(step) && !isWithdrawn(step);
+      }
       if (!RULE_KINDS.includes(step.kind) || isWithdrawn(step)) return false;
       return isAwaiting(step) || isDelayed(step);
     };
@@ -83,6 +87,10 @@ export function nextBatch(
   const first = firstPhase(postponed);
   const ofEndpoints = first.filter(({ kind }) => kind !== RULE);
   return { steps: ofEndpoints.length > 0 ? ofEndpoints : first, waiting };
+}
+
+function isEntry({ kind }: WriteStep): boolean {
+  return kind === SERVICE_ENTRY;
 }
 
 /** Whether a step writes an entry whose TLS rule is among `rules`. */

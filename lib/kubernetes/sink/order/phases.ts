@@ -1,6 +1,6 @@
 /**
- * Kubernetes has no transactions, so the order of writes matters: a route must follow its subsets,
- * for example. This assigns each write or deletion to a phase, and picks the earliest phase.
+ * Kubernetes has no transactions, so the order of writes matters: rules come first, then entries,
+ * and then routes. This assigns each write or deletion to a phase, and picks the earliest phase.
  * No I/O.
  */
 import { AUTHORIZATION_POLICY } from "../../../base/model/kind.ts";
@@ -10,6 +10,7 @@ import { isOfRegistry, SERVICE_ENTRY } from "../../../core/snapshot/instances.ts
 import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { added, removed } from "../../../core/safety/dependence.ts";
 import { type ClusterChange, withReferences } from "../live/cluster_change.ts";
+import { summarizeDesired } from "../live/objects.ts";
 import type { Departure } from "../plan/departure.ts";
 import { POLICY_PHASES, policyPhaseOf } from "./policy_order.ts";
 import type { Change } from "../write/retries.ts";
@@ -41,9 +42,10 @@ const PHASES = [
   "dryRuns",
   // The other objects may bring a workload the requests that these policies deny.
   ...POLICY_PHASES.slice(0, POLICY_PHASES.indexOf("endAllowances")),
+  // DestinationRules are among these. Proxies call a host or port in plaintext until it has its rule.
   "writeOthers",
-  // Proxies would call a new host or port in plaintext until its TLS rule is written.
-  "followTlsRules",
+  // The entries that give up a host and those that take it share a phase, for `withoutYielding`.
+  "writeEntries",
   // See {@link createsFurtherPort}.
   "createFurtherPorts",
   // Routes refer to hosts and subsets, so they come after them, and go before them.
@@ -124,8 +126,17 @@ function phaseOf(step: PhasedStep): typeof PHASES[number] {
   if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";
   if (verb === "delete") return kind === SERVICE_ENTRY ? "deleteEntries" : "deleteOthers";
   if (createsFurtherPort(step)) return "createFurtherPorts";
-  if (step.awaitedRule !== undefined) return "followTlsRules";
+  if (kind === SERVICE_ENTRY && !isRoutineUpdate(step)) return "writeEntries";
   return kind === ROUTE_KIND ? "writeRoutes" : "writeOthers";
+}
+
+/**
+ * Whether an entry keeps its hosts and needs no rule, as when an endpoint fails. A backlog of rules
+ * must not delay such an update.
+ */
+function isRoutineUpdate({ verb, live, resource, awaitedRule }: PhasedStep): boolean {
+  if (verb !== "update" || awaitedRule !== undefined) return false;
+  return live!.hosts.join() === summarizeDesired(resource!).hosts.join();
 }
 
 /**

@@ -26,6 +26,23 @@ Deno.test("phases: an entry gives up a host only after another has taken it over
   assertEquals(firstWrites(hosting("shop/a", "b"), hosting("shop/b", "a")), ["shop/a", "shop/b"]);
 });
 
+Deno.test("phases: rules come first, then entries, then routes", () => {
+  const creation = (kind: string): WriteStep => (
+    { kind, name: kind, verb: "create", target: "", live: undefined }
+  );
+  const steps = ["VirtualService", "ServiceEntry", "DestinationRule"].map(creation);
+  assertEquals(names(firstPhase(steps)), ["DestinationRule"]);
+  assertEquals(names(firstPhase(steps.slice(0, 2))), ["ServiceEntry"]);
+
+  const live = [stored(entry("shop/a"))];
+  const beside = (spec: object): string[] => {
+    const { writes } = planOf([entry("shop/a", spec)], live);
+    return names(firstPhase([...steps, writeStep(writes[0]!, false)]));
+  };
+  assertEquals(beside({ hosts: ["b.example.org"] }), ["DestinationRule"]);
+  assertEquals(beside({ endpoints: [{ address: "192.0.2.2" }] }), ["shop/a", "DestinationRule"]);
+});
+
 Deno.test("phases: the new WorkloadEntries of an entry precede the updates of its others", () => {
   const step = (name: string, verb: WriteStep["verb"], parent: string): WriteStep => (
     { kind: "WorkloadEntry", name, verb, parent, target: "", live: undefined }
