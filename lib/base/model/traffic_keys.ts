@@ -12,6 +12,8 @@ interface TrafficKeyRow {
   readonly setsPolicy: boolean;
   /** Whether it decides which endpoints get a request. */
   readonly choosesEndpoints: boolean;
+  /** The field of Istio's HTTPRoute that it sets, if any. Such a key needs an HTTP port. */
+  readonly httpField?: string;
 }
 
 /** Messages list the keys in this order. */
@@ -24,12 +26,32 @@ export const TRAFFIC_KEYS: Readonly<Record<TrafficKey, TrafficKeyRow>> = {
   },
   failover: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: true },
   tls: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
-  timeout: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
-  retries: { kinds: ["VirtualService"], setsPolicy: false, choosesEndpoints: false },
+  timeout: {
+    kinds: ["VirtualService"],
+    setsPolicy: false,
+    choosesEndpoints: false,
+    httpField: "timeout",
+  },
+  retries: {
+    kinds: ["VirtualService"],
+    setsPolicy: false,
+    choosesEndpoints: false,
+    httpField: "retries",
+  },
   trafficPolicy: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
 };
 
 const ALL_KEYS = Object.keys(TRAFFIC_KEYS) as readonly TrafficKey[];
+
+/** The keys that generate a VirtualService. */
+export const ROUTE_KEYS: readonly TrafficKey[] = ALL_KEYS.filter((key) =>
+  TRAFFIC_KEYS[key].kinds.includes("VirtualService")
+);
+
+/** Whether a key applies only to HTTP requests. */
+export function needsHttp(key: TrafficKey): boolean {
+  return TRAFFIC_KEYS[key].httpField !== undefined;
+}
 
 /** Returns the traffic keys that a service has. With `kind`, only those that generate such a rule. */
 export function trafficKeysOf(service: TrafficSettings, kind?: RuleKind): TrafficKey[] {

@@ -1,6 +1,6 @@
 /** Converts a service's `tls`, `timeout` and `retries` to the fields of Istio's traffic rules. */
 import { isOriginated, serverNames } from "../../base/model/origination.ts";
-import type { RuleInput, ServiceTls } from "../../base/model/service.ts";
+import type { RuleInput, ServiceTls, TrafficSettings } from "../../base/model/service.ts";
 import { durationOf } from "../../base/wire/duration.ts";
 import type { ClientTLSSettings, HTTPRoute } from "../../base/wire/istio.ts";
 import type { Partially } from "../../base/wire/messages.ts";
@@ -24,8 +24,8 @@ export function toClientTls(
 
 /** Returns the fields of an HTTP route that the service's keys set. */
 export function toRouteLimits(
-  { timeout, retries }: Pick<RuleInput, "timeout" | "retries">,
-): Partially<Pick<HTTPRoute, "timeout" | "retries">> {
+  { timeout, retries }: TrafficSettings,
+): Partially<HTTPRoute> {
   // Istio refuses a timeout of 0, and has none by default.
   const limit = timeout ? { timeout: durationOf(timeout) } : {};
   if (retries === undefined) return limit;

@@ -6,7 +6,7 @@
 import { audienceOf, isVisibleTo } from "../../base/model/audience.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { ServiceOutline, ServicePort } from "../../base/model/service.ts";
-import { type TrafficKey, trafficKeysOf } from "../../base/model/traffic_keys.ts";
+import { needsHttp, type TrafficKey, trafficKeysOf } from "../../base/model/traffic_keys.ts";
 import { coveringHosts } from "./analysis/visibility_index.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { groupPortsByRouteType } from "./traffic.ts";
@@ -106,7 +106,7 @@ function routeTo(host: string): string {
 }
 
 function typesOf(key: TrafficKey): readonly RouteType[] {
-  return key === "split" ? ROUTE_TYPES : ["http"];
+  return needsHttp(key) ? ["http"] : ROUTE_TYPES;
 }
 
 /** Whether the key applies to a route that leads to the service. */

@@ -117,12 +117,7 @@ function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
   const http = spec.http.map((route) => {
     const service = targetOf(route, written);
     if (service === undefined || !generates(service, "VirtualService")) return route;
-    const { timeout, retries } = toRouteLimits(service);
-    return {
-      ...withSplit(route),
-      timeout: route.timeout ?? timeout,
-      retries: route.retries ?? retries,
-    };
+    return withDefaults(withSplit(route), toRouteLimits(service));
   });
   const edited = { http, tls: spec.tls.map(withSplit), tcp: spec.tcp.map(withSplit) };
   const isSame = (type: RouteType): boolean =>
@@ -134,4 +129,12 @@ function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
   return encodeResource({ name, namespace, labels, annotations }, body, createTime, {
     timeCounts: true,
   });
+}
+
+/** Returns the route with each field of `defaults` that the user has not written. */
+function withDefaults<One extends Route>(route: One, defaults: object): One {
+  const lacking = Object.entries(defaults).filter(([field]) =>
+    route[field as keyof One] === undefined
+  );
+  return { ...route, ...Object.fromEntries(lacking) };
 }

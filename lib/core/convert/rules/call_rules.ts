@@ -1,6 +1,7 @@
 /** Checks whether a service's `tls`, `timeout` and `retries` can work. */
 import { isOriginated, plaintextPorts, serverNames } from "../../../base/model/origination.ts";
 import type { Service } from "../../../base/model/service.ts";
+import { needsHttp, trafficKeysOf } from "../../../base/model/traffic_keys.ts";
 import { decode, encode } from "../../../base/wire/codec.ts";
 import type { ClientTLSSettings, HTTPRoute } from "../../../base/wire/istio.ts";
 import { toClientTls, toRouteLimits } from "../calls.ts";
@@ -23,20 +24,19 @@ const httpPort: TrafficRule = {
   id: "pinnace/no-http-port",
   severity: "error",
   check: (service) => {
-    if (service.timeout === undefined && service.retries === undefined) return [];
+    const keys = trafficKeysOf(service).filter(needsHttp);
+    if (keys.length === 0) return [];
     if (service.ports.some(({ protocol }) => isHttp(protocol))) return [];
     const https = service.ports.find(({ protocol }) => protocol === "HTTPS");
     const hint = https === undefined
       ? "remove the key, or give a port its protocol, as in `80/HTTP`"
       : "a proxy cannot read HTTPS; to let it encrypt, add the port " +
         `\`"80:${https.targetPort ?? https.number}/HTTP"\` and \`tls: true\`, and call http://`;
-    return (["timeout", "retries"] as const).filter((key) => service[key] !== undefined).map(
-      (key) => ({
-        path: [key],
-        message: `\`${key}\` applies to HTTP, HTTP2 and GRPC ports, and the service has none`,
-        hint,
-      }),
-    );
+    return keys.map((key) => ({
+      path: [key],
+      message: `\`${key}\` applies to HTTP, HTTP2 and GRPC ports, and the service has none`,
+      hint,
+    }));
   },
 };
 

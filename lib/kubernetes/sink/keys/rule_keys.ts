@@ -5,7 +5,7 @@
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
-import type { TrafficKey } from "../../../base/model/traffic_keys.ts";
+import { ROUTE_KEYS, type TrafficKey } from "../../../base/model/traffic_keys.ts";
 import type { Fields, RouteOutline, RuleOutline } from "../live/rule_outline.ts";
 import { mappings } from "../live/spec_summary.ts";
 
@@ -15,8 +15,6 @@ export interface Loss {
   /** Whether requests that the service's rule encrypts would leave in plaintext. */
   readonly isPlaintext: boolean;
 }
-
-const ROUTE_KEYS = ["split", "timeout", "retries"] as const;
 
 /** Returns the keys that would generate what the rule has. */
 export function keysOf(rule: RuleOutline, ports: readonly number[]): TrafficKey[] {
@@ -60,7 +58,7 @@ export function lossToRule(
 
 /** A sidecar uses only one of the VirtualServices that route a host's port. */
 export function lossToRoutes(own: RuleOutline, other: RuleOutline, ports: readonly number[]): Loss {
-  const isLostTo = (route: RouteOutline, key: (typeof ROUTE_KEYS)[number]): boolean => {
+  const isLostTo = (route: RouteOutline, key: TrafficKey): boolean => {
     const wanted = own.routes.filter((one) => overlap(one, route, ports))
       .flatMap((one) => valueOf(one, key) ?? []);
     return wanted.length > 0 && !wanted.includes(valueOf(route, key) ?? "");
@@ -137,9 +135,13 @@ function overlap(one: RouteOutline, other: RouteOutline, ports: readonly number[
 }
 
 /** Returns a text that is equal for routes that treat a key alike, or undefined if it is not set. */
-function valueOf(route: RouteOutline, key: (typeof ROUTE_KEYS)[number]): string | undefined {
-  if (key !== "split") return route[key] === undefined ? undefined : canonicalJson(route[key]);
-  const { destinations } = route;
+function valueOf(route: RouteOutline, key: TrafficKey): string | undefined {
+  if (key === "split") return sharesOf(route);
+  const value = route.httpFields[key];
+  return value === undefined ? undefined : canonicalJson(value);
+}
+
+function sharesOf({ destinations }: RouteOutline): string | undefined {
   if (destinations.every(({ subset }) => subset === "")) return undefined;
   const total = destinations.reduce((sum, { weight }) => sum + weight, 0);
   return destinations.map(({ subset, weight }) => `${subset}=${weight / total}`).sort().join();

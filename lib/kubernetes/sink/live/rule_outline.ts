@@ -3,6 +3,7 @@
  * apply. The index keeps only these of the rules that Pinnace does not manage. It trusts no field's
  * type.
  */
+import { ROUTE_KEYS, TRAFFIC_KEYS, type TrafficKey } from "../../../base/model/traffic_keys.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import type { ApiObject } from "../../api/resources.ts";
@@ -18,8 +19,8 @@ export interface RouteOutline {
   /** Undefined if it applies to every port. */
   readonly ports: readonly number[] | undefined;
   readonly destinations: readonly DestinationOutline[];
-  readonly timeout: unknown;
-  readonly retries: unknown;
+  /** The fields that a service's keys could have set, by key. */
+  readonly httpFields: { readonly [Key in TrafficKey]?: unknown };
 }
 
 export interface DestinationOutline {
@@ -69,7 +70,13 @@ function outlineRoute(type: RouteOutline["type"], route: Fields): RouteOutline |
     type,
     ports: hasPorts ? ofMesh.map(({ port }) => Number(port)) : undefined,
     destinations,
-    timeout: route.timeout,
-    retries: route.retries,
+    httpFields: httpFieldsOf(route),
   };
+}
+
+function httpFieldsOf(route: Fields): RouteOutline["httpFields"] {
+  return Object.fromEntries(ROUTE_KEYS.flatMap((key) => {
+    const { httpField } = TRAFFIC_KEYS[key];
+    return httpField === undefined ? [] : [[key, route[httpField]]];
+  }));
 }
