@@ -1,6 +1,6 @@
 /** Presents the blocked objects of all destinations in the status and the metrics. */
 import type { BlockedItem, BlockedList } from "./blocked_schema.ts";
-import { Blocks, keyOf } from "../../base/model/blocks.ts";
+import { type Block, Blocks, keyOf } from "../../base/model/blocks.ts";
 import type { Consumer } from "../../core/plugin/consumer.ts";
 import { timestampOf } from "../../base/util/monotonic_time.ts";
 import { Meters, type MetricReading } from "./meters.ts";
@@ -49,11 +49,25 @@ export function listBlocked(all: readonly BlockedAt[], limit: number, name?: str
     const selected = blocks.listed.filter((block) => block.name === (name ?? block.name));
     count += name === undefined ? blocks.size : selected.length;
     for (const block of selected.slice(0, Math.min(share, limit - objects.length))) {
-      const { isHostLost: _, awaitsTls: _awaitsTls, ...shown } = block;
-      objects.push({ ...place, ...shown, since: timestampOf(block.since) });
+      objects.push({ ...place, ...publicFieldsOf(block) });
     }
   }
   return { count, objects };
+}
+
+/** A block's other flags are internal, and must not become part of the API. */
+function publicFieldsOf(block: Block): BlockedItem {
+  const { kind, name, code, reason, remedy, waitsFor, staleEndpoints, since } = block;
+  return {
+    kind,
+    name,
+    code,
+    reason,
+    remedy,
+    ...(waitsFor !== undefined && { waitsFor }),
+    ...(staleEndpoints !== undefined && { staleEndpoints }),
+    since: timestampOf(since),
+  };
 }
 
 /** Says where an object is blocked. */

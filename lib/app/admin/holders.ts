@@ -6,7 +6,7 @@ import type { DeliveryState } from "./services_schema.ts";
 import { changedServices, type CollectionOfKind, type Service } from "./changed_services.ts";
 import type { State } from "./shown_state.ts";
 import type { PageInput } from "./page_input.ts";
-import { Blocks, keyOf } from "../../base/model/blocks.ts";
+import { Blocks, isFault, keyOf } from "../../base/model/blocks.ts";
 import { GENERATED_KINDS } from "../../base/model/generated_names.ts";
 
 /** The heading of the page's table of blocked objects. */
@@ -99,7 +99,7 @@ export function* holdingOf(
   return (service) => {
     const { entry: { name }, spec } = service;
     const block = GENERATED_KINDS.map((kind) => blocks.get(keyOf({ kind, name }))).find(Boolean);
-    if (block?.code === "staged") return STAGED;
+    if (block !== undefined && !isFault(block)) return STAGED;
     if (block !== undefined) return block.code === "rejected" ? REFUSED : BLOCKED;
     if (isUnreleased(service)) return OLDER;
     if (offered?.get(name) === undefined) return UNUSED;

@@ -2,7 +2,7 @@
  * Lists the services for the status, each with its health and its delivery. Only the listed ones
  * are decoded, so the cost follows the number of problems rather than that of services.
  */
-import { awaitsIstiod, type Block } from "../../base/model/blocks.ts";
+import { awaitsIstiod, type Block, isFault } from "../../base/model/blocks.ts";
 import { ISTIOD } from "../../base/model/alerts.ts";
 import { GENERATED_KINDS, generatorsOf } from "../../base/model/generated_names.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
@@ -56,7 +56,7 @@ export function* listServices(
   const refusals = new Map(
     elsewhere.filter(({ name }) => !blocks.has(name)).map((one) => [one.name, one]),
   );
-  const faulty = [...blocks].filter(([, { block }]) => isFault(block)).map(([name]) => name)
+  const faulty = [...blocks].filter(([, { block }]) => needsAttention(block)).map(([name]) => name)
     .concat([...refusals.keys()]);
   const warned = input.status.findings.filter(isShownFinding).flatMap((one) => one.subject ?? []);
   const failing = ailing.filter(({ state }) => state === "failing").map(({ name }) => name);
@@ -111,8 +111,8 @@ function deliveryOfRefused({ isServed }: RefusedService): Delivery {
   return { state: isServed ? "outdated" : "blocked" };
 }
 
-function isFault(block: Block): boolean {
-  return block.code !== "staged" || awaitsIstiod(block);
+function needsAttention(block: Block): boolean {
+  return isFault(block) || awaitsIstiod(block);
 }
 
 function* blocksByService(
@@ -145,14 +145,14 @@ function generatorsIn({ kind, name }: Block): string[] {
 
 /** A stage hides no fault, and a blocked entry says more than a blocked rule. */
 function rankOf(block: Block): number {
-  if (block.code === "staged") return awaitsIstiod(block) ? 2 : 3;
+  if (!isFault(block)) return awaitsIstiod(block) ? 2 : 3;
   return block.kind === SERVICE_ENTRY ? 0 : 1;
 }
 
 function deliveryWith({ block, destination }: ServiceBlock, entry: Resource | undefined): Delivery {
   if (awaitsIstiod(block)) return { state: "unknown", at: ISTIOD };
   const at = destination !== undefined && { at: destination };
-  if (block.code === "staged") return { state: "staged", ...at };
+  if (!isFault(block)) return { state: "staged", ...at };
   // Only this instance knows whether it serves an earlier version of what it blocks.
   const isServed = block.kind !== SERVICE_ENTRY || (destination === undefined && entry);
   return { state: isServed ? "outdated" : "blocked", ...at, code: block.code };

@@ -10,23 +10,62 @@ import {
   waitsForMessage,
 } from "./wire_phrases.ts";
 
-/**
- * The causes of a block, most serious first. `wave` is the effect on a rollout: the change is parked,
- * passes, or waits for the result.
- */
+/** The codes of 0.7.0. Never add to these: a release takes a code that it lacks for `rejected`. */
+type ReleasedCode =
+  | "rejected"
+  | "unwritable"
+  | "held"
+  | "slow"
+  | "conflict"
+  | "unsupported"
+  | "terminating"
+  | "deferred"
+  | "staged";
+
+interface BlockCodeRow {
+  /** The effect on a rollout: the change is parked, passes, or waits for the result. */
+  readonly wave: "parks" | "passes" | "waits";
+  /** Whether the destination refuses the object, rather than only being behind. */
+  readonly isRefusal: boolean;
+  /** False for a planned step of a change, which raises no alert and needs no attention. */
+  readonly isFault: boolean;
+  /** What a release that lacks this code is told. A code that all releases have names itself. */
+  readonly toldAs: ReleasedCode;
+}
+
+/** The causes of a block. Those that are equally serious are displayed in this order. */
 export const BLOCK_CODES = {
-  rejected: { wave: "parks", isRefusal: true },
-  unwritable: { wave: "parks", isRefusal: true },
-  held: { wave: "parks", isRefusal: true },
-  slow: { wave: "waits", isRefusal: false },
-  conflict: { wave: "passes", isRefusal: true },
-  unsupported: { wave: "passes", isRefusal: false },
-  terminating: { wave: "passes", isRefusal: false },
-  deferred: { wave: "passes", isRefusal: false },
-  staged: { wave: "waits", isRefusal: false },
-} as const;
+  rejected: { wave: "parks", isRefusal: true, isFault: true, toldAs: "rejected" },
+  unwritable: { wave: "parks", isRefusal: true, isFault: true, toldAs: "unwritable" },
+  held: { wave: "parks", isRefusal: true, isFault: true, toldAs: "held" },
+  slow: { wave: "waits", isRefusal: false, isFault: true, toldAs: "slow" },
+  conflict: { wave: "passes", isRefusal: true, isFault: true, toldAs: "conflict" },
+  unsupported: { wave: "passes", isRefusal: false, isFault: true, toldAs: "unsupported" },
+  terminating: { wave: "passes", isRefusal: false, isFault: true, toldAs: "terminating" },
+  deferred: { wave: "passes", isRefusal: false, isFault: true, toldAs: "deferred" },
+  staged: { wave: "waits", isRefusal: false, isFault: false, toldAs: "slow" },
+} as const satisfies Readonly<Record<string, BlockCodeRow>>;
 
 export type BlockCode = keyof typeof BLOCK_CODES;
+
+export function isBlockCode(code: string): code is BlockCode {
+  return Object.hasOwn(BLOCK_CODES, code);
+}
+
+/** Whether a block is a fault. A code of a later release, as its admin API may list one, is. */
+export function isFault({ code }: { readonly code: string }): boolean {
+  return !isBlockCode(code) || BLOCK_CODES[code].isFault;
+}
+
+/** Whether the result of a write is still unknown, so that its push cannot be answered yet. */
+export function isUnconfirmed({ code }: Pick<BlockCause, "code">): boolean {
+  return BLOCK_CODES[code].wave === "waits" && BLOCK_CODES[code].isFault;
+}
+
+/** Whether a change is being made in planned steps, for which later waves wait. */
+export function isUnderWay({ code }: Pick<BlockCause, "code">): boolean {
+  return BLOCK_CODES[code].wave === "waits" && !BLOCK_CODES[code].isFault;
+}
 
 export interface ObjectName {
   readonly kind: string;
@@ -132,17 +171,23 @@ export class Blocks {
 
   /** Whether the result of a write is still unknown. */
   get isPending(): boolean {
-    return this.listed.some(({ code }) => code === "slow");
+    return this.listed.some(isUnconfirmed);
   }
 
-  /** Whether there are blocks, and all of them are stages, which are no fault. */
+  /** Whether there are blocks, and none is a fault. Faults are listed first, so one look suffices. */
   get isOnlyStaged(): boolean {
-    return this.listed[0]?.code === "staged";
+    const [mostSerious] = this.listed;
+    return mostSerious !== undefined && !isFault(mostSerious);
   }
 
-  /** Whether an object is blocked for any other cause than a stage. */
   get hasFault(): boolean {
     return this.size > 0 && !this.isOnlyStaged;
+  }
+
+  /** The omitted blocks that may be faults. None is more serious than the last listed one. */
+  get omittedFaults(): number {
+    const leastSerious = this.listed.at(-1);
+    return leastSerious === undefined || isFault(leastSerious) ? this.omitted : 0;
   }
 
   get(key: string): Block | undefined {
@@ -175,7 +220,7 @@ export class Blocks {
   next(objects: readonly BlockedObject[], now: number): Blocks {
     const { stages = [], faults = [] } = Object.groupBy(
       objects,
-      ({ code }) => code === "staged" ? "stages" : "faults",
+      (object) => isFault(object) ? "faults" : "stages",
     );
     const distinct = new Map([...stages, ...faults].map((object) => [keyOf(object), object]));
     const blocks = Array.from(distinct, ([key, object]): Block => {
@@ -188,9 +233,7 @@ export class Blocks {
     });
     const isSame = blocks.length === this.size &&
       blocks.every((block) => this.get(keyOf(block)) === block);
-    return isSame
-      ? this
-      : new Blocks(blocks.sort((a, b) => rankOf(a) - rankOf(b)), 0, this.altered);
+    return isSame ? this : new Blocks(blocks.sort(mostSeriousFirst), 0, this.altered);
   }
 
   /** Returns this list with other altered objects, or itself if they are equal. */
@@ -221,7 +264,18 @@ export class Blocks {
   }
 }
 
-/** Causes precede the changes that wait for them. */
-function rankOf({ code, waitsFor }: Block): number {
-  return 2 * CODE_ORDER.indexOf(code) + (waitsFor === undefined ? 0 : 1);
+/** Of blocks with one code, causes precede the changes that wait for them. */
+function mostSeriousFirst(a: Block, b: Block): number {
+  return seriousnessOf(b) - seriousnessOf(a) ||
+    CODE_ORDER.indexOf(a.code) - CODE_ORDER.indexOf(b.code) ||
+    Number(a.waitsFor !== undefined) - Number(b.waitsFor !== undefined);
+}
+
+/** A long report is cut, and sources of every release judge the rest by its first and last block. */
+function seriousnessOf(block: Block): number {
+  const { wave, isRefusal } = BLOCK_CODES[block.code];
+  if (wave === "parks") return 4;
+  if (isUnconfirmed(block)) return 3;
+  if (isRefusal) return 2;
+  return isFault(block) ? 1 : 0;
 }

@@ -8,7 +8,9 @@ import {
   type AlteredObject,
   type Block,
   BLOCK_CODES,
+  type BlockCode,
   Blocks,
+  isBlockCode,
   MAX_ALTERED,
 } from "../../base/model/blocks.ts";
 import { utf8Length } from "../../base/wire/utf8.ts";
@@ -28,7 +30,7 @@ const MAX_REPORT_SIZE = 512 * 1024;
 /** The longest name, reason or remedy, in UTF-16 code units. */
 const MAX_TEXT = 1100;
 
-type WireBlock = Block & { readonly staged?: boolean };
+type WireBlock = Block & { readonly [Code in BlockCode]?: boolean };
 
 export function encodeVerdicts({ listed, size, altered }: Blocks): Status {
   const items: string[] = [];
@@ -62,13 +64,20 @@ export function decodeVerdicts(status: Status | undefined): Blocks | undefined {
   }
 }
 
-/** Releases up to 0.4.0 take an unknown code for a rejection, but wait for `slow` without an alert. */
-function toWire(block: Block): WireBlock {
-  return block.code === "staged" ? { ...block, code: "slow", staged: true } : block;
+/**
+ * A release takes a code that it lacks for a rejection. So a newer code travels as the older one of
+ * its row, with a flag of its own name: `staged` as `{ "code": "slow", "staged": true }`.
+ */
+function toWire(block: WireBlock): WireBlock {
+  const { toldAs } = BLOCK_CODES[block.code];
+  return toldAs === block.code ? block : toWire({ ...block, code: toldAs, [block.code]: true });
 }
 
 function fromWire(block: WireBlock): Block {
-  return block.code === "slow" && block.staged === true ? { ...block, code: "staged" } : block;
+  const newer = Object.keys(BLOCK_CODES).filter(isBlockCode).find((code) =>
+    code !== block.code && BLOCK_CODES[code].toldAs === block.code && block[code] === true
+  );
+  return newer === undefined ? block : fromWire({ ...block, code: newer });
 }
 
 /** Copies the known fields, and throws if one is invalid. A later release's code counts as a rejection. */
@@ -78,7 +87,7 @@ function readBlock(block: Block): Block {
   return {
     kind: text(block.kind),
     name: text(block.name),
-    code: Object.hasOwn(BLOCK_CODES, text(block.code)) ? block.code : "rejected",
+    code: isBlockCode(text(block.code)) ? block.code : "rejected",
     since,
     reason: text(block.reason),
     remedy: text(block.remedy),

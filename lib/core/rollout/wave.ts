@@ -5,6 +5,7 @@
  *
  *     input ──(minus parked changes)──► candidate ──(all answered)──► acked ──(hold)──► passed
  */
+import { isUnderWay } from "../../base/model/blocks.ts";
 import type { WaveSettings } from "../../base/model/settings.ts";
 import { Difference, sameContent } from "../snapshot/difference.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
@@ -377,10 +378,12 @@ export class Wave {
 
   /** Returns the members that are still applying a change of the trial in stages. */
   #stagingMembers(members: readonly Member[]): readonly Member[] {
-    const staging = members.filter(({ blocks }) => blocks?.listed.at(-1)?.code === "staged");
+    const staging = members.filter(({ blocks }) => blocks?.listed.some(isUnderWay));
     if (this.#trial === undefined || staging.length === 0) return [];
     const { keys } = new Difference(this.#passed, this.#trial.snapshot);
-    return staging.filter(({ blocks }) => keys.some((key) => blocks!.get(key)?.code === "staged"));
+    return staging.filter(({ blocks }) =>
+      keys.flatMap((key) => blocks!.get(key) ?? []).some(isUnderWay)
+    );
   }
 
   /** Returns the members whose response to `step` is still outstanding. */

@@ -14,7 +14,7 @@ import { type ClusterHold, describeClusterHold } from "./guard/deletion_guard.ts
 import { ownerLabel } from "./live/objects.ts";
 import { Reconciler } from "./reconciler.ts";
 import { Removals } from "./guard/removals.ts";
-import { keyOf, type ObjectName } from "../../base/model/blocks.ts";
+import { isUnconfirmed, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { heldCause } from "../../core/safety/guard.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
@@ -94,7 +94,7 @@ export async function runSingleOwner(
       const holds = hold ? [{ ...hold, message: describe(hold), confirm }] : [];
       context.problems({ findings: problems, holds });
       context.blocked(blocked);
-      if (blocked.every(({ code }) => code !== "slow")) context.ack(delivered);
+      if (!blocked.some(isUnconfirmed)) context.ack(delivered);
     },
   });
   const follow = async () => {

@@ -1,7 +1,7 @@
 /** Fetches and formats the blocked objects of a running instance. */
 import { type Cell, cell, type Column } from "../output/text_table.ts";
 import { type BlockedList, blockedSchema } from "../../admin/blocked_schema.ts";
-import { keyOf } from "../../../base/model/blocks.ts";
+import { isFault, keyOf } from "../../../base/model/blocks.ts";
 import { placeOfBlock } from "../../admin/blocked.ts";
 import { type BlockDetail, explainBlocks } from "../../admin/mentions.ts";
 import { duration } from "../../../base/util/display.ts";
@@ -27,7 +27,7 @@ export function blockedRows(
   const rows = objects.map((one, at) => [
     keyOf(one),
     placeOfBlock(one),
-    cell(one.code, one.code === "staged" ? "dim" : one.waitsFor === undefined ? "bad" : "warn"),
+    cell(one.code, !isFault(one) ? "dim" : one.waitsFor === undefined ? "bad" : "warn"),
     duration(now - Date.parse(one.since)),
     detailOf(details[at]!),
   ]);

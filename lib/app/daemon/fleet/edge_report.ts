@@ -10,7 +10,7 @@ import { VERSION } from "../../../base/util/version.ts";
 import { redact } from "../../../sites/fleet/redact.ts";
 import { boundReport } from "../../../sites/fleet/report.ts";
 import { type Alert, type AlertKind, ALERTS } from "../../../base/model/alerts.ts";
-import { Blocks } from "../../../base/model/blocks.ts";
+import { Blocks, isFault, isUnconfirmed } from "../../../base/model/blocks.ts";
 import type { Finding } from "../../../base/model/finding.ts";
 import {
   type ReportAudience,
@@ -71,10 +71,8 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const { outages, checks, configProblems } = state;
   const errors = errorsOf(state.findings);
   // Reports of slow writes would add writes to a cluster that is already overloaded.
-  // Stages are no problem at all.
-  const { listed, omitted: unlisted } = audience.blocks ?? Blocks.NONE;
-  const blocks = listed.filter(({ code }) => code !== "slow" && code !== "staged");
-  const unlistedBlocks = listed.at(-1)?.code === "staged" ? 0 : unlisted;
+  const { listed, omittedFaults: unlistedBlocks } = audience.blocks ?? Blocks.NONE;
+  const blocks = listed.filter((block) => isFault(block) && !isUnconfirmed(block));
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
     .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
   const health = reportServices({ records: state.records, checked: checks?.backends() }, audience);

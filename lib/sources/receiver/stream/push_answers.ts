@@ -60,7 +60,8 @@ export class PushAnswers {
     if (delivery === undefined) {
       for (const head of heads) {
         const { listed } = connection.blocks.ofKind(shortTypeName(head.type));
-        const failure = listed[0]?.code === "rejected" && this.#failureOf(head.type);
+        const isRejected = listed.some(({ code }) => code === "rejected");
+        const failure = isRejected && this.#failureOf(head.type);
         answer(
           head,
           failure ? retainedNack(failure) : reports?.answer(head.type, connection.blocks),

@@ -1,5 +1,5 @@
 /** Explains the problems of single services: blocked objects, failing backends and findings. */
-import { awaitsIstiod, type BlockCause } from "../../../../base/model/blocks.ts";
+import { awaitsIstiod, type BlockCause, isFault } from "../../../../base/model/blocks.ts";
 import { ISTIOD } from "../../../../base/model/alerts.ts";
 import { formatHostPort } from "../../../../base/util/host_port.ts";
 import { hasCommand, withoutPrefix } from "../../../../base/util/text.ts";
@@ -31,7 +31,7 @@ export function blockProblems(status: Status): Problem[] {
     const reasons = new Map<string, string>();
     for (const one of alike) reasons.set(one.name, reasons.get(one.name) ?? reasonOf(one, alike));
     const statements = Array.from(reasons, ([subject, message]) => ({ subject, message }));
-    const isNote = first.code === "staged" && !awaitsIstiod(first as BlockCause);
+    const isNote = !isFault(first) && !awaitsIstiod(first as BlockCause);
     return { ...problemOf(statements, remedy), ...(isNote && { isNote }) };
   });
   return [...here, ...refusedElsewhere(status)];
@@ -40,7 +40,7 @@ export function blockProblems(status: Status): Problem[] {
 /** The reason of a service that waits for its rule names fields of that rule, not of the file. */
 function reasonOf({ name, code, reason }: BlockedItem, alike: readonly BlockedItem[]): string {
   const rule = alike.find((one) => one.kind === SERVICE_ENTRY && one.name === name)?.waitsFor;
-  if (code === "staged" || !rule?.startsWith("DestinationRule ")) return reason;
+  if (!isFault({ code }) || !rule?.startsWith("DestinationRule ")) return reason;
   return "waits for its DestinationRule, so that no request goes without `tls` or its other " +
     `settings. That rule is blocked: ${reason}`;
 }

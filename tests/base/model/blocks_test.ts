@@ -1,0 +1,71 @@
+/** Checks every row of `BLOCK_CODES`, so that a new cause behaves as its columns say. */
+import { assert, assertEquals } from "@std/assert";
+import { listBlocked } from "../../../lib/app/admin/blocked.ts";
+import { blockedItemSchema } from "../../../lib/app/admin/blocked_schema.ts";
+import {
+  BLOCK_CODES,
+  type BlockCode,
+  type BlockedObject,
+  Blocks,
+} from "../../../lib/base/model/blocks.ts";
+import { decodeVerdicts, encodeVerdicts } from "../../../lib/core/protocol/verdicts.ts";
+
+const CODES = Object.keys(BLOCK_CODES) as BlockCode[];
+/** The codes of 0.3.0, the first release with verdicts. */
+const FIRST_CODES = [
+  ...["rejected", "unwritable", "held", "slow"],
+  ...["conflict", "unsupported", "terminating", "deferred"],
+];
+
+function blockedAs(code: BlockCode): BlockedObject {
+  return { kind: "ServiceEntry", name: `shop/${code}`, code, reason: "a", remedy: "b" };
+}
+
+function blocksOf(...codes: BlockCode[]): Blocks {
+  return Blocks.NONE.next(codes.map(blockedAs), 7);
+}
+
+Deno.test("blocks: every release is told a code that it knows, with the same effect on waves", () => {
+  for (const code of CODES) {
+    const blocks = blocksOf(code);
+    const status = encodeVerdicts(blocks);
+    const [sent] = JSON.parse(new TextDecoder().decode(status.details[0].value)).blocks;
+    assert(FIRST_CODES.includes(sent.code), `${code} is sent as ${sent.code}`);
+    assertEquals(decodeVerdicts(status)?.listed, blocks.listed);
+    const row = BLOCK_CODES[code];
+    const told = BLOCK_CODES[row.toldAs];
+    assertEquals([told.wave, told.isRefusal], [row.wave, row.isRefusal], code);
+  }
+});
+
+Deno.test("blocks: a list has a fault if one of its causes is a fault", () => {
+  for (const one of CODES) {
+    for (const other of CODES) {
+      const { hasFault, isOnlyStaged } = blocksOf(one, other);
+      const expected = BLOCK_CODES[one].isFault || BLOCK_CODES[other].isFault;
+      assertEquals([hasFault, isOnlyStaged], [expected, !expected], `${one} and ${other}`);
+    }
+  }
+});
+
+Deno.test("blocks: a list that is cut anywhere hides nothing more serious than it shows", () => {
+  const all = blocksOf(...CODES.toReversed());
+  for (let length = 1; length < all.size; length++) {
+    const cut = new Blocks(all.listed.slice(0, length), all.size - length);
+    assertEquals([cut.hasFault, cut.hasRefusal], [true, true]);
+    for (const { kind, name, code } of all.listed.slice(length)) {
+      const { wave, isFault } = BLOCK_CODES[code];
+      if (wave === "parks") assert(cut.parks(`${kind} ${name}`), code);
+      if (isFault) assertEquals(cut.omittedFaults, cut.omitted, code);
+    }
+  }
+  assertEquals(new Blocks(blocksOf("staged").listed, 5).omittedFaults, 0);
+});
+
+Deno.test("blocks: the admin API shows only the fields of its schema", () => {
+  const flagged = { ...blockedAs("conflict"), isHostLost: true, awaitsOtherSites: true };
+  const blocks = Blocks.NONE.next([{ ...flagged, waitsFor: "x", staleEndpoints: true }], 7);
+  const [shown] = listBlocked([{ source: "fra", blocks }], 1).objects;
+  assertEquals(shown, blockedItemSchema.parse(shown));
+  assertEquals([shown.waitsFor, shown.staleEndpoints], ["x", true]);
+});
