@@ -1,8 +1,13 @@
 /**
  * A new entry waits while its TLS rule is blocked (`core/safety/resolve/tls_waits.ts`). On a single
- * receiver, the merge can also take a rule away or serve an entry after the judgement: when the
- * entry joins a shared host, and when it takes over from a winner that leaves. This file finds the
- * changes that must stay out of the source's set for that reason.
+ * receiver that is not enough, because the merge comes later, and can separate the two:
+ *
+ * - Site B joins a host of site A, and has `tls`, which A lacks. Only the owner's rules are served
+ *   for a shared host, so B's endpoints would get plaintext.
+ * - Site B sends an entry for a host that site A has, and B's TLS rule is refused. If B's entry were
+ *   stored, it would be served in plaintext as soon as A leaves.
+ *
+ * This file finds the changes that must stay out of B's stored objects for that reason.
  */
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import { hostsOfRuleSpec } from "../../base/model/full_host.ts";

@@ -1,11 +1,14 @@
 /**
- * A split is a VirtualService that routes a host's traffic to subsets, and a canary is a version to
- * which the split does not send the most traffic. Without the split, Istio sends traffic to every
- * endpoint, so a canary would get too much.
+ * A service has two endpoints of v1. One save adds an endpoint of v2, and a split: a VirtualService
+ * that sends 5 % of the requests to v2, the canary. If that VirtualService is blocked and the
+ * endpoint is served, Istio uses all three endpoints alike, and v2 gets a third. So the new endpoint
+ * waits for the split.
  *
- * This file finds the changes that must wait to prevent that. New canary endpoints wait while the
- * host's first split is blocked. The removal of a split waits while a removed canary is still
- * served.
+ * The reverse happens when a save removes both, and the endpoint's removal is blocked. Then the
+ * removal of the split waits.
+ *
+ * This file finds the changes that must wait in either case. The version to which a split sends the
+ * most is the main one, and every other is a canary.
  */
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
@@ -32,68 +35,109 @@ export interface EarlyEndpoints<Own> {
 /** Returns the version of a change that will be served. */
 type ResultOf<Own> = (change: DecodedChange<Own>) => TrafficObject | undefined;
 
+type EndpointTest = (endpoint: Labelled) => boolean;
+
 /** Finds the new canaries of a host whose first split waits. `wanted` must be as it was sent. */
 export function findEarlyEndpoints<Own>(
-  { host, changes, unchanged }: HostChanges<Own>,
+  ofHost: HostChanges<Own>,
   resultOf: ResultOf<Own>,
 ): EarlyEndpoints<Own> | undefined {
-  if ([...unchanged, ...changes.map(resultOf)].some((one) => isSplit(one, host))) return undefined;
+  const { host, changes } = ofHost;
+  if (willHaveSplit(ofHost, resultOf)) return undefined;
   const route = changes.find(({ wanted }) => isSplit(wanted, host));
-  const own = unchanged.filter(({ isForeign }) => !isForeign);
-  const served = changes.map((one) => one.served);
-  // A new service or host replaces no traffic.
-  const hasTraffic = [...unchanged, ...served].some((one) => declares(one, host)) &&
-    [...own, ...served].flatMap(endpointsIn).length > 0;
-  if (route === undefined || !hasTraffic) return undefined;
-  const wanted = [...unchanged, ...changes.flatMap((one) => one.wanted ?? [])];
-  const subsets = subsetsOf(wanted, host);
-  const isMain = mainTest(route.wanted!, subsets);
-  if (!wanted.flatMap(endpointsIn).some(isMain)) return undefined;
-
-  const versionOf = (endpoint: Labelled): string =>
-    Array.from(subsets.values(), (labels) => hasLabels(endpoint, labels)).join();
-  const present = [...[...unchanged, ...served].flatMap(endpointsIn), ...stayingIn(changes)];
-  const versions = new Set(present.map(versionOf));
-  const includes = (one: Labelled): boolean => !isMain(one) && !versions.has(versionOf(one));
-  // A generated WorkloadEntry lacks the labels that only a blocked rule uses, so its entry must agree.
-  const inline = wanted.filter(({ kind }) => kind === SERVICE_ENTRY).flatMap(endpointsIn);
-  const byAddress = Map.groupBy(inline, ({ address }) => address);
-  const isEarly = (one: Instance): boolean =>
-    includes(one) && (byAddress.get(one.address)?.some(includes) ?? true);
-  const adding = changes.filter((one) => endpointsIn(one.wanted).some(isEarly));
+  if (route === undefined || !hasTraffic(ofHost)) return undefined;
+  const isNewCanary = newCanaryTest(ofHost, route.wanted!);
+  if (isNewCanary === undefined) return undefined;
+  const adding = changesThatAdd(ofHost, isNewCanary);
   if (adding.length === 0) return undefined;
-  return { route: route.change, includes, changes: adding.map(({ change }) => change) };
+  return { route: route.change, includes: isNewCanary, changes: adding };
 }
 
 /** Returns the changes that would end a host's split while a canary that was removed is still served. */
-export function findEarlyRoutes<Own>(
-  { host, changes, unchanged }: HostChanges<Own>,
-  resultOf: ResultOf<Own>,
-): Own[] {
-  const result = changes.map(resultOf);
-  if ([...unchanged, ...result].some((one) => isSplit(one, host))) return [];
+export function findEarlyRoutes<Own>(ofHost: HostChanges<Own>, resultOf: ResultOf<Own>): Own[] {
+  const { host, changes, unchanged } = ofHost;
+  if (willHaveSplit(ofHost, resultOf)) return [];
   const served = [...unchanged, ...changes.flatMap((one) => one.served ?? [])];
-  const listed = new Set(changes.flatMap(({ wanted }) => endpointsIn(wanted)).map(idOf));
-  const removed = changes.flatMap(({ wanted }, at) =>
-    endpointsIn(result[at]).filter((one) =>
-      result[at]!.kind === WORKLOAD_ENTRY ? wanted === undefined : !listed.has(idOf(one))
-    )
-  );
+  const remaining = [...unchanged, ...changes.map(resultOf)].flatMap(endpointsIn);
+  const removed = removedButServed(changes, resultOf);
   const exposesCanary = (route: TrafficObject): boolean => {
     const isMain = mainTest(route, subsetsOf(served, host));
     // A split that fails its requests protects nothing.
-    const isWorking = [...unchanged, ...result].flatMap(endpointsIn).some(isMain);
+    const isWorking = remaining.some(isMain);
     return isWorking && !removed.every(isMain);
   };
   return changes.filter((one) => isSplit(one.served, host) && exposesCanary(one.served!))
     .map(({ change }) => change);
 }
 
+function willHaveSplit<Own>(
+  { host, changes, unchanged }: HostChanges<Own>,
+  resultOf: ResultOf<Own>,
+): boolean {
+  return [...unchanged, ...changes.map(resultOf)].some((one) => isSplit(one, host));
+}
+
+/** Whether the source serves the host already. A new service or host replaces no traffic. */
+function hasTraffic({ host, changes, unchanged }: HostChanges<unknown>): boolean {
+  const own = unchanged.filter(({ isForeign }) => !isForeign);
+  const served = changes.map((one) => one.served);
+  const isDeclared = [...unchanged, ...served].some((one) => declares(one, host));
+  return isDeclared && [...own, ...served].flatMap(endpointsIn).length > 0;
+}
+
+/**
+ * Returns the test for the endpoints of a canary that has none yet, or undefined if the main version
+ * would have no endpoint.
+ */
+function newCanaryTest(
+  ofHost: HostChanges<unknown>,
+  split: TrafficObject,
+): EndpointTest | undefined {
+  const { host, changes, unchanged } = ofHost;
+  const wanted = wantedObjects(ofHost);
+  const subsets = subsetsOf(wanted, host);
+  const isMain = mainTest(split, subsets);
+  if (!wanted.flatMap(endpointsIn).some(isMain)) return undefined;
+  const versionOf = (endpoint: Labelled): string =>
+    Array.from(subsets.values(), (labels) => hasLabels(endpoint, labels)).join();
+  const served = [...unchanged, ...changes.map((one) => one.served)].flatMap(endpointsIn);
+  const presentVersions = new Set([...served, ...stayingIn(changes)].map(versionOf));
+  return (endpoint) => !isMain(endpoint) && !presentVersions.has(versionOf(endpoint));
+}
+
+function changesThatAdd<Own>(ofHost: HostChanges<Own>, isNewCanary: EndpointTest): Own[] {
+  const entries = wantedObjects(ofHost).filter(({ kind }) => kind === SERVICE_ENTRY);
+  const byAddress = Map.groupBy(entries.flatMap(endpointsIn), ({ address }) => address);
+  // A generated WorkloadEntry lacks the labels that only a blocked rule uses, so its entry must agree.
+  const isEarly = (one: Instance): boolean =>
+    isNewCanary(one) && (byAddress.get(one.address)?.some(isNewCanary) ?? true);
+  return ofHost.changes.filter(({ wanted }) => endpointsIn(wanted).some(isEarly))
+    .map(({ change }) => change);
+}
+
+/** Returns the endpoints that the source has removed, and that a blocked change keeps served. */
+function removedButServed<Own>(
+  changes: readonly DecodedChange<Own>[],
+  resultOf: ResultOf<Own>,
+): Instance[] {
+  const listed = new Set(changes.flatMap(({ wanted }) => endpointsIn(wanted)).map(idOf));
+  return changes.flatMap((change) => {
+    const result = resultOf(change);
+    return endpointsIn(result).filter((one) =>
+      result!.kind === WORKLOAD_ENTRY ? change.wanted === undefined : !listed.has(idOf(one))
+    );
+  });
+}
+
+function wantedObjects({ changes, unchanged }: HostChanges<unknown>): TrafficObject[] {
+  return [...unchanged, ...changes.flatMap((one) => one.wanted ?? [])];
+}
+
 /** Returns the test for the endpoints to which a route sends the most. */
 function mainTest(
   route: TrafficObject,
   subsets: ReadonlyMap<string, StringMap>,
-): (endpoint: Labelled) => boolean {
+): EndpointTest {
   const main = mainSubsetsOf(route.spec).map((name) => subsets.get(name))
     .filter((labels) => labels !== undefined);
   return (endpoint) => main.some((labels) => hasLabels(endpoint, labels));

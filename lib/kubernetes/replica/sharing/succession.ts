@@ -1,7 +1,9 @@
 /**
- * A host, or the name of a ServiceEntry, becomes free while several sources wait for it. As on a
- * single receiver, it must go to the connected source with the earliest first connection, and not
- * to the fastest replica. This holds back the writes of the other sources.
+ * Site A has the host `pos.example.org`. Sites B and C want it too, and are blocked. When A gives the
+ * host up, the replicas of B and C both see that it is free, and the faster write would win. A single
+ * receiver gives it to B, which first connected before C, and replicas must do the same. So this
+ * file takes C's writes out of its plan while B is connected and still waits. The same holds for
+ * the name of a ServiceEntry.
  *
  * A source's Lease lists hashes ("marks") of what the source waits for, until the source has taken
  * that name or host, or cannot take it.
