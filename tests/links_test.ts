@@ -9,7 +9,7 @@ const PAGES = globSync([
   "*.md",
   "{docs,lib}/**/*.md",
   "packaging/**/*.md",
-  "tests/interop/README.md",
+  "{bench,scripts,tests,tests/interop}/README.md",
 ], {
   cwd: ROOT,
 });
