@@ -17,7 +17,7 @@ import type { Environment } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
 import { checkClientTls } from "../settings/tls.ts";
 import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
-import { checkGrpcName, checkUnusedKeys } from "./health_mistakes.ts";
+import { checkGrpcName, checkMysqlPort, checkUnusedKeys } from "./health_mistakes.ts";
 import { sorted } from "./normalise_traffic.ts";
 import { type HealthCheckInput, healthCheckSchema, healthTls } from "./health_schema.ts";
 
@@ -134,6 +134,7 @@ export function normaliseHealth(
   const healthCheck = toCheck(settings, port, service);
   problems.push(
     ...checkPort(input, kind, port),
+    ...checkMysqlPort(healthCheck, service, input === undefined ? ["name"] : AT),
     ...checkSkipped(input, service),
     ...checkServerName(healthCheck, port, service),
   );
@@ -252,11 +253,14 @@ function checkPort(
     return input?.port === undefined ? [warning(RULE, input ? AT : ["name"], message, hint)] : [];
   }
   if (kind === "tcp" || !OTHER_PROTOCOLS.includes(port.protocol)) return [];
+  const hint = port.protocol === "MYSQL"
+    ? "select the `port` of an agent beside the server, or write `healthCheck: false` on the service"
+    : "write `healthCheck: { tcp: true }` on the service, or select another `port`";
   return [warning(
     RULE,
     input === undefined ? ["name"] : AT,
     `the \`${kind}\` check will fail, because port ${port.number} is ${port.protocol}`,
-    "write `healthCheck: { tcp: true }` on the service, or select another `port`",
+    hint,
   )];
 }
 
