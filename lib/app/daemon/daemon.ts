@@ -164,6 +164,7 @@ export class Daemon implements AsyncDisposable {
       delivery.storedViews.open(),
     ]);
     const stored = await publisher.restore({ held: options.record?.held ?? false });
+    if (stored === undefined) delivery.live.startAfresh();
     await configState.begin(stored);
     {
       using _ = publisher.pause(); // Publish all sources in one snapshot.

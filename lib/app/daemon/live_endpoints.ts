@@ -30,6 +30,7 @@ export class LiveEndpoints implements AsyncDisposable {
   #served: OverlayInput | undefined;
   /** Whether a later input waits for the checks. */
   #isBehind = false;
+  #isFirstStart = false;
   #hasFailed = false;
   #closed = false;
 
@@ -72,6 +73,11 @@ export class LiveEndpoints implements AsyncDisposable {
   async restore(): Promise<void> {
     const saved = await this.#file.load() ?? [];
     if (saved.length > 0) await (this.#loading ??= this.#load(saved));
+  }
+
+  /** Call it before the first publication if the store has no snapshot. */
+  startAfresh(): void {
+    this.#isFirstStart = true;
   }
 
   /** Resolves when the overlay has the latest publication. Await it before opening ports. */
@@ -130,6 +136,7 @@ export class LiveEndpoints implements AsyncDisposable {
       clock: monotonicClock,
       file: this.#file,
       saved,
+      isFirstStart: this.#isFirstStart,
       withdrawals: this.#withdrawals,
       refresh: (names, changedAt) => this.overlay.refresh(names, changedAt),
     });

@@ -15,6 +15,13 @@ export interface Decision {
 
 export type Subset = readonly [name: string, labels: Readonly<Record<string, string>>];
 
+/** The unhealthy endpoints that were in service when the last passing one began to fail. */
+export interface Spared {
+  readonly indexes: readonly number[];
+  /** The number of endpoints that have a check. Any others count as passing, so none is spared. */
+  readonly checked: number;
+}
+
 /** Some endpoints of a service, of which `needed` must remain. */
 interface Floor {
   readonly members: readonly number[];
@@ -35,6 +42,7 @@ export function decide(
   service: Service,
   failed: ReadonlyMap<number, number>,
   unproven: ReadonlySet<number> = new Set(),
+  spared?: Spared,
 ): Decision {
   const { endpoints, healthCheck } = service;
   const round = healthCheck === undefined ? 0 : 1.2 * healthCheck.interval + healthCheck.timeout;
@@ -55,6 +63,9 @@ export function decide(
   }
   if (!honoursDrainWithout(service, withdrawn) && honoursDrain(service)) {
     failOpen ??= "too few other endpoints are healthy, so draining endpoints get traffic";
+  }
+  if (spared?.checked === endpoints.length) {
+    for (const index of spared.indexes) withdrawn.delete(index);
   }
   for (const index of unproven.difference(failed)) withdrawn.add(index);
   const waiting = new Set([...unproven.intersection(withdrawn)].filter((one) => !isDraining(one)));

@@ -9,6 +9,7 @@ import { HealthMonitor } from "./monitor.ts";
 import type { Monitor, MonitorOptions, SavedTarget } from "./monitor_types.ts";
 import { isSavedWaiting } from "./new_endpoints.ts";
 import { HealthReport } from "./report.ts";
+import { isSavedSpared } from "./spared_endpoints.ts";
 import { addressOfKey } from "./target.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 import type { WithdrawalCheck } from "../admin/blocked.ts";
@@ -19,7 +20,8 @@ const LOG_LIMIT = { period: 10_000, burst: 20, trailing: true } as const;
 /** Milliseconds without a blocked check after which the alert ends. */
 const BLOCKED_FOR = 60_000;
 
-export interface HealthChecksOptions extends Pick<HealthEditorOptions, "file" | "refresh"> {
+export interface HealthChecksOptions
+  extends Pick<HealthEditorOptions, "file" | "refresh" | "isFirstStart"> {
   readonly withdrawals?: () => WithdrawalCheck;
   /** Absolute base folder for relative paths. */
   readonly folder: string;
@@ -54,8 +56,9 @@ export class HealthChecks implements AsyncDisposable {
       },
     });
     const waiting = saved.filter(isSavedWaiting);
+    const spared = saved.filter(isSavedSpared);
     const onServed = (keys: readonly string[]) => keys.forEach((key) => this.#record(key));
-    this.editor = new HealthEditor({ ...options, monitor, onServed, waiting });
+    this.editor = new HealthEditor({ ...options, monitor, onServed, waiting, spared });
     this.report = new HealthReport(this.editor, monitor, options.withdrawals);
   }
 
@@ -63,6 +66,7 @@ export class HealthChecks implements AsyncDisposable {
   dropRestored(): void {
     if (this.#options.saved.length === 0) return;
     this.#monitor.dropRestored();
+    this.editor.spared.dropRestored();
     this.editor.changed([]);
   }
 

@@ -21,6 +21,7 @@ import type { Monitor } from "./monitor_types.ts";
 import { NewEndpoints, type SavedWaiting } from "./new_endpoints.ts";
 import { RoutedSubsets } from "./routed_subsets.ts";
 import { SelectedWorkloads } from "./selected_workloads.ts";
+import { hasPassing, type SavedSpared, SparedEndpoints } from "./spared_endpoints.ts";
 import { labelIfAllFailed, parseRecord, withdraw, withMerged } from "./withdraw.ts";
 import { agreeOnWithdrawals, asWithdrawn, type Proposal } from "./withdraw_workloads.ts";
 import { decodeEntry } from "../../base/wire/decode_entry.ts";
@@ -41,6 +42,9 @@ export interface HealthEditorOptions {
   readonly clock: Clock;
   /** The endpoints that were waiting before a restart. */
   readonly waiting: readonly SavedWaiting[];
+  readonly spared: readonly SavedSpared[];
+  /** Whether the store had no snapshot at the start, so that every endpoint is new. */
+  readonly isFirstStart?: boolean;
   /** Makes the overlay ask again about these services. */
   readonly refresh: (names: Iterable<string>, changedAt: number) => void;
   /** Called with the keys of the targets whose new state has just been served. */
@@ -52,6 +56,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   revision = 0;
   readonly services: CheckedServices;
   readonly newEndpoints: NewEndpoints;
+  readonly spared: SparedEndpoints;
   readonly #options: HealthEditorOptions;
   /** The `goodUntil` of each target that is served as unhealthy. It trails the monitor by a save. */
   readonly #unhealthy = new Map<string, number>();
@@ -68,9 +73,16 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
 
   constructor(options: HealthEditorOptions) {
     this.#options = options;
-    const { monitor, waiting } = options;
+    const { monitor, waiting, spared, isFirstStart = false } = options;
     this.services = new CheckedServices(monitor, this.#selected);
-    this.newEndpoints = new NewEndpoints(this.services, this.#selected, monitor, waiting);
+    this.newEndpoints = new NewEndpoints(
+      this.services,
+      this.#selected,
+      monitor,
+      waiting,
+      isFirstStart,
+    );
+    this.spared = new SparedEndpoints(this.services, monitor, spared);
   }
 
   /** The services with an unhealthy endpoint in some version, in the order in which they got it. */
@@ -111,10 +123,18 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const waiting = this.newEndpoints.follow(input, names);
     for (const name of waiting) {
       for (const version of this.services.versionsOf(name)) version.decision = undefined;
-      for (const snapshot of new Set(input.served)) this.#admitNeeded(name, snapshot);
+      for (const snapshot of new Set(input.served)) {
+        const needed = this.#neededIn(snapshot, name, this.newEndpoints.keysOf(name));
+        this.newEndpoints.admit(name, needed);
+      }
       for (const key of this.newEndpoints.keysOf(name)) this.#options.monitor.expedite(key);
     }
-    if (this.newEndpoints.changes !== changes) this.changed([]);
+    const spared = [...names].filter((name) => this.#reviewSpared(name));
+    const failed = [...names, ...waiting].flatMap((
+      name,
+    ) => [...this.newEndpoints.failedOnTrial(name)]);
+    const hasNews = this.newEndpoints.changes !== changes || spared.length + failed.length > 0;
+    if (hasNews) this.changed(failed);
     return waiting;
   }
 
@@ -127,7 +147,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     if (failed.size + unproven.size === 0) return undefined;
     const { check } = service!.endpoints[0]!.target;
     const entry = entriesOf(snapshot).get(name);
-    const { decision, edit } = withdraw(record!, entry, failed, check, unproven);
+    const spared = this.spared.of(service!);
+    const { decision, edit } = withdraw(record!, entry, failed, check, unproven, spared);
     service!.decision = decision;
     this.revision++;
     const hasReceiver = snapshot.settings.sinks.some((sink) => !("kubernetes" in sink));
@@ -146,7 +167,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       const healthCheck = service.endpoints[0]!.target.check;
       const checked = { ...parseRecord(record).service, healthCheck };
       const failed = this.#failedOf(service);
-      const decision = decide(checked, failed, this.newEndpoints.indexesOf(service));
+      const unproven = this.newEndpoints.indexesOf(service);
+      const decision = decide(checked, failed, unproven, this.spared.of(service));
       proposals.set(name, { service, decision, workloads: record.workloads, failed });
     }
     const decisions = agreeOnWithdrawals(
@@ -178,6 +200,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       const changedAt = this.#unsavedSince!;
       const batch = Array.from(this.#pending, (key) => [key, this.#goodUntilOf(key)] as const);
       const proven = new Set([...this.#pending].filter((key) => !this.newEndpoints.mustWait(key)));
+      const reviewed = [...this.#usersOf([...this.#pending])].filter((name) => this.#review(name));
       this.#pending = new Set();
       await this.#save(SAVE_TIMEOUT);
       if (signal.aborted) break;
@@ -185,7 +208,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
       const keys = batch.filter(([key, goodUntil]) => this.#adopt(key, goodUntil)).map(([key]) =>
         key
       );
-      const names = this.#usersOf(keys);
+      const names = this.#usersOf(keys).union(new Set(reviewed));
+      for (const name of names) this.newEndpoints.endTrials(name, (key) => this.isUnhealthy(key));
       for (const name of this.#usersOf([...proven])) {
         if (!this.newEndpoints.admit(name, proven)) continue;
         names.add(name);
@@ -201,7 +225,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   async #save(budget: number): Promise<void> {
     const { clock, file, monitor } = this.#options;
     this.#unsavedSince = undefined;
-    const items = [...monitor.saved(), ...this.newEndpoints.saved()];
+    const items = [...monitor.saved(), ...this.newEndpoints.saved(), ...this.spared.saved()];
     const saving: Promise<void> = this.#saving = file.save(
       items.length > 0 ? items : undefined,
     ).then(() => {
@@ -210,18 +234,46 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     await waitAtMost(clock, budget, saving);
   }
 
-  /** Ends the wait of the new endpoints without which a served version would lack endpoints. */
-  #admitNeeded(name: string, snapshot: Snapshot): void {
+  /** Applies the monitor's latest results to a service. Returns whether that changes what it gets. */
+  #review(name: string): boolean {
+    const isSparedAnew = this.#reviewSpared(name);
+    return this.#dismissFailed(name) || isSparedAnew;
+  }
+
+  #reviewSpared(name: string): boolean {
+    return this.spared.review(name, (key) => this.#unhealthy.has(key));
+  }
+
+  /** Takes out the endpoints that have failed on trial, if the service can do without them. */
+  #dismissFailed(name: string): boolean {
+    const { monitor } = this.#options;
+    let failed = this.newEndpoints.failedOnTrial(name);
+    if (failed.size === 0) return false;
+    const unproven = this.newEndpoints.keysOf(name).union(this.newEndpoints.trialsOf(name));
+    for (const snapshot of new Set(this.newEndpoints.served)) {
+      failed = failed.difference(this.#neededIn(snapshot, name, unproven));
+    }
+    for (const version of this.services.versionsOf(name)) {
+      const keys = new Set(version.endpoints.map(({ target }) => target.key));
+      if (version.isServed && !hasPassing(version, monitor)) failed = failed.difference(keys);
+      // A further pass may let the service do without those that stay.
+      for (const key of keys) monitor.watch(key, "passed");
+    }
+    return this.newEndpoints.dismiss(name, failed);
+  }
+
+  /** Returns those of the `unproven` targets without which a served version would lack endpoints. */
+  #neededIn(snapshot: Snapshot, name: string, unproven: ReadonlySet<string>): Set<string> {
     const record = this.#selected.recordOf(snapshot, name);
     const checked = this.services.versionsOf(name).find((one) => one.version === record?.version);
-    const unproven = this.newEndpoints.indexesOf(checked);
-    if (unproven.size === 0) return;
+    const indexes = this.newEndpoints.indexesOf(checked, unproven);
+    if (indexes.size === 0) return new Set();
     const entry = entriesOf(snapshot).get(name);
     const service = withMerged(parseRecord(record!).service, entry && decodeEntry(entry));
     const routed = this.#routed.of(snapshot, service.hosts);
-    const needed = neededAtOnce(service, this.#failedOf(checked), unproven, routed);
+    const needed = neededAtOnce(service, this.#failedOf(checked), indexes, routed);
     const endpoints = checked!.endpoints.filter(({ index = -1 }) => needed.has(index));
-    this.newEndpoints.admit(name, new Set(endpoints.map(({ target }) => target.key)));
+    return new Set(endpoints.map(({ target }) => target.key));
   }
 
   #usersOf(keys: readonly string[]): Set<string> {

@@ -65,6 +65,7 @@ class Entry implements Job {
   wasHealthy = false;
   blocked: string | undefined;
   isExpedited = false;
+  readonly watched = { passed: false, failed: false };
 
   constructor(
     readonly target: CheckTarget,
@@ -149,6 +150,11 @@ export class HealthMonitor implements Monitor {
     if (entry === undefined || entry.isExpedited) return;
     entry.isExpedited = true;
     this.#schedule.expedite(entry);
+  }
+
+  watch(key: string, outcome: "passed" | "failed"): void {
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) entry.watched[outcome] = true;
   }
 
   remove(key: string): void {
@@ -253,6 +259,8 @@ export class HealthMonitor implements Monitor {
     }
     const now = entry.checkedAt = this.#clock.now();
     entry.blocked = undefined;
+    if (entry.watched[result.outcome]) this.#changed.add(key);
+    entry.watched[result.outcome] = false;
     if (result.outcome === "failed") {
       entry.lastError = oneLine(result.error);
       entry.lastErrorAt = now;

@@ -61,8 +61,8 @@ export interface MonitorOptions {
   /** The result of `saved` before a restart. Each applies when its key is added. */
   readonly restored?: readonly SavedTarget[];
   /**
-   * Receives the targets that became or stopped being unhealthy, and the expedited ones that have
-   * passed or become blocked. It is never called from `add`.
+   * Receives the targets that became or stopped being unhealthy, the expedited ones that have
+   * passed or become blocked, and the watched ones. It is never called from `add`.
    */
   changed(keys: readonly string[]): void;
   /** Receives the cause when checks cannot run because of a fault on our side. It may repeat. */
@@ -83,6 +83,8 @@ export interface Monitor {
   add(target: CheckTarget): void;
   /** Checks a target at once, and reports its first pass. Until then, further calls do nothing. */
   expedite(key: string): void;
+  /** Reports a target once, when one of its checks next has this outcome. */
+  watch(key: string, outcome: "passed" | "failed"): void;
   /** Undoes one `add`. The last one stops the checks and forgets the state. */
   remove(key: string): void;
   /** Forgets the restored targets that have not been added. Call it once the config is loaded. */

@@ -1,7 +1,10 @@
 /**
  * Tracks the endpoints that an edit has added, and that wait for their check to pass. An endpoint is
- * new if no wave was served it before the edit, so a restart, a rename or a new check adds none. Once
- * an endpoint has stopped waiting, only failed checks withdraw it.
+ * new if no wave was served it before the edit, so a restart, a rename or a new check adds none.
+ *
+ * A new endpoint that its service cannot do without is served on trial, as are all endpoints of a new
+ * service. If it fails, it goes back to waiting as soon as the service can spare it. Its trial ends
+ * when it first passes, or becomes unhealthy.
  */
 import { isMapping } from "../../base/util/is_mapping.ts";
 import type { OverlayInput } from "../../core/rollout/overlay.ts";
@@ -34,6 +37,9 @@ export class NewEndpoints {
   readonly #monitor: Monitor;
   /** The keys of the waiting targets, by service. No set is empty. */
   readonly #waiting = new Map<string, ReadonlySet<string>>();
+  /** The keys of the targets on trial, by service, including those that wait again. */
+  readonly #trials = new Map<string, ReadonlySet<string>>();
+  readonly #isFirstStart: boolean;
   #input: OverlayInput | undefined;
   #changes = 0;
 
@@ -42,7 +48,9 @@ export class NewEndpoints {
     selected: SelectedWorkloads,
     monitor: Monitor,
     restored: readonly SavedWaiting[],
+    isFirstStart: boolean,
   ) {
+    this.#isFirstStart = isFirstStart;
     this.#services = services;
     this.#selected = selected;
     this.#monitor = monitor;
@@ -63,12 +71,26 @@ export class NewEndpoints {
     return this.#waiting.get(name) ?? NONE;
   }
 
-  /** Returns the indexes of the waiting endpoints in one version of a service. */
-  indexesOf(service: CheckedService | undefined): Set<number> {
-    const keys = service && this.#waiting.get(service.name);
-    if (keys === undefined) return new Set();
+  /** The snapshots that the waves are served. */
+  get served(): readonly Snapshot[] {
+    return this.#input?.served ?? [];
+  }
+
+  /** Returns the keys of the targets on trial. Those that have passed are no longer among them. */
+  trialsOf(name: string): ReadonlySet<string> {
+    const keys = this.#trials.get(name);
+    if (keys === undefined) return NONE;
+    return new Set(keys.values().filter((key) => this.#isUnproven(key)));
+  }
+
+  /** Returns the indexes of the waiting endpoints in one version of a service, or of `keys`. */
+  indexesOf(
+    service: CheckedService | undefined,
+    keys = service && this.#waiting.get(service.name),
+  ): Set<number> {
+    if (keys === undefined || service === undefined) return new Set();
     return new Set(
-      service!.endpoints.flatMap(({ target, index }) => keys.has(target.key) ? index ?? [] : []),
+      service.endpoints.flatMap(({ target, index }) => keys.has(target.key) ? index ?? [] : []),
     );
   }
 
@@ -87,14 +109,43 @@ export class NewEndpoints {
     });
   }
 
-  /** Ends the wait of these targets in one service. Returns whether any was waiting. */
+  /** Serves these targets of a service, on trial until they pass. Returns whether any was waiting. */
   admit(name: string, keys: ReadonlySet<string>): boolean {
-    return this.#waiting.has(name) && this.#set(name, this.keysOf(name).difference(keys));
+    const admitted = this.keysOf(name).intersection(keys);
+    if (admitted.size === 0) return false;
+    this.#setTrials(name, this.trialsOf(name).union(admitted));
+    return this.#set(name, this.keysOf(name).difference(admitted));
+  }
+
+  /** Returns the targets that are served on trial, and have failed their check. */
+  failedOnTrial(name: string): Set<string> {
+    const served = this.trialsOf(name).difference(this.keysOf(name));
+    return new Set(
+      served.values().filter((key) => {
+        const { state, checkedAt, blocked } = this.#monitor.healthOf(key)!;
+        return state === "unknown" && checkedAt !== undefined && blocked === undefined;
+      }),
+    );
+  }
+
+  /** Makes these targets on trial wait. Returns whether any was served. */
+  dismiss(name: string, keys: ReadonlySet<string>): boolean {
+    return this.#set(name, this.keysOf(name).union(keys));
+  }
+
+  /** Leaves the targets on trial that are served as unhealthy to the rules for those. */
+  endTrials(name: string, isUnhealthy: (key: string) => boolean): void {
+    const trials = this.trialsOf(name);
+    const ended = new Set(trials.values().filter(isUnhealthy));
+    this.admit(name, ended);
+    this.#setTrials(name, trials.difference(ended));
   }
 
   saved(): SavedWaiting[] {
     return Array.from(this.#waiting, ([service, keys]) => {
-      return { service, waiting: [...keys].filter((key) => this.mustWait(key)) };
+      const trials = this.trialsOf(service);
+      const isOver = (key: string): boolean => trials.has(key) && this.#monitor.isUnhealthy(key);
+      return { service, waiting: [...keys].filter((key) => this.mustWait(key) && !isOver(key)) };
     }).filter(({ waiting }) => waiting.length > 0);
   }
 
@@ -113,25 +164,37 @@ export class NewEndpoints {
     // A service with a new name may be one that the same edit removes.
     const predecessors = (): ServedEndpoints =>
       removed ??= this.#servedIn(before, [...names].filter(isRemoved));
+    const isAllNew = previous === undefined && this.#isFirstStart;
     const updates = [...names]
-      .filter((name) => this.#waiting.has(name) || this.#services.versionsOf(name).length > 0)
-      .map((name) => [name, this.#findWaiting(name, before, predecessors)] as const);
-    for (const [name, keys] of updates) this.#set(name, keys);
+      .filter((name) =>
+        this.#waiting.has(name) || this.#trials.has(name) ||
+        this.#services.versionsOf(name).length > 0
+      )
+      .map((name) => [name, this.#findNew(name, isAllNew ? [] : before, predecessors)] as const);
+    for (const [name, { waiting, trials }] of updates) {
+      this.#set(name, waiting);
+      this.#setTrials(name, trials);
+    }
     const isRoutedAlike = before.length === input.served.length &&
       before.every((snapshot, index) => hasSameRules(snapshot, input.served[index]!));
     return isRoutedAlike ? [...names.intersection(this.#waiting)] : [...this.#waiting.keys()];
   }
 
-  /** Returns the keys that wait in any version of a service. `before` are the last served snapshots. */
-  #findWaiting(
+  /** Returns the new targets in all versions of a service. `before` are the last served snapshots. */
+  #findNew(
     name: string,
     before: readonly Snapshot[],
     predecessors: () => ServedEndpoints,
-  ): Set<string> {
+  ): { waiting: Set<string>; trials: Set<string> } {
     const records = this.#recordsIn(before, name);
     const waiting = new Set<string>();
+    const trials = new Set<string>();
+    const earlierTrials = this.trialsOf(name);
     const known = new Set<string>();
     for (const { version, endpoints } of this.#services.versionsOf(name)) {
+      for (const { target: { key } } of earlierTrials.size > 0 ? endpoints : []) {
+        if (earlierTrials.has(key)) trials.add(key);
+      }
       if (records.has(version)) {
         for (const { target: { key } } of this.#waiting.has(name) ? endpoints : []) {
           if (this.keysOf(name).has(key)) waiting.add(key);
@@ -139,17 +202,33 @@ export class NewEndpoints {
         continue;
       }
       const served = records.size > 0 ? this.#servedIn(before, [name]) : predecessors();
-      if (served.isEmpty) continue;
+      if (served.isEmpty) {
+        for (const { target, index } of endpoints) if (index !== undefined) trials.add(target.key);
+        continue;
+      }
       const { newest, served: snapshots } = this.#input!;
       const { service } = parseRecord(this.#recordsIn([newest, ...snapshots], name).get(version)!);
       for (const { target: { key }, index } of endpoints) {
         if (index === undefined) continue;
         if (served.has(service.endpoints[index]!, service)) known.add(key);
         else if (this.mustWait(key)) waiting.add(key);
+        else trials.add(key);
       }
     }
     // Endpoints at one address can share the check of a management port.
-    return waiting.difference(known);
+    const proven = known.difference(earlierTrials);
+    return { waiting: waiting.difference(known), trials: trials.difference(proven) };
+  }
+
+  #isUnproven(key: string): boolean {
+    const health = this.#monitor.healthOf(key);
+    return health !== undefined && health.wasHealthy === undefined;
+  }
+
+  #setTrials(name: string, keys: ReadonlySet<string>): void {
+    if (keys.size === 0) this.#trials.delete(name);
+    else this.#trials.set(name, keys);
+    for (const key of keys) if (this.#isUnproven(key)) this.#monitor.watch(key, "failed");
   }
 
   /** Returns the endpoints of these services that are not waiting. */

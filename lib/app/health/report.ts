@@ -82,7 +82,9 @@ export class HealthReport implements CheckResults {
   waiting(): EndpointHealth[] {
     const found: EndpointHealth[] = [];
     for (const name of this.#editor.newEndpoints.names()) {
-      const rows = this.#rowsOf(name).filter((row) => row.waiting);
+      // The edit that added an endpoint on trial has taken effect, so nothing waits for that one.
+      const trials = this.#editor.newEndpoints.trialsOf(name);
+      const rows = this.#rowsOf(name).filter((row) => row.waiting && !trials.has(row.target.key));
       for (const row of rows.slice(0, MAX_LISTED - found.length)) {
         found.push(this.#describe(name, row));
       }

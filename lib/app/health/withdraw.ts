@@ -14,7 +14,7 @@ import { onAllPorts, toEndpoint } from "../../core/view/service_of_entry.ts";
 import { type DecodedEntry, decodeEntry } from "../../base/wire/decode_entry.ts";
 import { contentHash } from "../../base/wire/hash.ts";
 import { serviceEntryCodec, type WorkloadEntry } from "../../base/wire/messages.ts";
-import { decide, type Decision } from "./fail_open.ts";
+import { decide, type Decision, type Spared } from "./fail_open.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
 import { editEntry as withFields } from "../../core/snapshot/endpoints.ts";
 import { UNHEALTHY_LABEL } from "../../base/model/shared_hosts.ts";
@@ -30,8 +30,8 @@ export function parseRecord({ bytes }: Resource): ServiceRecord {
 }
 
 /**
- * `failed` and `unproven` are as for {@link decide}, and come from `check`, by default the service's
- * own. `entry` is absent if another source's service hides it.
+ * `failed`, `unproven` and `spared` are as for {@link decide}, and come from `check`, by default the
+ * service's own. `entry` is absent if another source's service hides it.
  */
 export function withdraw(
   record: Resource,
@@ -39,12 +39,13 @@ export function withdraw(
   failed: ReadonlyMap<number, number>,
   check?: HealthCheck,
   unproven?: ReadonlySet<number>,
+  spared?: Spared,
 ): Withdrawal {
   const { file, service } = parseRecord(record);
   const decoded = entry && decodeEntry(entry);
   const healthCheck = check ?? service.healthCheck;
   const checked = { ...withMerged(service, decoded), ...healthCheck && { healthCheck } };
-  const decision = decide(checked, failed, unproven);
+  const decision = decide(checked, failed, unproven, spared);
   if (decision.withdrawn.size === 0) return { decision, edit: undefined };
   const endpoints = service.endpoints.filter((_, index) => !decision.withdrawn.has(index))
     .map((one) => decision.ignoresDrain ? withoutDrain(one) : one);

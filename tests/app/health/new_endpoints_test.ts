@@ -63,14 +63,28 @@ Deno.test("new endpoints: one that keeps failing is unhealthy, and still waits",
 const HTTP = { ...CHECK, kind: "http", path: "/ready" } as Service["healthCheck"] & object;
 const WEB = [{ name: "web", number: 81, protocol: "HTTP" }] as const;
 
-/** A service, its edit, and the endpoints that are served until another check fails or passes. */
-const EDITS: Readonly<Record<string, readonly [Service, Service, number[]]>> = {
-  "all endpoints are replaced": [checked("a", [1]), checked("a", [2, 7]), [2, 7]],
-  "the only other one is unhealthy": [checked("a", [8]), checked("a", [8, 7]), [7]],
+/** A service, its edit, the endpoints that are served at once, and any others after the first checks. */
+const EDITS: Readonly<Record<string, readonly [Service, Service, number[], number[]?]>> = {
+  "all endpoints are replaced": [checked("a", [1]), checked("a", [2, 7]), [2, 7], [2]],
+  "the only other one is unhealthy": [checked("a", [8]), checked("a", [8, 7]), [8, 7]],
+  "it replaces an unhealthy one": [checked("a", [8]), checked("a", [8, 2]), [8, 2], [2]],
   "the check is added": [plain("a", [1, 7]), checked("a", [1, 7, 8]), [1, 7]],
   "the check is changed": [checked("a", [1]), checked("a", [1, 7], { healthCheck: HTTP }), [1]],
   "the service is renamed": [plain("a", [1, 7]), checked("b", [1, 7, 8]), [1, 7]],
-  "the service is new": [checked("a", [1]), checked("b", [2, 7]), [2, 7]],
+  "the service is new": [checked("a", [1]), checked("b", [2, 7]), [2, 7], [2]],
+  "none of a new service passes": [checked("a", [1]), checked("b", [7, 8]), [7, 8]],
+  "a subset of a new service needs it": [
+    checked("a", [1]),
+    checked("b", [at(2, "v1"), at(7, "v1"), at(8, "v2"), at(9, "v2")], split(90, 10)),
+    [2, 7, 8, 9],
+    [2, 8, 9],
+  ],
+  "minHealthy of a new service needs one": [
+    checked("a", [1]),
+    checked("b", [7, 8, 9, 2], { minHealthy: 0.5 }),
+    [7, 8, 9, 2],
+    [7, 2],
+  ],
   "the port is changed": [
     checked("a", [1, 2]),
     checked("a", [1, 2, 7], { ports: WEB, healthCheck: { ...CHECK, port: "web" } }),
@@ -99,7 +113,7 @@ const EDITS: Readonly<Record<string, readonly [Service, Service, number[]]>> = {
   ],
 };
 
-for (const [title, [before, after, expected]] of Object.entries(EDITS)) {
+for (const [title, [before, after, atOnce, expected = atOnce]] of Object.entries(EDITS)) {
   Deno.test(`new endpoints: ${title}`, async () => {
     await using site = await serving(before);
     await site.publish([after]);
@@ -108,13 +122,58 @@ for (const [title, [before, after, expected]] of Object.entries(EDITS)) {
       const active = parseRecord(record).service.endpoints.filter(({ drain }) => !drain);
       return active.map(({ address }) => Number(address.split(".")[3]));
     };
-    assertEquals(served(), expected);
+    assertEquals(served(), atOnce);
     await site.clock.advance(AT_ONCE);
     assertEquals([served(), site.checks.alerts()], [expected, []]);
     await site.restart();
     assertEquals(served(), expected);
   });
 }
+
+const SLOW = { healthCheck: { ...CHECK, interval: 10_000, timeout: 2000 } };
+
+Deno.test("new endpoints: one that has failed leaves when another passes, also at a first start", async () => {
+  await using site = await HealthSite.start();
+  site.dead.add(7);
+  site.delays.set(1, 1000);
+  await site.publish([checked("a", [1, 7], SLOW)]);
+  await site.clock.advance(900);
+  assertEquals(site.served("a"), [1, 7]);
+  await site.clock.advance(100 + AT_ONCE);
+  assertEquals([site.served("a"), waitingAt(site), site.checks.alerts()], [[1], [], []]);
+  site.overlay.subscribe(() => assertEquals(site.served("a"), [1]));
+  await site.clock.advance(30_000);
+  await site.restart();
+  const [failing] = site.checks.report.summary()!.endpoints;
+  assertEquals([failing!.state, failing!.withdrawn, waitingAt(site)], ["unhealthy", true, []]);
+});
+
+Deno.test("new endpoints: one that has left returns with its first pass", async () => {
+  await using site = await serving(checked("a", [1]));
+  await site.publish([checked("b", [2, 7], { healthCheck: { ...CHECK, unhealthyAfter: 100 } })]);
+  await site.clock.advance(AT_ONCE);
+  assertEquals(site.served("b"), [2]);
+  await site.fail();
+  await site.fail(7);
+  assertEquals(site.served("b"), [2, 7]);
+});
+
+Deno.test("new endpoints: a new service heeds the failure of a check that it shares", async () => {
+  await using site = await serving(checked("a", [1], SLOW));
+  await site.publish([checked("a", [1, 7], SLOW)]);
+  await site.clock.advance(AT_ONCE);
+  await site.publish([checked("a", [1, 7], SLOW), checked("b", [1, 7], SLOW)]);
+  await site.clock.advance(AT_ONCE);
+  assertEquals([site.served("a"), site.served("b")], [[1], [1]]);
+});
+
+Deno.test("new endpoints: one failure after a restart withdraws nothing", async () => {
+  await using site = await serving(checked("a", [1, 2], SLOW));
+  site.dead.add(2);
+  await site.restart();
+  await site.clock.advance(NOTICED);
+  assertEquals(site.served("a"), [1, 2]);
+});
 
 Deno.test("new endpoints: a further port at a served address is a new endpoint", async () => {
   const on = (http: number) => endpoint(1, { ports: { http } });
@@ -147,7 +206,7 @@ Deno.test("new endpoints: the wait ends when the others fail or go, and not at o
   await other.publish([checked("a", [1, 7])]);
   assertEquals(other.served("a"), [1]);
   await other.clock.advance(1200);
-  assertEquals(other.served("a"), [7]);
+  assertEquals(other.served("a"), [1, 7]);
 });
 
 Deno.test("new endpoints: a manifest that routes to its subset ends the wait", async () => {

@@ -77,6 +77,8 @@ export class HealthSite implements AsyncDisposable {
   readonly history = new MemoryStore({ keep: 50, now: () => 0 });
   /** The last numbers of the addresses whose checks fail. */
   readonly dead = new Set<number>();
+  /** Milliseconds for which the check of an address takes, by its last number. */
+  readonly delays = new Map<number, number>();
   /** Those whose checks cannot run. */
   readonly uncheckable = new Set<number>();
   readonly logged: string[] = [];
@@ -204,16 +206,18 @@ export class HealthSite implements AsyncDisposable {
       clock,
       file,
       saved: await file.load() ?? [],
+      isFirstStart: this.newest === undefined,
       log: log.logger("health"),
       refresh: (names, at) => this.overlay.refresh(names, at),
       createMonitor: (options) =>
         new HealthMonitor(options, {
           sockets: 1000,
           random: () => 0.5,
-          probe: ({ address }) => {
+          probe: async ({ address }, { signal }) => {
             const n = Number(address.split(".")[3]);
-            if (this.uncheckable.has(n)) return Promise.resolve(blocked("too many open files"));
-            return Promise.resolve(this.dead.has(n) ? cannotConnect("refused", "refused") : PASSED);
+            if (this.delays.has(n)) await clock.sleep(this.delays.get(n)!, signal);
+            if (this.uncheckable.has(n)) return blocked("too many open files");
+            return this.dead.has(n) ? cannotConnect("refused", "refused") : PASSED;
           },
         }),
     });
