@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks the format, lint and types of the inventory scripts, with tools from PyPI.
+# Checks the format, lint and types of the example scripts, with tools from PyPI.
 set -euo pipefail
-cd "$(dirname "$0")/../docs/examples/inventory"
+cd "$(dirname "$0")/../docs/examples"
 
 tools=$(mktemp -d)
 trap 'rm -rf "$tools"' EXIT
@@ -12,4 +12,4 @@ python3 -m venv "$tools"
 options=(--isolated --no-cache --line-length 100 --target-version py39)
 "$tools/bin/ruff" format --check "${options[@]}" .
 "$tools/bin/ruff" check "${options[@]}" .
-"$tools/bin/mypy" --strict --cache-dir "$tools/cache" .
+"$tools/bin/mypy" --strict --cache-dir "$tools/cache" inventory git

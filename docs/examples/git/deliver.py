@@ -1,0 +1,218 @@
+"""Installs sites/SITE of a Git branch in /etc/pinnace. See docs/git.md.
+
+Usage, by pinnace-git.service: deliver.py REPOSITORY BRANCH SITE
+"""
+
+from __future__ import annotations
+
+import fcntl
+import grp
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+from subprocess import PIPE
+
+CONFIG = Path("/etc/pinnace")
+MAIN = "pinnace.yaml"
+RECORD = ".git-installed"  # The SHA-256 of each file that this script has installed.
+BACKUPS = CONFIG / ".replaced"
+WORK = CONFIG / ".git-delivery"
+OLD, NEW, CURRENT, ABSENT = (WORK / name for name in ("old", "new", "current", "absent"))
+
+GIT_USER = "pinnace-git"
+GIT_HOME = "/var/lib/pinnace-git"
+CLONE = f"{GIT_HOME}/clone"
+
+# Only configuration is delivered. `environment`, for example, could make the service run a program.
+DELIVERED = re.compile(r"((?!tls/)[^./][^/]*/)*([^./][^/]*\.(?i:ya?ml|json)|\.gitkeep)")
+
+# The new files take the place of /etc/pinnace for this command alone, so every path in them leads
+# where it will lead for the service.
+VALIDATE = f"""mount --bind {NEW} {CONFIG} &&
+    exec setpriv --reuid=pinnace --regid=pinnace --init-groups \
+    /usr/local/bin/pinnace-service validate --output json {CONFIG / MAIN}"""
+
+
+class Refusal(Exception):
+    pass
+
+
+def main(repository: str, branch: str, site: str) -> None:
+    # New files and folders get the group and the modes that `pinnace service install` gives.
+    os.setgid(grp.getgrnam("pinnace").gr_gid)
+    os.umask(0o027)
+    fcntl.flock(os.open(CONFIG, os.O_RDONLY), fcntl.LOCK_EX)
+    settle()
+    commit = fetch(repository, branch)
+    files = read_site(commit, f"sites/{site}")
+    installed: dict[str, str] = json.loads(read(RECORD) or "{}")
+    record = {name: digest(content) for name, content in files.items()}
+    wanted: dict[str, bytes | None] = dict.fromkeys(installed)  # None removes the file.
+    wanted.update({**files, RECORD: json.dumps(record).encode()})
+    changes = {name: content for name, content in wanted.items() if content != read(name)}
+    if not changes:
+        return
+    try:
+        stage(changes)
+        validate(commit)
+        save_hand_edits([name for name in changes if name != RECORD], installed)
+        switch(list(changes))
+    finally:
+        settle()
+    print(f"installed {commit}, which changed {sorted(changes.keys() - {RECORD})}")
+
+
+def as_git_user(*command: str) -> bytes:
+    env = {"PATH": os.environ["PATH"], "HOME": GIT_HOME, "GIT_DIR": CLONE}
+    result = subprocess.run(
+        command, user=GIT_USER, group=GIT_USER, extra_groups=[], env=env, stdout=PIPE, check=False
+    )
+    if result.returncode != 0:
+        raise Refusal(f"`{' '.join(command[:2])}` failed")
+    return result.stdout
+
+
+def fetch(repository: str, branch: str) -> str:
+    """Nothing is checked out, so Git runs no hook or filter, and fetches no submodule."""
+    try:
+        as_git_user("git", "init", "--quiet", "--bare", "--initial-branch=unused")
+        as_git_user("git", "config", "gc.autoDetach", "false")
+        refs = f"+refs/heads/{branch}:refs/fetched"
+        as_git_user("git", "fetch", "--quiet", "--depth=1", "--no-tags", "--", repository, refs)
+        return as_git_user("git", "rev-parse", "refs/fetched").decode().strip()
+    except Refusal:
+        # A lock that a killed Git has left would fail every later fetch.
+        as_git_user("rm", "-rf", CLONE)
+        raise
+
+
+def read_site(commit: str, folder: str) -> dict[str, bytes]:
+    files = {}
+    for entry in as_git_user("git", "ls-tree", "-rz", commit, "--", folder).split(b"\0")[:-1]:
+        details, path = os.fsdecode(entry).split("\t", 1)
+        mode, _, blob = details.split()
+        if mode not in ("100644", "100755"):
+            raise Refusal(f"{path!r} in {commit} is a symbolic link or a submodule")
+        name = path.removeprefix(f"{folder}/")
+        if DELIVERED.fullmatch(name):
+            files[name] = as_git_user("git", "cat-file", "blob", blob)
+    if MAIN not in files:
+        raise Refusal(f"{commit} has no {folder}/{MAIN}")
+    return files
+
+
+def read(name: str) -> bytes | None:
+    path = CONFIG / name
+    if path.resolve() != CONFIG.resolve() / name:
+        raise Refusal(f"{str(path)!r} is a symbolic link, or is below one")
+    return path.read_bytes() if path.exists() else None
+
+
+def digest(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()
+
+
+def stage(changes: dict[str, bytes | None]) -> None:
+    """Builds NEW: the folder as it will be, with the files that do not come from Git."""
+    skipped = shutil.ignore_patterns("tls", WORK.name, BACKUPS.name)
+    WORK.mkdir()
+    shutil.copytree(CONFIG, NEW, symlinks=True, ignore=skipped, copy_function=os.link)
+    for name, content in changes.items():
+        present, staged = CONFIG / name, NEW / name
+        staged.unlink(missing_ok=True)
+        if content is None:
+            continue
+        staged.parent.mkdir(parents=True, exist_ok=True)
+        staged.write_bytes(content)
+        if present.exists():
+            shutil.chown(staged, present.stat().st_uid, present.stat().st_gid)
+            shutil.copystat(present, staged)
+            staged.touch()
+
+
+def validate(commit: str) -> None:
+    result = subprocess.run(["unshare", "--mount", "sh", "-c", VALIDATE], stdout=PIPE, check=False)
+    problems = []
+    for finding in json.loads(result.stdout or '{"findings": []}')["findings"]:
+        # A pattern that leaves the folder matches nothing here, which is only a warning.
+        leaves_folder = finding["rule"] == "config/include" and ".." in finding["message"]
+        if finding["severity"] == "error" or leaves_folder:
+            place = ":".join(str(finding[k]) for k in ("file", "line", "column") if k in finding)
+            problems.append(f"{place}: {finding['message']}. {finding.get('hint', '')}")
+    if problems or result.returncode != 0:
+        raise Refusal("\n".join([f"{commit} does not pass `pinnace validate`", *problems]))
+
+
+def save_hand_edits(names: list[str], installed: dict[str, str]) -> None:
+    folder = BACKUPS / time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    for name in names:
+        content = read(name)
+        if content is not None and digest(content) != installed.get(name):
+            BACKUPS.mkdir(mode=0o700, exist_ok=True)
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_bytes(content)
+            print(f"saved a hand edit as {str(folder / name)!r}")
+
+
+def switch(names: list[str]) -> None:
+    """Changes all files with one rename, so that a kill or a power cut leaves no mixture.
+
+    Each file first becomes a link through CURRENT to its old content. Then CURRENT moves to NEW.
+    """
+    # Pinnace reports a link that leads nowhere, so an added or removed file is empty meanwhile.
+    ABSENT.write_text('{ "services": [] }\n')
+    for name in names:
+        for folder in (OLD, NEW):
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        if (CONFIG / name).exists():
+            os.link(CONFIG / name, OLD / name)
+        for path in (OLD / name, NEW / name):
+            if not path.exists() and name not in (MAIN, RECORD):
+                path.symlink_to(ABSENT)
+    CURRENT.symlink_to(OLD)
+    sync()
+    for name in names:
+        (CONFIG / name).parent.mkdir(parents=True, exist_ok=True)
+        replace_with_link(CONFIG / name, CURRENT / name)
+    sync()
+    time.sleep(1)  # The links have started a reload, which should not read across the rename.
+    replace_with_link(CURRENT, NEW)
+
+
+def replace_with_link(path: Path, target: Path) -> None:
+    (WORK / "link").symlink_to(target)
+    (WORK / "link").replace(path)
+
+
+def settle() -> None:
+    """Turns the links of a switch, finished or not, back into files with the same content."""
+    if not WORK.exists():
+        return
+    sync()
+    for path in list(CONFIG.rglob("*")):
+        target = CURRENT / path.relative_to(CONFIG)
+        if not path.is_symlink() or path.readlink() != target:
+            continue
+        if target.exists() and not target.is_symlink():
+            target.replace(path)
+        else:
+            path.unlink()
+    sync()
+    shutil.rmtree(WORK)
+
+
+def sync() -> None:
+    subprocess.run(["sync", "--file-system", WORK], check=True)
+
+
+if __name__ == "__main__":
+    try:
+        main(*sys.argv[1:])
+    except (Refusal, OSError) as error:
+        sys.exit(f"error: {error}")
