@@ -7,7 +7,7 @@ import {
   baselineTable,
   comparisonTable,
   fleetTable,
-  machineNote,
+  hardwareNote,
   medianTable,
   type Notes,
   type Results,
@@ -76,7 +76,7 @@ const FLEET: Selection = { fleet: ["editGrowth", "failoverPeak"] };
 /** The pages with generated sections, by their path in the repository. */
 export const PAGES: Readonly<Record<string, Sections>> = {
   "docs/reference/performance.md": {
-    machines: machineNote,
+    machines: hardwareNote,
     alone: (results) => medianTable(results, ALONE),
     compared: (results) => comparisonTable(results, COMPARED, UNEQUAL_WORK),
     limits: (results) => baselineTable(results, LIMITS, DENO),

@@ -30,8 +30,14 @@ function allFigures(results: Results): string {
   return parts.map((part) => part(results)).filter(Boolean).join("\n\n");
 }
 
-/** Names the machines of the results, in one sentence. */
-export function machineNote(results: Results): string {
+/** Names the processors of the results, in one sentence. */
+export function hardwareNote(results: Results): string {
+  const all = Object.values(results).map(({ machine }) => machine.split(", Deno ")[0]);
+  return `Measured on ${[...new Set(all)].join(", or on ")}.`;
+}
+
+/** Names the machines and commits of the results, in one sentence. */
+function machineNote(results: Results): string {
   const machines = new Set(Object.values(results).map(({ machine }) => machine));
   return `Measured on ${[...machines].join("; ")}.`;
 }

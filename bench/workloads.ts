@@ -284,7 +284,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "edges": standalone(
     "1,000 edges of 10 services at one receiver, all dialling at once",
     async (context) => await (await import("./edges.ts")).measureEdges(context),
-    { redials: 0 },
+    // Every edge is back in sync before its alert `sinkBehind` would fire.
+    { edgesCut: 60_000, edgesRestart: 60_000 },
   ),
   "fleet": {
     ...standalone(

@@ -131,8 +131,8 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   #listing: SiteListing | undefined;
   #tunnels: ReplicaTunnels | undefined;
   #claims = 0;
-  /** The missing permissions, as of the last report. */
-  #reportedAccess = "";
+  /** The result of {@link #describeState} at the last report. */
+  #reportedState = "";
 
   constructor(
     attachment: ReplicaAttachment,
@@ -222,7 +222,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     this.#report();
   }
 
-  /** Cleans up Leases, and follows changes of the account's permissions. */
+  /** Cleans up Leases, and follows the account's permissions and the use of the tunnel's ports. */
   async maintain(): Promise<void> {
     const { cluster, liveness, log } = this.#context;
     await liveness.start();
@@ -232,11 +232,13 @@ class Replica implements ConnectedReplica, AsyncDisposable {
       if (cluster.signal.aborted) return;
       this.#sweepFailures.run("", () => log.warn("cannot clean up Leases", fields));
     });
-    if (this.#describeAccess() !== this.#reportedAccess) this.#report();
+    if (this.#describeState() !== this.#reportedState) this.#report();
   }
 
-  #describeAccess(): string {
-    return `${this.#context.liveness.problem} ${this.#tunnels?.obstacle?.reason}`;
+  /** Describes the causes of the findings that no event reports. */
+  #describeState(): string {
+    const { obstacle, usageFindings } = this.#tunnels ?? {};
+    return `${this.#context.liveness.problem} ${obstacle?.reason} ${usageFindings?.length}`;
   }
 
   #claimOf(claimant: ArrivingSource): LeaseClaim {
@@ -316,7 +318,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     if (this.#context.cluster.signal.aborted) return; // an outage has fixed nothing
     const all = Array.from(this.#deliveries, ({ problems }) => problems);
     const { liveness: { problem }, leases } = this.#context;
-    this.#reportedAccess = this.#describeAccess();
+    this.#reportedState = this.#describeState();
     const own = problem === undefined ? [] : [leaseAccess(problem, leases.namespace)];
     this.#sink.problems({
       findings: [

@@ -269,7 +269,8 @@ function isUsable(port: number, { ports, unusable }: PortRules): boolean {
   return port >= ports.first && port <= ports.last && !unusable?.has(port);
 }
 
-function isExpired({ releasedAt }: PortLease, { now }: PortRules): boolean {
+/** Returns whether the quarantine of a released port is over. */
+export function isExpired({ releasedAt }: PortLease, { now }: Pick<PortRules, "now">): boolean {
   return releasedAt !== undefined && now - releasedAt >= QUARANTINE;
 }
 

@@ -148,6 +148,20 @@ const QUICK: Scenarios = {
     ], [[a.source], [a.source]]);
   },
 
+  async "tunnels: every replica warns when four fifths of the ports are taken"(s) {
+    const world = await TunnelWorld.create(s);
+    const config = { tunnel: { ports: `${FIRST_PORT}-${FIRST_PORT + 4}` } };
+    const one = await world.pod(1, config);
+    const two = await world.pod(2, config);
+    const db = await world.service("db", "x", "y", "z");
+    const site = await world.site("a", { config: one, tunnel: one }, [db]);
+    await world.serves(one, "db", "x@1", "y@1", "z@1");
+    assertFalse((await one.status()).findings.some(({ rule }) => rule === "tunnel/ports-low"));
+    await site.edit({ services: [db, await world.service("web", "w")] });
+    const advice = new RegExp(`tunnel/ports-low.* to ${FIRST_PORT}-${FIRST_PORT + 9},`);
+    for (const replica of [one, two]) await shows(replica, advice);
+  },
+
   async "tunnels: older RBAC is explained, and blocked inline endpoints follow"(s) {
     const world = await TunnelWorld.create(s);
     await s.kube.grant(s.limitedUser, [entryRule(), {

@@ -8,6 +8,7 @@ import { Follower } from "./follower.ts";
 import { Sweeper } from "./sweeper.ts";
 import { RULES } from "../../sink/findings.ts";
 import type { SinkContext } from "../../../core/plugin/sink.ts";
+import { portUsageFindings } from "../../../sites/tunnel/port_usage.ts";
 import type { TunnelHub } from "../../../sites/tunnel/transport/hub.ts";
 import type { Leases } from "../lease.ts";
 import { TunnelHolder } from "./holder.ts";
@@ -138,7 +139,15 @@ export class ReplicaTunnels {
       ...this.#names.findings.slice(0, MAX_FINDINGS),
       ...this.#follower.findings,
       ...errors.map(portFinding),
+      ...this.usageFindings,
     ];
+  }
+
+  /** These also change with the ports of other replicas, and with time, so no event reports it. */
+  get usageFindings(): readonly Finding[] {
+    if (this.#holder === undefined) return [];
+    const leases = this.#ports.all().map(({ lease }) => lease);
+    return portUsageFindings(leases, this.#holder.settings.ports, this.#context.directory.now);
   }
 
   /** Returns undefined if this replica has no tunnels. Tunnelled objects are then refused. */

@@ -143,7 +143,8 @@ export class LocalRoutes implements AsyncDisposable {
   findings(hasIstioStream: boolean): Finding[] {
     const { keeper } = this.#options;
     const state = keeper === undefined ? "off" : keeper.isRecovering ? "lost" : "on";
-    return tunnelFindings(this.#survey.served(), state, hasIstioStream);
+    const served = this.#survey.served();
+    return [...tunnelFindings(served, state, hasIstioStream), ...keeper?.findings ?? []];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

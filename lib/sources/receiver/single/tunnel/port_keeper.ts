@@ -11,6 +11,7 @@
 import type { Clock } from "../../../../base/util/clock.ts";
 import { formatHostPort } from "../../../../base/util/host_port.ts";
 import type { BlockCause } from "../../../../base/model/blocks.ts";
+import type { Finding } from "../../../../base/model/finding.ts";
 import type { TunnelSettings } from "../../../../base/model/tunnel.ts";
 import type { StateFile } from "../../../../core/store/state_file.ts";
 import {
@@ -20,6 +21,7 @@ import {
   QUARANTINE,
   spareLeases,
 } from "../../../../sites/tunnel/port_table.ts";
+import { portUsageFindings } from "../../../../sites/tunnel/port_usage.ts";
 import type { Roles } from "../../../../sites/tunnel/roles.ts";
 import { splitTarget } from "../../../../sites/tunnel/targets.ts";
 import type { SiteHost } from "./sent_hosts.ts";
@@ -124,6 +126,11 @@ export class PortKeeper {
 
   get leases(): readonly PortLease[] {
     return this.#book.with([]);
+  }
+
+  get findings(): Finding[] {
+    const { settings, clock } = this.#options;
+    return portUsageFindings(this.#book.all(), settings.ports, clock.now());
   }
 
   /** Returns the sites that have a port for any of these stand-ins. */

@@ -21,6 +21,8 @@ fullTest("the quota, the range and the receiver's own ports block single objects
   ]);
   await mesh.reaches("db", ["d"]);
   await shows(ams, "blocked", "21000-21002 are exhausted");
+  await shows(mesh.receiver, "findings", "to 21000-21005, and open the new ports");
+  await mesh.receiver.logged(/four fifths of the tunnel ports 21000-21002 are taken/);
   await shows(ams, "blocked", "leads to the receiver's tunnel ports");
   assert(!mesh.served.has("alias"));
 
