@@ -20,6 +20,7 @@ import type { CacheFolder } from "../../core/store/cache_folder.ts";
 import type { SnapshotStore } from "../../core/store/store.ts";
 import { Istiods } from "../../core/rollout/stages/istiods.ts";
 import { IstiodWatch, type StoredIstiod } from "./istiod_watch.ts";
+import { type FileProgress, FileReports } from "./fleet/file_report.ts";
 import { LiveEndpoints } from "./live_endpoints.ts";
 import { RolloutController } from "./rollout_controller.ts";
 import { portOptions, type SharedParts } from "./shared_parts.ts";
@@ -59,6 +60,7 @@ interface DeliveryHooks
   readonly onStaged: IstiodStagesOptions["onReport"];
   readonly isWithdrawn: IstiodStagesOptions["isWithdrawn"];
   readonly report: (audience: ReportAudience) => SiteReport;
+  readonly fileProgress: () => FileProgress;
   readonly pulledFrom: (server: string) => readonly string[];
 }
 
@@ -159,6 +161,7 @@ export class Delivery implements Downstream {
       state: shared.serving,
     });
     sessions.withholding.subscribe(() => rollout.bypass(sessions.withholding.active));
+    const fileReports = new FileReports();
     this.sinks = new SinkManager({
       incomplete: hooks.incomplete,
       onServiceRanges: hooks.onServiceRanges,
@@ -188,6 +191,8 @@ export class Delivery implements Downstream {
         pulledFrom: hooks.pulledFrom,
         reports: {
           build: hooks.report,
+          filesAt: (session, collections) =>
+            fileReports.describe(hooks.fileProgress(), session, collections),
           failed: (error) =>
             log.logger("sink").error("cannot report to the receiver until it reconnects", {
               error,

@@ -24,9 +24,16 @@ import { folderOf } from "./config/store_path.ts";
 import { Delivery, type DeliveryOptions } from "./delivery.ts";
 import { ConfigProblems } from "./fleet/config_problems.ts";
 import { buildReport } from "./fleet/edge_report.ts";
+import { LoadedFiles } from "./fleet/loaded_files.ts";
 import { WebhookAlerts } from "./fleet/webhook_alerts.ts";
 import { Intake, type IntakeOptions } from "./intake.ts";
-import { adminSourcesOf, alertsOf, edgeStateOf, type ReportedParts } from "./reported_state.ts";
+import {
+  adminSourcesOf,
+  alertsOf,
+  edgeStateOf,
+  fileProgressOf,
+  type ReportedParts,
+} from "./reported_state.ts";
 import type { DaemonState, SharedParts } from "./shared_parts.ts";
 import { createTelemetry } from "./telemetry/telemetry.ts";
 
@@ -52,6 +59,10 @@ export class Parts implements ReportedParts {
   readonly alerting: Alerting;
   readonly configState: ConfigState;
   readonly files: ConfigFollower;
+  readonly loadedFiles: LoadedFiles = new LoadedFiles({
+    flushed: () => this.intake.publisher.flushed(),
+    digest: () => this.files.digest(),
+  });
 
   constructor(
     readonly options: DaemonOptions,
@@ -110,6 +121,7 @@ export class Parts implements ReportedParts {
       // The stored snapshot is published before its sources are loaded.
       isWithdrawn: (name, object) => this.state.isRestored && !sources().mayHave(name, object),
       report: (audience) => buildReport(edgeStateOf(this), audience),
+      fileProgress: () => fileProgressOf(this),
       pulledFrom: (server) => this.configState.pulledFrom(server),
     });
   }
@@ -166,6 +178,7 @@ export class Parts implements ReportedParts {
       loaded: (result) => {
         admin.metrics.reloaded(result.ok);
         configState.loaded(result);
+        this.loadedFiles.loaded(result);
       },
       read: (settings) => settingsFollower.read(settings),
     });

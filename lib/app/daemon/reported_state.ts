@@ -1,10 +1,12 @@
 /** Collects the state of all parts for the admin service, the alerts and the reports to a receiver. */
 import type { Alert } from "../../base/model/alerts.ts";
 import type { Finding } from "../../base/model/finding.ts";
+import type { Fleet } from "../../base/model/fleet.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
 import { unencryptedFindings } from "../../core/plugin/unencrypted.ts";
 import type { Holds } from "../../core/publish/holds.ts";
 import type { SnapshotCache } from "../../core/snapshot/cache.ts";
+import { withReceiverPin } from "../../sites/fleet/reported_files.ts";
 import { alteredAt, blocksOf } from "../admin/blocked.ts";
 import type { AdminServiceSources } from "./admin_sources.ts";
 import type { Alerting } from "./alerting.ts";
@@ -14,6 +16,8 @@ import type { ConfigState } from "./config/config_state.ts";
 import type { Delivery, DeliveryOptions } from "./delivery.ts";
 import type { ConfigProblems } from "./fleet/config_problems.ts";
 import type { EdgeState } from "./fleet/edge_report.ts";
+import type { FileProgress } from "./fleet/file_report.ts";
+import type { LoadedFiles } from "./fleet/loaded_files.ts";
 import type { Intake, IntakeOptions } from "./intake.ts";
 import { type DaemonState, portOptions, type SharedParts } from "./shared_parts.ts";
 import { sinkAlerts } from "./sink_manager.ts";
@@ -31,6 +35,7 @@ export interface ReportedParts {
   readonly alerting: Alerting;
   readonly configState: ConfigState;
   readonly files: ConfigFollower;
+  readonly loadedFiles: LoadedFiles;
 }
 
 export function alertsOf({ shared, delivery, intake, holds, configState }: ReportedParts): Alert[] {
@@ -60,6 +65,33 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
     certificates: clientCertificates.list(),
     now: Date.now(),
   };
+}
+
+export function fileProgressOf(parts: ReportedParts): FileProgress {
+  const { loadedFiles, intake, delivery, cache } = parts;
+  const newEndpoints = () => delivery.live.results?.waiting() ?? [];
+  return {
+    loaded: loadedFiles.state,
+    // The hold of another sink does not concern this receiver.
+    isHeld: intake.publisher.holds().length + intake.sources.holds().length > 0,
+    isPinned: delivery.rollouts.rollout.isPinned,
+    isWithheld: delivery.sessions.withholding.active,
+    newest: cache.current?.snapshot,
+    ofWave: (wave) => delivery.rollouts.rollout.of(wave)?.snapshot,
+    awaitsFirstCheck: () =>
+      newEndpoints().some(({ state, failures }) => state === "unknown" && failures === 0),
+    now: monotonicClock.now(),
+  };
+}
+
+function fleetOf(parts: ReportedParts): Fleet | undefined {
+  const { state, intake: { sources, rules }, delivery } = parts;
+  const receive = state.settings?.receive;
+  const fleet = receive &&
+    sources.fleet(receive, rules.loopbackBySource(), delivery.istiods.alertedSources());
+  if (fleet === undefined) return undefined;
+  const pinsSites = sources.backend.publishesSources && delivery.rollouts.rollout.isPinned;
+  return pinsSites ? withReceiverPin(fleet) : fleet;
 }
 
 /** The admin service is created first, so most parts must be looked up at each call. */
@@ -103,13 +135,7 @@ export function adminSourcesOf(parts: ReportedParts): AdminServiceSources {
     ports: () => ({ listen: parts.delivery.discovery.ports, receive: sources().listener.ports }),
     clientCertificates: () => parts.clientCertificates.list(),
     sources: () => sources().statuses(parts.holds.list()),
-    fleet: () =>
-      state.settings?.receive &&
-      sources().fleet(
-        state.settings.receive,
-        parts.intake.rules.loopbackBySource(),
-        parts.delivery.istiods.alertedSources(),
-      ),
+    fleet: () => fleetOf(parts),
     tunnels: () => sources().tunnels(),
     entrance: () => sources().tunnelling?.entrance,
     forget: (name) => sources().sources.forget(name),

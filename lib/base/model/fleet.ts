@@ -94,6 +94,34 @@ export interface ReportedHealth {
   readonly omitted: number;
 }
 
+/** What can keep the files of an edge from being confirmed. Only a receiver sets `receiverPinned`. */
+export const FILE_OBSTACLES = [
+  "errors",
+  "loading",
+  "held",
+  "pinned",
+  "receiverPinned",
+  "withheld",
+  "wave",
+  "checking",
+  "rejected",
+  "blocked",
+  "unrequested",
+  "staged",
+  "unanswered",
+] as const;
+
+export type FileObstacle = typeof FILE_OBSTACLES[number];
+
+/** The configuration that an edge runs. It holds only for the stream that has carried it. */
+export interface ReportedFiles {
+  /** Covers the text of the files. Absent unless the edge has loaded all of them without an error. */
+  readonly digest?: string | undefined;
+  /** Whether this receiver has acknowledged the whole result of those files. */
+  readonly isConfirmed: boolean;
+  readonly obstacle?: FileObstacle | undefined;
+}
+
 /** An edge's account of itself. Nothing in it changes while the edge is idle. */
 export interface SiteReport {
   readonly version: string;
@@ -117,6 +145,8 @@ export interface SiteReport {
   readonly omitted: number;
   /** Absent if the edge, or the replica that has its stream, is older than 0.7.0. */
   readonly health?: ReportedHealth | undefined;
+  /** Absent in the first moments of a stream, and if its edge or receiver is older than 0.8.0. */
+  readonly files?: ReportedFiles | undefined;
 }
 
 /** The facts that a receiver keeps about a source that has connected, also while it is away. */
@@ -258,6 +288,7 @@ export interface ReportAudience {
   /** Undefined unless the sink has `tunnel`. */
   readonly tunnelProblems?: readonly SiteProblem[] | undefined;
   readonly box?: Box | undefined;
+  readonly files?: ReportedFiles | undefined;
 }
 
 /** The collection of the MCP message whose `system_version_info` is a report. */

@@ -19,6 +19,7 @@ import {
 import { type Draft, draftOf } from "./draft.ts";
 import { type ConfigDigest, digestOf } from "./files/digest.ts";
 import { type Environment, processEnvironment } from "./settings/expand.ts";
+import { textDigestOf } from "./files/text_digest.ts";
 import type { Capture } from "./files/capture.ts";
 import { FileSet } from "./files/file_set.ts";
 import type { Root } from "./files/files.ts";
@@ -222,6 +223,12 @@ export class ConfigReader {
   /** Hashes the files of the last usable load, as they were read. */
   digest(): ConfigDigest {
     return digestOf(this.#last?.decision.present ?? []);
+  }
+
+  /** Like {@link digest}, but covers only the text of the files. */
+  textDigest(): string {
+    const files = this.#last?.decision.present ?? [];
+    return textDigestOf(files.map(({ bytes }) => bytes).filter((bytes) => bytes !== undefined));
   }
 
   /** The settings in effect as written, per file. */

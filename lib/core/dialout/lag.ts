@@ -19,6 +19,19 @@ export function isUnroutedFamily(host: string, connected: readonly string[]): bo
   return connected.length > 0 && connected.every((other) => isIP(other) !== isIP(host));
 }
 
+/** Returns the kinds that a sink should get but has not requested. No `collections` means all. */
+export function unrequestedKinds(
+  session: Pick<SessionInfo, "desired" | "subscriptions">,
+  collections: readonly string[],
+): string[] {
+  const requested = new Set(session.subscriptions().map(({ type }) => type));
+  const missing = KINDS.filter(({ kind, collection }) =>
+    (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
+    (collections.length === 0 || collections.includes(collection))
+  );
+  return missing.map(({ kind }) => kind);
+}
+
 /** Tracks one address across streams, so that reconnecting does not restart the clock. */
 export class LagTracker {
   readonly #collections: readonly string[];
@@ -62,13 +75,8 @@ export class LagTracker {
     const shortfall = shortfallOf(session.member?.()?.refusal, session.blocks);
     if (shortfall !== undefined) return shortfall;
     if (session.blocks?.listed.some(awaitsIstiod)) return session.blocks.describe();
-    const requested = new Set(session.subscriptions().map(({ type }) => type));
-    const missing = KINDS.filter(({ kind, collection }) =>
-      (session.desired?.view.collections.get(kind)?.size ?? 0) > 0 && !requested.has(collection) &&
-      (this.#collections.length === 0 || this.#collections.includes(collection))
-    );
-    if (missing.length === 0) return undefined;
-    const kinds = missing.map(({ kind }) => kind);
+    const kinds = unrequestedKinds(session, this.#collections);
+    if (kinds.length === 0) return undefined;
     const flags = kinds.map((kind) => `--kind ${kind}`).join(" ");
     return `it has not requested ${kinds.join(", ")}; at a Pinnace receiver, add that to the ` +
       `chart's \`kinds\` or \`receive.collections\`, then run \`pinnace grant SITE ${flags}\` or ` +

@@ -386,6 +386,7 @@ export class SinkLink implements AsyncDisposable {
         ...audienceOf(session, name, collections),
         tunnelProblems: this.#tunnelling?.problemsOf(this.asTunnelLink()),
         box: this.#tunnelling?.boxOf(this.asTunnelLink()),
+        files: reports.filesAt(session, collections),
       });
     const onMessage = (): void => {
       isAwaitingAnswer = false;

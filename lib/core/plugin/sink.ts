@@ -14,7 +14,8 @@ import { type Lag, SinkMember } from "./sink_member.ts";
 import { ProblemReport, type Problems } from "./problem_report.ts";
 import type { Hold } from "../publish/types.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
-import type { ReportAudience, SiteReport } from "../../base/model/fleet.ts";
+import type { SessionInfo } from "../server/session/session_info.ts";
+import type { ReportAudience, ReportedFiles, SiteReport } from "../../base/model/fleet.ts";
 import type { ConnectionLog } from "../../base/log/connection_log.ts";
 import type { BackendCounts, SinkTunnelStatus, TargetRecord } from "../../base/model/tunnel.ts";
 import type { ConnectionLimiter } from "../net/listen/connection_limiter.ts";
@@ -54,6 +55,12 @@ export interface SinkContext extends PluginContext, StatefulSinkServices {
   readonly streams: SinkStreams;
 }
 
+/** The stream that carries a report. */
+export type ReportingSession = Pick<
+  SessionInfo,
+  "openedAt" | "wave" | "desired" | "isAnswered" | "blocks" | "member" | "subscriptions"
+>;
+
 /** The services for sinks that speak MCP or xDS. */
 export interface SinkStreams {
   readonly sessions: Sessions;
@@ -72,6 +79,11 @@ export interface SinkStreams {
   /** Describes this instance to a sink that is a Pinnace receiver. */
   readonly reports?: {
     readonly build: (audience: ReportAudience) => SiteReport;
+    /** `collections` is the sink's setting of that name. */
+    readonly filesAt: (
+      session: ReportingSession,
+      collections: readonly string[],
+    ) => ReportedFiles | undefined;
     readonly failed: (error: unknown) => void;
   };
   readonly observer: LinkObserver;

@@ -180,6 +180,10 @@ export class Rollout implements AsyncDisposable {
     return await this.#runAction((plan) => plan.pin(found, this.#now, this.#suggest));
   }
 
+  get isPinned(): boolean {
+    return this.#plan?.pinned !== undefined;
+  }
+
   /** Removes the pin and resumes rolling out published snapshots. */
   unpin(): Promise<ActionOutcome> {
     return this.#runAction((plan) => plan.unpin(this.#now));

@@ -5,6 +5,7 @@
  * it.
  */
 import { TokenBucket } from "../../base/util/token_bucket.ts";
+import type { SiteReport } from "../../base/model/fleet.ts";
 import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
 import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
 import {
@@ -48,6 +49,13 @@ export class LeaseKeeper {
   annotate(name: keyof typeof ANNOTATIONS, value: string | undefined): void {
     this.#wanted[ANNOTATIONS[name]] = value;
     if (this.#isOutdated()) this.#idle.abort(null);
+  }
+
+  /** Writes the source's report soon. Its `files` stand apart, because no later stream keeps them. */
+  describe({ files, ...report }: SiteReport): void {
+    const term = this.lease.stored.spec?.leaseTransitions ?? 0;
+    this.annotate("report", JSON.stringify(report));
+    this.annotate("files", files && JSON.stringify({ term, ...files }));
   }
 
   /** Resolves once the Lease has these annotations. The rate of writes does not delay it. */

@@ -1,9 +1,15 @@
 /** Summarizes the Leases of one namespace, and derives the state of each source. No I/O. */
 import { parseReport, readTime } from "../../sites/fleet/report.ts";
+import { readFiles } from "../../sites/fleet/reported_files.ts";
 import { readRefusals, type Refusals, withRefusals } from "../../sites/fleet/refusals.ts";
 import { readTolerated } from "../../sites/fleet/tolerated.ts";
 import { parseMapping } from "../sink/live/placement.ts";
-import type { SiteContact, SiteProblem, SiteReport } from "../../base/model/fleet.ts";
+import type {
+  ReportedFiles,
+  SiteContact,
+  SiteProblem,
+  SiteReport,
+} from "../../base/model/fleet.ts";
 import type { SitePresence } from "../../base/model/shared_hosts.ts";
 import { OWNER_KEY } from "../sink/live/objects.ts";
 import {
@@ -54,7 +60,9 @@ export interface LeaseRecord {
   readonly hasConfirmation: boolean;
   readonly certificateExpires: string | undefined;
   readonly reportText: string | undefined;
+  /** Lacks `files`. */
   readonly report: SiteReport | undefined;
+  readonly files: ReportedFiles | undefined;
   readonly address: string | undefined;
   readonly offersText: string | undefined;
   /** Keeps its identity while it is unchanged. */
@@ -99,6 +107,7 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     certificateExpires: readTime(current?.[ANNOTATIONS.certificateExpires]),
     reportText,
     report: reportText === known?.reportText ? known?.report : parse(),
+    files: filesIn(lease),
     address: current?.[ANNOTATIONS.address],
     offersText,
     offers: hasKnownOffers ? known?.offers : offersIn(lease),
@@ -109,6 +118,11 @@ export function recordOf(lease: LeaseObject, known?: LeaseRecord): LeaseRecord {
     tunnel: readTunnel(lease),
     port: readPort(lease),
   };
+}
+
+function filesIn({ metadata, spec }: LeaseObject): ReportedFiles | undefined {
+  const stored = parseMapping(metadata.annotations?.[ANNOTATIONS.files] ?? "{}");
+  return stored["term"] === (spec?.leaseTransitions ?? 0) ? readFiles(stored) : undefined;
 }
 
 export function refusalsIn(lease: LeaseObject | undefined): Refusals | undefined {
@@ -142,7 +156,7 @@ export function presenceOf(records: LeaseRecords, now: number): SitePresence[] {
 export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
   const contacts = new Map<string, SiteContact>();
   for (const record of records.values().filter(({ isContact }) => isContact)) {
-    const { source, owner, spec, certificateExpires, report, address } = record;
+    const { source, owner, spec, certificateExpires, report, files, address } = record;
     const { holder, renewedAt } = stateOf(record, records, now);
     const { status: tunnel, meshFault } = liveTunnel(records, source, now) ?? {};
     const faults = meshFault && tunnel?.state === "up" ? [meshFault] : [];
@@ -155,7 +169,7 @@ export function contactsOf(records: LeaseRecords, now: number): SiteContact[] {
       certificateExpires,
       replica: holder && instanceOf(holder),
       memberOf: owner === source ? undefined : owner.slice(siteSourceName("").length),
-      report,
+      report: report && files ? { ...report, files } : report,
       ...(address && { address }),
       ...(tunnel && { tunnel }),
       ...(observed.length > 0 && { observed }),

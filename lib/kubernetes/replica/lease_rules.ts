@@ -75,6 +75,11 @@ export const ANNOTATIONS = {
   term: "pinnace/term",
   /** The source's report, as JSON. */
   report: "pinnace/report",
+  /**
+   * The `files` of that report, as JSON, with the `term` in which they were reported. A replica of
+   * 0.7.0 that takes the Lease keeps this annotation, but does not update it.
+   */
+  files: "pinnace/files",
   /** The served objects that exceed the source's grants, as JSON. */
   tolerated: "pinnace/tolerated",
   /** The first objects that the receiver refuses, as JSON. */
@@ -268,6 +273,7 @@ export function taken(
         [ANNOTATIONS.term]: `${term}`,
         [ANNOTATIONS.offers]: offers,
         [ANNOTATIONS.report]: isSameProcess ? before[ANNOTATIONS.report] : undefined,
+        [ANNOTATIONS.files]: undefined,
         [ANNOTATIONS.tolerated]: before[ANNOTATIONS.tolerated],
         [ANNOTATIONS.blocked]: before[ANNOTATIONS.blocked],
         [ANNOTATIONS.address]: claim.address,

@@ -51,7 +51,7 @@ export class MemberDelivery implements RunningDelivery {
   }
 
   describe(report: SiteReport): void {
-    this.#keeper.annotate("report", JSON.stringify(report));
+    this.#keeper.describe(report);
   }
 
   [Symbol.dispose](): void {

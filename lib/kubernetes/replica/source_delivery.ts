@@ -113,7 +113,7 @@ export class SourceDelivery implements RunningDelivery {
   }
 
   describe(report: SiteReport): void {
-    this.#keeper.annotate("report", JSON.stringify(report));
+    this.#keeper.describe(report);
   }
 
   [Symbol.dispose](): void {

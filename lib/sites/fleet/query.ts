@@ -37,7 +37,7 @@ export interface FleetCounts {
   readonly versions: Readonly<Record<string, number>>;
 }
 
-export function filterFleet(fleet: Fleet, filter: FleetFilter): Fleet {
+export function filterFleet<T extends Fleet>(fleet: T, filter: FleetFilter): T {
   return { ...fleet, sites: fleet.sites.filter((site) => matches(site, filter)) };
 }
 
@@ -71,16 +71,19 @@ export function countFleet({ sites }: Fleet): FleetCounts {
 }
 
 /** Returns the JSON of the API and the command: the matching sites, and their counts. */
-export function listFleet(
-  fleet: Fleet,
+export function listFleet<T extends Fleet>(
+  fleet: T,
   filter: FleetFilter,
-): Fleet & { readonly counts: FleetCounts } {
+): T & { readonly counts: FleetCounts } {
   const selected = filterFleet(fleet, filter);
   return { ...selected, counts: countFleet(selected) };
 }
 
 /** Finds a site by its short or full name. */
-export function findSite({ sites }: Fleet, name: string): FleetSite | undefined {
+export function findSite<T extends FleetSite>(
+  { sites }: { readonly sites: readonly T[] },
+  name: string,
+): T | undefined {
   return sites.find((site) => site.source === name || site.name === name);
 }
 

@@ -5,6 +5,7 @@ import { truncate } from "../../base/util/text.ts";
 import { PROBLEM_KINDS, type SiteProblem, type SiteReport } from "../../base/model/fleet.ts";
 import { readBox } from "../../base/model/tunnel.ts";
 import { readFailure } from "./failure_class.ts";
+import { readFiles } from "./reported_files.ts";
 import { fitNames, readCount, readHealth, withoutNames } from "./reported_services.ts";
 
 export const MAX_REPORT_BYTES = 8192;
@@ -37,6 +38,7 @@ export function parseReport(text: string): SiteReport | undefined {
   const expires = readTime(certificateExpires);
   const box = readBox(value["box"]);
   const health = readHealth(value["health"]);
+  const files = readFiles(value["files"]);
   return boundReport({
     version,
     services: readCount(services),
@@ -53,6 +55,7 @@ export function parseReport(text: string): SiteReport | undefined {
     problems,
     omitted: readCount(omitted),
     ...(health && { health }),
+    ...(files && { files }),
   });
 }
 

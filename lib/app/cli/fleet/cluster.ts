@@ -3,7 +3,7 @@ import { shellWords } from "../../../base/util/shell.ts";
 import { DAMAGED_HINT, parseRecord } from "../../../sites/enrol/record.ts";
 import { ServedCertificate } from "../../../sites/enrol/served_certificate.ts";
 import { buildFleet } from "../../../sites/fleet/fleet.ts";
-import type { Fleet } from "../../../base/model/fleet.ts";
+import type { Fleet, SharedHost } from "../../../base/model/fleet.ts";
 import { leaseScope, listLeases } from "../../../kubernetes/replica/directory.ts";
 import { contactsOf, type LeaseRecords } from "../../../kubernetes/replica/lease_records.ts";
 import {
@@ -24,29 +24,19 @@ import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import type { Screens } from "../output/terminal.ts";
 import { readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
-import type { ShowFleet } from "./services.ts";
+import type { FleetSource, UseFleet } from "./source.ts";
 import { optionArguments } from "../flags.ts";
 
-/** Passes the fleet to `use`, and returns the exit code. */
+/** Passes the cluster to `use`, and returns the exit code. */
 export function withClusterFleet(
   flags: ReceiverFlags,
-  use: ShowFleet,
+  use: UseFleet,
 ): Promise<number> {
   return reportErrors(async (screens) => {
     const read = async (connection: Connection): Promise<void> => {
       const namespace = flags.receiverNamespace ??
         await chooseNamespace(connection, searchNamespaces(connection));
-      const leases = await listLeases(connection.resources.client, namespace, connection.signal);
-      const fleet = await readFleet(connection, namespace, leases, screens);
-      if (fleet.sites.length === 0) {
-        await warn(screens, [
-          `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
-        ]);
-      }
-      await use(fleet, async (site) => ({
-        entries: await readSiteEntries(connection, site, leases),
-        receiverFlags: flagsFor(flags, connection),
-      }));
+      await use(clusterSource(connection, namespace, flags, screens));
     };
     try {
       await withCluster(targetOf(flags), read);
@@ -62,6 +52,36 @@ export function withClusterFleet(
       );
     }
   });
+}
+
+function clusterSource(
+  connection: Connection,
+  namespace: string,
+  flags: ReceiverFlags,
+  screens: Screens,
+): FleetSource {
+  let leases: LeaseRecords = new Map();
+  const readWith = async (sharedHosts: () => Promise<SharedHost[]>): Promise<Fleet> => {
+    leases = await listLeases(connection.resources.client, namespace, connection.signal);
+    return await readFleet(connection, namespace, leases, sharedHosts);
+  };
+  return {
+    read: async () => {
+      const fleet = await readWith(() => sharedHostsOrWarn(connection, leases, screens));
+      if (fleet.sites.length === 0) {
+        await warn(screens, [
+          `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
+        ]);
+      }
+      return fleet;
+    },
+    poll: () => readWith(() => Promise.resolve([])),
+    isOutage: (error) => error instanceof OutageError,
+    detailsOf: async (site) => ({
+      entries: await readSiteEntries(connection, site, leases),
+      receiverFlags: flagsFor(flags, connection),
+    }),
+  };
 }
 
 /** Returns the flags that select the same replicas, whichever context is the current one. */
@@ -88,7 +108,7 @@ async function readFleet(
   connection: Connection,
   namespace: string,
   leases: LeaseRecords,
-  screens: Screens,
+  sharedHosts: () => Promise<SharedHost[]>,
 ): Promise<Fleet> {
   const { resources: { client }, signal } = connection;
   // Later requests advance the server's time, in which these Leases would seem to expire.
@@ -98,15 +118,23 @@ async function readFleet(
   const incomplete = records.length < texts.size
     ? `a site record is unreadable (see \`pinnace sites list\`); ${DAMAGED_HINT}`
     : undefined;
-  const shared = await readSharedHosts(connection, leases).catch(async (error) => {
+  const shared = await sharedHosts();
+  const profile = await listedProfile(connection.resources, namespace, signal);
+  const served = profile && await ServedCertificate.verify(profile, records, client.serverTime);
+  const sites = served?.assess(records) ?? records;
+  return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
+}
+
+function sharedHostsOrWarn(
+  connection: Connection,
+  leases: LeaseRecords,
+  screens: Screens,
+): Promise<SharedHost[]> {
+  return readSharedHosts(connection, leases).catch(async (error) => {
     if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
     await warn(screens, [
       `cannot read the shared hosts, which needs list on ServiceEntries and WorkloadEntries: ${error.message}`,
     ]);
     return [];
   });
-  const profile = await listedProfile(connection.resources, namespace, signal);
-  const served = profile && await ServedCertificate.verify(profile, records, client.serverTime);
-  const sites = served?.assess(records) ?? records;
-  return buildFleet(contacts, sites, client.serverTime, incomplete, shared);
 }

@@ -2,51 +2,79 @@
 import { receiverFlagsOf, withReceiverFlags } from "../../admin/receiver_commands.ts";
 import { statusSchema } from "../../admin/status_schema.ts";
 import { escapeControls } from "../../../base/util/display.ts";
-import {
-  explainMissingSite,
-  findSite,
-  type FleetFilter,
-  listFleet,
-} from "../../../sites/fleet/query.ts";
-import type { Fleet, FleetSite, SiteState } from "../../../base/model/fleet.ts";
+import { explainMissingSite, findSite, listFleet } from "../../../sites/fleet/query.ts";
+import type { FleetSite } from "../../../base/model/fleet.ts";
 import { AdminError, type AdminOptions, requestAdmin } from "../admin/client.ts";
 import { runAdminCommand } from "../admin/command.ts";
+import { findMismatch } from "../admin/identity.ts";
 import type { Located } from "../admin/locate.ts";
+import { reportErrors } from "../certs/setup_error.ts";
 import { hasDefaultCluster } from "../cluster/default_kubeconfig.ts";
 import { SideError } from "../diff/side.ts";
 import { EXIT } from "../exit.ts";
-import { safeJson, type Screen, standardScreens } from "../output/terminal.ts";
+import { safeJson, standardScreens } from "../output/terminal.ts";
 import type { ReceiverFlags } from "../sites/receiver.ts";
 import { fetchFleet, findFolderReceiver, findLocalReceiver } from "./local_receiver.ts";
-import { fetchEntries, listServices, type ShowFleet, type SiteDetails } from "./services.ts";
-import { type FleetLayout, fleetLines, siteLines } from "./text.ts";
+import { fetchEntries, listServices, type SiteDetails } from "./services.ts";
+import type { ShowFlags } from "./show_files.ts";
+import type { FleetSource, UseFleet } from "./source.ts";
+import { fleetLines, layoutOf, siteLines } from "./text.ts";
 
-export interface FleetFlags extends AdminOptions, ReceiverFlags, Omit<FleetFilter, "states"> {
-  readonly state?: readonly SiteState[];
-  readonly format?: "text" | "json";
+export interface FleetFlags extends AdminOptions, ReceiverFlags, ShowFlags {
+  /** The folder with a folder for each site. */
+  readonly files?: string;
 }
 
 /**
- * Returns the exit code, which does not depend on the state of the sites. `isNamed` tells whether
- * the user has named an admin API, by a flag or a variable.
+ * Returns the exit code, which depends on the state of the sites only with `--wait`. `isNamed` tells
+ * whether the user has named an admin API, by a flag or a variable.
  */
 export async function showFleet(
   name: string | undefined,
   flags: FleetFlags,
   isNamed: boolean,
 ): Promise<number> {
-  let printed: number = EXIT.ok;
-  const show: ShowFleet = async (fleet, detailsOf) => {
-    printed = await printFleet(fleet, name, flags, detailsOf);
+  const { files } = flags;
+  if (files === undefined) {
+    return await withSource(flags, isNamed, (source) => printFleet(source, name, flags));
+  }
+  const { chooseFolders, showFiles } = await import("./show_files.ts");
+  return await reportErrors(() => {
+    const folders = chooseFolders(files, name);
+    return withSource(flags, isNamed, (source) => showFiles(source, folders, name, flags));
+  });
+}
+
+/** Finds the receiver. Returns the exit code of `show`, unless the fleet cannot be read. */
+async function withSource(
+  flags: FleetFlags,
+  isNamed: boolean,
+  show: (source: FleetSource) => Promise<number>,
+): Promise<number> {
+  let shown: number = EXIT.ok;
+  const use: UseFleet = async (source) => {
+    shown = await show(source);
   };
   const admin = await chooseAdmin(flags, isNamed);
   const read = admin === undefined
-    ? await (await import("./cluster.ts")).withClusterFleet(flags, show)
-    : await runAdminCommand(
-      admin,
-      async (located) => await show(await fetchFleet(located), (site) => askDetails(located, site)),
-    );
-  return read === EXIT.ok ? printed : read;
+    ? await (await import("./cluster.ts")).withClusterFleet(flags, use)
+    : await runAdminCommand(admin, (located) => use(adminSource(located, flags)));
+  return read === EXIT.ok ? shown : read;
+}
+
+function adminSource(located: Located, { wait }: FleetFlags): FleetSource {
+  return {
+    read: async () => {
+      // Otherwise a warning is enough, but another receiver's answer must not end a wait.
+      const mismatch = wait ? await findMismatch(located) : undefined;
+      if (mismatch !== undefined) throw new AdminError(escapeControls(mismatch));
+      return await fetchFleet(located);
+    },
+    poll: () => fetchFleet(located),
+    isOutage: (error) =>
+      error instanceof AdminError && (error.status === "none" || (error.status ?? 0) >= 500),
+    detailsOf: (site) => askDetails(located, site),
+  };
 }
 
 /** Returns undefined if the fleet is to be read from a cluster. */
@@ -81,11 +109,11 @@ async function askDetails(located: Located, site: FleetSite): Promise<SiteDetail
 }
 
 async function printFleet(
-  fleet: Fleet,
+  source: FleetSource,
   name: string | undefined,
   flags: FleetFlags,
-  detailsOf: Parameters<ShowFleet>[1],
 ): Promise<number> {
+  const fleet = await source.read();
   const { out, err } = standardScreens();
   const site = name === undefined ? undefined : findSite(fleet, name);
   if (name !== undefined && site === undefined) {
@@ -96,7 +124,7 @@ async function printFleet(
     await err.write(`warning: sites may be missing: ${escapeControls(fleet.incomplete)}\n`);
   }
   if (site !== undefined) {
-    await printSite(site, await detailsOf(site), flags);
+    await printSite(site, await source.detailsOf(site), flags);
     return EXIT.ok;
   }
   const selected = listFleet(fleet, { ...flags, states: flags.state });
@@ -122,9 +150,4 @@ async function printSite(
     ? [safeJson({ ...site, services }, 2)]
     : siteLines(withReceiverFlags(site, receiverFlags), layoutOf(out), services);
   await out.write(`${lines.join("\n")}\n`);
-}
-
-function layoutOf(screen: Screen): FleetLayout {
-  const width = screen.size()?.columns;
-  return { colours: screen.colours, now: Date.now(), ...(width && { width }) };
 }

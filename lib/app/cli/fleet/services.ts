@@ -4,7 +4,7 @@ import { listFirst } from "../../../base/util/text.ts";
 import { blockedServices, mayHaveUnnamedBlocks } from "../../../sites/fleet/blocked.ts";
 import { isLoopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { tunnelStateOf } from "../../../sites/fleet/query.ts";
-import { type Fleet, type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
+import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { readWorkloadLabels } from "../../../base/wire/entry_head.ts";
@@ -60,11 +60,6 @@ export interface SiteDetails {
   /** The quoted flags with which `pinnace grant` finds this receiver. */
   readonly receiverFlags: string;
 }
-
-export type ShowFleet = (
-  fleet: Fleet,
-  detailsOf: (site: FleetSite) => Promise<SiteDetails>,
-) => Promise<void>;
 
 export const SERVICE_COLUMNS: readonly Column[] = [
   { title: "NAME" },

@@ -18,7 +18,7 @@ import type {
   SiteReport,
   SiteState,
 } from "../../../base/model/fleet.ts";
-import type { Style } from "../output/terminal.ts";
+import type { Screen, Style } from "../output/terminal.ts";
 import {
   type Cell,
   cell,
@@ -59,6 +59,11 @@ const LABEL_WIDTH = 21;
 
 const WHEN_DISCONNECTED =
   "To see why, run `pinnace check` at the site. If that passes, start the edge.";
+
+export function layoutOf(screen: Screen): FleetLayout {
+  const width = screen.size()?.columns;
+  return { colours: screen.colours, now: Date.now(), ...(width && { width }) };
+}
 
 /** `total` is the number of sites before filtering. */
 export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): string[] {
@@ -174,7 +179,7 @@ function describeCounts({ services, counts }: SiteReport): string {
   return [plural(services, "service"), ...found].join(", ");
 }
 
-function stateCell({ state }: FleetSite): Cell {
+export function stateCell({ state }: FleetSite): Cell {
   return cell(state, STYLES[state] ?? "plain");
 }
 
@@ -183,7 +188,7 @@ function tunnelCell(site: FleetSite): Cell {
   return cell(tunnelStateOf(site) ?? "", "bad");
 }
 
-function versionCell({ report }: FleetSite): Cell {
+export function versionCell({ report }: FleetSite): Cell {
   return report?.version ?? cell("no report", "dim");
 }
 

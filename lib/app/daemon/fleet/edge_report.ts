@@ -128,6 +128,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
     problems,
     omitted,
     health,
+    ...(audience.files && { files: audience.files }),
   });
 }
 

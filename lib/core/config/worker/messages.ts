@@ -83,6 +83,8 @@ export interface DigestResult {
   /** Id of the load that read the files. */
   readonly load: number;
   readonly digest: ConfigDigest;
+  /** The digest that an edge reports. See `textDigestOf`. */
+  readonly text: string;
   readonly variables: UsedVariables | undefined;
 }
 

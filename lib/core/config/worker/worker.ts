@@ -78,6 +78,7 @@ class LoadWorker {
           ...request,
           load: this.#latest,
           digest: reader!.digest(),
+          text: reader!.textDigest(),
           variables: this.#variables.used(),
         });
     }

@@ -7,6 +7,7 @@ import { type Clock, waitAtMost } from "../../../base/util/clock.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { monotonicTimeOf, timestampOf } from "../../../base/util/monotonic_time.ts";
 import { parseReport, readTime } from "../../../sites/fleet/report.ts";
+import { withoutFiles } from "../../../sites/fleet/reported_files.ts";
 import type { SiteContact } from "../../../base/model/fleet.ts";
 import type { ReceivedStreamInfo } from "../stream/receiver_observer.ts";
 import type { StateFile } from "../../../core/store/state_file.ts";
@@ -104,7 +105,8 @@ export class ContactBook implements AsyncDisposable {
     const { lastReceived, certificateExpires, sendsReports, address } = contact;
     const before = this.#entries.get(source);
     // A site with an error must not look healthy between a reconnect and its first report.
-    const report = sendsReports ? contact.report ?? before?.report : undefined;
+    const earlier = before?.report && withoutFiles(before.report);
+    const report = sendsReports ? contact.report ?? earlier : undefined;
     this.#isChanged ||= before === undefined || report !== before.report ||
       disconnectedAt !== before.disconnectedAt;
     const lastContact = timestampOf(lastReceived);

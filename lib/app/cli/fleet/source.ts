@@ -1,0 +1,14 @@
+/** What `pinnace fleet` needs of a receiver's admin API or of the replicas' cluster. */
+import type { Fleet, FleetSite } from "../../../base/model/fleet.ts";
+import type { SiteDetails } from "./services.ts";
+
+export interface FleetSource {
+  read(): Promise<Fleet>;
+  /** Like {@link read}, but cheap enough to repeat. The result may lack the shared hosts. */
+  poll(): Promise<Fleet>;
+  /** Whether a failure to read may end by itself, as when the receiver restarts. */
+  isOutage(error: unknown): boolean;
+  detailsOf(site: FleetSite): Promise<SiteDetails>;
+}
+
+export type UseFleet = (source: FleetSource) => Promise<void>;

@@ -1,0 +1,89 @@
+/**
+ * Decides whether the receiver of one stream has confirmed the files that the edge has loaded.
+ *
+ * Health checks and registries cause pushes while the files stay the same. Each changed report
+ * costs a replica a write, so files that a stream has confirmed stay confirmed during such pushes.
+ * Only a new load, a hold, a pin or a refusal ends that.
+ */
+import type { FileObstacle, ReportedFiles } from "../../../base/model/fleet.ts";
+import { Blocks, isUnconfirmed, isUnderWay } from "../../../base/model/blocks.ts";
+import { unrequestedKinds } from "../../../core/dialout/lag.ts";
+import type { ReportingSession } from "../../../core/plugin/sink.ts";
+import { sameContent } from "../../../core/snapshot/difference.ts";
+import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
+import type { LoadedState } from "./loaded_files.ts";
+
+/** What lies between an edge's files and its streams. */
+export interface FileProgress {
+  readonly loaded: LoadedState;
+  readonly isHeld: boolean;
+  readonly isPinned: boolean;
+  readonly isWithheld: boolean;
+  readonly newest: Snapshot | undefined;
+  readonly ofWave: (wave: number) => Snapshot | undefined;
+  /** Whether a new endpoint is left out because its check has no result yet. */
+  readonly awaitsFirstCheck: () => boolean;
+  /** The monotonic clock, in milliseconds. */
+  readonly now: number;
+}
+
+/** Milliseconds for which a new stream says nothing of unconfirmed files, which saves a write. */
+const FIRST_ANSWER_TIME = 3000;
+
+export class FileReports {
+  readonly #confirmed = new WeakMap<ReportingSession, LoadedState>();
+
+  /** `collections` is the sink's setting of that name. */
+  describe(
+    progress: FileProgress,
+    session: ReportingSession,
+    collections: readonly string[],
+  ): ReportedFiles | undefined {
+    const { loaded, now } = progress;
+    const isNewStream = now - session.openedAt < FIRST_ANSWER_TIME;
+    if ("obstacle" in loaded) {
+      if (isNewStream && loaded.obstacle === "loading") return undefined;
+      return { isConfirmed: false, obstacle: loaded.obstacle };
+    }
+    const { digest } = loaded;
+    const wasConfirmed = this.#confirmed.get(session) === loaded;
+    const obstacle = stopOf(progress, session) ??
+      (wasConfirmed ? undefined : delayOf(progress, session, collections));
+    if (obstacle === undefined) {
+      this.#confirmed.set(session, loaded);
+      return { digest, isConfirmed: true };
+    }
+    this.#confirmed.delete(session);
+    const isOpening = isNewStream && (obstacle === "unanswered" || obstacle === "unrequested");
+    return isOpening ? undefined : { digest, isConfirmed: false, obstacle };
+  }
+}
+
+/** Returns an obstacle that also ends an earlier confirmation. */
+function stopOf(progress: FileProgress, session: ReportingSession): FileObstacle | undefined {
+  if (progress.isHeld) return "held";
+  if (progress.isPinned) return "pinned";
+  if (progress.isWithheld) return "withheld";
+  if (session.member?.()?.refusal !== undefined) return "rejected";
+  const blocks = (session.blocks ?? Blocks.NONE).listed.filter((one) => !isUnconfirmed(one));
+  if (blocks.length === 0) return undefined;
+  return blocks.every(isUnderWay) ? "staged" : "blocked";
+}
+
+/** Returns the first step that the newest snapshot has still to take. */
+function delayOf(
+  { newest, ofWave, awaitsFirstCheck }: FileProgress,
+  session: ReportingSession,
+  collections: readonly string[],
+): FileObstacle | undefined {
+  const served = ofWave(session.wave);
+  if (newest === undefined || served === undefined || !sameContent(served, newest)) return "wave";
+  if (session.desired?.id !== served.id) return "unanswered";
+  if (unrequestedKinds(session, collections).length > 0) return "unrequested";
+  const subscriptions = session.subscriptions();
+  const isAnswered = session.isAnswered && subscriptions.length > 0 &&
+    subscriptions.every(({ acks }) => acks > 0);
+  // The blocks that remain here are writes whose result is not known yet.
+  if (!isAnswered || (session.blocks?.size ?? 0) > 0) return "unanswered";
+  return awaitsFirstCheck() ? "checking" : undefined;
+}

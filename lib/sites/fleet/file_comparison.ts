@@ -1,0 +1,67 @@
+/** Compares the files that sites report with those that they should run. No I/O. */
+import type { FileObstacle, FleetSite, ReportedFiles } from "../../base/model/fleet.ts";
+
+/** The digest of the files in a site's folder, or the reason why it cannot be computed. */
+export type ExpectedFiles = { readonly digest: string } | { readonly error: string };
+
+export interface FileComparison {
+  readonly state: "current" | "differ" | "not known" | "no folder";
+  /** Whether the site is connected and current, and the receiver has confirmed its files. */
+  readonly isConfirmed: boolean;
+  /** Why a site with a folder is not confirmed. Sites with the same cause have the same text. */
+  readonly lacks?: string;
+}
+
+const SEE_SITE = "see `pinnace fleet SITE`";
+const SEE_STATUS = "see `pinnace status` at the site";
+
+const OBSTACLES: Readonly<Record<FileObstacle, string>> = {
+  errors: `the site refuses its files, which have an error; ${SEE_SITE}`,
+  loading: "the site is loading its files",
+  held: `the site holds a removal until it is confirmed; ${SEE_STATUS}`,
+  pinned: "the site serves a pinned snapshot; to end that, run `pinnace snapshots unpin` there",
+  receiverPinned:
+    "the receiver serves a pinned snapshot; to end that, run `pinnace snapshots unpin` there",
+  withheld: `the site pushes nothing yet; ${SEE_STATUS}`,
+  wave: `the change has not reached this receiver's wave; ${SEE_STATUS}`,
+  checking: "a new endpoint has not had its first health check",
+  rejected: `the receiver has rejected a push; ${SEE_STATUS}`,
+  blocked: `the receiver blocks or holds a part of the files; ${SEE_SITE}`,
+  unrequested: `the receiver does not accept every kind of object in the files; ${SEE_STATUS}`,
+  staged: "a change is still going through its stages",
+  unanswered: "the receiver has not confirmed the files yet",
+};
+
+export function compareFiles(site: FleetSite, expected: ExpectedFiles | undefined): FileComparison {
+  if (expected === undefined) return { state: "no folder", isConfirmed: false };
+  if ("error" in expected) return lacking("not known", expected.error);
+  if (site.state === "revoked") return lacking("not known", "the site is revoked");
+  if (!site.isConnected) return lacking("not known", "the site is not connected");
+  const files = site.report?.files;
+  if (files === undefined) {
+    const lacks = "the site has not reported its files; the edge and the receiver need 0.8.0";
+    return lacking("not known", lacks);
+  }
+  if (files.digest === undefined) {
+    const state = files.obstacle === "errors" ? "differ" : "not known";
+    return lacking(state, describeObstacle(files));
+  }
+  if (files.digest !== expected.digest) {
+    return lacking("differ", "the site has loaded other files than those in its folder");
+  }
+  if (!files.isConfirmed) return lacking("current", describeObstacle(files));
+  // The receiver knows of a refusal, as after a change of grants, before the site reports it.
+  const isRefused = site.problems.some(({ kind, severity }) =>
+    kind === "blocked" && severity === "error"
+  );
+  if (isRefused) return lacking("current", OBSTACLES.blocked);
+  return { state: "current", isConfirmed: true };
+}
+
+function lacking(state: FileComparison["state"], lacks: string): FileComparison {
+  return { state, isConfirmed: false, lacks };
+}
+
+function describeObstacle({ obstacle = "unanswered" }: ReportedFiles): string {
+  return OBSTACLES[obstacle];
+}

@@ -1,0 +1,45 @@
+/** The part of a report that says which files an edge runs, and whether they have arrived. */
+import {
+  FILE_OBSTACLES,
+  type Fleet,
+  type FleetSite,
+  type ReportedFiles,
+  type SiteReport,
+} from "../../base/model/fleet.ts";
+import { isMapping } from "../../base/util/is_mapping.ts";
+
+const DIGEST_SYNTAX = /^[0-9a-f]{64}$/;
+
+/** An obstacle of a later release is dropped, and the files still count as not confirmed. */
+export function readFiles(value: unknown): ReportedFiles | undefined {
+  if (!isMapping(value)) return undefined;
+  const { digest, isConfirmed } = value;
+  const hasDigest = typeof digest === "string" && DIGEST_SYNTAX.test(digest);
+  const obstacle = FILE_OBSTACLES.find((known) => known === value["obstacle"]);
+  return {
+    ...(hasDigest && { digest }),
+    isConfirmed: hasDigest && isConfirmed === true && value["obstacle"] === undefined,
+    ...(obstacle && { obstacle }),
+  };
+}
+
+/**
+ * A receiver keeps a site's last report until its next stream has sent one. The site may have loaded
+ * other files in between, so that part must not be kept.
+ */
+export function withoutFiles(report: SiteReport): SiteReport {
+  const { files, ...rest } = report;
+  return files === undefined ? report : rest;
+}
+
+/** A pinned receiver acknowledges pushes without serving them, and its edges do not learn that. */
+export function withReceiverPin(fleet: Fleet): Fleet {
+  return { ...fleet, sites: fleet.sites.map(unconfirmedByPin) };
+}
+
+function unconfirmedByPin(site: FleetSite): FleetSite {
+  const { report } = site;
+  if (!report?.files?.isConfirmed) return site;
+  const files: ReportedFiles = { ...report.files, isConfirmed: false, obstacle: "receiverPinned" };
+  return { ...site, report: { ...report, files } };
+}
