@@ -95,6 +95,8 @@ groups:
             It expires in {{ $value | humanizeDuration }}. Replace its files; no restart is needed.
             To see how to renew one that Pinnace issued, run: pinnace certs renew --help
 
+            An invited site renews its own instead, so check its clock, and run there: pinnace check
+
       - alert: PinnaceCertificateExpired
         expr: pinnace_certificate_not_after_seconds - time() <= 0
         labels: { severity: critical }
@@ -103,6 +105,8 @@ groups:
           description: >-
             New connections fail. Replace its files; no restart is needed.
             To see how to renew one that Pinnace issued, run: pinnace certs renew --help
+
+            An invited site renews its own instead, so check its clock, and run there: pinnace check
 
             See "A certificate has expired" in docs/incidents.md.
 

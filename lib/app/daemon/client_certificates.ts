@@ -11,7 +11,7 @@ import { readClientFiles } from "../../core/net/tls/client_tls.ts";
 import { formatCertDate } from "../../core/net/tls/format_date.ts";
 import { onRenewed, whyUnsaved } from "../../core/net/tls/renewed_files.ts";
 import { type LocalCertificate, tlsPaths } from "../../core/net/tls/tls_files.ts";
-import { BACKDATE, expiryWarning } from "../../base/model/certificate_expiry.ts";
+import { BACKDATE, checkDate, expiryWarning } from "../../base/model/certificate_expiry.ts";
 import { hasEnrolledCertificate } from "../../core/net/tls/enrolled.ts";
 import { expiryPrefix } from "../../base/model/wire_phrases.ts";
 import type { Path } from "../../base/util/value_path.ts";
@@ -169,7 +169,8 @@ export class ClientCertificates implements Disposable {
     const now = this.#clock.now();
     if (notAfter < now) return expiryPrefix(subject, "expired") + formatCertDate(notAfter);
     if (notBefore <= now) return undefined;
-    return `the certificate ${subject} is not valid before ${formatCertDate(notBefore)}`;
+    const start = formatCertDate(notBefore);
+    return `the certificate ${subject} is not valid before ${start}; ${checkDate(now)}`;
   }
 }
 

@@ -1,4 +1,4 @@
-/** The rule for when a certificate's expiry needs attention. Times are in milliseconds. */
+/** When a certificate's expiry needs attention, and what to advise. Times are in milliseconds. */
 
 /** A new certificate is valid from this long ago, in milliseconds, for peers with slow clocks. */
 export const BACKDATE = 3_600_000;
@@ -12,4 +12,16 @@ export const EXPIRY_WARNING_MS: number = 30 * 86_400_000;
  */
 export function expiryWarning(renewedLifetime = Infinity): number {
   return Math.min(EXPIRY_WARNING_MS, renewedLifetime / 5);
+}
+
+/** A wrong clock makes a valid certificate look expired, so this precedes any advice to renew. */
+export function checkClock(now: number): string {
+  const time = new Date(now).toISOString().slice(0, "YYYY-MM-DDTHH:MM".length);
+  return `check this machine's clock, which shows ${time.replace("T", " ")} UTC`;
+}
+
+/** Like {@link checkClock}, for a message that is logged again whenever its text changes. */
+export function checkDate(now: number): string {
+  const today = new Date(now).toISOString().slice(0, "YYYY-MM-DD".length);
+  return `check this machine's clock, by which today is ${today}`;
 }

@@ -1,5 +1,6 @@
 /** Checks the certificates of a kubeconfig without connecting to the cluster. */
 import type { TlsFiles } from "../../base/model/settings.ts";
+import { checkDate } from "../../base/model/certificate_expiry.ts";
 import { formatCertDate } from "../../core/net/tls/format_date.ts";
 import {
   caDatesFault,
@@ -50,7 +51,7 @@ export async function checkCertificates(access: ClusterAccess): Promise<void> {
   if (own !== undefined && own.notAfter < Date.now()) {
     throw new TlsFilesError(
       `${FIELDS.cert} expired on ${formatCertDate(own.notAfter)}`,
-      "renew it",
+      `renew it; but first ${checkDate(Date.now())}`,
     );
   }
 }

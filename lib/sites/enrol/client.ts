@@ -5,7 +5,8 @@ import type { TLSSocket } from "node:tls";
 import { errorMessage } from "../../base/util/error_message.ts";
 import { formatHostPort } from "../../base/util/host_port.ts";
 import { untilAborted } from "../../base/util/until_aborted.ts";
-import { ConnectError } from "../../core/net/connect_error.ts";
+import { ConnectError, TimeoutError } from "../../core/net/connect_error.ts";
+import { inspectionAdvice, MTU_ADVICE } from "../../core/net/path_advice.ts";
 import { connectThrough, type Proxy, ProxyRefusal } from "../../core/net/dial/connect_proxy.ts";
 import { connectTcp } from "../../core/net/dial/tcp.ts";
 import { completeClientTls, secureClient } from "../../core/net/tls/client_tls.ts";
@@ -13,6 +14,7 @@ import { certificatesToPem } from "../../core/net/tls/pem.ts";
 import { peerChain } from "../../core/net/tls/runtime_handle.ts";
 import { isReset } from "../../core/net/tls/tls_errors.ts";
 import { certificatesOf } from "../../core/net/tls/tls_files.ts";
+import { displayName, parseCertificate } from "../../core/net/tls/x509/certificate.ts";
 import { verifyChain } from "../../core/net/tls/x509/verify_chain.ts";
 import { EnrolError, RefusalError, type Setback, TransientError } from "./error.ts";
 import {
@@ -100,7 +102,8 @@ async function exchange(
   const { host, port, proxy, serverName = host } = route;
   using stack = new DisposableStack();
   const deadline = new AbortController();
-  const expire = (): void => deadline.abort(new Error(`no answer within ${TIMEOUT / 1000} s`));
+  const expire = (): void =>
+    deadline.abort(new TimeoutError(`no answer within ${TIMEOUT / 1000} s`));
   stack.adopt(setTimeout(expire, TIMEOUT), clearTimeout);
   const signal = AbortSignal.any([parent, deadline.signal]);
   let setback: Setback = "unreachable";
@@ -119,10 +122,10 @@ async function exchange(
       verify,
     ) as TLSSocket;
     stack.defer(() => secured.destroy());
-    if (secured.alpnProtocol !== ENROL_PROTOCOL) {
-      throw new ConnectError("notHttp2", "it does not offer enrolment");
-    }
     const chain = peerChain(secured);
+    if (secured.alpnProtocol !== ENROL_PROTOCOL) {
+      throw new ConnectError("notHttp2", `it does not offer enrolment${issuerNote(chain)}`);
+    }
     secured.write(`${JSON.stringify(request)}\n`);
     const line = await untilAborted(readLine(secured, MAX_ANSWER), signal);
     const answer = parseJson(answerSchema, line);
@@ -139,11 +142,31 @@ async function exchange(
     // A server under load may close a connection, but does not change its protocol or certificate.
     const isWrongServer = error instanceof ConnectError &&
       !["closed", "handshake"].includes(error.code);
-    const message = `cannot enrol at ${formatHostPort(host, port)}: ${errorMessage(error)}`;
+    const message = `cannot enrol at ${formatHostPort(host, port)}: ${causeOf(error, setback)}`;
     const isAtProxy = proxy !== undefined && setback === "unreachable";
-    const remedy = isAtProxy ? proxyRemedyFor(error, port) : remedyFor(error);
+    const remedy = isAtProxy ? proxyRemedyFor(error, port) : remedyFor(error, serverName);
     throw new TransientError(isWrongServer ? "unreachable" : setback, message, remedy);
   }
+}
+
+/** The issuer shows whether the receiver has answered, or a firewall in its place. */
+function issuerNote([leaf]: readonly Buffer[]): string {
+  const parsed = leaf && parseCertificate(leaf);
+  if (parsed === undefined || typeof parsed === "string") return "";
+  return `, and its certificate is from the CA ${
+    JSON.stringify(displayName(parsed.fields.issuer))
+  }`;
+}
+
+/** The advice on the MTU is part of the cause, because `join` shows that before it tries again. */
+function causeOf(error: unknown, setback: Setback): string {
+  if (error instanceof ConnectError && hasOwnRemedy(error)) return error.detail;
+  const isSilent = error instanceof TimeoutError && setback === "unanswered";
+  return isSilent ? `${error.message}; ${MTU_ADVICE}` : errorMessage(error);
+}
+
+function hasOwnRemedy({ code }: ConnectError): boolean {
+  return code === "unknownCa" || code === "invalidCertificate";
 }
 
 /** Proxies refuse a port with various statuses, so each gets the advice on ports. */
@@ -156,15 +179,9 @@ function proxyRemedyFor(error: unknown, port: number): string {
     `and invite the site with --address HOST:${HTTPS_PORT}`;
 }
 
-function remedyFor(error: unknown): string {
-  if (error instanceof ConnectError && error.code === "unknownCa") {
-    return "check that the address leads to the receiver; if its root CA was replaced, " +
-      "let it serve its old certificate, with both CAs in ca.crt, until this site has renewed";
-  }
-  if (!(error instanceof ConnectError) || error.code !== "invalidCertificate") {
-    return CHECK_RECEIVER;
-  }
-  const today = new Date().toISOString().slice(0, "YYYY-MM-DD".length);
-  return `check this machine's clock, by which today is ${today}; ` +
-    "if its date and time are right, reissue the receiver's certificate";
+function remedyFor(error: unknown, serverName: string): string {
+  if (!(error instanceof ConnectError)) return CHECK_RECEIVER;
+  if (hasOwnRemedy(error)) return error.remedy!;
+  if (error.code !== "notHttp2") return CHECK_RECEIVER;
+  return `${inspectionAdvice(serverName)}; otherwise ${CHECK_RECEIVER}`;
 }

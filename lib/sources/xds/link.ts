@@ -176,7 +176,7 @@ export class PullLink implements AsyncDisposable {
     const headers = new AbortController();
     const onHeaders = () => headers.abort();
     const stream = await dialWithTimeout(
-      (signal) => dial(target, address, path, { signal, onHeaders }),
+      (signal, onStage) => dial(target, address, path, { signal, onHeaders, onStage }),
       { deadline: DIAL_DEADLINE, clock, signal },
     );
     return { stream, headersArrived: headers.signal };

@@ -57,6 +57,13 @@ export class Deployment {
     assertEquals((await server.end()).code, 0);
   }
 
+  /** Until the result is disposed, the server's ports accept connections, but nothing answers. */
+  freeze(place: Place): Disposable {
+    const server = this.#servers.get(place)!;
+    server.signal("SIGSTOP");
+    return { [Symbol.dispose]: () => server.signal("SIGCONT") };
+  }
+
   log(place: Place): string {
     return this.#servers.get(place)!.text.join("\n");
   }

@@ -328,6 +328,10 @@ async function startFails(): Promise<void> {
 /** Leaves the receiver and the edge stopped. */
 async function receiverIsUnreachable(): Promise<void> {
   const check = disconnected.commands[1]!;
+  {
+    using _frozen = deployment.freeze("receiver");
+    await askWith(`${check} --timeout 1s`, disconnected, "fra", "lower the MTU");
+  }
   await deployment.stop("receiver");
   await askWith(edit.commands[0]!, single, "receiver", "cannot reach Pinnace");
   await ask(edit, "fra", "the sink … is disconnected");
@@ -357,7 +361,8 @@ async function receiverHasForeignCertificate(): Promise<void> {
   await machine.run("cp -r receiver/tls original && pinnace certs ca other-ca");
   await machine.run("pinnace certs issue foreign receiver.example.org --server --ca other-ca");
   await machine.run("cp foreign/tls.* receiver/tls/");
-  await ask(certificate, "fra", "signed by a CA that is not in");
+  const output = await ask(certificate, "fra", "signed by a CA that is not in");
+  disconnected.assertAnswers(output, ["inspects TLS"]);
   await machine.run("cp original/tls.* receiver/tls/");
   await askWith(disconnected.commands[1]!, disconnected, "fra", "passed");
 }
@@ -387,7 +392,7 @@ async function edgeIsStopped(): Promise<void> {
 async function invitedCertificateExpires(): Promise<void> {
   const enrolmentCa = "receiver/data/sites/enrolment-ca.pem";
   await expire("fra/tls", `--ca ${enrolmentCa} --ca-key ${enrolmentCa}`);
-  await ask(certificate, "fra", "a running edge renews it");
+  await ask(certificate, "fra", "check this machine's clock", "a running edge renews it");
   await deployment.start("fra");
   await ask(request, "receiver", "passed");
   await reaches("blue");

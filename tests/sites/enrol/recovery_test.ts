@@ -236,7 +236,7 @@ fullTest("enrolment: a site that cannot save a new root CA needs no visit", asyn
   };
   const connected = /sink connected/;
   const distrusts = async (): Promise<void> =>
-    assertNotMatch(await runUntil(/cannot renew.*root CA was replaced/), connected);
+    assertNotMatch(await runUntil(/cannot renew.*certificate from a new CA/), connected);
   const storedFile = (): string | undefined =>
     [...Deno.readDirSync(root.at("fra/data"))].map(({ name }) => root.at(`fra/data/${name}`))
       .find((path) => path.endsWith(".cas") && Deno.statSync(path).size > 0);

@@ -8,6 +8,8 @@ import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
 import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
+import { expiryRemedy, isExpiryProblem, isRenewedByEdge } from "../certificate_remedy.ts";
+import { checkClock } from "../../../base/model/certificate_expiry.ts";
 import { locationOf } from "../finding_location.ts";
 import { checkFix } from "./findings.ts";
 import { type Action, byUrgency, count, href } from "./markup.ts";
@@ -231,21 +233,40 @@ function* findingProblems(status: Status): Iterable<PageProblem> {
   yield { tone: "bad", title, reason: describe(others[0]), more: "findings" };
 }
 
+function certificateRemedy(
+  certificate: Status["certificates"][number],
+  now: number,
+): Pick<PageProblem, "advice" | "action"> {
+  if (isRenewedByEdge(certificate)) return { advice: expiryRemedy(certificate, now) };
+  const action = { purpose: "See how to renew it", command: "pinnace help certs renew" };
+  const hasExpired = Date.parse(certificate.notAfter ?? "") <= now;
+  return hasExpired ? { advice: checkClock(now), action } : { action };
+}
+
 function* certificateProblems({ status, now }: PageInput): Iterable<PageProblem> {
-  for (const { use, subject = "", notAfter, warnAt, unsaved, problem } of status.certificates) {
+  for (const certificate of status.certificates) {
+    const { use, subject = "", notAfter, warnAt, unsaved, problem } = certificate;
     const left = notAfter === undefined ? Infinity : Date.parse(notAfter) - now;
     const name = `The certificate for ${use}`;
-    const action = { purpose: "See how to renew it", command: "pinnace help certs renew" };
+    const remedy = certificateRemedy(certificate, now);
     if (unsaved) yield { tone: "warn", title: `${name} is not saved`, reason: unsaved };
-    if (problem !== undefined) yield { tone: "bad", title: `${name} is unusable`, reason: problem };
-    else if (left <= 0) {
-      yield { tone: "bad", title: `${name} has expired`, reason: subject, since: notAfter, action };
+    if (problem !== undefined) {
+      const expiry = isExpiryProblem(certificate) && remedy;
+      yield { tone: "bad", title: `${name} is unusable`, reason: problem, ...expiry };
+    } else if (left <= 0) {
+      yield {
+        tone: "bad",
+        title: `${name} has expired`,
+        reason: subject,
+        since: notAfter,
+        ...remedy,
+      };
     } else if (warnAt === undefined ? left < EXPIRY_WARNING_MS : now >= Date.parse(warnAt)) {
       yield {
         tone: "warn",
         title: `${name} expires in ${duration(left)}`,
         reason: subject,
-        action,
+        ...remedy,
       };
     }
   }

@@ -1,6 +1,7 @@
 /** Implements `pinnace certs show`. */
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
+import { checkClock } from "../../../base/model/certificate_expiry.ts";
 import { plural } from "../../../base/util/text.ts";
 import { isFolder } from "../../daemon/config/store_path.ts";
 import { TlsFilesError } from "../../../core/net/tls/tls_files.ts";
@@ -57,8 +58,8 @@ function filesAt(path: string): { readonly file: string; readonly key?: string }
 }
 
 function dateProblems({ notBefore, notAfter }: CertificateSummary, now: number): string[] {
-  if (Date.parse(notAfter) < now) return ["it has expired"];
-  return Date.parse(notBefore) > now ? ["it is not yet valid; check the clock"] : [];
+  if (Date.parse(notAfter) < now) return [`it has expired; ${checkClock(now)}`];
+  return Date.parse(notBefore) > now ? [`it is not yet valid; ${checkClock(now)}`] : [];
 }
 
 async function keyProblems(certificate: X509Certificate, path: string): Promise<string[]> {

@@ -2,6 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { dirname, join } from "node:path";
 import { errorMessage } from "../../../base/util/error_message.ts";
+import { ENROLMENT_CA_NAME } from "../../../core/net/tls/enrolled.ts";
 import { formatCertDate } from "../../../core/net/tls/format_date.ts";
 import { allowsRole, type TlsRole } from "../../../core/net/tls/x509/certificate.ts";
 import { signatureFault } from "../../../core/net/tls/x509/signature.ts";
@@ -170,6 +171,10 @@ export async function prepareRenewal(
 
 /** Returns the remedy if the CA of a certificate is not at hand. Peers would trust no other. */
 export function issuerHint(leaf: X509Certificate): string {
+  if (leaf.issuer.includes(ENROLMENT_CA_NAME)) {
+    return "this site was invited, so its running edge renews the certificate; " +
+      "`pinnace check` shows what prevents that";
+  }
   return `name its issuer (${summarize(leaf).issuer}) with --ca; if that CA is on another ` +
     "machine, copy tls.crt there, run `pinnace certs renew tls.crt`, and copy it back";
 }

@@ -1,5 +1,6 @@
 /** Formats the tables of `pinnace status --verbose`. Does no I/O. */
 import { EXPIRY_WARNING_MS } from "../../admin/thresholds.ts";
+import { expiryRemedy, isExpiryProblem } from "../../admin/certificate_remedy.ts";
 import { Mentions } from "../../admin/mentions.ts";
 import type { Status } from "../../admin/status.ts";
 import { formatCauses } from "../../../base/model/cause.ts";
@@ -33,7 +34,7 @@ import { SUMMARY_COLUMNS, summaryRows } from "../fleet/shared_hosts.ts";
 import { siteLines } from "./sites.ts";
 import { describeDeadBackends, listTunnels } from "../../admin/tunnel_text.ts";
 import { formatSize } from "../../../core/config/settings/units.ts";
-import { expiryPrefix, lagPrefix } from "../../../base/model/wire_phrases.ts";
+import { lagPrefix } from "../../../base/model/wire_phrases.ts";
 
 export interface StatusLayout extends TableLayout {
   /** The time that ages are measured against, in milliseconds since the epoch. */
@@ -188,10 +189,11 @@ function snapshotLine({ snapshot }: Status, layout: StatusLayout): Cell[] {
 }
 
 function certificateLine(
-  { use, subject, notAfter, warnAt, unsaved, problem }: Status["certificates"][number],
+  certificate: Status["certificates"][number],
   mentions: Mentions,
   { now }: StatusLayout,
 ): Cell[][] {
+  const { use, subject, notAfter, warnAt, unsaved, problem } = certificate;
   const once = (message: string): string => mentions.once(message, `the certificate for ${use}`);
   if (subject === undefined || notAfter === undefined) {
     return [[`certificate for ${use}: `, cell(once(problem ?? "unreadable"), "bad")]];
@@ -204,11 +206,8 @@ function certificateLine(
   const expiry = left <= 0
     ? cell(`expired ${duration(-left)} ago`, "bad")
     : cell(`expires in ${duration(left)}`, isDue ? "warn" : "plain");
-  const repeatsExpiry = (["expired", "expires"] as const).some((verb) =>
-    problem?.startsWith(expiryPrefix(subject, verb))
-  );
-  const why = problem === undefined || repeatsExpiry
-    ? ["; to renew it, see `pinnace certs renew --help`"]
+  const why = problem === undefined || isExpiryProblem(certificate)
+    ? [`; ${expiryRemedy(certificate, now)}`]
     : [": ", cell(once(problem), "bad")];
   return [[`certificate for ${use} (${subject}) `, expiry, ...why]];
 }

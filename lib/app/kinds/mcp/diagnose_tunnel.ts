@@ -12,6 +12,7 @@ import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { leadsToCaller } from "../../../base/model/loopback_endpoint.ts";
 import { isPrivateAddress } from "../../../base/model/private_address.ts";
 import { ConnectError } from "../../../core/net/connect_error.ts";
+import { MTU_ADVICE } from "../../../core/net/path_advice.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { NOT_OFFERED } from "../../../base/model/tunnel.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
@@ -74,7 +75,8 @@ async function probe({ target, host, timeout }: CheckedAddress): Promise<CheckSt
     return undefined;
   } catch (error) {
     if (signal.aborted) {
-      const remedy = "let proxies and load balancers pass a second TLS connection through";
+      const remedy =
+        `let proxies and load balancers pass a second TLS connection through; ${MTU_ADVICE}`;
       return failed(STEP, `no answer within ${timeout / 1000} s`, remedy);
     }
     if (!(error instanceof ConnectError)) {

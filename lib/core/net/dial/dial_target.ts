@@ -86,7 +86,7 @@ export type Dial = (
   target: DialTarget,
   address: { readonly host?: string },
   path: string,
-  options: Pick<DialTargetOptions, "signal" | "onHeaders">,
+  options: Pick<DialTargetOptions, "signal" | "onHeaders" | "onStage">,
 ) => Promise<PushStream>;
 
 /** Resolves a host name to all of its IP addresses. Rejects if there are none. May hang. */

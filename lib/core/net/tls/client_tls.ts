@@ -30,7 +30,10 @@ import {
   tlsError,
   wrongNameRemedy,
 } from "./tls_errors.ts";
-import { hasEnrolledCertificate } from "./enrolled.ts";
+import { isEnrolledCertificate } from "./enrolled.ts";
+import { inspectionAdvice, unknownIssuerRemedy } from "../path_advice.ts";
+import { checkClock, checkDate } from "../../../base/model/certificate_expiry.ts";
+import type { ChainFault } from "./x509/verify_chain.ts";
 import { REFUSAL_PHRASES } from "../../../base/model/wire_phrases.ts";
 
 /** CAs that are trusted in addition to `ca`. */
@@ -82,10 +85,10 @@ export async function readClientTls(
     const message = `${REFUSAL_PHRASES.clientCertificate} ${own.subject} expired on ${
       formatCertDate(own.notAfter)
     }`;
-    const hint = await hasEnrolledCertificate(files)
+    const renewal = isEnrolledCertificate(material.cert)
       ? "a running edge renews it as soon as it reaches its receiver; its log shows any failure"
       : renewHint(files);
-    throw new TlsFilesError(message, hint);
+    throw new TlsFilesError(message, `${checkDate(Date.now())}; if that is right, ${renewal}`);
   }
   const completed = await completeClientTls(material, serverName ?? host, defaultCas);
   return { ...completed, caFile: tlsPaths(files).ca };
@@ -215,7 +218,7 @@ async function verifyServer(
   material: ClientTlsMaterial,
   signal: AbortSignal,
 ): Promise<void> {
-  const { ca, caFile, system, systemProblem, runtimeRoots = false } = material;
+  const { ca, system, runtimeRoots = false } = material;
   const chain = peerChain(secured);
   const { verifyChain } = await loadX509();
   const fault = await verifyChain(chain, {
@@ -225,35 +228,54 @@ async function verifyServer(
     hasRuntimeRoot: runtimeRoots && secured.authorized,
     signal,
   });
-  if (fault?.kind === "invalid") {
-    const remedy =
-      `${REISSUE_SERVER}; if only its dates are wrong, renew that certificate (see \`pinnace certs renew --help\`), or correct this machine's clock`;
-    throw untrusted("invalidCertificate", fault.detail, { remedy });
-  }
-  if (fault !== undefined) {
-    const problem = systemProblem === undefined ? "" : ` (${systemProblem})`;
-    if (ca === undefined) {
-      throw untrusted(
-        "unknownCa",
-        `is signed by a CA that this system does not trust ${fault.detail}`,
-        {
-          advice: `set ca to that CA${problem}`,
-          remedy: "put the server's CA in ca.crt of the `tls` folder, or name its file in `tls.ca`",
-        },
-      );
-    }
-    const file = caFile ? ` file ${caFile}` : "";
-    throw untrusted(
-      "unknownCa",
-      `is signed by a CA that is not in ca${file} ${fault.detail}${problem}`,
-      {
-        remedy:
-          "add the server's CA to the CA file of `tls`; if an intermediate CA signed the certificate, " +
-          "the server must send that too",
-      },
-    );
-  }
+  if (fault?.kind === "invalid") throw invalidChainError(fault, material);
+  if (fault !== undefined) throw unknownCaError(fault, material);
   await verifyName(chain[0]!, material);
+}
+
+/** An invited site has no say in its receiver's certificate, nor in the CAs that it trusts. */
+function isInvited({ cert, protocol }: ClientTlsMaterial): boolean {
+  return protocol === "pinnace-enrol/1" || isEnrolledCertificate(cert);
+}
+
+function invalidChainError(
+  { detail, isOutOfDate }: ChainFault,
+  material: ClientTlsMaterial,
+): ConnectError {
+  if (!isOutOfDate) return untrusted("invalidCertificate", detail);
+  const now = Date.now();
+  const renewal = isInvited(material)
+    ? "the receiver's operator must renew that certificate"
+    : "renew that certificate (see `pinnace certs renew --help`)";
+  return untrusted("invalidCertificate", detail, {
+    advice: checkDate(now),
+    remedy: `${checkClock(now)}; if that is right, ${renewal}`,
+  });
+}
+
+function unknownCaError({ detail }: ChainFault, material: ClientTlsMaterial): ConnectError {
+  const { ca, caFile, cert, serverName, systemProblem } = material;
+  const problem = systemProblem === undefined ? "" : ` (${systemProblem})`;
+  const file = caFile ? ` file ${caFile}` : "";
+  const signed = ca === undefined
+    ? `is signed by a CA that this system does not trust ${detail}`
+    : `is signed by a CA that is not in ca${file} ${detail}${problem}`;
+  if (isInvited(material)) {
+    const remedy = unknownIssuerRemedy(serverName);
+    return untrusted("unknownCa", signed, { advice: remedy, remedy });
+  }
+  const inspection = cert === undefined ? "" : `; but ${inspectionAdvice(serverName)}`;
+  if (ca === undefined) {
+    return untrusted("unknownCa", signed, {
+      advice: `set ca to that CA${problem}`,
+      remedy: "put the server's CA in ca.crt of the `tls` folder, or name its file in `tls.ca`" +
+        inspection,
+    });
+  }
+  return untrusted("unknownCa", signed, {
+    remedy: "add the server's CA to the CA file of `tls`; if an intermediate CA signed the " +
+      `certificate, the server must send that too${inspection}`,
+  });
 }
 
 /** Finds the faults that need no CA, such as dates and names. It does not authenticate the server. */

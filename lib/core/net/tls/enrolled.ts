@@ -49,7 +49,12 @@ export interface PortEnrolment {
 /** Whether `pinnace join` obtained the certificate. False if the files cannot be read. */
 export async function hasEnrolledCertificate(files: TlsFiles): Promise<boolean> {
   const material = await readTlsFiles(files).catch(() => undefined);
-  const [leaf] = pemBlocks(material?.cert ?? "", /^CERTIFICATE$/);
+  return isEnrolledCertificate(material?.cert);
+}
+
+/** Whether `pinnace join` obtained the first certificate of a PEM text. */
+export function isEnrolledCertificate(pem: string | undefined): boolean {
+  const [leaf] = pemBlocks(pem ?? "", /^CERTIFICATE$/);
   return leaf?.der.includes(ENROLMENT_CA_NAME) ?? false;
 }
 

@@ -17,6 +17,12 @@ export const OLD_CIPHERS =
   "it may offer only CBC or other ciphers without ECDHE and AES-GCM or ChaCha20";
 const NEW_CIPHERS = "enable TLS 1.3 or an ECDHE cipher with AES-GCM on the server";
 
+/** By ALPN name. */
+const PROTOCOL_NAMES: Readonly<Record<string, string>> = {
+  "http/1.1": "HTTP/1.1",
+  "pinnace-enrol/1": "enrolment",
+};
+
 /** The parts of a client's settings that explain a failure. */
 interface Client {
   readonly cert?: string | undefined;
@@ -112,7 +118,7 @@ function alertError(alert: string, { cert, serverName, protocol }: Client): Conn
     case "NoApplicationProtocol":
       return new ConnectError(
         "notHttp2",
-        `the server supports TLS, but not ${protocol === "http/1.1" ? "HTTP/1.1" : "HTTP/2"}`,
+        `the server supports TLS, but not ${PROTOCOL_NAMES[protocol ?? ""] ?? "HTTP/2"}`,
       );
     case "ProtocolVersion":
       return handshakeError("the server supports neither TLS 1.2 nor TLS 1.3");

@@ -10,6 +10,7 @@ import type { TlsFiles } from "../../../base/model/settings.ts";
 import { systemClock } from "../../../base/util/clock.ts";
 import { AdmittedClients } from "./admitted_clients.ts";
 import { ContentWatch } from "../../../base/util/content_watch.ts";
+import { checkDate } from "../../../base/model/certificate_expiry.ts";
 import { formatCertDate } from "./format_date.ts";
 import { type ClientCriteria, type ClientPolicy, secureServer } from "./server_handshake.ts";
 import {
@@ -260,7 +261,7 @@ export class TlsServer implements AsyncDisposable {
     const remedy = isExpiring ? renewHint(this.#options.files) : "renew it";
     const renew = `${remedy}; the files are reloaded when they change`;
     if (fault !== undefined) {
-      const hint = `${renew}; if the dates are correct, check the system clock`;
+      const hint = `${renew}; but first ${checkDate(this.#now())}`;
       return { severity: "error", message: fault, hint };
     }
     if (isExpiring) {

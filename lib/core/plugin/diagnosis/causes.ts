@@ -8,13 +8,15 @@ import { ADD_CLIENT, REISSUE_CLIENT } from "../../net/tls/tls_errors.ts";
 import { connectErrorOf, NO_PROXY_CONNECTION, TimeoutError } from "../../net/connect_error.ts";
 import { phrasePattern, REFUSAL_PHRASES as PHRASES } from "../../../base/model/wire_phrases.ts";
 import { drainReasonStart, NOT_GRPC_ADVICE } from "../../net/dial/dial_failure.ts";
+import { MTU_ADVICE } from "../../net/path_advice.ts";
+import { checkClock } from "../../../base/model/certificate_expiry.ts";
 import { INSTANCE_HEADER } from "../../../base/model/stream_headers.ts";
 
 /** The first group of the pattern, if it has one, replaces the message, to drop its own advice. */
 type Cause = readonly [
   pattern: RegExp,
   step: string,
-  remedy: string,
+  remedy: string | (() => string),
 ];
 
 const INADEQUATE_SECURITY = drainReasonStart(12);
@@ -42,6 +44,11 @@ const GOAWAY_CAUSES: readonly Cause[] = [
     phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} .*); ${PHRASES.newToken}`,
     "tls",
     "run `pinnace invite SITE --namespace NAME` at the receiver, then `pinnace join --force TOKEN` here",
+  ],
+  [
+    phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} (?:expired on|is not valid before) .*)\)$`,
+    "tls",
+    () => `${checkClock(Date.now())}, and the server's; if both are right, ${REISSUE_CLIENT}`,
   ],
   [
     phrasePattern`${INADEQUATE_SECURITY}: (${PHRASES.yourCertificate} .*)\)$`,
@@ -145,12 +152,18 @@ export async function explainFailure(
     explainConnectError(error) ?? (tls && find(GOAWAY_CAUSES, failure));
   if (known !== undefined) return known;
   const step = tls !== undefined && !stages.has("tls") ? "tls" : "protocol";
-  if (error instanceof TimeoutError && stages.has("http2")) return failed(step, failure, NO_ANSWER);
-  const remedy = error instanceof TimeoutError
-    ? "the port accepts connections but stays silent: check the port, that the server is not " +
-      "overloaded, and the backend of any load balancer"
-    : "check that this is the right port, and read the log of the server and of any load balancer";
+  if (error instanceof TimeoutError) return failed(step, failure, silenceRemedy(outcome));
+  const remedy =
+    "check that this is the right port, and read the log of the server and of any load balancer";
   return failed(step, failure, remedy);
+}
+
+function silenceRemedy({ stages }: CallOutcome): string {
+  if (stages.has("http2")) return `${NO_ANSWER}; ${MTU_ADVICE}`;
+  const server = "that the server is not overloaded, and the backend of any load balancer";
+  return stages.has("tls")
+    ? `TLS succeeds, but nothing else arrives: ${MTU_ADVICE}; otherwise check ${server}`
+    : `the port accepts connections but stays silent: check the port, ${server}; ${MTU_ADVICE}`;
 }
 
 /** Returns the failed step if the error, or its cause, knows its remedy. */
@@ -175,7 +188,7 @@ function find(causes: readonly Cause[], failure: string): CheckStep | undefined 
   for (const [pattern, step, remedy] of causes) {
     const match = pattern.exec(failure);
     if (match === null) continue;
-    return failed(step, match[1] ?? failure, remedy);
+    return failed(step, match[1] ?? failure, typeof remedy === "string" ? remedy : remedy());
   }
   return undefined;
 }

@@ -2,6 +2,7 @@
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { sendRequest } from "../../net/http/client.ts";
 import type { CallOutcome, CheckedAddress } from "./endpoint.ts";
+import { inspectionAdvice } from "../../net/path_advice.ts";
 import { within } from "./network.ts";
 import { type CheckStep, failed } from "./step.ts";
 import { type ConnectCode, connectErrorOf, TimeoutError } from "../../net/connect_error.ts";
@@ -73,7 +74,8 @@ async function explainHttp1(endpoint: CheckedAddress): Promise<CheckStep> {
   }
   const secure = endpoint.target.tls !== undefined;
   if (page === undefined && secure) {
-    const remedy = "check the port; if it is a load balancer, enable HTTP/2 there";
+    const remedy = "check the port; if it is a load balancer, enable HTTP/2 there; " +
+      inspectionAdvice(endpoint.target.host);
     return failed("protocol", "the port speaks TLS, but not HTTP/2", remedy);
   }
   return failed(

@@ -97,7 +97,7 @@ fullTest("check: each mistake with TLS has its own step and remedy", async () =>
     ],
     expired: [
       { address, tls: await files("expired", ca, "URI:spiffe://example.org/edge", past) },
-      /^; failed files: the client certificate .* expired on .* => renew it/,
+      /^; failed files: the client certificate .* expired on .* => .*clock, by which today is .*renew it/,
     ],
     stranger: [
       { address, tls: await files("stranger", ca, "URI:spiffe://example.org/other") },

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { checkClock } from "../../../../lib/base/model/certificate_expiry.ts";
 import { buildStatus, type Status } from "../../../../lib/app/admin/status.ts";
 import { type StatusLayout, statusLines } from "../../../../lib/app/cli/status/table.ts";
 import { widthOf } from "../../../../lib/app/cli/output/text_width.ts";
@@ -141,7 +142,8 @@ Deno.test("status table: shows certificates that expire soon or have expired", (
     "certificate for listen (CN=a) expires in 10d; to renew it, see `pinnace certs renew --help`",
   ]);
   assertEquals(shown([{ ...one, notAfter: after(-2) }]), [
-    "certificate for listen (CN=a) expired 2d ago; to renew it, see `pinnace certs renew --help`",
+    `certificate for listen (CN=a) expired 2d ago; ${checkClock(NOW)}; if that is right, ` +
+    "to renew it, see `pinnace certs renew --help`",
   ]);
   const expired = { ...one, notAfter: after(-2) };
   const problem = "the certificate CN=a expired on 2020-01-01";

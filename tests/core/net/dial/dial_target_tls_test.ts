@@ -58,7 +58,7 @@ Deno.test("dial target: reports why a server certificate is invalid", async () =
   const invalidCases: readonly (readonly [Pair, RegExp])[] = [
     [
       await authority.issue({ names: "DNS:sink.example", from: LONG_AGO, to: "20210101000000Z" }),
-      /^the server's certificate expired on 2021-01-01T00:00:00Z$/,
+      /^the server's certificate expired on 2021-01-01T00:00:00Z; check this machine's clock, by which today is [\d-]{10}$/,
     ],
     [
       await authority.issue({ names: "DNS:sink.example", from: stamp(DAY) }),
@@ -225,8 +225,9 @@ Deno.test("dial target: rereads the TLS files on each attempt and reports their 
   const old = await authority.issue({ names: "DNS:me", from: LONG_AGO, to: "20210101000000Z" });
   await folder.writeTls(old);
   assertEquals(
-    await reasonOf(dial(serving.port, { tls })),
-    "the client certificate me expired on 2021-01-01T00:00:00Z; renew it: " +
+    (await reasonOf(dial(serving.port, { tls }))).replace(/today is [\d-]{10}/, "today is DATE"),
+    "the client certificate me expired on 2021-01-01T00:00:00Z; " +
+      "check this machine's clock, by which today is DATE; if that is right, renew it: " +
       `copy ${folder.at("tls.crt")} to the CA's machine, run \`pinnace certs renew tls.crt\` ` +
       "there, and copy it back",
   );

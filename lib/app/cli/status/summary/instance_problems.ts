@@ -1,11 +1,12 @@
 /** Explains the problems that concern no single service: alerts, connections and certificates. */
 import { ISTIOD } from "../../../../base/model/alerts.ts";
-import { expiryPrefix, lagPrefix } from "../../../../base/model/wire_phrases.ts";
+import { lagPrefix } from "../../../../base/model/wire_phrases.ts";
 import { duration } from "../../../../base/util/display.ts";
 import { commandsWith, forgetArguments, plainCommand } from "../../../../base/util/shell.ts";
 import { plural, withoutPrefix } from "../../../../base/util/text.ts";
 import { whyDown } from "../../../../base/model/tunnel.ts";
 import { hasBlockList } from "../../../admin/block_lists.ts";
+import { expiryRemedy, isExpiryProblem } from "../../../admin/certificate_remedy.ts";
 import { completeRemedy, receiverFlagsOf } from "../../../admin/receiver_commands.ts";
 import type { Status } from "../../../admin/status_schema.ts";
 import { ACK_OVERDUE_MS, EXPIRY_WARNING_MS } from "../../../admin/thresholds.ts";
@@ -64,10 +65,10 @@ function repeatsBlocks(message: string, { blocked }: Status): boolean {
 
 /** `now` is in milliseconds since the epoch, here and below. */
 export function certificateProblems({ certificates }: Status, now: number): Problem[] {
-  return certificates.flatMap(({ use, subject, notAfter, warnAt, unsaved, problem }): Problem[] => {
+  return certificates.flatMap((certificate): Problem[] => {
+    const { use, subject, notAfter, warnAt, unsaved, problem } = certificate;
     const name = `the certificate for ${use}`;
-    const isExpiry = (["expired", "expires"] as const)
-      .some((verb) => problem?.startsWith(expiryPrefix(subject ?? "", verb)));
+    const isExpiry = isExpiryProblem(certificate);
     if (problem !== undefined && !isExpiry) {
       return [{ statements: [`${name} is unusable: ${problem}`], cause: problem }];
     }
@@ -76,7 +77,7 @@ export function certificateProblems({ certificates }: Status, now: number): Prob
     const isDue = warnAt === undefined ? left <= EXPIRY_WARNING_MS : now >= Date.parse(warnAt);
     if (isDue || isExpiry) {
       const expiry = left <= 0 ? `expired ${duration(-left)} ago` : `expires in ${duration(left)}`;
-      const remedy = "to renew it, see `pinnace certs renew --help`";
+      const remedy = expiryRemedy(certificate, now);
       return [{ statements: [`${name} (${subject}) ${expiry}`], remedy, cause: problem }];
     }
     return unsaved ? [{ statements: [`${name} is not saved: ${unsaved}`], cause: unsaved }] : [];

@@ -25,6 +25,9 @@ const LEAF_KEY_USAGES: Readonly<Record<TlsRole, readonly KeyUsageType[]>> = {
 /** Policy mappings, policy constraints and inhibit anyPolicy. They do not bind a trust anchor. */
 const POLICY_RULES = ["2.5.29.33", "2.5.29.36", "2.5.29.54"];
 
+const EXPIRED = "expired on";
+const TOO_EARLY = "is not valid before";
+
 const NOT_V3 = "is not X.509 v3 (a v1 certificate has no extensions); reissue it";
 
 /** Returns why a peer may not present this certificate as its own. */
@@ -94,14 +97,19 @@ export function looksSelfSigned(certificate: Certificate): boolean {
     family(signature.algorithm) === family(subjectPublicKeyInfo.algorithm.algorithm);
 }
 
+/** Whether a fault from this file concerns a certificate's dates, which a wrong clock can cause. */
+export function isDateFault(fault: string): boolean {
+  return fault.startsWith(EXPIRED) || fault.startsWith(TOO_EARLY);
+}
+
 function commonFault(certificate: Certificate, { role, now, trusted }: Usage): string | undefined {
   const { validity } = certificate.fields;
   const unsupported = certificate.unsupported.find((oid) =>
     !(trusted && POLICY_RULES.includes(oid))
   );
   const [from, to] = [Number(validity.notBefore.getTime()), Number(validity.notAfter.getTime())];
-  if (to < now) return `expired on ${formatCertDate(to)}`;
-  if (from > now) return `is not valid before ${formatCertDate(from)}`;
+  if (to < now) return `${EXPIRED} ${formatCertDate(to)}`;
+  if (from > now) return `${TOO_EARLY} ${formatCertDate(from)}`;
   if (unsupported !== undefined) return `has an unsupported critical extension (${unsupported})`;
   if (allowsRole(certificate, role)) return undefined;
   return `is not valid for ${role}s: its extended key usage lacks ${role}Auth`;

@@ -6,7 +6,14 @@
 import type { Buffer } from "node:buffer";
 import { pemBlocks } from "../pem.ts";
 import { type Certificate, displayName, parseCertificate, type TlsRole } from "./certificate.ts";
-import { issuerFault, leafFault, looksSelfSigned, matchesKeyId, type Usage } from "./path_rules.ts";
+import {
+  isDateFault,
+  issuerFault,
+  leafFault,
+  looksSelfSigned,
+  matchesKeyId,
+  type Usage,
+} from "./path_rules.ts";
 import { signatureFault } from "./signature.ts";
 
 /** Why a chain is refused. */
@@ -15,6 +22,8 @@ export interface ChainFault {
   readonly kind: "untrusted" | "invalid";
   /** Continues "signed by an unknown CA" if untrusted, otherwise "the peer's certificate". */
   readonly detail: string;
+  /** Set if a certificate has expired or is not valid yet. */
+  readonly isOutOfDate?: true;
 }
 
 /** The criteria for a chain. */
@@ -150,14 +159,16 @@ function hintFor(path: readonly Certificate[], hasNamesake: boolean, role: TlsRo
   return `; if that is an intermediate CA, the ${role} must also send its certificate`;
 }
 
-function invalid(detail: string): ChainFault {
-  return { kind: "invalid", detail };
+function invalid(fault: string, prefix = ""): ChainFault {
+  return {
+    kind: "invalid",
+    detail: prefix + fault,
+    ...(isDateFault(fault) && { isOutOfDate: true }),
+  };
 }
 
 function invalidIssuer({ fields }: Certificate, fault: string): ChainFault {
-  return invalid(
-    `is invalid: the certificate of its issuer ${displayName(fields.issuer)} ${fault}`,
-  );
+  return invalid(fault, `is invalid: the certificate of its issuer ${displayName(fields.issuer)} `);
 }
 
 /** Number of decoded bundles that are kept. */
