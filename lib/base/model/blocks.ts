@@ -3,6 +3,7 @@
  * object of an acknowledged push is delivered. Status, alerts and rollouts all read these records.
  */
 import { plural } from "../util/text.ts";
+import { withRootCauses } from "./root_causes.ts";
 import {
   BLOCK_LIST_PHRASES,
   CAUSE_SEPARATOR,
@@ -83,6 +84,10 @@ export interface BlockCause {
   readonly awaitsOtherSites?: boolean;
   /** For a change that only depends on a blocked one, the key of that object. */
   readonly waitsFor?: string | undefined;
+  /** The blocked object without which this cause would not exist. See `root_causes.ts`. */
+  readonly causedBy?: ObjectName | undefined;
+  /** The host, or else the name, that an object has lost to another source in a conflict. */
+  readonly contested?: string | undefined;
   /** Set for a new entry that is not served at all while its TLS rule is blocked. */
   readonly awaitsTls?: boolean | undefined;
 }
@@ -222,7 +227,8 @@ export class Blocks {
       objects,
       (object) => isFault(object) ? "faults" : "stages",
     );
-    const distinct = new Map([...stages, ...faults].map((object) => [keyOf(object), object]));
+    const all = [...stages, ...withRootCauses(faults)];
+    const distinct = new Map(all.map((object) => [keyOf(object), object]));
     const blocks = Array.from(distinct, ([key, object]): Block => {
       const known = this.get(key);
       if (known?.code !== object.code) return { ...object, since: now };

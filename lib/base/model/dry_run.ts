@@ -1,5 +1,6 @@
 /** The result of judging a source's objects as a push would, without changing anything. */
 import { BLOCK_CODES, type BlockedObject, keyOf } from "./blocks.ts";
+import { withRootCauses } from "./root_causes.ts";
 
 /**
  * A receiver's answer to a dry run, which is sent as JSON. It says no more about other sources than
@@ -39,7 +40,7 @@ export const MAX_REFUSALS = 20;
 export function listRefusals(
   blocked: readonly BlockedObject[],
 ): Pick<DryRun, "refused" | "refusedCount"> {
-  const lasting = blocked.filter(({ code }) =>
+  const lasting = withRootCauses(blocked).filter(({ code }) =>
     BLOCK_CODES[code].isRefusal || code === "unsupported"
   );
   const distinct = [...new Map(lasting.map((one) => [keyOf(one), one])).values()];

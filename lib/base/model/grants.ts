@@ -1,5 +1,8 @@
 /** The rights of a source within its namespaces and kinds. docs/reference/grants.md explains each. */
 
+/** Patterns of the namespaces whose objects affect the whole mesh or cluster. No site gets one. */
+export const SYSTEM_NAMESPACES: readonly string[] = ["istio-system", "kube-*"];
+
 export interface Grants {
   /** Patterns of namespaces that `namespaces` allows only if it names them exactly. */
   readonly exceptNamespaces?: readonly string[];

@@ -107,6 +107,13 @@ export function waitsForMessage(blocked: string): string {
   return `waits for ${blocked}`;
 }
 
+/** Parts of the reasons for which a receiver up to 0.7.0 suggests a grant that cannot help. */
+export const FUTILE_GRANT_PHRASES = {
+  /** Starts the reason, and is followed by the host. */
+  noEntry: "the source serves no entry for its host",
+  ofService: "belongs to a Kubernetes Service",
+} as const;
+
 /** Returns the subject with which a report says that a service has lost its TLS. */
 export function unencryptedSubject(service: string): string {
   return `unencrypted ${service}`;

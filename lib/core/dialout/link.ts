@@ -30,6 +30,7 @@ import {
 import type { SinkStreams } from "../plugin/sink.ts";
 import type { Lag } from "../plugin/sink_member.ts";
 import { limitedResolver } from "../protocol/limited_resolver.ts";
+import { MTU_ADVICE } from "../net/path_advice.ts";
 import { LagTracker } from "./lag.ts";
 import { explainRefusal, explainSinkEnd } from "./failure.ts";
 import { ANSWER_DEADLINE, longerDeadline, watchHeartbeat } from "./heartbeat.ts";
@@ -273,7 +274,7 @@ export class SinkLink implements AsyncDisposable {
     const began = clock.now();
     try {
       return await dialWithTimeout(
-        (signal) => dial(target, address, RESOURCE_SINK_PATH, { signal }),
+        (signal, onStage) => dial(target, address, RESOURCE_SINK_PATH, { signal, onStage }),
         { deadline, clock, signal },
       );
     } finally {
@@ -323,10 +324,13 @@ export class SinkLink implements AsyncDisposable {
         this.#firstDeadline = longerDeadline(this.#firstDeadline);
       }
       if (refusing !== undefined) return `${NOT_OFFERED.message}; ${NOT_OFFERED.remedy}`;
-      return timeout ?? explainSinkEnd({
+      const pushing = session.oldestUnacked !== undefined;
+      const isStalledAfterTls = this.#target.tls !== undefined && (!isAnswered || pushing);
+      if (timeout !== undefined) return isStalledAfterTls ? `${timeout}; ${MTU_ADVICE}` : timeout;
+      return explainSinkEnd({
         failure: stream.failure,
         answered: this.#carrier === open,
-        pushing: session.oldestUnacked !== undefined,
+        pushing,
         bytesSent: session.bytesSent,
       });
     } finally {

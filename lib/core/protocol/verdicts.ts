@@ -15,6 +15,7 @@ import {
 } from "../../base/model/blocks.ts";
 import { utf8Length } from "../../base/wire/utf8.ts";
 import { truncate } from "../../base/util/text.ts";
+import { withoutFutileGrants } from "./earlier_verdicts.ts";
 
 /** The collection or type URL of the request that carries a report. */
 export const VERDICTS_TYPE = "$verdicts";
@@ -55,7 +56,7 @@ export function decodeVerdicts(status: Status | undefined): Blocks | undefined {
     const { blocks, omitted, altered = [] } = JSON.parse(new TextDecoder().decode(bytes));
     if (!Number.isSafeInteger(omitted) || omitted < 0) return undefined;
     return new Blocks(
-      blocks.map(fromWire).map(readBlock),
+      withoutFutileGrants(blocks.map(fromWire).map(readBlock)),
       omitted,
       altered.slice(0, MAX_ALTERED).map(readAltered),
     );

@@ -1,6 +1,7 @@
 /** The fleet's problems about objects that a receiver does not serve. */
 import { BLOCK_CODES, type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import type { FleetSite, SiteProblem } from "../../base/model/fleet.ts";
+import { withRootCauses } from "../../base/model/root_causes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { readProblem } from "./report.ts";
 import { waitsForMessage } from "../../base/model/wire_phrases.ts";
@@ -24,7 +25,9 @@ export function blockProblem(block: BlockedObject): SiteProblem {
  * effect, so that neither makes a replica write.
  */
 export function refusedProblems(objects: readonly BlockedObject[]): SiteProblem[] {
-  const refused = objects.filter(({ code }) => BLOCK_CODES[code].isRefusal).sort(causesFirst);
+  const refused = withRootCauses(objects).filter(({ code }) => BLOCK_CODES[code].isRefusal).sort(
+    causesFirst,
+  );
   return refused.slice(0, MAX_NAMED).flatMap((object) => readProblem(blockProblem(object)) ?? []);
 }
 

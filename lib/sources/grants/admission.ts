@@ -9,6 +9,7 @@ import { type ExistingHosts, Rights, type SourceGrants, type Violation } from ".
 import { type BlockCause, type BlockedObject, keyOf } from "../../base/model/blocks.ts";
 import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { WithdrawnHosts } from "./withdrawn_hosts.ts";
+import { RefusalCauses } from "./refusals.ts";
 import { refusalFor } from "./remedies.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { EndpointRights } from "./endpoint_rights.ts";
@@ -55,7 +56,6 @@ function judgeAll(
   const quota = new QuotaUse(candidates, grants);
   const declared = new Multimap<Claims>();
   const delegates = new Set<string>();
-  const refused = new Map<string, BlockCause>();
   const evicted: BlockedObject[] = [];
   const tolerated: BlockedObject[] = [];
   const blockOf = ({ kind, name }: Claims, why: Violation, all?: readonly Violation[]) => ({
@@ -67,6 +67,7 @@ function judgeAll(
     claims
       ? [...rights.violations(claims, declared, delegates), ...disagreements.violations(claims)]
       : [];
+  const refusals = new RefusalCauses(grants, check);
   const mustGo = (one: Violation) => grants.confined === true && one.isOwnership === true;
   let servedEntries: Multimap<Claims> | undefined;
   // An entry's change may wait for that of its rule, so the rule stays as long as the served entry.
@@ -85,6 +86,7 @@ function judgeAll(
       const isKept = served !== undefined && identitiesOf(served).some((one) => renames.has(one));
       if (isKept) {
         for (const host of served.hosts) declared.add(host, served);
+        refusals.notePresent(served.hosts);
       }
       continue;
     }
@@ -97,22 +99,28 @@ function judgeAll(
       quota.take(served, wanted);
     const isKept = refusal !== undefined || isBlocked;
     const eviction = isKept ? evictionOf(candidate, checkServed()) : undefined;
-    if (refusal !== undefined) refused.set(keyOf(wanted), refusalFor(refusal, grants, now));
-    else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!, now));
+    if (refusal !== undefined) {
+      refusals.add({ served, wanted, refusal, violations: now, checkServed });
+    } else if (now.length > 0) tolerated.push(blockOf(wanted, now[0]!, now));
     if (eviction !== undefined) evicted.push(blockOf(wanted, eviction));
     if (isKept && served === undefined) {
       for (const identity of identitiesOf(wanted)) renames.add(identity);
     }
-    const counted = isKept ? served : wanted;
-    if (counted === undefined || eviction !== undefined) continue;
+    const counted = eviction !== undefined ? undefined : isKept ? served : wanted;
+    if (counted !== wanted) {
+      const lacking = namesOf(wanted).filter((one) => !declared.has(one));
+      refusals.noteAbsent(wanted, lacking, refusal === undefined ? [] : now);
+    }
+    if (counted === undefined) continue;
     disagreements.count(counted);
     if (isDelegate(counted)) delegates.add(counted.name);
+    refusals.notePresent(namesOf(counted));
     if (counted.kind !== SERVICE_ENTRY) continue;
     for (const host of counted.hosts) declared.add(host, counted);
   }
   const { limitsOf } = new KeptEntries({
     changes: candidates,
-    waiting: (one) => one.isBlocked === true || refused.has(keyOf(one.wanted!)),
+    waiting: (one) => one.isBlocked === true || refusals.has(one.wanted!),
     grants,
     domain: existing.domain,
     endpointRights,
@@ -120,7 +128,7 @@ function judgeAll(
     quota,
     violationsOf: (claims) => [...rights.violations(claims, declared, delegates)],
   });
-  return { refused, evicted, tolerated, limitsOf };
+  return { refused: refusals.causes(), evicted, tolerated, limitsOf };
 }
 
 /** Adds to `declared` the served versions of all entries that are not evicted. */
@@ -161,6 +169,12 @@ function inOrderOfReference(candidates: readonly Candidate[]): Candidate[] {
 
 function isDelegate({ kind, hosts }: Claims): boolean {
   return kind === "VirtualService" && hosts.length === 0;
+}
+
+/** Returns the hosts of an entry, or the name of a delegate. Rules refer to them by those. */
+function namesOf(claims: Claims | undefined): readonly string[] {
+  if (claims?.kind === SERVICE_ENTRY) return claims.hosts;
+  return claims !== undefined && isDelegate(claims) ? [claims.name] : [];
 }
 
 /** Only the rename of an entry keeps hosts declared. */

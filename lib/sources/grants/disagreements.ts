@@ -71,6 +71,7 @@ export class Disagreements {
           PROBLEMS[topic]
         }`,
         grant: ["fields", field],
+        remedy: "make the two objects agree, or remove one of them",
         variant: `${topic} ${host} ${value}`,
       }));
   }

@@ -32,6 +32,9 @@ export interface EndpointVerdict {
   readonly kept: readonly Violation[];
 }
 
+/** No remedy has room for the grants of more endpoints. */
+const MAX_GAINED = 20;
+
 const CLEAN: EndpointVerdict = { gained: [], kept: [] };
 
 export class EndpointChanges {
@@ -65,9 +68,9 @@ export class EndpointChanges {
     const refused = this.#rights.refusedOf(wanted);
     if (refused.length === 0) return CLEAN;
     const isServed = isAmong(servedBackendsOf(change));
-    const gained = refused.find(({ backend }) => !isServed(backend));
-    if (gained === undefined) return { gained: [], kept: [refused[0]!.violation] };
-    return { gained: [gained.violation], kept: [] };
+    const gained = refused.filter(({ backend }) => !isServed(backend));
+    if (gained.length === 0) return { gained: [], kept: [refused[0]!.violation] };
+    return { gained: gained.slice(0, MAX_GAINED).map(({ violation }) => violation), kept: [] };
   }
 
   #redirects(change: ClaimsChange, wanted: Claims): boolean {

@@ -2,6 +2,8 @@
  * Builds the message for an object that exceeds its source's grants. The remedy in the message is
  * usually the `pinnace grant` command or the setting that would allow the object.
  */
+import { matchesAny } from "../../base/util/pattern.ts";
+import { SYSTEM_NAMESPACES } from "../../base/model/grants.ts";
 import { nearest } from "../../base/util/nearest.ts";
 import type { GrantKey, SourceGrants, Violation } from "./rights.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
@@ -29,15 +31,22 @@ const MAX_ITEMS_LENGTH = 230;
 
 type Grant = Violation["grant"];
 
-/** `all` has every violation of the object. The remedy also covers as many of those as fit. */
+/** `all` has the other violations that the service needs grants for. The remedy covers those that fit. */
 export function refusalFor(
-  { reason, grant, isHostLost }: Violation,
+  violation: Violation,
   grants: SourceGrants,
   all: readonly Violation[] = [],
 ): BlockCause {
-  const refusal = { code: "rejected", reason: `${reason} [receive/grant]` } as const;
-  if (isLoopback(grant)) return { ...refusal, remedy: LOOPBACK_REMEDY };
-  const needed = [grant, ...furtherGrants(grant, all)];
+  const { reason, grant, isHostLost } = violation;
+  const refusal = {
+    code: "rejected",
+    reason: `${reason} [receive/grant]`,
+    ...(isHostLost && { isHostLost }),
+  } as const;
+  const remedy = remedyWithoutGrant(violation, grants);
+  if (remedy !== undefined) return { ...refusal, remedy };
+  const grantable = all.filter((one) => remedyWithoutGrant(one, grants) === undefined);
+  const needed = [grant, ...furtherGrants(grant, grantable)];
   const settings = Array.from(
     Map.groupBy(needed, ([key]) => key),
     ([key, some]) => `\`${settingFor(key, some.map(([, item]) => item), grants)}\``,
@@ -49,7 +58,6 @@ export function refusalFor(
   const release = isHostLost ? "have that owner give up the host; to share it, " : "";
   return {
     ...refusal,
-    ...(isHostLost && { isHostLost }),
     remedy: `${ownRemedy(grant, grants)} ${release}have it granted at the receiver: ${
       grants.isInvited && site ? command : setting
     }`,
@@ -65,9 +73,18 @@ function ownRemedy([key, item]: Grant, { namespaces }: SourceGrants): string {
     : `did you mean the namespace ${meant}? Only if not,`;
 }
 
-/** With such a grant, every pod would call itself. */
-function isLoopback([key, item]: Grant): boolean {
-  return (key === "allowEndpoints" || key === "endpointRanges") && leadsToCaller(item);
+/** Returns the remedy for a violation whose grant cannot be given, or would not make it work. */
+export function remedyWithoutGrant(
+  { grant: [key, item], remedy }: Violation,
+  { isInvited }: SourceGrants,
+): string | undefined {
+  const isEndpoint = key === "allowEndpoints" || key === "endpointRanges";
+  // With such a grant, every pod would call itself.
+  if (isEndpoint && leadsToCaller(item)) return LOOPBACK_REMEDY;
+  const isReserved = isInvited && key === "namespaces" && matchesAny(SYSTEM_NAMESPACES, item);
+  return isReserved
+    ? "move it to a namespace of the site, because no site can have this one"
+    : remedy;
 }
 
 /** Operators paste the command, and the item is a peer's text. */
@@ -87,7 +104,7 @@ function furtherGrants(first: Grant, all: readonly Violation[]): Grant[] {
   let length = first[1].length;
   for (const { grant } of all) {
     const flag = flagFor(grant);
-    if (excluded.has(flag) || !isPlain(grant) || isLoopback(grant)) continue;
+    if (excluded.has(flag) || !isPlain(grant)) continue;
     length += flag.length + " ".length;
     if (length > MAX_ITEMS_LENGTH) break;
     excluded.add(flag);

@@ -14,6 +14,7 @@ import {
 } from "./allowed.ts";
 import type { Claims } from "./claims.ts";
 import type { Holder, HolderQueries } from "./holders.ts";
+import { clusterIpRemedy, explainRival } from "./rivals.ts";
 import { containsRange, isNarrow, parseRange, type Range } from "./ranges.ts";
 import type { SourceRule } from "../../base/model/identity_pattern.ts";
 import type { Quota } from "../../base/model/grants.ts";
@@ -50,6 +51,8 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly reason: string;
   /** The key and the item that would allow it. */
   readonly grant: readonly [key: GrantKey, item: string];
+  /** Set if that grant would let the object pass, but not work. It is then suggested instead. */
+  readonly remedy?: string | undefined;
   /** Tells apart the violations of an object that need the same grant. It is not shown. */
   readonly variant?: string;
   /** Set if the violation can arise without a change of the object or the grants. */
@@ -64,6 +67,8 @@ export interface ExistingHosts {
   readonly ownerOf: (holder: Holder) => "self" | "source" | "none";
   /** Whether a holder comes from the receiver's own configuration. */
   readonly isLocal?: (holder: Holder) => boolean;
+  /** Whether the source's entry of this name may share the hosts of a holder. Default: true. */
+  readonly mayMerge?: (holder: Holder, entry: string) => boolean;
   /** The suffix that completes short hosts. */
   readonly domain: string;
   /** Default: only the ranges that every mesh reserves. */
@@ -218,18 +223,20 @@ export class Rights {
   }
 
   /** Checks that no Kubernetes Service, and no entry of another owner, has the host. */
-  #findOtherOwner(host: string, { kind }: Claims, isDeclared: boolean): Violation | undefined {
+  #findOtherOwner(host: string, claims: Claims, isDeclared: boolean): Violation | undefined {
     if (!isLimited(this.#grants) && this.#grants.hosts === undefined) return undefined;
     const { isLocal, ownerOf } = this.#existing;
-    const isEntry = kind === SERVICE_ENTRY;
+    const isEntry = claims.kind === SERVICE_ENTRY;
     const rival = this.#rivalsFor(host, isEntry, isDeclared)
       .find(({ isService }) => !(isService && this.#mayNameServices(host)));
     if (rival === undefined) return undefined;
     const hasSameHost = rival.hosts.includes(host);
     const isRuleWithoutEntry = !isEntry && !isDeclared;
-    const whose = rival.isService ? "a Kubernetes Service" : "another owner";
     return {
-      reason: `its host ${host} belongs to ${whose}`,
+      ...explainRival(host, claims, rival, {
+        ...this.#existing,
+        mayWrite: (namespace) => this.#mayWrite(namespace),
+      }),
       grant: ["hosts", grantItemFor(host)],
       variant: rival.isService ? "ofService" : "ofOtherOwner",
       isOwnership: rival.isService || (hasSameHost && isLocal?.(rival)) || isRuleWithoutEntry,
@@ -292,11 +299,12 @@ export class Rights {
     const isJoined = (one: Holder) =>
       !one.isService &&
       one.hosts.every((host) => hosts.includes(host) && this.#hosts.includes(host));
+    const remedy = clusterIpRemedy(range, holders);
     const isWide = !isNarrow(range) || containsRange(ISTIO_ADDRESSES, range);
     if (!isGranted && (confined || addresses)) {
       const allowed = allowedAddresses(this.#grants);
       const reason = `it chooses the address ${text}, but ${allowed}`;
-      yield { reason, grant, variant: "ungranted" };
+      yield { reason, grant, remedy, variant: "ungranted" };
     } else if (!isGranted && isWide && isLimited(this.#grants)) {
       const reason = `its address ${text} can cover those of other services`;
       yield { reason, grant, variant: "wide" };
@@ -306,7 +314,7 @@ export class Rights {
       )
     ) {
       const reason = `its address ${text} overlaps that of another owner's service`;
-      yield { reason, grant, variant: "overlapping" };
+      yield { reason, grant, remedy, variant: "overlapping" };
     }
   }
 

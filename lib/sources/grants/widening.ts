@@ -31,6 +31,7 @@ export function findWidening(
   return now.find((one) => !known.has(identityOf(one))) ?? (isWithin ? undefined : now[0]);
 }
 
-function identityOf({ grant, variant = "" }: Violation): string {
+/** Returns a text that is equal for the same violation of two versions of an object. */
+export function identityOf({ grant, variant = "" }: Violation): string {
   return JSON.stringify([grant, variant]);
 }

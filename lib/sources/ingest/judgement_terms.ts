@@ -64,8 +64,8 @@ export function removes(
   return change !== undefined && resourceOf(change) === undefined;
 }
 
-export function causeOf({ code, reason, remedy }: BlockedObject): BlockCause {
-  return { code, reason, remedy };
+export function causeOf({ code, reason, remedy, contested }: BlockedObject): BlockCause {
+  return { code, reason, remedy, ...(contested !== undefined && { contested }) };
 }
 
 export function resourceOf({ received, refused }: SentChange): Resource | undefined {

@@ -188,7 +188,10 @@ export class MergeController implements Disposable {
   }
 
   existingHostsOf(source: string, domain: string, reads: Set<string>): ExistingHosts {
-    return this.#holders.existingHostsOf(source, this.#merger, domain, reads);
+    return {
+      ...this.#holders.existingHostsOf(source, this.#merger, domain, reads),
+      mayMerge: ({ name }, entry) => this.#union?.mayMerge(name, entry) ?? false,
+    };
   }
 
   /** See {@link ServedHolders.takeChangedKeys}. */

@@ -181,6 +181,11 @@ export class Union {
     return this.collections !== before;
   }
 
+  /** Whether the settings let entries of these names, from two sources, share their hosts. */
+  mayMerge(name: string, other: string): boolean {
+    return name === other ? this.#policy.mergesSameName : this.#policy.merges;
+  }
+
   /** Sets how entries with the same hosts but different sources are handled. */
   setMerge(merge: MergeMode, sameName = false): void {
     const merges = merge === "endpoints";

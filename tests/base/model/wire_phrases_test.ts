@@ -27,6 +27,13 @@ Deno.test("wire phrases: refusals", () => {
   });
 });
 
+Deno.test("wire phrases: futile grants, sent up to 0.7.0", () => {
+  assertEquals(phrases.FUTILE_GRANT_PHRASES, {
+    noEntry: "the source serves no entry for its host",
+    ofService: "belongs to a Kubernetes Service",
+  });
+});
+
 Deno.test("wire phrases: requests to reconnect, read since 0.3.0", () => {
   assertEquals(phrases.RECONNECT_PHRASES, {
     unavailable: "changed; reconnect",

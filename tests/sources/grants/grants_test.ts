@@ -1,5 +1,5 @@
 /** The objects that a source's grants refuse, and the grants that the refusals quote. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { load } from "js-yaml";
 import { admit } from "../../../lib/sources/grants/admission.ts";
 import { claimsOf } from "../../../lib/sources/grants/claims.ts";
@@ -89,12 +89,23 @@ const ONLY_UNCONFINED = [
     .map((key) => entry(OWN_HOST, {}, { keys: [key] })),
 ];
 
+/** A grant would let these pass, but the Kubernetes Service would still get their requests. */
+const WITHOUT_GRANT = [...FOREIGN, ...ONLY_UNCONFINED].filter(({ kind, hosts, addresses }) =>
+  kind === "ServiceEntry" &&
+  (["pay.bank", `web.shop.${DOMAIN}`].includes(hosts[0]) ||
+    addresses[0]?.text.endsWith("10.96.0.5"))
+);
+
 Deno.test("grants: each spelling is refused, and the quoted grant allows it", () => {
   const cases = [[LIMITED, FOREIGN], [CONFINED, [...FOREIGN, ...ONLY_UNCONFINED]]];
   for (const [grants, objects] of cases) {
     for (const wanted of objects) {
       const refusal = refusalOf(wanted, grants);
       assert(refusal, JSON.stringify([grants, wanted]));
+      if (WITHOUT_GRANT.includes(wanted)) {
+        assertNotMatch(refusal.remedy, /grant/);
+        continue;
+      }
       const quoted = load(/`([^`]*)` in the source's/.exec(refusal.remedy)[1]);
       assertEquals(refusalOf(wanted, { ...grants, ...quoted }), undefined, refusal.remedy);
     }

@@ -18,6 +18,3 @@ export const RECEIVER_ADMIN_PORT = 15114;
 
 /** The kinds that `services` generates. */
 export const EDGE_KINDS: readonly string[] = ["ServiceEntry", "VirtualService", "DestinationRule"];
-
-/** Patterns of the namespaces whose objects affect the whole mesh or cluster. */
-export const SYSTEM_NAMESPACES: readonly string[] = ["istio-system", "kube-*"];

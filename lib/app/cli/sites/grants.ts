@@ -7,7 +7,8 @@ import { hasStatus } from "../../../kubernetes/api/errors.ts";
 import { ArgumentError, SetupError } from "../certs/setup_error.ts";
 import { kubectlCommand } from "../cluster/connection.ts";
 import { optionName } from "../flags.ts";
-import { EDGE_KINDS, SYSTEM_NAMESPACES } from "../init/defaults.ts";
+import { EDGE_KINDS } from "../init/defaults.ts";
+import { SYSTEM_NAMESPACES } from "../../../base/model/grants.ts";
 import type { Receiver } from "./receiver.ts";
 
 /** The flag for each key of the grants. */

@@ -2,6 +2,8 @@
 import * as z from "zod";
 import { plainCommand } from "../../../base/util/shell.ts";
 import { listFirst, plural } from "../../../base/util/text.ts";
+import { matchesAny } from "../../../base/util/pattern.ts";
+import { SYSTEM_NAMESPACES } from "../../../base/model/grants.ts";
 import { KINDS } from "../../../base/model/kind.ts";
 import { sinkFacts } from "../../../base/model/peer_rules.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -90,10 +92,11 @@ function permissionsStep(
   const forbidden = [...new Set(names.map(namespaceOf))].sort()
     .filter((one) => !mayWrite(report, one));
   if (forbidden.length > 0) {
+    const isGrantable = !forbidden.some((one) => matchesAny(SYSTEM_NAMESPACES, one));
     return failed(
       "permissions",
       `${source} may not write to ${listFirst(forbidden, MAX_LISTED)}, only to ${allowed}`,
-      `on the receiver, ${grantOrElse(source, "--namespace", forbidden)}` +
+      `on the receiver, ${isGrantable ? grantOrElse(source, "--namespace", forbidden) : ""}` +
         "add them to `namespaces` of this source's entry in `receive.from`; or " +
         "move those resources, or exclude them with `peers`",
     );

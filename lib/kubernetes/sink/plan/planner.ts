@@ -139,6 +139,8 @@ export class Planner {
       {
         ...cluster.holders.existingHostsFor(owner, clusterDomain, reads),
         network: this.#currentNetwork(),
+        // Without `mayWrite`, owners may have the same host, and only get a warning.
+        mayMerge: () => sites !== undefined || mayWrite === undefined,
       },
       {
         hasFailed: (object) => retries.hasObjectFailed(object),

@@ -3,7 +3,8 @@ import ipaddr from "ipaddr.js";
 import { matchesAny } from "../../../../base/util/pattern.ts";
 import type { CaFlags } from "../../certs/authority.ts";
 import { ArgumentError } from "../../certs/setup_error.ts";
-import { RECEIVER_NAMESPACE, SYSTEM_NAMESPACES } from "../defaults.ts";
+import { RECEIVER_NAMESPACE } from "../defaults.ts";
+import { SYSTEM_NAMESPACES } from "../../../../base/model/grants.ts";
 import { type OutputFlags, parseReceiver } from "../plan.ts";
 
 export interface InitClusterFlags extends CaFlags, OutputFlags {
