@@ -151,6 +151,8 @@ export const NOT_OFFERED = {
 export interface Permission {
   /** Whether the target may be, or resolve to, a loopback or link-local address. */
   readonly mayBeLocal: boolean;
+  /** Set for a service with `healthCheck.primary`. It is equal for the targets of one endpoint. */
+  readonly primary?: string | undefined;
 }
 
 export type Permissions = ReadonlyMap<TunnelTarget, Permission>;

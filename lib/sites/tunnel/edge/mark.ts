@@ -1,5 +1,6 @@
 /** Prepares one ServiceEntry or WorkloadEntry for a sink that has a tunnel. */
 import type { Finding } from "../../../base/model/finding.ts";
+import { hasPrimary } from "../../../base/model/primary.ts";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../../base/model/registry_annotation.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import {
@@ -56,6 +57,7 @@ export function markEntry(resource: Resource, { view, allowLocal }: MarkContext)
   if ("unsupported" in found) return asUnsupported(withMark(resource), found);
   const own = new Set(ownTargetsOfEntry(view, resource.name, found));
   const permissions = new Map<TunnelTarget, Permission>();
+  const primary = primaryOf(resource, found.endpoints);
   const kept: WorkloadEntry[] = [];
   let refused: TunnelTarget | undefined;
   for (const endpoint of found.endpoints) {
@@ -63,11 +65,25 @@ export function markEntry(resource: Resource, { view, allowLocal }: MarkContext)
     refused ??= verdict.refused;
     if (verdict.refused !== undefined) continue;
     kept.push(endpoint);
-    for (const [target, permission] of verdict.permissions) permissions.set(target, permission);
+    for (const [target, permission] of verdict.permissions) {
+      permissions.set(target, { ...permission, ...primary });
+    }
   }
   if (refused === undefined) return { resource: withMark(resource), permissions };
   const finding = localAddressFinding(resource.name, refused);
   return { resource: withMark(withOnly(resource, kept)), permissions, finding };
+}
+
+/** An edit of the service's ports changes the targets, but the primary stays the same. */
+function primaryOf(
+  entry: Resource,
+  endpoints: readonly WorkloadEntry[],
+): Pick<Permission, "primary"> {
+  if (endpoints.length !== 1) return {};
+  if (!hasPrimary(decodeObject(SERVICE_ENTRY, entry).annotations)) return {};
+  const { address, ports } = endpoints[0]!;
+  const numbers = [...new Set(Object.values(ports))].sort();
+  return { primary: `${address.toLowerCase()} ${numbers}` };
 }
 
 /** `selecting` has the ServiceEntries that select the workload. It opts out if all of them do. */

@@ -15,6 +15,11 @@ const MAX_REMOVALS = 65_536;
 
 const NONE: ReadonlySet<string> = new Set();
 
+interface Index {
+  readonly permitted: Permissions;
+  readonly formerPrimaries: ReadonlySet<TunnelTarget>;
+}
+
 interface Removal {
   /** The key of the object that had the target. */
   readonly object: string;
@@ -27,14 +32,19 @@ interface Removal {
   keptIn?: string | undefined;
 }
 
-/** Permits the targets that the receiver is sent, and removed ones that it may still serve. */
+/**
+ * Permits the targets that the receiver is sent, and removed ones that it may still serve. A former
+ * primary gets no such grace, because a pool that reconnected to it would stay there.
+ */
 export class PermittedTargets {
   #sent: ReadonlyMap<string, Permissions>;
   /** The value of `#sent` before the first view. */
   readonly #earlier: ReadonlyMap<string, Permissions>;
   readonly #removals = new Map<string, Removal>();
+  /** The targets that the edge has now. They are newer than `#sent` while the stream is down. */
+  #newest: ReadonlyMap<string, Permissions> = new Map();
   /** Built at the first lookup after a change. */
-  #index: Permissions | undefined;
+  #index: Index | undefined;
 
   /** `earlier` are the targets of an earlier tunnel of the sink. They count as sent to the receiver. */
   constructor(earlier: readonly RetainedTarget[] = []) {
@@ -66,7 +76,20 @@ export class PermittedTargets {
 
   lookUp(target: TunnelTarget): Permission | undefined {
     this.#index ??= this.#buildIndex();
-    return this.#index.get(target);
+    return this.#index.permitted.get(target);
+  }
+
+  /** Whether a target has stopped being a service's primary, and no other service leads to it. */
+  isFormerPrimary(target: TunnelTarget): boolean {
+    this.#index ??= this.#buildIndex();
+    return this.#index.formerPrimaries.has(target);
+  }
+
+  /** Takes the primaries from the edge's newest targets, whether or not those could be sent. */
+  followPrimaries(newest: ReadonlyMap<string, Permissions>): void {
+    if (newest === this.#newest) return;
+    this.#newest = newest;
+    this.#index = undefined;
   }
 
   /** Replaces the targets that the receiver is sent, by object key. The maps must not change. */
@@ -89,6 +112,7 @@ export class PermittedTargets {
       if (isRestored || this.#removals.size > MAX_REMOVALS) this.#removals.delete(key);
     }
     this.#sent = sent;
+    this.#newest = sent;
     this.#index = undefined;
   }
 
@@ -114,13 +138,32 @@ export class PermittedTargets {
     }
   }
 
-  #buildIndex(): Permissions {
-    const index = new Map<TunnelTarget, Permission>();
-    const add = (permission: Permission, target: TunnelTarget): void => {
-      if (!index.get(target)?.mayBeLocal) index.set(target, permission);
+  #buildIndex(): Index {
+    const permitted = new Map<TunnelTarget, Permission>();
+    const replaced = new Set<TunnelTarget>();
+    const add = (object: string, target: TunnelTarget, permission: Permission): void => {
+      if (this.#hasOtherPrimary(object, permission)) replaced.add(target);
+      else permitted.set(target, combine(permitted.get(target), permission));
     };
-    for (const permissions of this.#sent.values()) permissions.forEach(add);
-    for (const { permission, target } of this.#removals.values()) add(permission, target);
-    return index;
+    for (const [object, permissions] of this.#sent) {
+      for (const [target, permission] of permissions) add(object, target, permission);
+    }
+    for (const { object, target, permission } of this.#removals.values()) {
+      add(object, target, permission);
+    }
+    return { permitted, formerPrimaries: replaced.difference(permitted) };
   }
+
+  #hasOtherPrimary(object: string, { primary }: Permission): boolean {
+    const [newest] = this.#newest.get(object)?.values() ?? [];
+    return newest?.primary !== undefined && newest.primary !== primary;
+  }
+}
+
+/** A target counts as a primary only if it is one for every service that leads to it. */
+function combine(known: Permission | undefined, added: Permission): Permission {
+  if (known === undefined) return added;
+  const mayBeLocal = known.mayBeLocal || added.mayBeLocal;
+  const isPrimary = known.primary !== undefined && added.primary !== undefined;
+  return isPrimary ? { mayBeLocal, primary: known.primary } : { mayBeLocal };
 }

@@ -28,7 +28,10 @@ import type { TunnelClient, TunnelClientOptions } from "../transport/client.ts";
 import { suppressedField, Throttle } from "../../../base/log/throttle.ts";
 import type { MarkedView, TunnelLink } from "../../../core/dialout/tunnel_hooks.ts";
 
-type Client = Pick<TunnelClient, "host" | "isInUse" | "isEmpty" | "status" | "release" | "drain">;
+type Client = Pick<
+  TunnelClient,
+  "host" | "isInUse" | "isEmpty" | "status" | "resetFormerPrimaries" | "release" | "drain"
+>;
 
 export interface SinkTunnelsOptions {
   readonly sink: string;
@@ -101,6 +104,7 @@ export class SinkTunnels implements AsyncDisposable {
     }
     this.#followWithoutStream(expected, now);
     for (const { permitted } of this.#tunnels) permitted.expire(now);
+    this.#endFormerPrimaries();
     this.backends.prune((target) => this.#isPermitted(target));
     if (this.#tunnels.size > 0) this.#record();
   }
@@ -235,6 +239,17 @@ export class SinkTunnels implements AsyncDisposable {
       if (tunnel.link.receiver !== undefined) continue;
       tunnel.permitted.send(view.permissions);
       tunnel.permitted.confirm(Blocks.NONE, now);
+    }
+  }
+
+  /** The tunnels that only finish their connections follow the view of one that is current. */
+  #endFormerPrimaries(): void {
+    const [current] = this.#tunnels;
+    for (const tunnel of [...this.#tunnels, ...this.#replaced.keys(), ...this.#inherited.keys()]) {
+      const { permitted, view } = this.#replaced.get(tunnel) ?? tunnel;
+      const newest = this.#inherited.has(tunnel) ? current?.view ?? view : view;
+      permitted.followPrimaries(newest.permissions);
+      tunnel.client.resetFormerPrimaries((target) => permitted.isFormerPrimary(target));
     }
   }
 

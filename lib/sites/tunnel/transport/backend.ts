@@ -13,6 +13,8 @@ import { splitTarget } from "../targets.ts";
 export interface PublishedTarget {
   /** Whether the target may lead to a loopback, link-local or unspecified address. */
   readonly mayBeLocal: boolean;
+  /** Set if the target is published only as the primary of a service. */
+  readonly primary?: string | undefined;
 }
 
 const LOCAL_RANGES: ReadonlySet<string> = new Set(["loopback", "linkLocal", "unspecified"]);

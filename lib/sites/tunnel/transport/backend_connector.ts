@@ -13,6 +13,7 @@ import { timedOut } from "./dial.ts";
 import { printable } from "./http2/session.ts";
 import type { Stream } from "./http2/stream.ts";
 import type { Link } from "./link.ts";
+import type { Relay } from "./relay.ts";
 import type { TunnelState } from "./tunnel_state.ts";
 import { deadBackendPrefix } from "../../../base/model/wire_phrases.ts";
 
@@ -39,6 +40,8 @@ export class BackendConnector {
   readonly #clock: Clock;
   /** The backends whose last connect failed, the most recent last. */
   readonly #failures = new Map<TunnelTarget, { readonly reason: string; readonly at: number }>();
+  /** The connections that were opened while their target was only a primary. */
+  readonly #toPrimaries = new WeakSet<Relay>();
 
   constructor(options: BackendOptions, state: TunnelState, clock: Clock) {
     this.#options = options;
@@ -50,6 +53,17 @@ export class BackendConnector {
     const now = this.#clock.now();
     const recent = [...this.#failures].filter(([, { at }]) => now - at < FAILURE_LIFETIME);
     return recent.map(([target, { reason }]) => ({ target, reason }));
+  }
+
+  /**
+   * Resets the connections to former primaries. One that was opened while another service also led
+   * to its target may be that service's, so it is left to the route.
+   */
+  resetFormerPrimaries(isFormer: (target: TunnelTarget) => boolean): void {
+    for (const relay of this.#state.relays) {
+      if (!this.#toPrimaries.has(relay) || !isFormer(relay.target)) continue;
+      relay.evict("it is no longer the primary");
+    }
   }
 
   async connect(link: Link, stream: Stream, target: string): Promise<void> {
@@ -65,6 +79,7 @@ export class BackendConnector {
     const refusal = this.#state.admit(target);
     if (refusal !== undefined) return refuse(503, `at the edge, ${refusal}`);
     const relay = this.#state.relay(link, stream, target);
+    if (published.primary !== undefined) this.#toPrimaries.add(relay);
     const attempt = new AbortController();
     const timer = setTimeout(() => attempt.abort(timedOut(BACKEND_TIMEOUT)), BACKEND_TIMEOUT);
     relay.cancel = () => attempt.abort("the client has left");

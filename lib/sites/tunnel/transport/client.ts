@@ -2,7 +2,12 @@
 
 import { type Clock, monotonicClock } from "../../../base/util/clock.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
-import { type Box, type TunnelStatus, withDeadBackends } from "../../../base/model/tunnel.ts";
+import {
+  type Box,
+  type TunnelStatus,
+  type TunnelTarget,
+  withDeadBackends,
+} from "../../../base/model/tunnel.ts";
 import { TimeoutError } from "../../../core/net/connect_error.ts";
 import type { DialTarget } from "../../../core/net/dial/dial_target.ts";
 import { ConnectionLimiter, type PortQuota } from "../../../core/net/listen/connection_limiter.ts";
@@ -89,6 +94,11 @@ export class TunnelClient implements AsyncDisposable {
 
   status(): TunnelStatus {
     return withDeadBackends(this.#state.status(), this.#backends.listDead());
+  }
+
+  /** See {@link BackendConnector.resetFormerPrimaries}. */
+  resetFormerPrimaries(isFormer: (target: TunnelTarget) => boolean): void {
+    this.#backends.resetFormerPrimaries(isFormer);
   }
 
   /** Stops dialling. Its tunnels carry connections for as long as the receiver needs them. */

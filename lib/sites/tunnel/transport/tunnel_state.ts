@@ -61,6 +61,10 @@ export class TunnelState implements RelayOwner {
     return this.#relays.size;
   }
 
+  get relays(): Iterable<Relay> {
+    return this.#relays.keys();
+  }
+
   /** Returns whether the state changed. */
   setUp(isUp: boolean): boolean {
     if (isUp === this.#isUp) return false;

@@ -58,3 +58,48 @@ Deno.test("permitted targets: an edit during a restart counts as a removal, also
   assertEquals([after.lookUp("old:1"), after.lookUp("gone:1")], [{ mayBeLocal: false }, undefined]);
   assertEquals(after.all.map(({ target }) => target), ["new:1", "new:2", "old:1"]);
 });
+
+function primary(target: string, endpoint = target) {
+  const permission = { mayBeLocal: false, primary: endpoint };
+  return new Map([["ServiceEntry a/db", new Map([[target, permission]])]]);
+}
+
+function stateOf(permitted: PermittedTargets, target: string): string {
+  if (permitted.isFormerPrimary(target)) return permitted.lookUp(target) ? "both" : "former";
+  return permitted.lookUp(target)?.primary
+    ? "primary"
+    : permitted.lookUp(target)
+    ? "plain"
+    : "gone";
+}
+
+Deno.test("permitted targets: a former primary has no grace, also while its entry is blocked", () => {
+  const permitted = new PermittedTargets();
+  permitted.send(primary("a:1"));
+  permitted.send(primary("b:1"));
+  permitted.confirm(staging("a/db"), 0);
+  assertEquals([stateOf(permitted, "a:1"), stateOf(permitted, "b:1")], ["former", "primary"]);
+  permitted.send(primary("a:1"));
+  assertEquals([stateOf(permitted, "a:1"), stateOf(permitted, "b:1")], ["primary", "former"]);
+
+  const restarted = new PermittedTargets(permitted.all);
+  restarted.send(primary("b:1"));
+  assertEquals([stateOf(restarted, "a:1"), stateOf(restarted, "b:1")], ["former", "primary"]);
+});
+
+Deno.test("permitted targets: a former primary stays for another service that has it", () => {
+  const permitted = new PermittedTargets();
+  permitted.send(new Map([...primary("a:1"), ...entry("a/reads", "a:1")]));
+  assertEquals(stateOf(permitted, "a:1"), "plain");
+  permitted.send(new Map([...primary("b:1"), ...entry("a/reads", "a:1")]));
+  assertEquals(stateOf(permitted, "a:1"), "plain");
+});
+
+Deno.test("permitted targets: another port, the key's removal and the service's are no switch", () => {
+  for (const next of [primary("a:2", "a"), entry("a/db", "b:1"), new Map()]) {
+    const permitted = new PermittedTargets();
+    permitted.send(primary("a:1", "a"));
+    permitted.send(next);
+    assertEquals(stateOf(permitted, "a:1"), "primary");
+  }
+});

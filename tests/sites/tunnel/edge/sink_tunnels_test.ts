@@ -26,6 +26,8 @@ class Bench {
   /** The state of every client. */
   readonly state = { host: undefined as string | undefined, isInUse: false, isEmpty: false };
   readonly clients = new Set<TunnelClientOptions>();
+  /** The targets whose connections a client was last told to reset. */
+  reset: string[] = [];
   isViewCommon = false;
   readonly tunnels = new SinkTunnels({
     sink: "hq",
@@ -48,7 +50,11 @@ class Bench {
         return Promise.resolve();
       };
       const release = () => this.clients.delete(options);
-      return Object.setPrototypeOf({ status: () => status, drain, release }, this.state);
+      const resetFormerPrimaries = (isFormer: (target: string) => boolean): void => {
+        this.reset = ["old:1", "new:1", "other:1"].filter(isFormer);
+      };
+      const client = { status: () => status, resetFormerPrimaries, drain, release };
+      return Object.setPrototypeOf(client, this.state);
     },
   });
 
@@ -270,4 +276,21 @@ Deno.test("sink tunnels: a new one inherits the sent targets only if all receive
     const [, second] = bench.clients;
     assertEquals(second!.lookup("old:1") !== undefined, isViewCommon);
   }
+});
+
+Deno.test("sink tunnels: a switch ends the old primary at once, also without a stream", () => {
+  const viewWith = (target: string): TunnelLink["sent"] => {
+    const targets = new Map([[target, { mayBeLocal: false, primary: target }]]);
+    const permissions = new Map([["ServiceEntry a/db", targets]]);
+    return { view: {} as Snapshot, permissions, findings: new Map() };
+  };
+  const bench = new Bench();
+  assertEquals(bench.permittedAfter(0, { sent: viewWith("old:1") }), "old:1");
+  assertEquals(bench.reset, []);
+  assertEquals(bench.permittedAfter(0, { sent: viewWith("new:1") }), "new:1");
+  assertEquals(bench.reset, ["old:1"]);
+
+  bench.expected = viewWith("other:1");
+  assertEquals(bench.permittedAfter(0, { hasFailed: true }), "");
+  assertEquals(bench.reset, ["old:1", "new:1"]);
 });

@@ -12,6 +12,8 @@ import { SlicedMarker } from "../../../../lib/sites/tunnel/edge/sliced_marker.ts
 import { MisdirectedTraffic } from "../../../../lib/app/daemon/misdirected_traffic.ts";
 import { privateAddressSteps } from "../../../../lib/app/kinds/mcp/diagnose_tunnel.ts";
 import type { MarkedView } from "../../../../lib/core/dialout/tunnel_hooks.ts";
+import { PRIMARY_ANNOTATION } from "../../../../lib/base/model/primary.ts";
+import { entry } from "../objects.ts";
 
 async function load(...documents: object[]): Promise<Snapshot> {
   await using folder = await TempFolder.create();
@@ -207,4 +209,23 @@ Deno.test("a view is marked in slices, and a newer one waits for it", async () =
   assertEquals([marker.apply(first), marker.apply(second)], [undefined, undefined]);
   for (const next of pending) next();
   assertEquals(outline(marked!), outline(mark(second)));
+});
+
+Deno.test("view marker: a primary is known by its endpoint, whatever the service's ports", async () => {
+  const primaryOf = async (address: string, port: number, annotations: object) => {
+    const ports = [{ name: "tcp", number: port, protocol: "TCP" }];
+    const spec = { hosts: ["db.test"], ports, resolution: "STATIC", endpoints: [{ address }] };
+    const view = await load({ services: [service("db", ["10.0.0.9"])] });
+    const resource = entry(spec, { namespace: "default", name: "db", annotations });
+    const entries = view.collections.get("ServiceEntry")!.patch([resource], []);
+    const collections = new Map(view.collections).set("ServiceEntry", entries);
+    const [permission] = mark({ ...view, collections }).permissions.get("ServiceEntry default/db")!;
+    return permission![1].primary;
+  };
+  const key = { [PRIMARY_ANNOTATION]: "true" };
+  const first = await primaryOf("10.0.0.1", 5432, key);
+  assert(first !== undefined);
+  assertEquals(await primaryOf("10.0.0.1", 6432, key), first);
+  assert(await primaryOf("10.0.0.2", 5432, key) !== first);
+  assertEquals(await primaryOf("10.0.0.1", 5432, {}), undefined);
 });
