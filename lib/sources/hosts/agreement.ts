@@ -49,7 +49,9 @@ export function findMinorities<O extends Offer>(
         .filter((site) => site === state.owner || !abstains(bySite.get(site)!));
       const agreeing = voters.filter((site) => bySite.get(site)!.some(agrees)).length;
       if (2 * agreeing > voters.length) continue;
-      minorities.set(change, { is: "minority", state, agreeing, sites: voters.length });
+      const minority = { is: "minority", state, agreeing, sites: voters.length } as const;
+      const addsPrimary = change.wanted.some(({ hasPrimary }) => hasPrimary);
+      minorities.set(change, addsPrimary ? { ...minority, addsPrimary } : minority);
     }
   }
   return minorities;

@@ -18,6 +18,8 @@ export interface Definition {
   readonly location: string;
   /** The reason why no other site can add endpoints to it, if there is one. */
   readonly unshareable: string | undefined;
+  /** Whether its service has `healthCheck.primary`, and so has one site. The ID then differs too. */
+  readonly hasPrimary: boolean;
 }
 
 interface Port {
@@ -34,15 +36,17 @@ export interface DefinitionFields {
   readonly location: string | number;
   readonly hasSelector: boolean;
   readonly hasEndpoints: boolean;
+  readonly hasPrimary?: boolean;
 }
 
 export const DEFINITION_ID_PREFIX = "shared-";
 
 export function define(fields: DefinitionFields): Definition {
-  const { resolution, location } = fields;
+  const { resolution, location, hasPrimary = false } = fields;
   const hosts = fields.hosts.toSorted();
   const ports = fields.ports.map(describePort).map(intern).sort();
-  const hash = contentHash([JSON.stringify([hosts, ports, resolution, location])]);
+  const text = JSON.stringify([hosts, ports, resolution, location]);
+  const hash = contentHash(hasPrimary ? [text, "primary"] : [text]);
   return {
     id: intern(DEFINITION_ID_PREFIX + hash),
     hosts,
@@ -50,6 +54,7 @@ export function define(fields: DefinitionFields): Definition {
     resolution: `${resolution}`,
     location: `${location}`,
     unshareable: whyUnshareable(fields),
+    hasPrimary,
   };
 }
 
@@ -89,8 +94,9 @@ function listMissing(items: readonly string[], others: readonly string[]): strin
 }
 
 function whyUnshareable(
-  { resolution, hasSelector, hasEndpoints }: DefinitionFields,
+  { resolution, hasSelector, hasEndpoints, hasPrimary }: DefinitionFields,
 ): string | undefined {
+  if (hasPrimary) return "one of them has healthCheck.primary";
   if (hasSelector) return "one of them uses a workloadSelector";
   if (resolution === "STATIC" || resolution === "NONE") return undefined;
   if (resolution === "DNS_ROUND_ROBIN") return "DNS_ROUND_ROBIN allows only one endpoint";

@@ -13,14 +13,27 @@ export const SUSPENDED_RULE = "receive/withdrawal-suspended";
 
 const MAX_NAMED = 5;
 
+/** Completes the reason of a conflict between two entries, of which one has a primary. */
+export const ONE_SITE_REASON = "a service with healthCheck.primary has only one site";
+
+export const ONE_SITE_REMEDY = "keep the service at one site, and list all its endpoints there; " +
+  "for a second edge, give both the same identity as an HA pair; or use another host";
+
 /**
  * Explains why an owner's change waits for a majority. `howToRemove` is the command that removes a
  * site from this kind of receiver.
  */
 export function describeMinority(
-  { agreeing, sites }: Minority,
+  { agreeing, sites, addsPrimary }: Minority,
   howToRemove: string,
 ): Pick<BlockCause, "reason" | "remedy"> {
+  if (addsPrimary) {
+    return {
+      reason: `${sites} sites share its host, and ${ONE_SITE_REASON}`,
+      remedy: "list all endpoints at this site, and remove the service from the others; " +
+        `remove sites that are gone with ${howToRemove}`,
+    };
+  }
   return {
     reason: "it changes the hosts, ports, resolution, location or namespace of a shared entry, " +
       `and only ${agreeing} of its ${sites} sites have that change`,

@@ -88,7 +88,8 @@ class EntryTable<O extends Offer> {
     const { mergesSameName } = this.#policy;
     const namesake = this.#names.get(other.entry) ?? other;
     if (namesake !== other && !mergesSameName) {
-      return { is: "conflict", rival: namesake.offer, host: undefined, obstacle: { is: "off" } };
+      const obstacle = primaryObstacle(other, namesake) ?? { is: "off" };
+      return { is: "conflict", rival: namesake.offer, host: undefined, obstacle };
     }
     const host = hostsOf(other).find((one) => this.#ownerOf(one, other) !== undefined);
     const rival = host === undefined ? namesake : this.#ownerOf(host, other)!;
@@ -116,7 +117,8 @@ class EntryTable<O extends Offer> {
 
   #findObstacle(other: Ranked<O>, entry: OpenEntry<O>): MergeObstacle | undefined {
     const { bounds } = this.#policy;
-    const refusal = this.#findRefusal(other.offer, entry.owner);
+    const refusal = primaryObstacle(other, entry.owner) ??
+      this.#findRefusal(other.offer, entry.owner);
     if (refusal !== undefined) return refusal;
     const closest = other.wanted.find(({ id }) => id === entry.definition.id) ??
       other.wanted.at(-1)!;
@@ -162,4 +164,11 @@ class EntryTable<O extends Offer> {
     const harmless = owner.wanted.filter((one) => needed.every((member) => accepts(member, one)));
     return harmless.toSorted((a, b) => joiners(b).length - joiners(a).length)[0] ?? preferred!;
   }
+}
+
+/** Each site would choose a primary of its own. Entries with other hosts only share a name. */
+function primaryObstacle(a: Offer, b: Offer): MergeObstacle | undefined {
+  const hasPrimary = [a, b].some(({ wanted }) => wanted[0]?.hasPrimary);
+  const sharesHost = hostsOf(a).some((host) => hostsOf(b).includes(host));
+  return hasPrimary && sharesHost ? { is: "primary" } : undefined;
 }

@@ -32,6 +32,8 @@ export interface Minority {
   readonly state: HostState;
   readonly agreeing: number;
   readonly sites: number;
+  /** Set if the change adds `healthCheck.primary`, which would shut out the other sites. */
+  readonly addsPrimary?: true;
 }
 
 /** Another site has the entry's name, or one of its hosts. */
@@ -46,6 +48,8 @@ export interface Conflict<O extends Offer> {
 /** The reason why an entry is not merged into its rival. */
 export type MergeObstacle =
   | { readonly is: "off" }
+  /** One of the two has `healthCheck.primary`. They conflict even if they are identical. */
+  | { readonly is: "primary" }
   | { readonly is: "limited"; readonly namespace: string }
   | { readonly is: "ungranted" }
   | { readonly is: "differs"; readonly text: string }

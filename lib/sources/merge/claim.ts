@@ -63,10 +63,13 @@ export interface ClaimTable {
   predict(claim: MergeClaim, pending: PendingEntries): LostClaim | Minority | undefined;
 }
 
-/** Whether the rival serves the same content under the same name. */
+/**
+ * Whether the rival serves the same content under the same name. A service with a primary is never
+ * a copy, because the two sites may choose differently at any time.
+ */
 export function isCopy(
-  { claim, rival, host }: Pick<LostClaim, "claim" | "rival" | "host">,
+  { claim, rival, host, obstacle }: Omit<LostClaim, "is">,
 ): boolean {
-  return host === undefined &&
+  return host === undefined && obstacle.is !== "primary" &&
     withEitherExport(claim.resource, ({ version }) => version === rival.resource.version);
 }

@@ -5,6 +5,8 @@ import type { Finding } from "../../base/model/finding.ts";
 import { LEFT_OUT_RULE } from "../grants/dns_notes.ts";
 import { isOfRegistry } from "../../core/snapshot/instances.ts";
 import {
+  ONE_SITE_REASON,
+  ONE_SITE_REMEDY,
   SAME_ADDRESS_RULE,
   sameAddressFinding,
   SUSPENDED_RULE,
@@ -75,11 +77,18 @@ function nameFinding(kind: string, name: string, lost: readonly LostClaim[]): Fi
     severity: "warning",
     rule: CONTESTED_NAME_RULE,
     message,
-    hint: owner.source.name === LOCAL_PART && others.every(({ resource }) => isOfRegistry(resource))
-      ? REGISTRY_HINT
-      : NAME_HINT,
+    hint: nameHint(lost),
     subject: name,
   };
+}
+
+function nameHint(lost: readonly LostClaim[]): string {
+  if (lost.some(({ obstacle }) => obstacle.is === "primary")) {
+    return `${ONE_SITE_REASON}: ${ONE_SITE_REMEDY}`;
+  }
+  const isLocal = lost[0]!.rival.source.name === LOCAL_PART;
+  const areOfRegistries = lost.every(({ claim }) => isOfRegistry(claim.resource));
+  return isLocal && areOfRegistries ? REGISTRY_HINT : NAME_HINT;
 }
 
 const NAME_HINT =
@@ -107,6 +116,8 @@ function reasonText({ source }: MergeClaim, obstacle: MergeObstacle): string {
     case "off":
     case "ungranted":
       return "";
+    case "primary":
+      return `, and ${ONE_SITE_REASON}`;
     case "differs":
       return `, and the two cannot be merged: ${obstacle.text}`;
     case "full":
@@ -120,6 +131,7 @@ function reasonText({ source }: MergeClaim, obstacle: MergeObstacle): string {
 const HOST_HINTS: Readonly<Record<MergeObstacle["is"], string>> = {
   ungranted: "change the host, or grant it to the source",
   off: "change the host of one entry, or merge their endpoints (receive.merge: endpoints)",
+  primary: ONE_SITE_REMEDY,
   differs: "remove the difference, or change the host of one entry",
   full: "put the endpoints in fewer entries, or change the host of some entries",
   limited:

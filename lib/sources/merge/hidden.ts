@@ -3,7 +3,7 @@
  * file builds the reason and the remedy that the losing source is told. Neither may reveal the
  * names of other sources.
  */
-import { describeMinority } from "../hosts/findings.ts";
+import { describeMinority, ONE_SITE_REASON, ONE_SITE_REMEDY } from "../hosts/findings.ts";
 import type { Minority } from "../hosts/verdict.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -43,8 +43,12 @@ export function hiddenClaim(kind: string, lost: LostClaim, mayJoin: boolean): Hi
     winner: rival.source.name,
     ...(host !== undefined && { host }),
   };
-  if (!mayJoin || (obstacle.is !== "differs" && obstacle.is !== "limited")) return hidden;
   const what = host === undefined ? "name" : `host ${host}`;
+  if (obstacle.is === "primary") {
+    const reason = `its ${what} belongs to another owner's entry, and ${ONE_SITE_REASON}`;
+    return { ...hidden, cause: { reason, remedy: ONE_SITE_REMEDY } };
+  }
+  if (!mayJoin || (obstacle.is !== "differs" && obstacle.is !== "limited")) return hidden;
   const difference = obstacle.is === "differs"
     ? obstacle.text
     : `the source may not write to namespace ${obstacle.namespace}`;

@@ -367,7 +367,9 @@ export class HostTable implements ClaimTable {
     const cause = decided?.verdict.is === "blocked" ? decided.verdict.cause : undefined;
     lost.set(claim, cause?.is === "conflict" ? lostClaimOf(claim, cause) : undefined);
     const rival = decided?.offer.endpoints === "none" && entryOf(decided.verdict)?.owner.claim;
-    if (rival && rival !== claim && isCopy({ claim, rival, host: undefined })) {
+    if (
+      rival && rival !== claim && isCopy({ claim, rival, host: undefined, obstacle: { is: "off" } })
+    ) {
       this.#identical.add(claim);
     } else this.#identical.delete(claim);
     this.ruleOwners.set(claim, decided ? this.#ruleOwnersOf(decided) : []);

@@ -8,6 +8,7 @@ import { workloadsFor } from "../../sink/workloads/selection.ts";
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { renderResource } from "../../../core/convert/render.ts";
+import { hasPrimary } from "../../../base/model/primary.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import type { ObjectIndex } from "../../sink/live/object_index.ts";
 import { type LiveObject, selectsGenerated, summarizeDesired } from "../../sink/live/objects.ts";
@@ -44,8 +45,8 @@ export function marksOfHolders(live: LiveObject, objects: ObjectIndex): string[]
 
 /** Returns the marks of the objects that would be identical to a resource. */
 export const marksOfSent = cachedByIdentity((resource: Resource): readonly string[] => {
-  const { problem } = summarizeDesired(resource);
-  if (problem !== undefined) return [];
+  const { problem, annotations } = summarizeDesired(resource);
+  if (problem !== undefined || hasPrimary(annotations)) return [];
   const { kind } = renderResource(resource);
   return exportForms(resource)
     .map((form) => objectMark(kind, resource.name, summarizeDesired(form).digest));
@@ -72,8 +73,9 @@ export function generatedEndpointsOf(live: LiveObject, objects: ObjectIndex): ob
   return asEndpoints(Array.from(workloads, ({ spec }) => JSON.parse(spec)));
 }
 
-const plainMark = cachedByIdentity(({ kind, name, digest }: LiveObject): string => {
-  return objectMark(kind, name, digest);
+/** A service with a primary has one site, so no sent object has the mark of its entry. */
+const plainMark = cachedByIdentity(({ kind, name, digest, annotations }: LiveObject): string => {
+  return objectMark(kind, name, hasPrimary(annotations) ? `${digest} primary` : digest);
 });
 
 function inlineMark(name: string, spec: object, endpoints: readonly object[]): string {

@@ -9,6 +9,7 @@ import {
   type Definition,
   DEFINITION_ID_PREFIX,
 } from "../../../sources/hosts/definition.ts";
+import { hasPrimary } from "../../../base/model/primary.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../../sink/live/objects.ts";
 import { mappings, SELECTOR_KEY } from "../../sink/live/spec_summary.ts";
@@ -20,11 +21,12 @@ import { decodeEntry } from "../../../base/wire/decode_entry.ts";
  * endpoint gets only what its site has asked for.
  */
 export const definitionOf = cachedByIdentity((resource: Resource): Definition => {
-  const { hosts, invalid, problem, hasSelector = false } = summarizeDesired(resource);
+  const { hosts, annotations, invalid, problem, hasSelector = false } = summarizeDesired(resource);
   const entry = decodeEntry(resource)?.entry;
   const { ports = [], resolution = "NONE", location = "", endpoints = [] } = entry ?? {};
   const hasEndpoints = endpoints.length > 0;
-  const definition = define({ hosts, ports, resolution, location, hasSelector, hasEndpoints });
+  const fields = { hosts, ports, resolution, location, hasSelector, hasEndpoints };
+  const definition = define({ ...fields, hasPrimary: hasPrimary(annotations) });
   const hasSocket = endpoints.some(({ address }) => address.startsWith("unix://"));
   const usesEndpoints = resolution === "STATIC" || resolution === "DNS";
   if (usesEndpoints && !hasSocket && !invalid && !problem) return definition;

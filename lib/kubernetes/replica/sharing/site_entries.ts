@@ -14,7 +14,7 @@ import { ruleOwnerOf } from "../../../sources/hosts/rules.ts";
 import { entryOf } from "../../../sources/hosts/verdict.ts";
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import type { SinkProblem } from "../../sink/findings.ts";
+import { oneSiteConflict, type SinkProblem } from "../../sink/findings.ts";
 import {
   isGone,
   type LiveObject,
@@ -193,8 +193,9 @@ export class SiteEntries {
     const ids = forms.map((one) => definitionOf(one).id);
     const proposed = ids.filter((id) => !joined || id !== sharedIdOf(joined));
     const votes = proposed.map(definitionMark);
-    if (isEmpty(forms[0]!)) votes.push(...proposed.map(emptyMark));
-    const { hosts } = definitionOf(forms[0]!);
+    const { hosts, hasPrimary } = definitionOf(forms[0]!);
+    // Neither of these writes WorkloadEntries that would show its vote.
+    if (isEmpty(forms[0]!) || hasPrimary) votes.push(...proposed.map(emptyMark));
     const isLeaving = joined?.name === name && !joined.hosts.some((host) => hosts.includes(host));
     if (isLeaving) votes.push(leaveMark(name));
     const isInPlace = joined !== undefined && namespaceOf(joined.name) === namespaceOf(name);
@@ -238,8 +239,12 @@ export class SiteEntries {
         return { action: { is: "blocked", refusal }, steps, unwanted, awaitsVote: true };
       }
       const rival = cause.rival.live;
-      if (cause.obstacle.is === "differs" && !served.own && rival && rival.owner !== this.#label) {
-        return this.#differ(served, forms, rival);
+      if (!served.own && rival && rival.owner !== this.#label) {
+        if (cause.obstacle.is === "differs") return this.#differ(served, forms, rival);
+        if (cause.obstacle.is === "primary") {
+          const refusal = oneSiteConflict(sent.name, rival);
+          return { action: { is: "blocked", refusal }, steps: this.#keep(served, sent) };
+        }
       }
       // The plan reports the conflict, and finds out whether the site's own entry must go.
       // An empty list may be part of the mistake, so it removes no endpoints.

@@ -5,8 +5,9 @@
 import { decideHost } from "../../../sources/hosts/decide_host.ts";
 import { define } from "../../../sources/hosts/definition.ts";
 import type { HostPolicy, HostState, Offer } from "../../../sources/hosts/offer.ts";
+import { hasPrimary } from "../../../base/model/primary.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { hostConflict, type SinkProblem } from "../findings.ts";
+import { hostConflict, oneSiteConflict, type SinkProblem } from "../findings.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { type LiveObject, ownerLabel, ownerNameOf, summarizeDesired } from "../live/objects.ts";
 import type { ObjectName } from "../../../base/model/blocks.ts";
@@ -62,13 +63,22 @@ export function findHostConflict(write: Write, input: ConflictInput): HostConfli
       if (write.live?.hosts.includes(host) && input.copies?.includes(other)) continue;
       if (isLocalOnly && namespaceOf(other.name) !== namespaceOf(write.name)) continue;
       const isRefused = mayWrite !== undefined && losesHost(write, host, other, input);
-      const problem = hostConflict(write, host, other, isRefused);
+      const problem = isRefused && needsOneSite(write.resource, other)
+        ? oneSiteConflict(write.name, other)
+        : hostConflict(write, host, other, isRefused);
       const displaces = write.live?.hosts.includes(host) === true;
       if (isRefused) return { problem, displaces };
       shared ??= { problem };
     }
   }
   return shared;
+}
+
+/** Whether an entry and another owner's have a host in common, and one of them has a primary. */
+export function needsOneSite(resource: Resource, other: LiveObject): boolean {
+  const { hosts, annotations } = summarizeDesired(resource);
+  if (!hasPrimary(annotations) && !hasPrimary(other.annotations)) return false;
+  return other.owner !== undefined && other.hosts.some((host) => hosts.includes(host));
 }
 
 /** Compares only two entries, because the other entry stays until its own replica removes it. */

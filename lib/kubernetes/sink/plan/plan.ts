@@ -11,6 +11,7 @@ import {
   invalidMetadata,
   mutated,
   nameConflict,
+  oneSiteConflict,
   problem,
   RULES,
   serviceHost,
@@ -20,7 +21,7 @@ import {
 } from "../findings.ts";
 import type { Departure } from "./departure.ts";
 import { mustLoseLabel } from "./emptied_entries.ts";
-import { type ConflictInput, findHostConflict } from "../judge/host_conflicts.ts";
+import { type ConflictInput, findHostConflict, needsOneSite } from "../judge/host_conflicts.ts";
 import {
   hasMetadata,
   isAsStored,
@@ -172,7 +173,7 @@ export function plan(input: PlanInput): ClusterPlan {
         continue;
       }
       const conflict = live !== undefined && live.owner !== label
-        ? { problem: nameConflict(live, owner) }
+        ? { problem: conflictOverName(resource, live, owner) }
         : findHostConflict(write, input);
       if (conflict?.problem.severity === "error") {
         refuse(conflict.displaces ? { ...write, live: undefined } : write, conflict.problem);
@@ -199,10 +200,15 @@ export function plan(input: PlanInput): ClusterPlan {
   return { writes, refused, marked, orphans, displaced, copies, owned, hosts, problems };
 }
 
+function conflictOverName(resource: Resource, live: LiveObject, owner: string): SinkProblem {
+  if (needsOneSite(resource, live)) return oneSiteConflict(resource.name, live);
+  return nameConflict(live, owner);
+}
+
 /** Whether another source has written the same object, as sites with one file do. */
 function isServedByOther({ live, resource }: Write, label: string): boolean {
   if (live?.owner === undefined || live.owner === label || isGone(live)) return false;
-  return hasSpecOf(resource, live);
+  return hasSpecOf(resource, live) && !needsOneSite(resource, live);
 }
 
 export function hasSpecOf(resource: Resource, live: LiveObject): boolean {
