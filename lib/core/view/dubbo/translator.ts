@@ -107,7 +107,7 @@ class DubboApplication {
     return [
       ...unservedRouteFeatures(traffic),
       ...unservedPolicies(traffic, () => false),
-      ...skippedTcpRoutes({ ports }, traffic),
+      ...skippedTcpRoutes({ hosts: service.hosts, ports }, traffic),
     ];
   }
 

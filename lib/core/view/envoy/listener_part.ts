@@ -1,6 +1,7 @@
 /** Builds a service's part of the listener for a port. */
 import { hasAllocatedAddress } from "../../../base/model/auto_address.ts";
 import type { ServicePort } from "../../../base/model/service.ts";
+import { switchTargets, switchWeightOf } from "../../convert/switch_route.ts";
 import type { ViewContext, WeightedTarget } from "../served_service.ts";
 import { detectsProtocol, protocolClass } from "../shared/names.ts";
 import {
@@ -11,7 +12,7 @@ import {
   type MissingTarget,
   type RoutedService,
 } from "../shared/targets.ts";
-import { nameGroups, streamTargets } from "../shared/streams.ts";
+import { nameGroups, streamTargets, switchWeightIn } from "../shared/streams.ts";
 import type { Partially, TcpProxy } from "../../../base/wire/messages.ts";
 import { policyFor } from "../rules/traffic_policies.ts";
 import { tcpProxyTimeouts } from "./connection_pool.ts";
@@ -168,6 +169,7 @@ function tlsParts(
   const built = groups.map(({ hosts, aliases, to }, index) => {
     const { streams, missing } = proxyFields(routed, port, to);
     const label = defaultCluster(service, port) + (index === 0 ? "" : ` for ${hosts[0]}`);
+    const isPlain = to === undefined || switchWeightIn(to, service) !== undefined;
     const part = streams && {
       kind: "tls" as const,
       ...common,
@@ -175,7 +177,7 @@ function tlsParts(
       label,
       hosts,
       aliases,
-      anyName: primary && index === 0 && to === undefined && !dynamic,
+      anyName: primary && index === 0 && isPlain && !dynamic,
       ...forward,
     };
     return { parts: part === undefined ? [] : [part], missing };
@@ -198,7 +200,22 @@ function proxyFields(
     : clusterShares(routed, port, targets);
   if (shares.length === 0) return { streams: undefined, missing };
   const name = defaultCluster(routed.service, port);
-  return { streams: { name, shares, proxy: proxyOf(routed, port, shares) }, missing };
+  const proxy = proxyOf(routed, port, shares);
+  return { streams: { name, shares: withSwitchWeight(shares, targets), proxy }, missing };
+}
+
+/**
+ * Lists the cluster of a service with a primary twice, as its route does. Each switch then changes
+ * the filter, so that Envoy drains the chain, while the names of its statistics stay.
+ */
+function withSwitchWeight(
+  shares: readonly ClusterShare[],
+  targets: readonly WeightedTarget[] = [],
+): readonly ClusterShare[] {
+  const weight = switchWeightOf(
+    targets.map(({ weight, ...destination }) => ({ weight, destination })),
+  );
+  return weight === undefined ? shares : switchTargets(shares[0]!, weight);
 }
 
 /** Takes timeouts from the service's DestinationRule and the hash policy from its destinations'. */

@@ -1,5 +1,6 @@
 /** Routes connections to TCP and TLS ports. */
 import type { Service, ServicePort } from "../../../base/model/service.ts";
+import { switchWeightOf } from "../../convert/switch_route.ts";
 import type { StreamRoute, Traffic, WeightedTarget } from "../served_service.ts";
 import { detectsProtocol, protocolClass } from "./names.ts";
 import { type Omission, virtualServiceOrigin } from "../rules/omission.ts";
@@ -57,9 +58,28 @@ export function nameGroups(
   return { groups, unrouted: byRoute.get(undefined) ?? [] };
 }
 
+/**
+ * Returns the weight that changes with a service's primary, if the targets do nothing else than
+ * lead to the service.
+ */
+export function switchWeightIn(
+  targets: readonly WeightedTarget[] | undefined,
+  { hosts }: Pick<Service, "hosts">,
+): number | undefined {
+  const isPlain = ({ host, subset, port }: WeightedTarget): boolean =>
+    hosts.includes(host) && subset === undefined && port === undefined;
+  if (targets === undefined || !targets.every(isPlain)) return undefined;
+  return switchWeightOf(targets.map(({ host, weight }) => ({ destination: host, weight })));
+}
+
 /** Describes the TCP routes that a client loses by treating a port without a protocol as HTTP. */
-export function skippedTcpRoutes({ ports }: Pick<Service, "ports">, traffic: Traffic): Omission[] {
-  return ports.filter((port) => detectsProtocol(port) && routesOfPort(traffic, port).length > 0)
+export function skippedTcpRoutes(
+  service: Pick<Service, "hosts" | "ports">,
+  traffic: Traffic,
+): Omission[] {
+  const isLost = ({ to }: StreamRoute): boolean => switchWeightIn(to, service) === undefined;
+  return service.ports
+    .filter((port) => detectsProtocol(port) && routesOfPort(traffic, port).some(isLost))
     .map(({ number }) => ({
       text: `the tcp routes of VirtualService ${traffic.virtualService} on port ${number}, which ` +
         "has no protocol and is treated as HTTP; use http routes, or set the protocol to TCP",
