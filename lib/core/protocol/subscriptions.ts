@@ -2,7 +2,7 @@
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { entriesToOffer, rulesToOffer } from "../safety/resolve/peer_entries.ts";
+import { entriesToOffer, routesToOffer, rulesToOffer } from "../safety/resolve/peer_entries.ts";
 import { isPlaceholder } from "./initial_versions.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
@@ -55,9 +55,10 @@ export class Subscriptions {
   readonly #byType = new Map<string, Subscription>();
   /** Subscriptions that may have something to send, longest waiting first. */
   readonly #waiting = new ShortSet<Subscription>();
-  /** The subscriptions to ServiceEntries and to DestinationRules. */
+  /** The subscriptions to ServiceEntries, DestinationRules and VirtualServices. */
   #entries: Subscription | undefined;
   #rules: Subscription | undefined;
+  #routes: Subscription | undefined;
   /** Subscriptions that take part in transitions. */
   readonly #xds = new Map<XdsTypeName, Subscription>();
   #snapshot: Snapshot | undefined;
@@ -105,6 +106,7 @@ export class Subscriptions {
     this.#byType.set(type, subscription);
     if (shortTypeName(type) === SERVICE_ENTRY) this.#entries = subscription;
     if (shortTypeName(type) === "DestinationRule") this.#rules = subscription;
+    if (shortTypeName(type) === "VirtualService") this.#routes = subscription;
     const { xds, alone = false } = resolution.type;
     if (xds !== undefined && !alone) this.#xds.set(xds, subscription);
     if (this.#snapshot !== undefined) this.#updateTarget(subscription, this.#snapshot);
@@ -145,6 +147,7 @@ export class Subscriptions {
   wake(subscription: Subscription): void {
     this.#waiting.add(subscription);
     this.#orderForTls();
+    this.#orderForPrimaries();
     if (subscription.served.xds === "Cluster" && subscription.pendingNonce === undefined) {
       this.#endWarming();
     }
@@ -181,6 +184,7 @@ export class Subscriptions {
     else this.#begin(before, snapshot);
     for (const subscription of this.#byType.values()) this.#updateTarget(subscription, snapshot);
     this.#orderForTls();
+    this.#orderForPrimaries();
     this.#advance();
   }
 
@@ -320,6 +324,25 @@ export class Subscriptions {
     const sentRules = rules.inFlight ?? held.rules;
     const offeredRules = rulesToOffer({ entries: sent, rules: sentRules }, wanted);
     if (rules.retarget(offeredRules)) this.#waiting.add(rules);
+  }
+
+  /**
+   * Keeps the weight for a new primary back until the peer has accepted the entry. A replica of
+   * 0.7.0 that got both together would write the route before it has deleted the old endpoint.
+   */
+  #orderForPrimaries(): void {
+    const entries = this.#entries;
+    const routes = this.#routes;
+    const sent = routes?.inFlight ?? routes?.accepted;
+    if (!entries?.accepted || !routes || !sent || this.#snapshot === undefined) return;
+    const wanted = {
+      entries: entries.served.collection(this.#snapshot)!,
+      routes: routes.served.collection(this.#snapshot)!,
+    };
+    // After a switch there and back, the peer may be about to get the primary in between.
+    const atPeer = entries.inFlight ? [entries.accepted, entries.inFlight] : [entries.accepted];
+    const offer = routesToOffer({ entries: atPeer, routes: sent }, wanted);
+    if (routes.retarget(offer)) this.#waiting.add(routes);
   }
 
   /**

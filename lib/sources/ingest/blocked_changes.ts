@@ -17,6 +17,7 @@ import { Collection } from "../../core/snapshot/collection.ts";
 import { isPolicy } from "../../core/safety/dependence.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
+import { ROUTE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { KeptObject } from "../../core/safety/resolve/resolve_set.ts";
 import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
@@ -102,7 +103,7 @@ export class BlockedChanges {
         }
         waiting.push(change);
         const { served } = object;
-        const isUpdated = [SERVICE_ENTRY, AUTHORIZATION_POLICY].includes(kindName) &&
+        const isUpdated = [SERVICE_ENTRY, ROUTE, AUTHORIZATION_POLICY].includes(kindName) &&
           served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
         if (served && isUpdated) resources.push({ resource: served, upstreamVersion: "" });
       }

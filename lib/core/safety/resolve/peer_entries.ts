@@ -1,18 +1,22 @@
 /**
  * A peer gets entries and rules in separate pushes, and may be slow to answer one, or reject it.
  * This file keeps out of a push the entries that would overtake their TLS rule (`tls_waits.ts`),
- * and the end of a port's TLS while the peer still has the port (`tls_holds.ts`).
+ * the end of a port's TLS while the peer still has the port (`tls_holds.ts`), and the weight for a
+ * new primary while the peer still has the old one (`primary_routes.ts`).
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { withTlsPortsOf } from "../../../base/model/rule_tls.ts";
 import type { Collection, Collections } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
+import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
 import type { RuleSpec } from "../stages/edit.ts";
 import { encode } from "../stages/encode.ts";
+import { isPrimaryEntry, switchWeightsOf, withSwitchWeights } from "../switch_weights.ts";
 import { RULE } from "./host_changes.ts";
+import { hasStaleEndpoints } from "./listed_endpoints.ts";
 import {
   changesBetween,
   findAwaitedRules,
@@ -52,6 +56,31 @@ export function rulesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Co
   if (!replaced.some(encrypts)) return wanted.rules;
   const waiting = findHeldRules(changesBetween(collectionsOf(held), collectionsOf(wanted)));
   return wanted.rules.patch(waiting.map(withServedTls), []);
+}
+
+/** Returns the routes to offer a peer that was sent `held.routes`, and may have any of `held.entries`. */
+export function routesToOffer(
+  held: { readonly entries: readonly Collection[]; readonly routes: Collection },
+  wanted: { readonly entries: Collection; readonly routes: Collection },
+): Collection {
+  if (held.routes.version === wanted.routes.version) return wanted.routes;
+  const outdated = held.entries.filter(({ version }) => version !== wanted.entries.version);
+  if (outdated.length === 0) return wanted.routes;
+  const { changed } = wanted.routes.diff(held.routes);
+  const weights = switchWeightsOf(changed.flatMap(({ name }) => held.routes.get(name) ?? []));
+  if (weights.size === 0) return wanted.routes;
+  const hosts = new Set(outdated.flatMap((one) => hostsWithOldPrimary(one, wanted.entries)));
+  const kept = new Map(weights.entries().filter(([host]) => hosts.has(host)));
+  if (kept.size === 0) return wanted.routes;
+  return wanted.routes.patch(changed.map((route) => withSwitchWeights(route, kept)), []);
+}
+
+function hostsWithOldPrimary(held: Collection, wanted: Collection): string[] {
+  const switched = wanted.diff(held).changed.filter((entry) => {
+    const served = held.get(entry.name);
+    return served !== undefined && isPrimaryEntry(entry) && hasStaleEndpoints(served, entry);
+  });
+  return switched.flatMap(hostsOfEntry);
 }
 
 function withServedTls({ delivered, desired }: ResourceChange): Resource {

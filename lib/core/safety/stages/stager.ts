@@ -12,6 +12,7 @@ import { type LayoutTarget, targetOf, targetsOf, type TrafficLayout } from "./la
 import { type History, nextStage, type Stage, type StageName } from "./next_stage.ts";
 import { keyOfObject, type RelatedObjects, RULE, type StagedObject, versionOf } from "./objects.ts";
 import { withoutParts } from "./parts.ts";
+import { withSwitchesServed } from "./primary_switches.ts";
 import { objectsOf } from "./stage_objects.ts";
 import { withEntriesApart } from "./joined_entries.ts";
 import { hasPin } from "./temporary_routes.ts";
@@ -91,7 +92,7 @@ export class Stager {
    * the wanted objects change, and at `due`. A pause starts with the call that finds a stage served.
    */
   next(edited: RelatedObjects, options: StageOptions): RunningStage | undefined {
-    const group = withEntriesApart(edited);
+    const group = withEntriesApart(withSwitchesServed(edited));
     const known = [...new Set(group.hosts.flatMap((host) => this.#byHost.get(host) ?? []))];
     this.forget(group.hosts);
     if (options.pause === 0) return undefined;

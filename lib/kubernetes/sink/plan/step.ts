@@ -13,6 +13,8 @@ export interface WriteStep extends PhasedStep {
   readonly isOffer?: boolean;
   /** Set with `isOffer` if nothing else blocks the entry, which is the new object of a rename. */
   readonly isAwaited?: boolean;
+  /** Set if `resource` is the live version of a waiting route, with the weight for a new primary. */
+  readonly isSwitch?: boolean;
   /** Set on the deletion of an entry that stays for other sites. */
   readonly departure?: Departure | undefined;
   /** Set on the deletion of a rule because another site owns this entry. */

@@ -54,7 +54,8 @@ export class Steps {
 
   /** Returns the objects that are written as they were sent, in this or a later phase. */
   passing(): ObjectName[] {
-    return this.#queue.fresh.filter((step) => step.resource && !step.parent && !step.endpoints);
+    return this.#queue.fresh
+      .filter((step) => step.resource && !step.parent && !step.endpoints && !step.isSwitch);
   }
 
   /** The earliest time at which another attempt is due. */
