@@ -44,7 +44,8 @@ export async function runCommandLine(
 export function buildProgram(context: CommandContext, exit: Exit): Command {
   const program: Command = new StrictCommand("pinnace")
     .description(
-      "Pinnace is an edge control plane that serves services defined in YAML over MCP and xDS.",
+      "Pinnace lets the pods of an Istio mesh call services that run outside it. Each site lists " +
+        "its services in a file, and sends them to a receiver in the cluster.",
     )
     .version(`pinnace ${VERSION}`, "-v, --version", "Print the version")
     .helpOption("-h, --help", "Show this help")
@@ -75,10 +76,17 @@ export function buildProgram(context: CommandContext, exit: Exit): Command {
   program.configureHelp({ subcommandTerm: (command) => command.name() });
   return withExamples(
     program,
-    ["Get started: write pinnace.yaml", "init"],
-    ["Check it", "validate pinnace.yaml"],
+    ["Get started on one machine: write pinnace.yaml", "init"],
     ["Serve it", "--config pinnace.yaml"],
-    ["In another terminal, see who is connected", "status --config pinnace.yaml"],
+    [
+      "Prepare a receiver in kubectl's current cluster",
+      "init cluster --host receiver.example.org --namespace shop --image REGISTRY/pinnace",
+    ],
+    ["Invite a site", "invite fra --namespace shop"],
+    ["On the site's machine, join with the printed token", "join TOKEN --dir fra"],
+    ["There, start the edge as a service, as root", "service install --config fra/pinnace.yaml"],
+    ["See which sites have a problem", "fleet"],
+    ["Follow a request to a service", "ping orders"],
     ["Show the options and examples of a command", "help validate"],
   );
 }

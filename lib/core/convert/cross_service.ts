@@ -2,6 +2,7 @@
  * Checks that span several services: plain TCP ports that a sidecar cannot distinguish, aliases
  * that shadow other services, wildcard hosts that cover other services, and shared hosts.
  */
+import { plural } from "../../base/util/text.ts";
 import type { EntryOutline, ServiceFinding } from "../../base/model/conversion.ts";
 import type { ServiceOutline } from "../../base/model/service.ts";
 import { checkAliases } from "./aliases.ts";
@@ -70,7 +71,7 @@ function checkPort(claims: readonly PortClaim[]): ServiceFinding[] {
   const more = conflicts.length - findings.length;
   if (more <= 0) return findings;
   const last = findings.pop()!;
-  const message = `${last.finding.message} (and ${more} more conflicts on this port)`;
+  const message = `${last.finding.message} (and ${plural(more, "more conflict")} on this port)`;
   return [...findings, { ...last, finding: { ...last.finding, message } }];
 }
 

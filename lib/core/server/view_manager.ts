@@ -1,4 +1,5 @@
 /** Builds client views, resolves the DNS names that they need, and reports their findings. */
+import { plural } from "../../base/util/text.ts";
 import type { Suggest } from "../../base/util/shell.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { Finding } from "../../base/model/finding.ts";
@@ -102,7 +103,7 @@ function findingsForKind(
   const rest = {
     severity: "warning",
     rule: "view/more",
-    message: `for ${CLIENT_NAMES[kind]}: ${omitted} more findings`,
+    message: `for ${CLIENT_NAMES[kind]}: ${plural(omitted, "more finding")}`,
     hint: `run \`${suggest("render", "--as", kind)}\` to see them all`,
   } as const;
   return [...all, rest];

@@ -110,7 +110,7 @@ function acceptedStep({ pending }: DryRun, { standby }: ServingReport): CheckSte
   const role = standby === undefined ? "" : `this source is a standby of site ${standby.site}; `;
   const state = pending === 0
     ? "has every resource of the files, and blocks none"
-    : `blocks nothing, but does not have ${plural(pending, "resource")} as in the files`;
+    : `would accept these files, which change ${plural(pending, "resource")}`;
   return ok(SERVING, `${role}the receiver ${state}`);
 }
 

@@ -83,7 +83,7 @@ Deno.test("check: a dry run finds each refusal, whether or not the edge has run"
       assertEquals((await edge.wait()).code, 0);
       assertMatch(await strictly(edge.config), /^0 .*has every resource of the files/);
       const edited = [...many, service("orders")];
-      assertMatch(await check(edited), /^0 .*does not have 1 resource as in the files/);
+      assertMatch(await check(edited), /^0 .*would accept these files, which change 1 resource/);
       assertMatch(await check([...many, foreign]), /^1 .*refuses ServiceEntry shop\/billing/);
       edge.write({ ...settings, services: [...many, foreign] });
       await until("the refusal", async () => (await receiver.status()).sources[0]!.refused);

@@ -183,6 +183,8 @@ Deno.test("summary: two connections that fail in the same words are two problems
 Deno.test("summary: does not claim that a sink's confirmation reaches the proxies", () => {
   const text = print({});
   assertMatch(text, /"Delivered" means confirmed by the sink/);
+  const joined = print({ sinks: [{ name: "receiver", address: "a:1", links: [] }] });
+  assertMatch(joined, /"Delivered" means confirmed by the receiver\./);
   assertMatch(text, /`ping --from` shows it/);
   assertNotMatch(print({ sinks: [] }), /`ping --from` shows it/);
 });

@@ -49,7 +49,9 @@ export function summaryLines(status: Status, given: Omit<StatusLayout, "verbose"
       ...text(unlistedLines(services, status)),
     ],
     ...selection.problems.map((problem) => problemLines(problem, width)),
-    selection.omitted === 0 ? [] : [`${selection.omitted} more problems; --verbose lists them.`],
+    selection.omitted === 0
+      ? []
+      : [`${plural(selection.omitted, "more problem")}; --verbose lists them all.`],
     text(footLines(status, layout)),
   ];
   const lines = parts.filter(({ length }) => length > 0)
@@ -147,8 +149,10 @@ function footLines(status: Status, { now, page }: Omit<StatusLayout, "verbose">)
 function connectionsLine({ sinks, peers }: Status): string {
   const clients = peers.filter(({ sink }) => sink === undefined).length;
   const names = nameSome(sinks.map(({ name }) => name));
+  // `join` names its sink "receiver".
+  const named = names === "receiver" ? names : `sink${sinks.length === 1 ? "" : "s"} ${names}`;
   const takers = [
-    ...sinks.length === 0 ? [] : [`the sink${sinks.length === 1 ? "" : "s"} ${names}`],
+    ...sinks.length === 0 ? [] : [`the ${named}`],
     ...clients === 0 ? [] : [plural(clients, "connected client")],
   ];
   return takers.length === 0
