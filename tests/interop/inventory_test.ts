@@ -1,15 +1,15 @@
-/** Runs the inventory scripts as docs/recipes.md says, with the environment that cron gives. */
+/** Runs the inventory scripts as their README says, with the environment that cron gives. */
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { loadAll } from "js-yaml";
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";
 import { pinnace } from "../app/cli/command.ts";
 import { TempFolder } from "../core/net/tls/certificates.ts";
-import { blocks, section } from "./lib/guide.ts";
+import { blocks, page } from "./lib/guide.ts";
 import { withoutSystemd } from "./lib/set_ups.ts";
 import { ANSIBLE, CSV, FILE_SD, type Inventory } from "./recipes/inventory_cases.ts";
 
-const RECIPES = await section("recipes.md", "Take services from an inventory");
+const RECIPES = await page("examples/inventory/README.md");
 
 const SCRIPTS = new URL("../../docs/examples/inventory", import.meta.url);
 
@@ -29,7 +29,7 @@ interface ServiceEntry {
 }
 
 function printed({ heading }: Inventory, language: string): string {
-  return blocks(RECIPES.split(`\n### ${heading}\n`)[1]!, language)[0]!;
+  return blocks(RECIPES.split(`\n## ${heading}\n`)[1]!, language)[0]!;
 }
 
 async function createSite(): Promise<TempFolder> {

@@ -1,6 +1,6 @@
 """Converts hosts.ini, or the inventory in the argument, to services/ansible.json.
 
-See docs/recipes.md.
+See README.md.
 """
 
 from __future__ import annotations

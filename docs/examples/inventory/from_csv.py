@@ -1,4 +1,4 @@
-"""Converts machines.csv to services/csv.json. See docs/recipes.md."""
+"""Converts machines.csv to services/csv.json. See README.md."""
 
 from __future__ import annotations
 

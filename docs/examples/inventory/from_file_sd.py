@@ -1,4 +1,4 @@
-"""Converts Prometheus's file_sd.json to services/file_sd.json. See docs/recipes.md."""
+"""Converts Prometheus's file_sd.json to services/file_sd.json. See README.md."""
 
 from __future__ import annotations
 

@@ -97,13 +97,12 @@ Deno.test("help: no example needs `&&` or a continued line, which Windows PowerS
 
 /** Matches a command of another program, up to the end of its line or its part of a pipeline. */
 const OTHER_COMMAND =
-  /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|helm|istioctl|npm|podman|kubectl|systemctl|tar) [^|&;\n]*/g;
+  /(?<![\w/.-])(?<!--as )(ansible-inventory|aws|curl|deno(?! task pinnace)|docker|envoy|git|helm|istioctl|journalctl|npm|podman|kubectl|systemctl|systemd-sysusers|tar) [^|&;\n]*/g;
 
 /** Flags of other programs that a page names outside a command. */
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
   "docs/getting-started.md": ["--service-cluster-ip-range"],
   "docs/install.md": ["--prefix", "--set"],
-  "docs/recipes.md": ["--export", "--inventory", "--list"],
   "docs/reference/installation.md": [
     "--no-healthcheck",
     "--platform",

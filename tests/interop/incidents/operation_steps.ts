@@ -36,7 +36,8 @@ await using webhook = Deno.serve(
 
 await using machine = await Machine.create();
 const deployment = await Deployment.prepare(machine);
-const [prometheus, alerts] = await examples("Get alerts", "yaml");
+// `recipes/leaving_steps.ts` runs the job for replicas.
+const [prometheus, _forReplicas, alerts] = await examples("Get alerts", "yaml");
 await deployment.addSetting(alerts!);
 await deployment.setServices(ORDERS, BILLING);
 const edge = await deployment.start("fra", `ALERT_URL=http://127.0.0.1:${webhook.addr.port}/`);

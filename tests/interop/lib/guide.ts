@@ -4,10 +4,14 @@
  * @module
  */
 
+/** Returns the text of docs/`file`. */
+export function page(file: string): Promise<string> {
+  return Deno.readTextFile(new URL(`../../../docs/${file}`, import.meta.url));
+}
+
 /** Returns the section of docs/`file` under the second-level heading `title`. */
 export async function section(file: string, title: string): Promise<string> {
-  const guide = await Deno.readTextFile(new URL(`../../../docs/${file}`, import.meta.url));
-  const text = guide.split(`\n## ${title}\n`)[1];
+  const text = (await page(file)).split(`\n## ${title}\n`)[1];
   if (text === undefined) throw new Error(`docs/${file} has no section "${title}"`);
   return text.split("\n## ")[0]!;
 }

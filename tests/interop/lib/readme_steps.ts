@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assert, assertStringIncludes } from "@std/assert";
+import { assert, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { ROOT } from "../../source_files.ts";
 import { Machine } from "../recipes/machine.ts";
 import { blocks } from "./guide.ts";
@@ -19,7 +19,9 @@ await machine.folder.write("pinnace.yaml", blocks(README, "yaml")[0]!);
 // One shell runs all lines without a pause, as when they are pasted.
 const script = `trap '${stop}; wait' EXIT\n${commands}pinnace check pinnace.yaml > checked\n`;
 await machine.folder.write("trial.sh", script);
-await machine.run("bash -e trial.sh > printed");
+await machine.run("bash -e trial.sh > printed 2> errors");
 const printed = await machine.run("cat printed");
 assert(printed.endsWith(shown!), printed);
+// The logs must not bury the result.
+assertNotMatch(await machine.run("cat printed errors"), /\bINFO\b/);
 assertStringIncludes(await machine.run("cat checked"), "passed");

@@ -1,5 +1,5 @@
 /**
- * Inventories as people save them, and what the scripts of docs/recipes.md must make of each. Every
+ * Inventories as people save them, and what the inventory scripts must make of each. Every
  * case follows a conversion of the page's own example.
  *
  * @module

@@ -9,7 +9,7 @@ import { cpSync } from "node:fs";
 import { runsInFull } from "../../scale.ts";
 import { ROOT } from "../../source_files.ts";
 import { Envoy } from "../lib/envoy.ts";
-import { blocks, section } from "../lib/guide.ts";
+import { blocks, page, section } from "../lib/guide.ts";
 import { Istiod, PLAIN_ENVOY } from "../lib/istiod.ts";
 import { Load, respondingUpstreams, sendMany, sendOne, sum } from "../lib/load.ts";
 import type { Process } from "../lib/process.ts";
@@ -151,11 +151,11 @@ async function publishDatabase(): Promise<void> {
 }
 
 async function takeInventories(): Promise<void> {
-  const title = "Take services from an inventory";
-  const [include] = await recipe(title, "yaml");
+  const readme = await page("examples/inventory/README.md");
+  const [include] = blocks(readme, "yaml");
   const files = { ini: "hosts.ini", csv: "machines.csv", json: "file_sd.json" };
   for (const [language, name] of Object.entries(files)) {
-    const [content] = await recipe(title, language);
+    const [content] = blocks(readme, language);
     await Deno.writeTextFile(machine.folder.at(`fra/${name}`), content!);
   }
   for (const lastByte of [30, 31, 40, 41, 50]) backend(String(lastByte), lastByte);
@@ -166,7 +166,7 @@ async function takeInventories(): Promise<void> {
   await machine.run("mkdir fra/services");
   await machine.edit("fra/pinnace.yaml", /^services:/m, `${include}services:`);
   // `inventory_test.ts` runs the download.
-  const [_download, ...commands] = await recipe(title, "sh");
+  const [_download, ...commands] = blocks(readme, "sh");
   for (const command of commands) await machine.run(`cd fra\n${command}`);
   await assertAnswers("web", "30 31");
   await assertAnswers("cart", "40 41");
