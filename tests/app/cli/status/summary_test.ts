@@ -184,7 +184,7 @@ Deno.test("summary: does not claim that a sink's confirmation reaches the proxie
   const text = print({});
   assertMatch(text, /"Delivered" means confirmed by the sink/);
   const joined = print({ sinks: [{ name: "receiver", address: "a:1", links: [] }] });
-  assertMatch(joined, /"Delivered" means confirmed by the receiver\./);
+  assertMatch(joined, /"Delivered" means confirmed by the receiver and /);
   assertMatch(text, /`ping --from` shows it/);
   assertNotMatch(print({ sinks: [] }), /`ping --from` shows it/);
 });
