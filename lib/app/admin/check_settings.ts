@@ -27,8 +27,7 @@ function describe(check: HealthCheck): JsonObject {
     tls,
     interval: `${interval / 1000}s`,
     timeout: `${timeout / 1000}s`,
-    unhealthyAfter,
-    healthyAfter,
+    ...check.primary ? { primary: true } : { unhealthyAfter, healthyAfter },
   };
   return JSON.parse(JSON.stringify(settings)); // without the undefined values
 }

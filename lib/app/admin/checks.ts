@@ -1,5 +1,5 @@
 /** The results of health checks as the admin listener reads them, and their metrics. */
-import type { BackendCounts, CheckFailure } from "../../base/model/check_results.ts";
+import type { BackendCounts, CheckFailure, PrimaryFault } from "../../base/model/check_results.ts";
 import type { EndpointHealth, HealthSummary } from "./checks_schema.ts";
 import type { Meters, MetricReading } from "./meters.ts";
 
@@ -12,6 +12,8 @@ export interface AilingService {
   readonly unhealthy: number;
   readonly withdrawn: number;
   readonly isFailingOpen: boolean;
+  /** With this, a service is listed even if all its endpoints are healthy. */
+  readonly primaryFault?: PrimaryFault;
   /** The `host:port` of the first unhealthy endpoint, and the cause. */
   readonly example?: { readonly target: string; readonly failure: CheckFailure | undefined };
 }
@@ -40,7 +42,7 @@ export interface CheckResults {
 
 /** Takes the checked endpoints of one service. */
 export function nonePasses(endpoints: readonly EndpointHealth[]): boolean {
-  const inService = endpoints.filter(({ drained }) => !drained);
+  const inService = endpoints.filter(({ drained, role }) => !drained && role !== "standby");
   return inService.length > 0 && inService.every(({ state }) => state === "unhealthy");
 }
 
@@ -48,6 +50,7 @@ export function nonePasses(endpoints: readonly EndpointHealth[]): boolean {
 export function describeHealth(one: EndpointHealth): string {
   const { state, withdrawn, failures, dampedUntil, blocked } = one;
   if (one.drained) return `drained, ${state}`;
+  if (one.role !== undefined) return describeRole(one);
   const awaited = one.withdrawingFrom &&
     `removal not confirmed by ${one.withdrawingFrom.join(", ")}`;
   const notes = [
@@ -58,6 +61,15 @@ export function describeHealth(one: EndpointHealth): string {
     blocked !== undefined && "check blocked",
   ];
   return [state, ...notes.filter(Boolean)].join(", ");
+}
+
+function describeRole({ role, state, failures, blocked }: EndpointHealth): string {
+  const notes = [
+    state !== "healthy" && state,
+    state !== "unhealthy" && failures > 0 && "failing",
+    blocked !== undefined && "check blocked",
+  ];
+  return [role, ...notes.filter(Boolean)].join(", ");
 }
 
 /** Registers metrics that have no samples until a service has a check. */

@@ -12,6 +12,9 @@ export const endpointHealthSchema = z.object({
   state: z.enum(["healthy", "unhealthy", "unknown"]).describe(
     "An endpoint is unknown until it passes one check or fails enough.",
   ),
+  role: z.enum(["primary", "standby"]).optional().describe(
+    "Set with `healthCheck.primary`. Only the primary is served. A standby is healthy if it answers.",
+  ),
   since: time,
   withdrawn: z.boolean().describe(
     "False for an unhealthy endpoint whose service fails open, or while `withdrawingFrom` is set.",
@@ -25,7 +28,7 @@ export const endpointHealthSchema = z.object({
   withdrawingFrom: z.array(z.string()).optional().describe(
     "The first sinks and Istio peers that have not confirmed the withdrawal.",
   ),
-  failures: z.int().describe("Number of consecutive failed checks."),
+  failures: z.int().describe("Number of consecutive failed checks; of a standby, unanswered ones."),
   lastError: z.string().optional().describe("Kept after a recovery."),
   lastErrorAt: time.optional(),
   dampedUntil: time.optional().describe("When a flapping endpoint that passes may return."),

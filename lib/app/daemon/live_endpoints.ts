@@ -1,7 +1,7 @@
 /** Runs the overlay, and loads the health checks when a service or the store first needs them. */
 import type { CheckResults } from "../admin/checks.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
-import { mayHaveCheck } from "../health/check_marker.ts";
+import { choosesPrimary, mayHaveCheck } from "../health/check_marker.ts";
 import type { HealthChecks } from "../health/health_checks.ts";
 import { explain } from "../../base/log/log.ts";
 import { NewestInstances } from "../../core/rollout/newest_instances.ts";
@@ -33,6 +33,7 @@ export class LiveEndpoints implements AsyncDisposable {
   #isFirstStart = false;
   #hasFailed = false;
   #closed = false;
+  readonly #closing = Promise.withResolvers<void>();
 
   constructor(
     shared: SharedParts,
@@ -49,7 +50,13 @@ export class LiveEndpoints implements AsyncDisposable {
       edit: (name, snapshot) => this.#checks?.editor.edit(name, snapshot),
       editWorkloads: (snapshot) => this.#checks?.editor.editWorkloads(snapshot) ?? [],
     };
-    const editors = [health, new NewestInstances()];
+    const primaries: EndpointEditor = {
+      mustWait: (input, names) => this.#checks?.primaries.mustWait(input, names) ?? false,
+      follow: (input, names) => this.#checks?.primaries.follow(input, names),
+      edit: (name, snapshot) => this.#checks?.primaries.edit(name, snapshot),
+      editRoutes: (snapshot) => this.#checks?.primaries.editRoutes(snapshot) ?? [],
+    };
+    const editors = [primaries, health, new NewestInstances()];
     this.overlay = new Overlay({
       rollout,
       cache: shared.cache,
@@ -83,6 +90,12 @@ export class LiveEndpoints implements AsyncDisposable {
   /** Resolves when the overlay has the latest publication. Await it before opening ports. */
   async caughtUp(): Promise<void> {
     if (this.#isBehind) await this.#loading;
+    if (!this.overlay.isWaiting) return;
+    const served = Promise.withResolvers<void>();
+    using _ = this.overlay.subscribe(() => {
+      if (!this.overlay.isWaiting) served.resolve();
+    });
+    await Promise.race([served.promise, this.#closing.promise]);
   }
 
   /** Call it once, when the first load of the configuration has been published. */
@@ -96,26 +109,32 @@ export class LiveEndpoints implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
+    this.#closing.resolve();
     await this.#loading;
     await this.#checks?.[Symbol.asyncDispose]();
   }
 
   /**
    * Without saved state, all endpoints of the first input are served, so it need not wait for the
-   * checks to load. A later input does, because its new endpoints must pass first.
+   * checks to load. A later input does, because its new endpoints must pass first, and so does one
+   * with a primary to choose.
    */
   #isReady(input: OverlayInput, names: ReadonlySet<string>): boolean {
-    if (this.#closed || this.#hasFailed || this.#checks !== undefined) return true;
+    if (this.#hasFailed || this.#checks !== undefined) return true;
+    let needsChoice = false;
     for (const services of new Set([input.newest, ...input.served].map((one) => one.services))) {
       for (const name of names) {
         const record = services.get(name);
-        if (record !== undefined && mayHaveCheck(record)) this.#waiting.add(name);
+        if (record === undefined || !mayHaveCheck(record)) continue;
+        this.#waiting.add(name);
+        needsChoice ||= choosesPrimary(record);
       }
     }
+    if (this.#closed) return !needsChoice;
     if (this.#waiting.size > 0) {
       this.#loading ??= this.#load([]).catch((error) => this.#fail(error));
     }
-    this.#isBehind = this.#waiting.size > 0 && this.#served !== undefined;
+    this.#isBehind = needsChoice || (this.#waiting.size > 0 && this.#served !== undefined);
     if (!this.#isBehind) this.#served = input;
     return !this.#isBehind;
   }
@@ -138,10 +157,11 @@ export class LiveEndpoints implements AsyncDisposable {
       saved,
       isFirstStart: this.#isFirstStart,
       withdrawals: this.#withdrawals,
+      served: () => this.overlay.of(1)?.snapshot,
       refresh: (names, changedAt) => this.overlay.refresh(names, changedAt),
     });
-    if (this.#served === undefined) return;
-    this.#checks.editor.follow(this.#served, this.#waiting);
+    if (this.#waiting.size === 0 && this.#served === undefined) return;
+    if (this.#served !== undefined) this.#checks.editor.follow(this.#served, this.#waiting);
     this.overlay.refresh(this.#waiting, monotonicClock.now());
     this.#served = undefined;
     this.#waiting.clear();

@@ -1,5 +1,6 @@
 /** Finds services with a check cheaply. This is the only file of the folder that is always loaded. */
 import type { Resource } from "../../base/model/resource.ts";
+import type { ServiceRecord } from "../../base/model/service.ts";
 
 /** JSON escapes the quotes in strings, so no label or annotation can contain this. */
 const MARKER = new TextEncoder().encode('"healthCheck":{');
@@ -14,4 +15,13 @@ export function mayHaveCheck({ bytes }: Resource): boolean {
     if (MARKER.every((byte, index) => bytes[start + index] === byte)) return true;
   }
   return false;
+}
+
+/** Whether a service record has `healthCheck.primary`. Only a likely one is parsed. */
+export function choosesPrimary(record: Resource): boolean {
+  if (!mayHaveCheck(record)) return false;
+  const json = new TextDecoder().decode(record.bytes);
+  if (!json.includes('"primary":true')) return false;
+  const { service }: ServiceRecord = JSON.parse(json);
+  return service.healthCheck?.primary === true;
 }

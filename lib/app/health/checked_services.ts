@@ -1,9 +1,9 @@
 /**
- * Indexes the services that have checks, and keeps the monitor's targets equal to theirs. The
+ * Indexes the services with ordinary checks, and keeps the monitor's targets equal to theirs. The
  * waves and the newest snapshot can each have another version of a service.
  */
 import type { OverlayInput } from "../../core/rollout/overlay.ts";
-import { mayHaveCheck } from "./check_marker.ts";
+import { choosesPrimary, mayHaveCheck } from "./check_marker.ts";
 import type { Decision } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
 import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts";
@@ -107,7 +107,7 @@ export class CheckedServices {
 }
 
 function read(record: ResolvedRecord): CheckedService | undefined {
-  if (!mayHaveCheck(record)) return undefined;
+  if (!mayHaveCheck(record) || choosesPrimary(record)) return undefined;
   return versionOf(record, checkedEndpoints(parseRecord(record).service), false);
 }
 
@@ -116,6 +116,7 @@ function read(record: ResolvedRecord): CheckedService | undefined {
  * does not serve an endpoint that is known to be dead. It starts no further checks.
  */
 function borrow(record: ResolvedRecord, latest: CheckedService): CheckedService | undefined {
+  if (choosesPrimary(record)) return undefined;
   const targets = new Map(targetsOf(latest).map((target) => [addressOfKey(target.key), target]));
   const healthCheck = latest.endpoints[0]!.target.check;
   const endpoints = checkedEndpoints({ ...parseRecord(record).service, healthCheck })

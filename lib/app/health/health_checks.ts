@@ -4,14 +4,22 @@ import { isMapping } from "../../base/util/is_mapping.ts";
 import type { Logger } from "../../base/log/log.ts";
 import { suppressedField, Throttle } from "../../base/log/throttle.ts";
 import { summarizeNames } from "../../core/rollout/rollout_status.ts";
+import { CombinedResults } from "./combined_results.ts";
 import { HealthEditor, type HealthEditorOptions } from "./health_editor.ts";
 import { HealthMonitor } from "./monitor.ts";
 import type { Monitor, MonitorOptions, SavedTarget } from "./monitor_types.ts";
 import { isSavedWaiting } from "./new_endpoints.ts";
+import { PrimaryChecks } from "./primary/checks.ts";
+import { isSavedChoices } from "./primary/choices.ts";
+import { PrimaryEditor, type PrimaryEditorOptions } from "./primary/primary_editor.ts";
+import { PrimaryReport } from "./primary/report.ts";
+import { networkProbe } from "./probe/probe.ts";
+import type { Probe } from "./probe/result.ts";
 import { HealthReport } from "./report.ts";
 import { isSavedSpared } from "./spared_endpoints.ts";
 import { addressOfKey } from "./target.ts";
 import type { Alert } from "../../base/model/alerts.ts";
+import type { CheckResults } from "../admin/checks.ts";
 import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 /** Limits the log lines for each new state, over all endpoints. */
@@ -21,7 +29,9 @@ const LOG_LIMIT = { period: 10_000, burst: 20, trailing: true } as const;
 const BLOCKED_FOR = 60_000;
 
 export interface HealthChecksOptions
-  extends Pick<HealthEditorOptions, "file" | "refresh" | "isFirstStart"> {
+  extends
+    Pick<HealthEditorOptions, "file" | "refresh" | "isFirstStart">,
+    Pick<PrimaryEditorOptions, "served"> {
   readonly withdrawals?: () => WithdrawalCheck;
   /** Absolute base folder for relative paths. */
   readonly folder: string;
@@ -31,11 +41,17 @@ export interface HealthChecksOptions
   readonly clock: Clock;
   /** Replaces the monitor, in tests. */
   readonly createMonitor?: (options: MonitorOptions) => Monitor;
+  /** Replaces the network of the checks for primaries, in tests. */
+  readonly primaryProbe?: Probe;
 }
 
 export class HealthChecks implements AsyncDisposable {
   readonly editor: HealthEditor;
-  readonly report: HealthReport;
+  readonly primaries: PrimaryEditor;
+  readonly report: CheckResults;
+  readonly #ordinaryReport: HealthReport;
+  readonly #primaryReport: PrimaryReport;
+  readonly #primaryChecks: PrimaryChecks;
   readonly #options: HealthChecksOptions;
   readonly #monitor: Monitor;
   readonly #throttle: Throttle;
@@ -50,16 +66,32 @@ export class HealthChecks implements AsyncDisposable {
       clock,
       restored: saved.filter(isSavedTarget),
       changed: (keys) => this.editor.changed(keys),
-      blocked: (reason) => {
-        const at = clock.now();
-        this.#blocked = { since: this.#stillBlocked(at)?.since ?? at, at, reason };
-      },
+      blocked: (reason) => this.#noteBlocked(reason),
     });
     const waiting = saved.filter(isSavedWaiting);
     const spared = saved.filter(isSavedSpared);
     const onServed = (keys: readonly string[]) => keys.forEach((key) => this.#record(key));
-    this.editor = new HealthEditor({ ...options, monitor, onServed, waiting, spared });
-    this.report = new HealthReport(this.editor, monitor, options.withdrawals);
+    const file = { save: (items?: readonly unknown[]) => this.#save(items) };
+    this.editor = new HealthEditor({ ...options, file, monitor, onServed, waiting, spared });
+    this.#ordinaryReport = new HealthReport(this.editor, monitor, options.withdrawals);
+
+    const checks = this.#primaryChecks = new PrimaryChecks({
+      probe: options.primaryProbe ?? networkProbe(folder),
+      clock,
+      random: Math.random,
+      checked: (names) => this.primaries.checked(names),
+      blocked: (reason) => this.#noteBlocked(reason),
+    });
+    this.#primaryReport = new PrimaryReport(checks, clock, options.log);
+    this.primaries = new PrimaryEditor({
+      ...options,
+      checks,
+      saved: saved.filter(isSavedChoices),
+      onChange: () => this.editor.changed([]),
+      onJudged: (name, switches) =>
+        this.#primaryReport.update(name, this.primaries.services.get(name), switches),
+    });
+    this.report = new CombinedResults(this.#ordinaryReport, this.#primaryReport);
   }
 
   /** Forgets the saved state of the endpoints that no snapshot has. */
@@ -67,12 +99,13 @@ export class HealthChecks implements AsyncDisposable {
     if (this.#options.saved.length === 0) return;
     this.#monitor.dropRestored();
     this.editor.spared.dropRestored();
+    this.primaries.dropRestored();
     this.editor.changed([]);
   }
 
   alerts(): Alert[] {
     const now = this.#options.clock.now();
-    const alerts = this.report.alerts(now);
+    const alerts = [...this.#ordinaryReport.alerts(now), ...this.#primaryReport.alerts()];
     const blocked = this.#stillBlocked(now);
     if (blocked === undefined) return alerts;
     const message =
@@ -82,8 +115,21 @@ export class HealthChecks implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#throttle[Symbol.dispose]();
+    this.primaries[Symbol.dispose]();
+    await this.#primaryChecks.close();
     await this.editor[Symbol.asyncDispose]();
     await this.#monitor.close();
+  }
+
+  /** The choices of primaries share the file of the ordinary checks. */
+  #save(ordinary: readonly unknown[] = []): Promise<void> {
+    const items = [...ordinary, ...this.primaries.saved()];
+    return this.#options.file.save(items.length > 0 ? items : undefined);
+  }
+
+  #noteBlocked(reason: string): void {
+    const at = this.#options.clock.now();
+    this.#blocked = { since: this.#stillBlocked(at)?.since ?? at, at, reason };
   }
 
   #stillBlocked(now: number) {
@@ -94,7 +140,7 @@ export class HealthChecks implements AsyncDisposable {
     const users = this.editor.services.usersOf(key);
     if (users.size === 0) return;
     const state = this.editor.isUnhealthy(key) ? "unhealthy" : "healthy";
-    this.report.changes[state]++;
+    this.#ordinaryReport.changes[state]++;
     const error = this.#monitor.healthOf(key)?.lastError;
     const service = summarizeNames([...users.values().take(3)], users.size);
     this.#throttle.run(state, (suppressed) => {

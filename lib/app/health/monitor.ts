@@ -309,7 +309,7 @@ function toSaved(target: Entry | SavedTarget): SavedTarget {
   return { key: target.target.key, since, goodUntil, lastError, flaps: state.flaps };
 }
 
-function oneLine(error: string): string {
+export function oneLine(error: string): string {
   return truncate(escapeControls(error), MAX_ERROR_LENGTH).toWellFormed();
 }
 

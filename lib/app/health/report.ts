@@ -7,10 +7,11 @@ import type { Monitor } from "./monitor_types.ts";
 import type { CheckTarget } from "./target.ts";
 import type { Alert } from "../../base/model/alerts.ts";
 import type { BackendCounts } from "../../base/model/check_results.ts";
+import type { HealthCheck } from "../../base/model/health_check.ts";
 import type { WithdrawalCheck } from "../admin/blocked.ts";
 
 /** Maximum endpoints listed in the status. */
-const MAX_LISTED = 100;
+export const MAX_LISTED = 100;
 const MAX_AWAITED = 5;
 
 /** Maximum services with an alert of their own. A network partition can affect thousands. */
@@ -207,12 +208,11 @@ export class HealthReport implements CheckResults {
     const { key, address, port, check } = target;
     const { since, failures, lastError, lastErrorAt, dampedUntil, blocked } = this.#monitor
       .healthOf(key)!;
-    const detail = check.kind === "http" ? check.path : check.kind === "grpc" ? check.service : "";
     return {
       service,
       address,
       port,
-      check: [check.kind, detail, check.tls && "(TLS)"].filter(Boolean).join(" "),
+      check: describeCheck(check),
       state: this.#stateOf(target),
       since: timestampOf(since),
       withdrawn,
@@ -226,6 +226,11 @@ export class HealthReport implements CheckResults {
       ...(blocked !== undefined && { blocked }),
     };
   }
+}
+
+export function describeCheck(check: HealthCheck): string {
+  const detail = check.kind === "http" ? check.path : check.kind === "grpc" ? check.service : "";
+  return [check.kind, detail, check.tls && "(TLS)"].filter(Boolean).join(" ");
 }
 
 /** The monitor's times are on the wall clock already. */

@@ -41,7 +41,7 @@ export function withdraw(
   unproven?: ReadonlySet<number>,
   spared?: Spared,
 ): Withdrawal {
-  const { file, service } = parseRecord(record);
+  const { service } = parseRecord(record);
   const decoded = entry && decodeEntry(entry);
   const healthCheck = check ?? service.healthCheck;
   const checked = { ...withMerged(service, decoded), ...healthCheck && { healthCheck } };
@@ -49,13 +49,23 @@ export function withdraw(
   if (decision.withdrawn.size === 0) return { decision, edit: undefined };
   const endpoints = service.endpoints.filter((_, index) => !decision.withdrawn.has(index))
     .map((one) => decision.ignoresDrain ? withoutDrain(one) : one);
+  return { decision, edit: withEndpoints(record, entry, endpoints) };
+}
+
+/** Returns the edit that leaves a service only these of its own endpoints. */
+export function withEndpoints(
+  record: Resource,
+  entry: Resource | undefined,
+  endpoints: readonly Endpoint[],
+): ServiceEdit {
+  const { file, service } = parseRecord(record);
+  const decoded = entry && decodeEntry(entry);
   const json = JSON.stringify({ file, service: { ...service, endpoints } });
   const bytes = new TextEncoder().encode(json);
-  const edit = {
+  return {
     record: { name: record.name, version: contentHash([json]), bytes },
     entry: decoded && editEntry(decoded, service, endpoints),
   };
-  return { decision, edit };
 }
 
 /** Appends the endpoints that other sources have in the entry. They take traffic, but have no check. */

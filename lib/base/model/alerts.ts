@@ -37,6 +37,11 @@ const TABLE = {
   tunnelDown: { severity: "critical", title: "A tunnel is down" },
   sourceDown: { severity: "warning", title: "A source is unreachable" },
   failingOpen: { severity: "critical", title: "A service has too few healthy endpoints" },
+  noPrimary: { severity: "critical", title: "No endpoint of a service is its primary" },
+  severalPrimaries: {
+    severity: "critical",
+    title: "Several endpoints of a service pass as its primary",
+  },
   checksBlocked: { severity: "warning", title: "Health checks cannot run" },
   warmupExpired: { severity: "warning", title: "A source missed the warm-up" },
   staleSource: { severity: "warning", title: "A disconnected source hides newer resources" },

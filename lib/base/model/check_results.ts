@@ -21,6 +21,14 @@ export interface CheckFailure {
   readonly httpStatus?: number | undefined;
 }
 
+/** How many checks of a service with `healthCheck.primary` pass, if not exactly one. Reports carry these. */
+export const PRIMARY_FAULTS = {
+  none: "no backend passes the check for a primary",
+  several: "several backends pass the check for a primary",
+} as const;
+
+export type PrimaryFault = keyof typeof PRIMARY_FAULTS;
+
 /** The numbers of a service's backends in each state. An absent one is 0. */
 export interface BackendCounts {
   readonly passing?: number;
@@ -31,6 +39,10 @@ export interface BackendCounts {
   readonly drained?: number;
   /** Set if so few are healthy that others get traffic. */
   readonly isFailingOpen?: boolean;
+  /** The served address of a service with `healthCheck.primary`. Its standbys count as passing. */
+  readonly primary?: string | undefined;
+  /** Set while the alert of that fault is on. */
+  readonly primaryFault?: PrimaryFault | undefined;
 }
 
 export function describeFailure({ cause, httpStatus }: CheckFailure): string {

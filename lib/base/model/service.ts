@@ -83,6 +83,8 @@ export interface TrafficSettings {
   readonly retries?: ServiceRetries;
   /** Istio's TrafficPolicy as written, in Istio's JSON. `base/wire/traffic_policy.ts` reads it. */
   readonly trafficPolicy?: Readonly<Record<string, unknown>>;
+  /** Set for `healthCheck.primary`, if a proxy passes on the connections of one of the ports. */
+  readonly primary?: true;
 }
 
 /** A normalised service. */

@@ -260,6 +260,7 @@ export interface HealthCheckSettings extends CheckRequest {
   readonly grpc?: string | true;
   readonly port?: string | number;
   readonly tls?: ClientTlsSettings | false;
+  readonly primary?: boolean;
   readonly interval?: number;
   readonly timeout?: number;
   readonly unhealthyAfter?: number;

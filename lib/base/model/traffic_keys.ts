@@ -14,6 +14,10 @@ interface TrafficKeyRow {
   readonly choosesEndpoints: boolean;
   /** The field of Istio's HTTPRoute that it sets, if any. Such a key needs an HTTP port. */
   readonly httpField?: string;
+  /** Set if it changes only the routes of the ports whose connections a proxy passes on. */
+  readonly skipsHttp?: true;
+  /** The key of the service under which the file has it, if it is not at the top. */
+  readonly parent?: string;
 }
 
 /** Messages list the keys in this order. */
@@ -39,6 +43,13 @@ export const TRAFFIC_KEYS: Readonly<Record<TrafficKey, TrafficKeyRow>> = {
     httpField: "retries",
   },
   trafficPolicy: { kinds: ["DestinationRule"], setsPolicy: true, choosesEndpoints: false },
+  primary: {
+    kinds: ["VirtualService"],
+    setsPolicy: false,
+    choosesEndpoints: false,
+    skipsHttp: true,
+    parent: "healthCheck",
+  },
 };
 
 const ALL_KEYS = Object.keys(TRAFFIC_KEYS) as readonly TrafficKey[];
@@ -51,6 +62,12 @@ export const ROUTE_KEYS: readonly TrafficKey[] = ALL_KEYS.filter((key) =>
 /** Whether a key applies only to HTTP requests. */
 export function needsHttp(key: TrafficKey): boolean {
   return TRAFFIC_KEYS[key].httpField !== undefined;
+}
+
+/** Returns the place of a key in a service of the file. */
+export function pathOfKey(key: TrafficKey): string[] {
+  const { parent } = TRAFFIC_KEYS[key];
+  return parent === undefined ? [key] : [parent, key];
 }
 
 /** Returns the traffic keys that a service has. With `kind`, only those that generate such a rule. */

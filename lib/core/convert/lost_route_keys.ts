@@ -1,12 +1,17 @@
 /**
- * A user's own VirtualService replaces the one that a service's `split`, `timeout` or `retries` would
- * generate. This warns if it leaves out a port, some requests or a namespace, where those keys then
- * have no effect.
+ * A user's own VirtualService replaces the one that a service's keys would generate. This warns if it
+ * leaves out a port, some requests or a namespace, where those keys then have no effect.
  */
 import { audienceOf, isVisibleTo } from "../../base/model/audience.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { ServiceOutline, ServicePort } from "../../base/model/service.ts";
-import { needsHttp, type TrafficKey, trafficKeysOf } from "../../base/model/traffic_keys.ts";
+import {
+  needsHttp,
+  pathOfKey,
+  TRAFFIC_KEYS,
+  type TrafficKey,
+  trafficKeysOf,
+} from "../../base/model/traffic_keys.ts";
 import { coveringHosts } from "./analysis/visibility_index.ts";
 import { type RuleInfo, toFinding } from "./rules/rule.ts";
 import { groupPortsByRouteType } from "./traffic.ts";
@@ -59,7 +64,7 @@ export function lostKeyWarning(
     const message = `\`${key}\` does not apply ${where}, because VirtualService ` +
       `${rules[0]!.name} replaces the generated one for ${host}${outcome}`;
     const subject = `${service.namespace}/${service.name}`;
-    return toFinding(KEYS_LOST_RULE, subject, [], { path: [key], message, hint });
+    return toFinding(KEYS_LOST_RULE, subject, [], { path: pathOfKey(key), message, hint });
   }
   return undefined;
 }
@@ -69,7 +74,10 @@ function lossOf(routed: RoutedHost): Loss | undefined {
   const keys = trafficKeysOf(service, "VirtualService");
   const ports = groupPortsByRouteType(service.ports);
   const unmatched = ports.http.find(({ number }) => leavesRequests(rules, number));
-  if (unmatched !== undefined) return unmatchedLoss(routed, keys[0]!, unmatched);
+  const httpKey = keys.find((key) => typesOf(key).includes("http"));
+  if (unmatched !== undefined && httpKey !== undefined) {
+    return unmatchedLoss(routed, httpKey, unmatched);
+  }
   for (const key of keys) {
     for (const type of typesOf(key)) {
       const port = ports[type].find((one) => !keepsKey(routed, key, type, one));
@@ -106,7 +114,8 @@ function routeTo(host: string): string {
 }
 
 function typesOf(key: TrafficKey): readonly RouteType[] {
-  return needsHttp(key) ? ["http"] : ROUTE_TYPES;
+  if (needsHttp(key)) return ["http"];
+  return TRAFFIC_KEYS[key].skipsHttp ? ["tls", "tcp"] : ROUTE_TYPES;
 }
 
 /** Whether the key applies to a route that leads to the service. */

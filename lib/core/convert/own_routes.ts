@@ -1,6 +1,6 @@
 /**
- * A host can have only one VirtualService. If a file has both a service with `split`, `timeout` or
- * `retries` and a VirtualService for it, that one takes over the keys, and none is generated.
+ * A host can have only one VirtualService. If a file has both a service whose keys ask for one
+ * and a VirtualService for it, that one takes over the keys, and none is generated.
  */
 import { isVisibleTo } from "../../base/model/audience.ts";
 import type { OwnRoutes, ServiceFinding } from "../../base/model/conversion.ts";
@@ -11,6 +11,7 @@ import { Multimap } from "../../base/util/indexes/multimap.ts";
 import { encodeResource } from "../../base/wire/encode_resource.ts";
 import { mcpResourceCodec, virtualServiceCodec } from "../../base/wire/messages.ts";
 import { toRouteLimits } from "./calls.ts";
+import { switchTargets } from "./switch_route.ts";
 import { scaledWeights } from "./traffic.ts";
 import { covers } from "../../base/model/wildcard.ts";
 import { lostKeyWarning } from "./lost_route_keys.ts";
@@ -119,7 +120,11 @@ function withKeys(resource: Resource, targetOf: TargetFinder): Resource {
     if (service === undefined || !generates(service, "VirtualService")) return route;
     return withDefaults(withSplit(route), toRouteLimits(service));
   });
-  const edited = { http, tls: spec.tls.map(withSplit), tcp: spec.tcp.map(withSplit) };
+  const forConnections = <One extends Route>(route: One): One =>
+    targetOf(route, written)?.primary
+      ? { ...route, route: switchTargets(route.route[0]!) }
+      : withSplit(route);
+  const edited = { http, tls: spec.tls.map(forConnections), tcp: spec.tcp.map(forConnections) };
   const isSame = (type: RouteType): boolean =>
     edited[type].every((route, index) => route === spec[type][index]);
   if (ROUTE_TYPES.every(isSame)) return resource;

@@ -14,7 +14,7 @@ export const STORED_WEIGHT = 50;
 
 interface Target {
   readonly destination?: unknown;
-  readonly weight?: number | undefined;
+  readonly weight?: unknown;
 }
 
 /** Returns the destinations of a `tcp` or `tls` route. `weight` is from 1 to 99. */
@@ -26,7 +26,8 @@ export function switchTargets<One extends Target>(target: One, weight = STORED_W
 export function switchWeightOf(targets: readonly Target[]): number | undefined {
   if (targets.length !== 2) return undefined;
   const [first, second] = targets;
-  if ((first!.weight ?? 0) + (second!.weight ?? 0) !== TOTAL_WEIGHT) return undefined;
+  const weight = Number(first!.weight);
+  if (weight + Number(second!.weight) !== TOTAL_WEIGHT) return undefined;
   const isSame = canonicalJson(first!.destination) === canonicalJson(second!.destination);
-  return isSame ? first!.weight : undefined;
+  return isSame ? weight : undefined;
 }

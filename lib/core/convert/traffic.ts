@@ -13,6 +13,7 @@ import type {
 } from "../../base/wire/messages.ts";
 import { toRouteLimits } from "./calls.ts";
 import { isHttp, isTcp, isTls } from "./rules/protocols.ts";
+import { switchTargets, TOTAL_WEIGHT } from "./switch_route.ts";
 import { toTrafficPolicy } from "./traffic_policy.ts";
 import { covers } from "../../base/model/wildcard.ts";
 
@@ -46,7 +47,7 @@ export function toDestinationRules(
   });
 }
 
-/** Returns the VirtualServices for `split`, `timeout` and `retries`; none if no port is routable. */
+/** Returns the VirtualServices that the traffic keys ask for; none if no port is routable. */
 export function toVirtualServices(service: RuleInput): readonly NamedRule<VirtualService>[] {
   return routedHosts(service).flatMap((routed) => {
     const message = toVirtualService(service, routed);
@@ -58,11 +59,13 @@ function toVirtualService(
   service: RuleInput,
   routed: RoutedHosts,
 ): Partially<VirtualService> | undefined {
-  const { split, ports } = service;
+  const { split, primary, ports } = service;
   const hosts = distinctHosts(routed.hosts);
   const host = routed.destination;
   const route = split === undefined ? [{ destination: { host } }] : toDestinations(host, split);
-  const routable = split === undefined ? ports.filter(({ protocol }) => isHttp(protocol)) : ports;
+  const connections = primary ? switchTargets<Partially<RouteDestination>>(route[0]!) : route;
+  const routesAll = split !== undefined || primary;
+  const routable = routesAll ? ports : ports.filter(({ protocol }) => isHttp(protocol));
   const { http, tls, tcp } = groupPortsByRouteType(routable);
   if (http.length + tls.length + tcp.length === 0) return undefined;
   return {
@@ -71,10 +74,13 @@ function toVirtualService(
     ...(http.length === 0 ? {} : { http: [{ route, ...toRouteLimits(service) }] }),
     ...(tcp.length === 0
       ? {}
-      : { tcp: [{ match: tcp.map(({ number }) => ({ port: number })), route }] }),
-    ...(tls.length === 0
-      ? {}
-      : { tls: [{ match: tls.map(({ number }) => ({ port: number, sniHosts: hosts })), route }] }),
+      : { tcp: [{ match: tcp.map(({ number }) => ({ port: number })), route: connections }] }),
+    ...(tls.length === 0 ? {} : {
+      tls: [{
+        match: tls.map(({ number }) => ({ port: number, sniHosts: hosts })),
+        route: connections,
+      }],
+    }),
     exportTo: exportToOf(service),
   };
 }
@@ -90,9 +96,6 @@ export function groupPortsByRouteType(
     tcp: ports.filter(({ protocol }) => isPlain(protocol)),
   };
 }
-
-/** Istio 1.7 and earlier require the weights of a route to add up to this. */
-export const TOTAL_WEIGHT = 100;
 
 /** Returns the positive weights by subset name, scaled to total 100 if that needs no rounding. */
 export function scaledWeights(

@@ -12,7 +12,7 @@ export type RouteType = (typeof ROUTE_TYPES)[number];
 /** The fields that all three types of route have. */
 export interface Route {
   readonly match: readonly { readonly port: number; readonly gateways: readonly string[] }[];
-  readonly route: readonly { readonly destination?: Destination }[];
+  readonly route: readonly { readonly destination?: Destination; readonly weight?: number }[];
   readonly delegate?: unknown;
 }
 

@@ -26,6 +26,11 @@ export interface OverlayInput {
 /** A supplier of live endpoints. */
 export interface EndpointEditor {
   /**
+   * Sees each input first, and returns whether the waves must keep their publications for now. They
+   * still get their edits. The editor must cause a refresh when the wait ends, and bound it.
+   */
+  mustWait?(input: OverlayInput, names: ReadonlySet<string>): boolean;
+  /**
    * Receives each new input before any `edit`. `names` are the services that may have changed. It
    * may return further services whose edits have changed.
    */
@@ -34,6 +39,8 @@ export interface EndpointEditor {
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined;
   /** Returns all replacements for a served snapshot's WorkloadEntries, which services may share. */
   editWorkloads?(snapshot: Snapshot): readonly Resource[];
+  /** The same for its VirtualServices. */
+  editRoutes?(snapshot: Snapshot): readonly Resource[];
 }
 
 export interface OverlayOptions {
@@ -46,8 +53,8 @@ export interface OverlayOptions {
   /** Takes the edited snapshot of each wave, and returns the stages that are running. */
   readonly stage?: (snapshots: ReadonlyMap<number, Snapshot>) => ReadonlyMap<number, Staged>;
   /**
-   * Whether the editors can follow this input, which must be true for the first. If not, the waves
-   * keep their publications until the next {@link Overlay.refresh}. Default: true.
+   * Whether the editors can follow this input. If not, the waves keep their publications until the
+   * next {@link Overlay.refresh}. Default: true.
    */
   readonly isReady?: (input: OverlayInput, names: ReadonlySet<string>) => boolean;
 }
@@ -71,12 +78,18 @@ export class Overlay {
   #newest: Snapshot | undefined;
   /** The services of a refresh for which the editors were not ready. */
   #postponed: Iterable<string> = [];
+  #isWaiting = false;
   #filter = (entry: Resource): Resource => entry;
   #mapAddresses = (snapshot: Snapshot): Snapshot => snapshot;
 
   constructor(options: OverlayOptions) {
     this.#options = options;
     options.rollout.subscribe(() => this.refresh([], options.cache.current!.changedAt));
+  }
+
+  /** Whether the waves lack the rollout's publications, because an editor is not ready for them. */
+  get isWaiting(): boolean {
+    return this.#isWaiting;
   }
 
   /** Sets the last step for each ServiceEntry, after the editors. It may return its argument. */
@@ -124,16 +137,22 @@ export class Overlay {
    * when their endpoints changed, in milliseconds since the epoch.
    */
   refresh(stale: Iterable<string>, changedAt: number): void {
-    const given = this.#given();
-    const newest = this.#options.cache.current!.snapshot;
+    const { cache, editors } = this.#options;
+    const offered = this.#given();
+    const newest = cache.current!.snapshot;
     const before = this.#lanes;
-    const names = this.#changedNames(given, newest);
+    const names = this.#changedNames(offered, newest);
     for (const name of [...stale, ...this.#postponed]) names.add(name);
-    const input = { newest, served: Array.from(given.values(), ({ snapshot }) => snapshot) };
-    const isReady = this.#options.isReady?.(input, names) ?? true;
-    this.#postponed = isReady ? [] : names;
-    if (!isReady) return;
-    for (const editor of this.#options.editors) {
+    const next = inputOf(newest, offered);
+    const isReady = this.#options.isReady?.(next, names) ?? true;
+    this.#isWaiting = !isReady || editors.some((editor) => editor.mustWait?.(next, names));
+    this.#postponed = this.#isWaiting ? names : [];
+    if (!isReady || (this.#isWaiting && before.size === 0)) return;
+    const given = this.#isWaiting
+      ? new Map(before.entries().map(([key, lane]) => [key, lane.given]))
+      : offered;
+    const input = this.#isWaiting ? inputOf(newest, given) : next;
+    for (const editor of editors) {
       for (const name of editor.follow(input, names) ?? []) names.add(name);
     }
     const edited = new Map<Snapshot, Snapshot>();
@@ -217,26 +236,44 @@ export class Overlay {
     };
     const entries = update(entriesOf, "entry");
     const services = update(({ services }) => services, "record");
-    const workloads = this.#editWorkloads(given, previous);
+    const { editors } = this.#options;
+    const replace = (part: (snapshot: Snapshot) => Collection, replaced: readonly Resource[]) =>
+      withReplaced(part(given), replaced, previous && part(previous.edited));
+    const workloads = replace(
+      workloadsOf,
+      editors.flatMap((one) => one.editWorkloads?.(given) ?? []),
+    );
+    const routes = replace(routesOf, editors.flatMap((one) => one.editRoutes?.(given) ?? []));
     const isResult = (snapshot: Snapshot): boolean =>
       entries === entriesOf(snapshot) && services === snapshot.services &&
-      workloads === workloadsOf(snapshot);
+      workloads === workloadsOf(snapshot) && routes === routesOf(snapshot);
     if (isResult(given)) return given;
     const last = previous?.given.snapshot === given ? previous.edited : undefined;
     if (last && isResult(last)) return last;
     const collections = new Map(given.collections).set(SERVICE_ENTRY, entries);
     collections.set(WORKLOAD_ENTRY, workloads);
+    collections.set("VirtualService", routes);
     return { ...given, collections, services };
   }
+}
 
-  /** Returns the lane's previous collection if it is equal, so that peers are not woken. */
-  #editWorkloads(given: Snapshot, previous: Lane | undefined): Collection {
-    const replaced = this.#options.editors.flatMap((editor) => editor.editWorkloads?.(given) ?? []);
-    if (replaced.length === 0) return workloadsOf(given);
-    const next = workloadsOf(given).patch(replaced, []);
-    const last = previous && workloadsOf(previous.edited);
-    return last?.version === next.version ? last : next;
-  }
+function inputOf(newest: Snapshot, given: ReadonlyMap<number, Publication>): OverlayInput {
+  return { newest, served: Array.from(given.values(), ({ snapshot }) => snapshot) };
+}
+
+/** Returns `last`, the lane's previous result, if it is equal, so that peers are not woken. */
+function withReplaced(
+  plain: Collection,
+  replaced: readonly Resource[],
+  last: Collection | undefined,
+): Collection {
+  if (replaced.length === 0) return plain;
+  const next = plain.patch(replaced, []);
+  return last?.version === next.version ? last : next;
+}
+
+export function routesOf({ collections }: Snapshot): Collection {
+  return collections.get("VirtualService")!;
 }
 
 export function workloadsOf({ collections }: Snapshot): Collection {
@@ -304,7 +341,7 @@ function addChanges(names: Set<string>, from: Snapshot, to: Snapshot): void {
   }
 }
 
-const EDITED: readonly ((snapshot: Snapshot) => Collection)[] = [entriesOf, workloadsOf];
+const EDITED: readonly ((snapshot: Snapshot) => Collection)[] = [entriesOf, workloadsOf, routesOf];
 
 const PARTS: readonly ((snapshot: Snapshot) => Collection)[] = [
   entriesOf,

@@ -4,7 +4,12 @@ import { REGISTRY_ANNOTATION } from "../../../lib/base/model/registry_annotation
 import { convertService } from "../../../lib/core/convert/convert.ts";
 import { HealthChecks } from "../../../lib/app/health/health_checks.ts";
 import { HealthMonitor } from "../../../lib/app/health/monitor.ts";
-import { blocked, cannotConnect, PASSED } from "../../../lib/app/health/probe/result.ts";
+import {
+  blocked,
+  cannotConnect,
+  PASSED,
+  type Probe,
+} from "../../../lib/app/health/probe/result.ts";
 import { parseRecord } from "../../../lib/app/health/withdraw.ts";
 import { Log } from "../../../lib/base/log/log.ts";
 import type { HealthCheck } from "../../../lib/base/model/health_check.ts";
@@ -81,6 +86,8 @@ export class HealthSite implements AsyncDisposable {
   readonly delays = new Map<number, number>();
   /** Those whose checks cannot run. */
   readonly uncheckable = new Set<number>();
+  /** Answers the checks of the services with `healthCheck.primary`. */
+  primaryProbe: Probe = () => Promise.resolve(PASSED);
   readonly logged: string[] = [];
   members: readonly Member[] = [];
   /** The WorkloadEntries of the next snapshot, and the names of those that a source supplies. */
@@ -201,7 +208,7 @@ export class HealthSite implements AsyncDisposable {
       sink: (line) => void this.logged.push(line),
       colours: false,
     });
-    const { editor } = this.checks = new HealthChecks({
+    const { editor, primaries } = this.checks = new HealthChecks({
       folder: "/",
       clock,
       file,
@@ -209,6 +216,8 @@ export class HealthSite implements AsyncDisposable {
       isFirstStart: this.newest === undefined,
       log: log.logger("health"),
       refresh: (names, at) => this.overlay.refresh(names, at),
+      served: () => this.overlay.of(1)?.snapshot,
+      primaryProbe: (target, attempt) => this.primaryProbe(target, attempt),
       createMonitor: (options) =>
         new HealthMonitor(options, {
           sockets: 1000,
@@ -222,7 +231,7 @@ export class HealthSite implements AsyncDisposable {
         }),
     });
     const spy = { follow() {}, edit: (name: string) => void this.asked.push(name) };
-    const editors = [spy, editor, new NewestInstances()];
+    const editors = [spy, primaries, editor, new NewestInstances()];
     this.overlay = new Overlay({ rollout: this.rollout, cache, editors, isEditable: mayHaveCheck });
     this.overlay.subscribe(() => this.pushes++);
   }

@@ -14,7 +14,15 @@ const EXAMPLES: Readonly<Record<TrafficKey, unknown>> = {
   timeout: "30s",
   retries: 1,
   trafficPolicy: { loadBalancer: { simple: "RANDOM" } },
+  primary: true,
 };
+
+/** Returns the example as the keys of a service. */
+function written(key: TrafficKey): object {
+  const { parent } = TRAFFIC_KEYS[key];
+  const own = { [key]: EXAMPLES[key] };
+  return parent === undefined ? own : { [parent]: { http: "/primary", ...own } };
+}
 
 const HOST = "api.pay.example";
 const SERVICE = {
@@ -65,12 +73,14 @@ for (const key of Object.keys(TRAFFIC_KEYS) as TrafficKey[]) {
   Deno.test(`traffic keys: \`${key}\` either applies or is reported`, () => {
     assert(key in EXAMPLES, `add an example of ${key}`);
     for (const [situation, { ports, own }] of Object.entries(SITUATIONS)) {
+      // The proxy chooses an endpoint for each request, so the key applies without a route.
+      if (TRAFFIC_KEYS[key].skipsHttp && ports.every((port) => port.endsWith("/HTTP"))) continue;
       for (const kind of TRAFFIC_KEYS[key].kinds) {
         const without = load(kind, { ...SERVICE, ports }, own);
         assert(without.ok, situation);
         const { ok, messages, specs } = load(
           kind,
-          { ...SERVICE, ports, [key]: EXAMPLES[key] },
+          { ...SERVICE, ports, ...written(key) },
           own,
         );
         if (messages.some((message) => message.startsWith(`\`${key}\``))) continue;
@@ -83,7 +93,8 @@ for (const key of Object.keys(TRAFFIC_KEYS) as TrafficKey[]) {
 
 for (const key of ROUTE_KEYS) {
   Deno.test(`traffic keys: \`${key}\` is read back from its VirtualService in a cluster`, () => {
-    const service = { ...SERVICE, ports: ["80/HTTP"], [key]: EXAMPLES[key] };
+    const port = TRAFFIC_KEYS[key].skipsHttp ? "80/TCP" : "80/HTTP";
+    const service = { ...SERVICE, ports: [port], ...written(key) };
     const [spec] = load("VirtualService", service).specs;
     assertEquals(keysOf(outlineRule(spec), [80]), [key]);
   });

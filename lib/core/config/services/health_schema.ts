@@ -136,7 +136,12 @@ const checkMapping = mapping({
     ).optional(),
   tls: z.union([...healthTls.in.options, z.literal(false).describe("Uses plaintext.")])
     .describe(healthTls.in.description!).optional(),
-  interval: duration("Time between checks. Default: 10s.", "100ms", "1h").optional(),
+  primary: z.boolean().describe(
+    "Serves only the endpoint whose check passes, and ends the connections to the previous one. " +
+      "The check must pass only on a database's primary. Not allowed in `defaults`.",
+  ).optional(),
+  interval: duration("Time between checks. Default: 10s, or 1s with `primary`.", "100ms", "1h")
+    .optional(),
   timeout: duration("Time limit of a check. Default: 2s, or `interval` if less.", "10ms", "1m")
     .optional(),
   unhealthyAfter: count("Consecutive failures that withdraw an endpoint.", 3).optional(),

@@ -11,6 +11,7 @@ import { type Environment, processEnvironment } from "../settings/expand.ts";
 import { readAddress } from "./endpoint_address.ts";
 import { normaliseCalls } from "./normalise_calls.ts";
 import { normaliseHealth } from "./normalise_health.ts";
+import { asPrimary, checkPrimary, PRIMARY_TIMING, wantsPrimary } from "./normalise_primary.ts";
 import { normaliseTraffic, sorted } from "./normalise_traffic.ts";
 import { type Problem, warning } from "../problem.ts";
 import { type EndpointInput, type PortInput, type ServiceInput, SHORT_PORT } from "./schema.ts";
@@ -80,13 +81,35 @@ export function normaliseService(
     ...calls.fields,
   };
   // A refused address would look like an endpoint that cannot be checked.
-  const { healthCheck, problems: unchecked } = problems.some(({ severity }) => severity === "error")
-    ? { problems: [] }
-    : normaliseHealth(input.healthCheck, defaults.healthCheck, service, environment);
+  const checked = hasError(problems)
+    ? { service, problems: [] }
+    : withHealthCheck(input, service, defaults, environment);
   return {
-    service: healthCheck === undefined ? service : { ...service, healthCheck },
-    problems: [...problems, ...traffic.problems, ...calls.problems, ...unchecked],
+    service: checked.service,
+    problems: [...problems, ...traffic.problems, ...calls.problems, ...checked.problems],
   };
+}
+
+function withHealthCheck(
+  input: ServiceInput,
+  service: Service,
+  defaults: DefaultSettings,
+  environment: Environment,
+): Normalised {
+  const isPrimary = wantsPrimary(input);
+  const ofPrimary = isPrimary ? checkPrimary(input, service) : [];
+  if (hasError(ofPrimary)) return { service, problems: ofPrimary };
+  const inherited = isPrimary ? PRIMARY_TIMING : defaults.healthCheck;
+  const health = normaliseHealth(input.healthCheck, inherited, service, environment);
+  const { healthCheck } = health;
+  const problems = [...ofPrimary, ...health.problems];
+  if (healthCheck === undefined) return { service, problems };
+  if (isPrimary) return { service: asPrimary(service, healthCheck), problems };
+  return { service: { ...service, healthCheck }, problems };
+}
+
+function hasError(problems: readonly Problem[]): boolean {
+  return problems.some(({ severity }) => severity === "error");
 }
 
 function defaultAddresses(

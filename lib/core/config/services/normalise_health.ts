@@ -18,6 +18,7 @@ import { toModel } from "../settings/fields.ts";
 import { checkClientTls } from "../settings/tls.ts";
 import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
 import { checkGrpcName, checkMysqlPort, checkUnusedKeys } from "./health_mistakes.ts";
+import { checkNoDefaultPrimary } from "./normalise_primary.ts";
 import { sorted } from "./normalise_traffic.ts";
 import { type HealthCheckInput, healthCheckSchema, healthTls } from "./health_schema.ts";
 
@@ -56,7 +57,9 @@ export function toHealthSettings({ tls, ...input }: HealthCheckInput): HealthChe
 /** Validates `defaults.healthCheck` as written. It must match the schema. */
 export function checkDefaultHealth(written: unknown, environment: Environment): Problem[] {
   if (!written) return [];
-  return checkHealthKeys(healthCheckSchema.parse(written) || {}, ["defaults", ...AT], environment);
+  const input = healthCheckSchema.parse(written) || {};
+  const path = ["defaults", ...AT];
+  return [...checkHealthKeys(input, path, environment), ...checkNoDefaultPrimary(input, path)];
 }
 
 /** Validates the keys of one mapping against each other. `inherited` holds its defaults. */

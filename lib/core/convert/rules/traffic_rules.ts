@@ -2,7 +2,8 @@
 import type { Finding } from "../../../base/model/finding.ts";
 import type { Service } from "../../../base/model/service.ts";
 import { trafficKeysOf } from "../../../base/model/traffic_keys.ts";
-import { groupPortsByRouteType, scaledWeights, TOTAL_WEIGHT } from "../traffic.ts";
+import { TOTAL_WEIGHT } from "../switch_route.ts";
+import { groupPortsByRouteType, scaledWeights } from "../traffic.ts";
 import { CALL_RULES, type TrafficRule } from "./call_rules.ts";
 import { LABEL_KEY_HINT, LABEL_VALUE_HINT } from "./labels.ts";
 import { isIstioTagKey, isIstioTagValue, quote, suggestLabelValue } from "./names.ts";

@@ -6,6 +6,7 @@
 import { ROUTE_KEYS, TRAFFIC_KEYS, type TrafficKey } from "../../../base/model/traffic_keys.ts";
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
+import { switchWeightOf } from "../../../core/convert/switch_route.ts";
 import type { ApiObject } from "../../api/resources.ts";
 import { isForMesh, list, mappings } from "./spec_summary.ts";
 
@@ -19,6 +20,8 @@ export interface RouteOutline {
   /** Undefined if it applies to every port. */
   readonly ports: readonly number[] | undefined;
   readonly destinations: readonly DestinationOutline[];
+  /** Set if it has the form that `healthCheck.primary` generates. */
+  readonly switchWeight?: number | undefined;
   /** The fields that a service's keys could have set, by key. */
   readonly httpFields: { readonly [Key in TrafficKey]?: unknown };
 }
@@ -66,8 +69,10 @@ function outlineRoute(type: RouteOutline["type"], route: Fields): RouteOutline |
       weight: targets.length === 1 ? 1 : Number(weight),
     }))
     .filter(({ weight }) => weight > 0);
+  const switchWeight = type === "http" ? undefined : switchWeightOf(targets);
   return {
     type,
+    ...(switchWeight !== undefined && { switchWeight }),
     ports: hasPorts ? ofMesh.map(({ port }) => Number(port)) : undefined,
     destinations,
     httpFields: httpFieldsOf(route),

@@ -11,6 +11,7 @@ import { isOriginated } from "../../../../base/model/origination.ts";
 import { supplierOf } from "../../../../base/model/supplied_hosts.ts";
 import type { TrafficSettings } from "../../../../base/model/service.ts";
 import {
+  pathOfKey,
   TRAFFIC_KEYS,
   type TrafficKey,
   trafficKeysOf,
@@ -55,8 +56,10 @@ function* checkTraffic(entry: ValidatedEntry): Iterable<Problem> {
   for (const key of trafficKeysOf(service)) {
     // A split implies subsets, which need no finding of their own.
     if (key === "subsets" && service.split !== undefined) continue;
-    const message = `without a waypoint, ambient mode ignores \`${key}\`${outcomeOf(key, service)}`;
-    yield warning(WAYPOINT_RULE, [key], message, ADD_WAYPOINT);
+    const message = key === "primary"
+      ? "without a waypoint, ambient mode keeps the connections to a former primary open"
+      : `without a waypoint, ambient mode ignores \`${key}\`${outcomeOf(key, service)}`;
+    yield warning(WAYPOINT_RULE, pathOfKey(key), message, ADD_WAYPOINT);
   }
 }
 

@@ -1,0 +1,235 @@
+/** Describes the primaries and standbys for the status, the metrics, the alerts and the log. */
+import type { Logger } from "../../../base/log/log.ts";
+import type { Alert, AlertKind } from "../../../base/model/alerts.ts";
+import type { BackendCounts, PrimaryFault } from "../../../base/model/check_results.ts";
+import type { Clock } from "../../../base/util/clock.ts";
+import { formatHostPort } from "../../../base/util/host_port.ts";
+import { timestampOf } from "../../../base/util/monotonic_time.ts";
+import { listFirst } from "../../../base/util/text.ts";
+import type { AilingService, CheckCounters, CheckResults } from "../../admin/checks.ts";
+import type { EndpointHealth, HealthSummary } from "../../admin/checks_schema.ts";
+import { describeCheck, MAX_ALERTS, MAX_LISTED } from "../report.ts";
+import type { CheckTarget } from "../target.ts";
+import type { CheckResult, PrimaryChecks } from "./checks.ts";
+import type { PrimaryService, Switch, Version } from "./primary_service.ts";
+
+/** Milliseconds after which a fault raises an alert. Patroni takes up to 30 s to replace a primary. */
+export const ALERT_AFTER = 45_000;
+
+/** The consecutive failures of a primary, or unanswered checks of a standby, that make it unhealthy. */
+const UNHEALTHY_AFTER = 3;
+
+/** The endpoints that an alert names. */
+const MAX_NAMED = 5;
+
+const ALERT_KINDS: Readonly<Record<PrimaryFault, AlertKind>> = {
+  none: "noPrimary",
+  several: "severalPrimaries",
+};
+
+interface Standing {
+  readonly target: CheckTarget;
+  readonly role: NonNullable<EndpointHealth["role"]>;
+  readonly state: EndpointHealth["state"];
+  /** When it got this role and state, on the clock. */
+  readonly since: number;
+}
+
+/** The first served version of a service, as it was last judged. */
+interface Shown {
+  readonly version: Version;
+  readonly standings: readonly Standing[];
+  /** Set once its alert is due. */
+  readonly fault: PrimaryFault | undefined;
+}
+
+export class PrimaryReport implements CheckResults {
+  readonly #checks: PrimaryChecks;
+  readonly #clock: Clock;
+  readonly #log: Logger;
+  readonly #shown = new Map<string, Shown>();
+  readonly #changes = { healthy: 0, unhealthy: 0 };
+  #backends: ReadonlyMap<string, BackendCounts> | undefined;
+
+  constructor(checks: PrimaryChecks, clock: Clock, log: Logger) {
+    this.#checks = checks;
+    this.#clock = clock;
+    this.#log = log;
+  }
+
+  /** Call it whenever a service has been judged. `service` is undefined once it has gone. */
+  update(name: string, service: PrimaryService | undefined, switches: readonly Switch[]): void {
+    this.#logSwitches(name, switches);
+    const before = this.#shown.get(name);
+    const version = service?.versions.values().find(({ served }) => served !== undefined);
+    if (version === undefined) {
+      if (this.#shown.delete(name)) this.#backends = undefined;
+      return;
+    }
+    const { fault: found } = version;
+    const isDue = found && (found.isImmediate || this.#clock.now() - found.since >= ALERT_AFTER);
+    const fault = isDue ? found.kind : undefined;
+    const standings = version.targets.map((target, index) => {
+      const role = index === version.served!.index ? "primary" : "standby";
+      const state = stateOf(role, this.#checks.resultOf(target), fault);
+      return this.#standing(name, { target, role, state }, before);
+    });
+    this.#shown.set(name, { version, standings, fault });
+    const isSame = before?.version === version && before.fault === fault &&
+      standings.every((one, index) => one === before.standings[index]);
+    if (!isSame) this.#backends = undefined;
+  }
+
+  summary(): HealthSummary | undefined {
+    if (this.#shown.size === 0) return undefined;
+    const all = this.endpoints();
+    const counts = { healthy: 0, unhealthy: 0, unknown: 0, withdrawn: 0 };
+    for (const { state } of all) counts[state]++;
+    const failing = all.filter(({ state, failures, blocked }) =>
+      state === "unhealthy" || failures > 0 || blocked !== undefined
+    );
+    return { ...counts, endpoints: failing.slice(0, MAX_LISTED) };
+  }
+
+  endpoints(service?: string): EndpointHealth[] {
+    const names = service === undefined ? [...this.#shown.keys()].sort() : [service];
+    return names.flatMap((name) =>
+      this.#shown.get(name)?.standings.map((one) => this.#describe(name, one)) ?? []
+    );
+  }
+
+  waiting(): EndpointHealth[] {
+    return [];
+  }
+
+  ailing(): AilingService[] {
+    return [...this.#shown].flatMap(([name, { standings, fault }]) => {
+      const unhealthy = standings.filter(({ state }) => state === "unhealthy");
+      if (unhealthy.length === 0 && fault === undefined) return [];
+      const worst = unhealthy.find(({ role }) => role === "primary") ?? unhealthy[0];
+      const example = worst && {
+        target: addressOf(worst.target),
+        failure: this.#checks.resultOf(worst.target).last?.failure,
+      };
+      return [{
+        name,
+        unhealthy: unhealthy.length,
+        withdrawn: 0,
+        isFailingOpen: false,
+        ...(fault && { primaryFault: fault }),
+        ...(example && { example }),
+      }];
+    });
+  }
+
+  backends(): ReadonlyMap<string, BackendCounts> {
+    this.#backends ??= new Map(Array.from(this.#shown, ([name, one]) => [name, countsOf(one)]));
+    return this.#backends;
+  }
+
+  counters(): CheckCounters {
+    const { passed, failed, blocked, waiting } = this.#checks.counters();
+    return { results: { passed, failed, blocked }, changes: this.#changes, waiting };
+  }
+
+  alerts(): Alert[] {
+    const faulty = [...this.#shown].filter(([, { fault }]) => fault !== undefined);
+    return faulty.slice(0, MAX_ALERTS).map(([name, { version, fault }], index) => {
+      const more = index === MAX_ALERTS - 1 ? faulty.length - MAX_ALERTS : 0;
+      const others = more > 0 ? `; ${more} more services have no single primary` : "";
+      return {
+        kind: ALERT_KINDS[fault!],
+        subject: name,
+        since: version.fault!.since,
+        message: `${name}: ${this.#describeFault(version, fault!)}${others}`,
+      };
+    });
+  }
+
+  /** Returns the earlier standing if nothing has changed, and logs a change of health. */
+  #standing(name: string, next: Omit<Standing, "since">, before: Shown | undefined): Standing {
+    const { target, role, state } = next;
+    const earlier = before?.standings.find((one) => one.target.key === target.key);
+    if (earlier?.role === role && earlier.state === state) return earlier;
+    const fields = { service: name, endpoint: addressOf(target) };
+    const wasUnhealthy = earlier?.state === "unhealthy";
+    if (state === "unhealthy" && !wasUnhealthy) {
+      this.#changes.unhealthy++;
+      const error = this.#checks.resultOf(target).last?.error;
+      this.#log.warn(`${role} is unhealthy`, { ...fields, error });
+    } else if (state === "healthy" && wasUnhealthy) {
+      this.#changes.healthy++;
+      this.#log.info("endpoint is healthy again", { ...fields, role });
+    }
+    return { ...next, since: this.#clock.now() };
+  }
+
+  #logSwitches(service: string, switches: readonly Switch[]): void {
+    // The versions of a service usually switch together.
+    for (const { from, to } of new Map(switches.map((one) => [one.to, one])).values()) {
+      if (from === undefined) this.#log.info("primary is chosen", { service, primary: to.address });
+      else this.#log.info("primary has changed", { service, from: from.address, to: to.address });
+    }
+  }
+
+  #describeFault({ targets, served }: Version, fault: PrimaryFault): string {
+    const target = targets[served!.index]!;
+    const stays = `${target.address} stays in service`;
+    if (fault === "none") {
+      const { blocked, last } = this.#checks.resultOf(target);
+      const error = blocked ?? last?.error ?? "no result yet";
+      return `no endpoint passes the check for a primary, so ${stays}; its check: ${error}`;
+    }
+    const passing = targets.filter((one) => this.#checks.resultOf(one).passes > 0).map(addressOf);
+    return `several endpoints pass the check for a primary (${listFirst(passing, MAX_NAMED)}), ` +
+      `so ${stays}`;
+  }
+
+  /** A standby's negative answer is no failure, so only its unanswered checks are shown. */
+  #describe(service: string, { target, role, state, since }: Standing): EndpointHealth {
+    const { failures: all, unanswered, blocked, last } = this.#checks.resultOf(target);
+    const failures = role === "primary" ? all : unanswered;
+    return {
+      service,
+      address: target.address,
+      port: target.port,
+      check: describeCheck(target.check),
+      state,
+      role,
+      since: timestampOf(since),
+      withdrawn: false,
+      failures,
+      ...(failures > 0 && last && { lastError: last.error, lastErrorAt: timestampOf(last.at) }),
+      ...(blocked !== undefined && { blocked }),
+    };
+  }
+}
+
+function stateOf(
+  role: Standing["role"],
+  { passes, failures, unanswered }: CheckResult,
+  fault: PrimaryFault | undefined,
+): Standing["state"] {
+  const bad = role === "primary" ? failures : unanswered;
+  const needed = role === "primary" && fault !== undefined ? 1 : UNHEALTHY_AFTER;
+  if (bad >= needed) return "unhealthy";
+  return passes + failures > 0 ? "healthy" : "unknown";
+}
+
+function countsOf({ standings, fault }: Shown): BackendCounts {
+  const count = (state: Standing["state"]): number =>
+    standings.filter((one) => one.state === state).length;
+  return {
+    passing: count("healthy"),
+    unhealthy: count("unhealthy"),
+    pending: count("unknown"),
+    // Receivers before 0.8.0 know no `primaryFault`, and show this as a failing service.
+    isFailingOpen: fault === "none",
+    primary: standings.find(({ role }) => role === "primary")!.target.address,
+    ...(fault && { primaryFault: fault }),
+  };
+}
+
+function addressOf({ address, port }: CheckTarget): string {
+  return formatHostPort(address, port);
+}

@@ -1,0 +1,97 @@
+import { assertEquals } from "@std/assert";
+import { renderResource } from "../../../../lib/core/convert/render.ts";
+import { Case } from "../testdata/manifest_case.ts";
+
+const HOST = "db.corp.example";
+const CHECK = { http: "/primary", port: 8008, primary: true };
+const DATABASE = {
+  name: "db",
+  hosts: [HOST],
+  ports: ["5432/TCP"],
+  endpoints: ["192.0.2.1", "192.0.2.2"],
+  healthCheck: CHECK,
+};
+const TWICE = [50, 50].map((weight) => ({ destination: { host: HOST }, weight }));
+
+function load(...documents: object[]) {
+  const text = documents.map((one) => JSON.stringify(one)).join("\n---\n");
+  using conf = new Case({ "istio/a.yaml": `${text}\n` });
+  const { ok, findings } = conf.load();
+  const rendered = (kind: string) =>
+    ok ? [...conf.snapshot.collections.get(kind)!].map(renderResource) : [];
+  return {
+    findings: findings.filter(({ severity }) => severity !== "note")
+      .map(({ severity, rule, path }) =>
+        `${severity} ${rule} ${path?.slice(path.indexOf("services") + 2).join(".")}`
+      ),
+    entries: rendered("ServiceEntry"),
+    routes: rendered("VirtualService").map(({ spec }) => spec),
+  };
+}
+
+const loadWith = (keys: object) => load({ services: [{ ...DATABASE, ...keys }] });
+
+Deno.test("primary: it marks the entry, and routes every port whose bytes a proxy passes on", () => {
+  const { findings, entries, routes } = loadWith({ ports: ["5432/TCP", "443/HTTPS", "80/HTTP"] });
+  assertEquals(findings, []);
+  assertEquals(entries[0]!.metadata.annotations, { "pinnace-primary": "true" });
+  const [{ http, tcp, tls }] = routes;
+  assertEquals(http, [{ route: [{ destination: { host: HOST } }] }]);
+  assertEquals(tcp, [{ match: [{ port: 5432 }], route: TWICE }]);
+  assertEquals(tls, [{ match: [{ sniHosts: [HOST], port: 443 }], route: TWICE }]);
+  assertEquals(loadWith({ ports: ["80/HTTP"] }).routes, []);
+});
+
+Deno.test("primary: `false` is the same as no key", () => {
+  const off = loadWith({ healthCheck: { ...CHECK, primary: false } });
+  assertEquals(off, loadWith({ healthCheck: { ...CHECK, primary: undefined } }));
+  assertEquals([off.routes, off.entries[0]!.metadata.annotations], [[], undefined]);
+});
+
+Deno.test("primary: the user's own VirtualService follows it, or a warning says where not", () => {
+  const own = (spec: object) => ({
+    apiVersion: "networking.istio.io/v1",
+    kind: "VirtualService",
+    metadata: { name: "own", namespace: "default" },
+    spec: { hosts: [HOST], ...spec },
+  });
+  const route = [{ destination: { host: HOST } }];
+  const followed = load({ services: [DATABASE] }, own({ tcp: [{ route }] }));
+  assertEquals([followed.findings, followed.routes.map(({ tcp }) => tcp)], [[], [[{
+    route: TWICE,
+  }]]]);
+  const ports = ["5432/TCP", "6432/TCP"];
+  const partly = own({ tcp: [{ match: [{ port: 6432 }], route }] });
+  assertEquals(load({ services: [{ ...DATABASE, ports }] }, partly).findings, [
+    "warning pinnace/route-keys-lost healthCheck.primary",
+  ]);
+});
+
+Deno.test("primary: it is an error beside the keys that contradict it", () => {
+  const labelled = [{ address: "192.0.2.1", labels: { version: "v1" }, locality: "eu" }];
+  for (
+    const [keys, place] of [
+      [{ split: { v1: 100 }, endpoints: labelled }, "split"],
+      [{ failover: ["eu"], endpoints: labelled }, "failover"],
+      [{ minHealthy: "50%" }, "minHealthy"],
+      [{ endpoints: undefined, workloadSelector: { labels: { a: "b" } } }, "workloadSelector"],
+      [{ healthCheck: { ...CHECK, unhealthyAfter: 3 } }, "healthCheck.unhealthyAfter"],
+      [{ healthCheck: { ...CHECK, healthyAfter: 1 } }, "healthCheck.healthyAfter"],
+      [{ endpoints: undefined }, "healthCheck.primary"],
+      [{ endpoints: ["192.0.2.1", "unix:///run/db"] }, "healthCheck.primary"],
+      [{ ports: ["53/UDP"] }, "healthCheck.primary"],
+    ] as const
+  ) {
+    const errors = loadWith(keys).findings.filter((one) => one.startsWith("error"));
+    assertEquals(errors, [`error pinnace/primary ${place}`]);
+  }
+});
+
+Deno.test("primary: one endpoint and `drain` get a warning, and the drained one stays listed", () => {
+  assertEquals(loadWith({ endpoints: ["192.0.2.1"] }).findings, [
+    "warning pinnace/primary healthCheck.primary",
+  ]);
+  const drained = loadWith({ endpoints: ["192.0.2.1", { address: "192.0.2.2", drain: true }] });
+  assertEquals(drained.findings, ["warning pinnace/drain-ignored endpoints.1.drain"]);
+  assertEquals(drained.entries, loadWith({}).entries);
+});
