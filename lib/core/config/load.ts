@@ -36,7 +36,7 @@ import { tryShortcut } from "./shortcut.ts";
 import type { Path } from "../../base/util/value_path.ts";
 import { recordsOf } from "./worker/seed.ts";
 import type { SettingsInput } from "./settings/schema.ts";
-import { isError, type ReadContext } from "./source_file.ts";
+import { type FileContent, isError, type ReadContext } from "./source_file.ts";
 import { parseSize } from "./settings/units.ts";
 import type { Events, Writes } from "./watch/watch_messages.ts";
 import type { WriteTracker } from "./watch/write_tracker.ts";
@@ -61,6 +61,7 @@ export interface WrittenSettings {
   /** The path of the settings' document in the file. */
   readonly path: NonNullable<Finding["path"]>;
   readonly settings: SettingsInput;
+  readonly unexpanded?: FileContent["unexpanded"];
 }
 
 export interface LoadOptions extends Partial<Events> {
@@ -233,8 +234,10 @@ export class ConfigReader {
 
   /** The settings in effect as written, per file. */
   get written(): readonly WrittenSettings[] {
-    return this.#choices.flatMap(({ file, content: { settings, servicesPath } }) =>
-      settings === undefined ? [] : [{ file: file.path, path: servicesPath.slice(0, -1), settings }]
+    return this.#choices.flatMap(({ file, content: { settings, unexpanded, servicesPath } }) =>
+      settings === undefined
+        ? []
+        : [{ file: file.path, path: servicesPath.slice(0, -1), settings, unexpanded }]
     );
   }
 

@@ -42,7 +42,7 @@ import { loadService, readServices } from "./services/services.ts";
 import { checkSettings } from "./settings/settings.ts";
 import { expandInstance } from "./settings/variables.ts";
 import { strayFileProblem } from "./stray_files.ts";
-import { expandNames, SETTING_FIELDS } from "./settings/expand_names.ts";
+import { expandNames, pathKey, SETTING_FIELDS } from "./settings/expand_names.ts";
 import type { LoadedService } from "./services/loaded_service.ts";
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 
@@ -57,6 +57,8 @@ export interface FileContent {
   readonly skipped: readonly WithPath<string>[];
   /** The settings of a `--config` file; absent if the content came from a seed. */
   readonly settings?: SettingsInput;
+  /** See {@link Head.unexpanded}. */
+  readonly unexpanded?: Head["unexpanded"];
   /** The bytes that it was parsed from; absent if the content came from a seed. */
   readonly bytes?: Uint8Array;
 }
@@ -66,6 +68,8 @@ export interface Head {
   readonly ok: boolean;
   /** Empty unless this is a `--config` file. */
   readonly settings: SettingsInput;
+  /** By {@link pathKey}, the written text of the settings whose variables are expanded already. */
+  readonly unexpanded?: ReadonlyMap<string, string> | undefined;
 }
 
 /** The parts that a file has, even if they are empty. */
@@ -294,7 +298,10 @@ export class SourceFile implements ConfigFile {
     const found = this.main ? checkSettings(settings, this.#context.environment) : [];
     if (found.some(isError)) return this.#brokenHead(found, native.path);
     const findings = found.map((p) => this.#finding(p, native.path));
-    return { ok: true, settings: expandInstance(settings, this.#context.environment), findings };
+    const unexpanded = new Map(names.texts);
+    if (settings.instance !== undefined) unexpanded.set(pathKey(["instance"]), settings.instance);
+    const expanded = expandInstance(settings, this.#context.environment);
+    return { ok: true, settings: expanded, unexpanded, findings };
   }
 
   #brokenHead(
@@ -334,7 +341,7 @@ export class SourceFile implements ConfigFile {
     for (const { service, finding } of served.findings) {
       findings.push(toFinding(finding, this.path, [...servicesPath, service]));
     }
-    const settings = this.main ? { settings: this.#readHead().settings } : {};
+    const { settings, unexpanded } = this.#readHead();
     const bytes = this.#bytes === undefined ? {} : { bytes: this.#bytes };
     return {
       content: {
@@ -342,7 +349,7 @@ export class SourceFile implements ConfigFile {
         servicesPath,
         manifests: served.manifests,
         skipped: objects.skipped,
-        ...settings,
+        ...(this.main && { settings, unexpanded }),
         ...bytes,
       },
       outline: outlineOf(parsed.documents),

@@ -59,7 +59,7 @@ function ownValue(object: JsonObject, key: string): Json | undefined {
 }
 
 /** Formats a key as a path segment. Ambiguous keys are quoted in brackets. */
-function pathSegment(key: string, path: string): string {
+export function pathSegment(key: string, path: string): string {
   if (!/^[A-Za-z_][\w-]*$/.test(key)) return `[${JSON.stringify(key)}]`;
   return path === "" ? key : `.${key}`;
 }

@@ -21,14 +21,14 @@ const sink: Sink<{ readonly kubernetes: KubernetesSettings }> = {
       replicated: z.boolean().describe(
         "With `receive`: write only the objects of connected sources, under a Lease each, so " +
           "that any number of replicas can run. Default: true.",
-      ).optional(),
+      ).meta({ default: true }).optional(),
       leaseNamespace: namespace.describe(
         "Namespace of a replica's Leases. Default: that of the pod or of the context.",
       ).optional(),
       liveness: z.enum(["source", "replica"]).describe(
         "The Leases that a replica renews: that of each source, or only one of its own, so " +
           "that idle sources cause no writes. Default: source.",
-      ).optional(),
+      ).meta({ default: "source" }).optional(),
     }, { elsewhere: { name: MOVE_UP, wave: MOVE_UP } }).transform(toModel<KubernetesSettings>());
     return { kubernetes: kubernetes.describe("Writes Istio objects to a Kubernetes cluster.") };
   },

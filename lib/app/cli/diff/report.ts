@@ -7,9 +7,11 @@ import { errorMessage } from "../../../base/util/error_message.ts";
 import { type FieldChange, fieldChanges } from "../../../core/convert/field_changes.ts";
 import { renderResource } from "../../../core/convert/render.ts";
 import { KINDS } from "../../../base/model/kind.ts";
-import type { JsonObject } from "../../../base/wire/proto_json.ts";
+import type { Json, JsonObject } from "../../../base/wire/proto_json.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { portsOf, type ServiceSpec } from "../../admin/service_spec.ts";
+import { withoutSecretHeaders } from "./secrets.ts";
+import { diffSettings } from "./settings.ts";
 import type { DiffSide, SideObject } from "./side.ts";
 
 const side = z.object({
@@ -20,9 +22,13 @@ const side = z.object({
 
 const totals = z.object({ objects: z.int(), bytes: z.int() });
 
-const objectSize = z.object({ name: z.string().describe("namespace/name"), bytes: z.int() });
+const wholeObject = z.object({
+  name: z.string().describe("namespace/name"),
+  bytes: z.int(),
+  spec: z.json().optional().describe("Set for every kind but ServiceEntry."),
+});
 
-const added = objectSize.extend({
+const added = wholeObject.extend({
   service: z.object({
     hosts: z.array(z.string()).readonly(),
     ports: z.array(z.string()).readonly(),
@@ -52,7 +58,7 @@ const collection = z.object({
   old: totals,
   new: totals,
   added: z.array(added),
-  removed: z.array(objectSize),
+  removed: z.array(wholeObject),
   changed: z.array(changed),
 });
 
@@ -67,6 +73,9 @@ export const diffSchema = z.object({
   collections: z.array(collection).describe("The collections that have objects on either side."),
   healthChecks: z.array(z.object({ name: z.string(), fields })).optional().describe(
     "The services on both sides whose check differs. Absent if a side does not tell its checks.",
+  ),
+  settings: fields.optional().describe(
+    "The settings that differ, as written, but without secrets. Set only for two configurations.",
   ),
   total: z.object({ old: totals, new: totals }),
   skipped: z.array(skipped).optional().describe(
@@ -101,13 +110,16 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
   const { equal, ...changes } = diffObjects(compared(before), compared(after));
   const leftOut = [...before.objects, ...after.objects].filter((one) => !isCompared(one)).length;
   const healthChecks = diffChecks(before, after);
+  const settings = before.configuration && after.configuration &&
+    diffSettings(before.configuration, after.configuration).map(toSchemaChange);
   return {
     old: sideOf(before),
     new: sideOf(after),
-    equal: equal && !healthChecks?.length,
+    equal: equal && !healthChecks?.length && !settings?.length,
     leftOut,
     ...changes,
     ...(healthChecks && { healthChecks }),
+    ...(settings && { settings }),
   };
 }
 
@@ -184,28 +196,39 @@ function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): C
     ...(name === undefined ? {} : { collection: name }),
     old: totalsOf(oldObjects),
     new: totalsOf(newObjects),
-    added: objectSizes([...newObjects.values()].filter(({ name }) => !oldObjects.has(name)))
+    added: wholeObjects([...newObjects.values()].filter(({ name }) => !oldObjects.has(name)))
       .map((one) => ({ ...one, ...serviceOf(newObjects.get(one.name)!) })),
-    removed: objectSizes([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
+    removed: wholeObjects([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
     changed: both.filter((name) => oldObjects.get(name)!.version !== newObjects.get(name)!.version)
       .sort()
       .map((name) => diffResource(oldObjects.get(name)!, newObjects.get(name)!)),
   };
 }
 
-function objectSizes(objects: readonly ComparedObject[]) {
-  return objects.map(({ name, bytes }) => ({ name, bytes }))
+type WholeObject = z.infer<typeof wholeObject>;
+
+function wholeObjects(objects: readonly ComparedObject[]): WholeObject[] {
+  return objects.map((one) => ({ name: one.name, bytes: one.bytes, ...ruleOf(one) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function serviceOf({ kind, toJson }: ComparedObject): Pick<z.infer<typeof added>, "service"> {
-  if (kind !== SERVICE_ENTRY) return {};
-  let spec: ServiceSpec;
+function specOf({ toJson }: ComparedObject): Json | undefined {
   try {
-    spec = toJson().spec as ServiceSpec | undefined ?? {};
+    return toJson().spec ?? {};
   } catch {
-    return {}; // An object from a newer release may not decode. It is still reported as added.
+    return undefined; // An object from a newer release may not decode. It is still reported.
   }
+}
+
+function ruleOf(object: ComparedObject): Pick<WholeObject, "spec"> {
+  const spec = object.kind === SERVICE_ENTRY ? undefined : specOf(object);
+  return spec === undefined ? {} : { spec: withoutSecretHeaders(spec) as WholeObject["spec"] };
+}
+
+function serviceOf(object: ComparedObject): Pick<z.infer<typeof added>, "service"> {
+  if (object.kind !== SERVICE_ENTRY) return {};
+  const spec = specOf(object) as ServiceSpec | undefined;
+  if (spec === undefined) return {};
   const { hosts = [], endpoints = [], resolution = "NONE", workloadSelector } = spec;
   const service = {
     hosts,

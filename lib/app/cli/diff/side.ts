@@ -15,6 +15,7 @@ import { fetchBlocked } from "../status/blocked.ts";
 import { explainBlock, keyOf } from "../../../base/model/blocks.ts";
 import { placeOfBlock } from "../../admin/blocked.ts";
 import { escapeControls } from "../../../base/util/display.ts";
+import type { Configuration } from "./settings.ts";
 
 /** An Istio object and its source. */
 export interface SideObject {
@@ -33,6 +34,8 @@ export interface DiffSide {
   readonly objects: readonly SideObject[];
   /** The health checks, by service. Absent for an instance of 0.6.0 or earlier. */
   readonly checks?: ReadonlyMap<string, JsonObject>;
+  /** Set only for a configuration. */
+  readonly configuration?: Configuration;
   /** Whether the side contains only objects from local files. */
   readonly localOnly: boolean;
   /** Lines on what a running instance of this configuration would serve differently. */
@@ -89,7 +92,14 @@ function configSide(config: string): DiffSide {
   const read = readValidConfig(config);
   const remarks = describeOffline(read);
   const checks = checksIn(read.services.map(({ record }) => record));
-  return { label: inputName(config), objects: objectsOf(read), checks, localOnly: true, remarks };
+  return {
+    label: inputName(config),
+    objects: objectsOf(read),
+    checks,
+    configuration: read,
+    localOnly: true,
+    remarks,
+  };
 }
 
 function checksIn(records: Iterable<Resource>): Map<string, JsonObject> {

@@ -1,9 +1,12 @@
 /** Formats a comparison as text. */
+import { leavesOf } from "./leaves.ts";
 import { type CollectionDiff, type DiffReport, isEqual } from "./report.ts";
 import { escapeControls } from "../../../base/util/display.ts";
 import { createStyler, type Styler } from "../output/terminal.ts";
 import { tableLines } from "../output/text_table.ts";
 import { listFirst, plural, truncate } from "../../../base/util/text.ts";
+
+type Fields = CollectionDiff["changed"][number]["fields"];
 
 /** Values longer than this are truncated, in UTF-16 code units. */
 const MAX_VALUE_LENGTH = 160;
@@ -17,10 +20,11 @@ const MAX_ITEMS = 20;
 /** Lists each object that differs, followed by object and byte counts per collection. */
 export function diffLines(report: DiffReport, colours: boolean): readonly string[] {
   const styled = createStyler(colours);
-  const { leftOut, collections, equal, skipped = [], healthChecks = [] } = report;
+  const { leftOut, collections, equal, skipped = [], healthChecks = [], settings = [] } = report;
   return [
     styled(`--- ${headOf(report.old)}`, "bold"),
     styled(`+++ ${headOf(report.new)}`, "bold"),
+    ...settingLines(settings, styled),
     ...collections.flatMap((one) => objectLines(one, styled)),
     ...healthChecks.flatMap(({ name, fields }) => [
       styled(`~ health check of ${name}`, "warn"),
@@ -31,6 +35,7 @@ export function diffLines(report: DiffReport, colours: boolean): readonly string
     ),
     "",
     ...(equal ? ["no differences"] : []),
+    ...(settings.length > 0 ? [`${plural(settings.length, "setting")} changed`] : []),
     ...tableOf(report, colours),
     ...(skipped.length > 0 ? [`skipped ${plural(skipped.length, "object")} (!)`] : []),
     ...(leftOut > 0
@@ -46,18 +51,34 @@ function headOf({ label, snapshot, owner }: DiffReport["old"]): string {
 
 function objectLines({ kind, added, removed, changed }: CollectionDiff, styled: Styler): string[] {
   return [
-    ...removed.map(({ name, bytes }) => styled(`- ${kind} ${name}`, "bad") + `  ${bytes} bytes`),
+    ...removed.flatMap((one) => wholeLines(styled(`- ${kind} ${one.name}`, "bad"), one)),
     ...changed.flatMap(({ name, oldBytes, newBytes, fields, problem }) => [
       styled(`~ ${kind} ${name}`, "warn") +
       (oldBytes === newBytes ? `  ${newBytes} bytes` : `  ${oldBytes} → ${newBytes} bytes`),
       ...fieldLines(fields, styled),
       ...(problem === undefined ? [] : [`    cannot compare fields: ${escapeControls(problem)}`]),
     ]),
-    ...added.flatMap(({ name, bytes, service }) => [
-      styled(`+ ${kind} ${name}`, "good") + `  ${bytes} bytes`,
-      ...service === undefined ? [] : serviceLines(service),
+    ...added.flatMap((one) => [
+      ...wholeLines(styled(`+ ${kind} ${one.name}`, "good"), one),
+      ...one.service === undefined ? [] : serviceLines(one.service),
     ]),
   ];
+}
+
+/** Shows what an added or removed rule does. Without a spec, its size stands in. */
+function wholeLines(title: string, { bytes, spec }: CollectionDiff["removed"][number]): string[] {
+  if (spec === undefined) return [`${title}  ${bytes} bytes`];
+  const lines = Array.from(
+    leavesOf(spec, "spec"),
+    ([path, value]) => `    ${escapeControls(path)}: ${shortTextOf(value)}`,
+  );
+  return [title, ...firstFields(lines)];
+}
+
+/** No setting is cut or left out, because its line is all that shows its effect. */
+function settingLines(settings: Fields, styled: Styler): string[] {
+  if (settings.length === 0) return [];
+  return [styled("~ settings", "warn"), ...settings.map((one) => changeLine(one, textOf, styled))];
 }
 
 type AddedService = NonNullable<CollectionDiff["added"][number]["service"]>;
@@ -80,19 +101,32 @@ function describeEndpoints({ endpoints, resolution, selector }: AddedService): s
   return resolution === "STATIC" ? "none" : `none listed (resolution ${resolution})`;
 }
 
-function fieldLines(fields: CollectionDiff["changed"][number]["fields"], styled: Styler): string[] {
-  const lines = fields.slice(0, MAX_FIELDS).map(({ path, old, new: now }) => {
-    const prefix = `    ${escapeControls(path)}: `;
-    if (old === undefined) return `${prefix}${styled(`+ ${textOf(now)}`, "good")}`;
-    if (now === undefined) return `${prefix}${styled(`- ${textOf(old)}`, "bad")}`;
-    return `${prefix}${textOf(old)} → ${textOf(now)}`;
-  });
-  const more = fields.length - lines.length;
-  return more > 0 ? [...lines, `    and ${more} more fields`] : lines;
+function fieldLines(fields: Fields, styled: Styler): string[] {
+  return firstFields(fields.map((one) => changeLine(one, shortTextOf, styled)));
+}
+
+function firstFields(lines: string[]): string[] {
+  const more = lines.length - MAX_FIELDS;
+  return more > 0 ? [...lines.slice(0, MAX_FIELDS), `    and ${more} more fields`] : lines;
+}
+
+function changeLine(
+  { path, old, new: now }: Fields[number],
+  show: (value: unknown) => string,
+  styled: Styler,
+): string {
+  const prefix = `    ${escapeControls(path)}: `;
+  if (old === undefined) return `${prefix}${styled(`+ ${show(now)}`, "good")}`;
+  if (now === undefined) return `${prefix}${styled(`- ${show(old)}`, "bad")}`;
+  return `${prefix}${show(old)} → ${show(now)}`;
 }
 
 function textOf(value: unknown): string {
-  return truncate(escapeControls(JSON.stringify(value)), MAX_VALUE_LENGTH);
+  return escapeControls(JSON.stringify(value));
+}
+
+function shortTextOf(value: unknown): string {
+  return truncate(textOf(value), MAX_VALUE_LENGTH);
 }
 
 const COLUMNS = ["COLLECTION", "OBJECTS", "BYTES", "CHANGE"].map((title) => ({ title }));

@@ -16,7 +16,7 @@ import {
   text,
   toModel,
 } from "./fields.ts";
-import { neverBlank } from "./traits.ts";
+import { neverBlank, shortFor } from "./traits.ts";
 import { serverTls } from "./tls.ts";
 
 /** The keys that define which bearer tokens a port accepts. */
@@ -42,6 +42,8 @@ const identityPattern = z.string().regex(
   examples: ["spiffe://example.org/ns/istio-system/sa/istiod", "*.example.org"],
 });
 
+const shortRule = shortFor(identityPattern, (identity) => ({ identity }));
+
 const ruleKeys = {
   identity: identityPattern.optional(),
   token: text("Pattern for a name in `tokens`.").optional(),
@@ -55,7 +57,7 @@ const EMPTY = "must not be empty, which could mean allow all or deny all; omit i
 
 /** The `allow` key of a listener. */
 export const listenAllow = rules(z.union([
-  identityPattern,
+  shortRule,
   mapping({
     ...ruleKeys,
     anyone: z.literal(true).describe(
@@ -69,7 +71,7 @@ export const listenAllow = rules(z.union([
 
 /** The `allow` key of the admin listener. */
 export const adminAllow = rules(z.union([
-  identityPattern,
+  shortRule,
   mapping({
     ...ruleKeys,
     act: z.boolean()

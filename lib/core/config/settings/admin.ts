@@ -7,12 +7,13 @@ import { addressPath, checkAddress, isOffLoopback, longForm } from "./checks.ts"
 import type { Environment } from "./expand.ts";
 import { address, mapping, orEmpty, toModel } from "./fields.ts";
 import { checkTlsFiles, serverTls } from "./tls.ts";
+import { shortFor } from "./traits.ts";
 
 const adminAddress = address("Address of the admin listener.");
 
 /** The `admin` section. Without `tls` and `allow`, only the token in the store protects the port. */
 export const adminSchema = z.union([
-  adminAddress,
+  shortFor(adminAddress, (text) => ({ address: text })),
   z.literal(false).describe("Disables the admin listener."),
   mapping({
     address: adminAddress,

@@ -66,6 +66,8 @@ export interface ExpandedNames<T> {
   readonly value: T;
   /** All are errors. */
   readonly problems: readonly Problem[];
+  /** By {@link pathKey}, the written text of each expanded value. */
+  readonly texts: ReadonlyMap<string, string>;
   /** Adds the written text to a problem with an expanded value. */
   readonly explain: <P extends Problem | Finding>(found: P) => P;
 }
@@ -107,6 +109,7 @@ export function expandNames<T>(
   return {
     value,
     problems,
+    texts,
     explain: (found) => {
       const text = texts.get(pathKey(found.path ?? []));
       if (text === undefined) return found;

@@ -6,7 +6,7 @@ import { KINDS } from "../../../base/model/kind.ts";
 import type { WarmupLimit } from "../../../base/model/settings.ts";
 import { ADDRESS_HINT, portAdvice } from "./address.ts";
 import { anyCasePattern } from "./spellings.ts";
-import { advised, asPath, withBareZero, withVariables } from "./traits.ts";
+import { advised, asPath, shortFor, withBareZero, withVariables } from "./traits.ts";
 import {
   DURATION_PATTERN,
   durationAdvice,
@@ -94,7 +94,8 @@ function hintOfNeighbour(key: string, { neighbours }: MappingOptions): string | 
 
 /** Accepts a string as the short form of `{ [key]: string }`. `short` must imply a valid `long`. */
 export function shorthand<Long extends z.ZodType>(short: z.ZodString, key: string, long: Long) {
-  return z.union([short.transform((value) => long.parse({ [key]: value })), long]);
+  const toLong = (value: string) => ({ [key]: value });
+  return z.union([shortFor(short, toLong).transform((value) => long.parse(toLong(value))), long]);
 }
 
 type AllowUndefined<T> = { [K in keyof T]: undefined extends T[K] ? T[K] | undefined : T[K] };

@@ -48,7 +48,7 @@ export const grantKeys = {
   confined: z.boolean().describe(
     "Allows only default host names, and no address, selector, gateway or reserved metadata " +
       "without a grant. Default: false.",
-  ).optional(),
+  ).meta({ default: false }).optional(),
   hosts: rules(host).describe("Hosts that sources may declare and route, besides default ones.")
     .optional(),
   addresses: rules(range).describe("Ranges from which sources may choose `addresses`.").optional(),

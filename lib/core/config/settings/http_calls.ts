@@ -57,7 +57,7 @@ export const alertsSchema = mapping({
   format: z.enum(["pinnace", "alertmanager"]).describe(
     "pinnace posts one object per change. alertmanager keeps an Alertmanager up to date through " +
       "its API. Default: pinnace.",
-  ).optional(),
+  ).meta({ default: "pinnace" }).optional(),
   ...callKeys,
 }).describe("Sends alerts to a webhook, in addition to the log, metrics and status.")
   .transform(({ webhook, ...rest }) => ({ url: webhook, ...rest }))

@@ -21,7 +21,7 @@ import {
   warmup,
 } from "./fields.ts";
 import { Kinds } from "./kinds.ts";
-import { withVariables } from "./traits.ts";
+import { shortFor, withVariables } from "./traits.ts";
 import { matchesAny } from "../../../base/util/pattern.ts";
 
 const SCHEME = "xds://";
@@ -92,15 +92,20 @@ function xdsPath(entry: IncludeInput, path: Path): Path {
   return typeof entry === "string" ? path : [...path, "xds"];
 }
 
+const fileOrServer = withVariables(
+  text(
+    "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or a server " +
+      'such as xds://host:port. "!PATTERN" excludes files.',
+  ),
+  (entry) => !isFile(entry),
+);
+
 /** The `include` section. It is limited because every load and poll looks up each entry. */
 export const includeSchema = z.array(
   sourceKinds.entrySchema([
-    withVariables(
-      text(
-        "A file, a folder (its *.yaml, *.yml and *.json files), a glob pattern, or a server " +
-          'such as xds://host:port. "!PATTERN" excludes files.',
-      ),
-      (entry) => !isFile(entry),
+    shortFor(
+      fileOrServer,
+      (entry) => isFile(entry) ? undefined : expandShortForm(entry) ?? serverOf(entry),
     ),
     xdsIncludeSchema,
   ]) as z.ZodType<string | SourceSettings, IncludeInput>,

@@ -56,8 +56,7 @@ export const peersSchema = rules(
     )
       .default({}),
     revision: revisionSchema.optional(),
-    // Stays absent if omitted, so that a sink's own wave applies.
-    wave: wave.meta({ default: 1 }).optional(),
+    wave: wave.describe(`${wave.description} Default: that of the sink, or else 1.`).optional(),
   }).transform(toModel<PeerRule>()),
 ).describe("Rules that select what each peer receives. The first match applies.").prefault([]);
 

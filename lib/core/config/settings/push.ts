@@ -31,7 +31,7 @@ export const pushSchema = mapping({
       "endpoints stay for a multiple of it. 0 applies each edit at once. The default is 2s.",
     "0",
     "1m",
-  ).optional(),
+  ).meta({ default: "2s" }).optional(),
   waves: mapping({
     advance: z.enum(["auto", "manual"])
       .describe(
@@ -44,9 +44,8 @@ export const pushSchema = mapping({
       "168h",
     )
       .prefault(`${DEFAULT_WAVES.hold / 1000}s`),
-  }).describe("Controls how a change advances from one wave to the next.").transform(
-    toModel<WaveSettings>(),
-  )
+  }).describe("Controls how a change advances from one wave to the next.").meta({ default: {} })
+    .transform(toModel<WaveSettings>())
     .optional(),
   rollback: z.enum(["off", "auto"])
     .describe("With auto, a wave rolls back to its last ACKed state if a peer rejects a change.")

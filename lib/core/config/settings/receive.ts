@@ -108,7 +108,7 @@ const longReceive = mapping({
   mergeSameName: z.boolean().describe(
     "With `merge: endpoints`, also merges entries that have the same name. " +
       "Default: false. Receiver replicas always do.",
-  ).optional(),
+  ).meta({ default: false }).optional(),
   withdrawAfter: duration(
     "With `merge: endpoints`, how long a disconnected source's endpoints stay in hosts that " +
       "other sources also serve. Default: forever.",

@@ -6,7 +6,7 @@ import { type Problem, problem, warning } from "../problem.ts";
 import { checkPath } from "./checks.ts";
 import type { Environment } from "./expand.ts";
 import { mapping, path } from "./fields.ts";
-import { advised } from "./traits.ts";
+import { advised, shortFor } from "./traits.ts";
 
 type FilePaths = { readonly [K in "cert" | "key" | "ca"]?: string | undefined };
 
@@ -38,9 +38,12 @@ export const serverTls = z.union([
 /** The `tls` key of a client. */
 export const clientTls = (description: string) =>
   z.union([
-    path(
-      "Folder with an optional ca.crt to trust, " +
-        "and an optional client certificate in tls.crt and tls.key.",
+    shortFor(
+      path(
+        "Folder with an optional ca.crt to trust, " +
+          "and an optional client certificate in tls.crt and tls.key.",
+      ),
+      (folder) => ({ folder }),
     ),
     z.literal(true).describe("Uses TLS with the system CAs."),
     mapping({

@@ -14,6 +14,7 @@ interface Traits {
   readonly isPath?: true;
   readonly advice?: Advice;
   readonly takesVariables?: (text: string) => boolean;
+  readonly longForm?: (text: string) => object | undefined;
 }
 
 /** A schema that is derived from another, as by `.describe` or `.max`, inherits its traits. */
@@ -63,6 +64,14 @@ export function withVariables<T extends z.ZodType>(
   when: (text: string) => boolean = () => true,
 ): T {
   return withTraits(schema, { takesVariables: when });
+}
+
+/** Declares the mapping for which a string is short, so that `diff` takes the two for equal. */
+export function shortFor<T extends z.ZodType>(
+  schema: T,
+  longForm: (text: string) => object | undefined,
+): T {
+  return withTraits(schema, { longForm });
 }
 
 /** Returns the schemas that read the input, without wrappers: one per alternative of a union. */

@@ -65,13 +65,13 @@ export const receiveTunnel = advised(
       .describe(
         "Whether NAT forwards `address` to this machine. The ports then open on all interfaces.",
       )
-      .optional(),
+      .meta({ default: false }).optional(),
     connectionsPerSite: quota("Most open connections to one site.").default(2048),
     mesh: z.enum(["ambient"]).describe(
       "Requires mesh mutual TLS on the ports, and admits only each site's callers. Default: off.",
     ).optional(),
     trustDomain: trustDomainName.describe("The mesh's trust domain. Default: cluster.local.")
-      .optional(),
+      .meta({ default: "cluster.local" }).optional(),
   }, { elsewhere: { allowLocal: "set it in `tunnel` of the edge's sink" } }),
   () => "write { address: 10.0.0.5, ports: 21000-21999 }, or remove `tunnel`",
 ).describe("Forwards connections to the endpoints of edges that ask for it. Default: disabled.")
