@@ -49,6 +49,7 @@ export async function pingCluster(
     const report = await withCluster(target, (opened) => {
       if (flags.from === undefined) return follow(request, opened, namespace);
       return pingFrom(flags.from, opened, {
+        query: request,
         timeout: request.timeout,
         follow: (timeout) => follow({ ...request, timeout }, opened, namespace),
         onWait: flags.onWait,
@@ -89,12 +90,13 @@ async function follow(
   const fallback = /^([a-z0-9-]+)\//.exec(request.service)?.slice(1) ?? [];
   const cluster = await ClusterDestination.read({ resources, namespace, fallback, signal });
   const pods = new Pods(connection, request, left);
+  const hasCaller = request.callerNamespace !== undefined;
   const report = await followRequest(request, cluster, {
     mesh: (delivered) => meshSteps(resources.client, delivered, left() / 2),
     dial: (service, endpoints) => pods.dial(service, endpoints, namespace),
-    // Asking costs a process in each replica's pod, and only `--from` waits for stages.
-    isStaged: (delivered) =>
-      request.callerNamespace !== undefined && pods.isStaged(delivered, namespace),
+    // Asking costs a process in each replica's pod, and only `--from` needs these answers.
+    isStaged: (delivered) => hasCaller && pods.isStaged(delivered, namespace),
+    ...(hasCaller && { blocksAtReplicas: (delivered) => pods.blocks(delivered, namespace) }),
   });
   if (report.steps[0]!.status !== "failed") return report;
   if (!cluster.showsReplica) return await withoutReplica(report, connection, namespace);

@@ -3,7 +3,12 @@ import type { PingRequest } from "../../admin/ping_route.ts";
 import { truncate } from "../../../base/util/text.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { hostIn } from "../../daemon/ping/call.ts";
-import type { Delivered, Replica, ServedEndpoint } from "../../daemon/ping/destination.ts";
+import type {
+  Delivered,
+  PingProblem,
+  Replica,
+  ServedEndpoint,
+} from "../../daemon/ping/destination.ts";
 import { type EndpointResult, type PingReport, pingSchema } from "../../daemon/ping/report.ts";
 import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
 import { parseJson } from "../../../sites/enrol/record.ts";
@@ -62,12 +67,15 @@ export class Pods {
   }
 
   /** Only the replica that writes a site's objects knows their stages. */
-  async isStaged({ service, origins }: Delivered, namespace: string): Promise<boolean> {
-    const names = origins.flatMap(({ members }) => members).flatMap(({ replica }) => replica ?? []);
-    const answers = await Promise.all(
-      names.map((name) => this.#ask({ name, namespace }, this.#queryFor(service))),
-    );
-    return answers.some((one) => typeof one !== "string" && one.edit === "staged");
+  async isStaged(delivered: Delivered, namespace: string): Promise<boolean> {
+    return (await this.#askWriters(delivered, namespace)).some(({ edit }) => edit === "staged");
+  }
+
+  /** A Lease names only the first blocked objects of its site. The site's replica knows all. */
+  async blocks(delivered: Delivered, namespace: string): Promise<PingProblem[]> {
+    const reports = await this.#askWriters(delivered, namespace);
+    return reports.flatMap(({ blocked = [] }) => blocked)
+      .map((block) => ({ ...block, kind: "blocked", severity: "error" }));
   }
 
   /** Returns the report of a replica that knows why the service is blocked, if there is one. */
@@ -75,6 +83,14 @@ export class Pods {
     const answers = await Promise.all(replicas.map((one) => this.#ask(one, this.#request.service)));
     return answers.filter((one) => typeof one !== "string")
       .find(({ steps }) => steps.some(({ step }) => step === "delivery"));
+  }
+
+  async #askWriters({ service, origins }: Delivered, namespace: string): Promise<PingReport[]> {
+    const names = origins.flatMap(({ members }) => members).flatMap(({ replica }) => replica ?? []);
+    const answers = await Promise.all(
+      names.map((name) => this.#ask({ name, namespace }, this.#queryFor(service))),
+    );
+    return answers.filter((one) => typeof one !== "string");
   }
 
   async #verdictsOf(

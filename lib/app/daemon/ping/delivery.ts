@@ -12,6 +12,7 @@ import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { tunnelOutage } from "../sink_manager.ts";
 import { waveObstacles } from "../sync_report.ts";
+import { type PingStep, predicting } from "./predictions.ts";
 
 /** Longest text from a client, in UTF-16 code units. */
 const MAX_CLIENT_TEXT = 500;
@@ -21,7 +22,7 @@ export function deliverySteps(
   { hosts }: Pick<Service, "hosts">,
   sources: AdminServiceSources,
   commands: Commands,
-): CheckStep[] {
+): PingStep[] {
   const status = `see ${commands.admin("status")}`;
   const withheld = sources.withheld()
     .map(({ message }) => failed("delivery", `nothing is served: ${message}`, status));
@@ -37,7 +38,7 @@ export function deliverySteps(
     ...sources.findings()
       .filter(({ rule, subject }) => rule === "view/port-taken" && subject === key)
       .map(({ message }) => warning("delivery", `at Envoys, ${message}`, status)),
-    ...sources.consumers().flatMap((consumer) => rivalSteps(key, consumer)),
+    ...predicting("settings", sources.consumers().flatMap((consumer) => rivalSteps(key, consumer))),
   ];
   if (steps.some(({ status }) => status === "failed")) return steps;
   const takers = new Set(sources.consumers().filter((one) => isGiven(one, key)).map(nameOf));
@@ -68,7 +69,7 @@ function withoutTaker(sources: AdminServiceSources): CheckStep {
 }
 
 /** A wave without the service fails, and one with an older version gives a warning. */
-function waveSteps(key: string, sources: AdminServiceSources, { admin }: Commands): CheckStep[] {
+function waveSteps(key: string, sources: AdminServiceSources, commands: Commands): CheckStep[] {
   const rollout = sources.rollout();
   const newest = sources.cache.current!.snapshot;
   const versionIn = (snapshot: Snapshot | undefined): string | undefined =>
@@ -77,9 +78,15 @@ function waveSteps(key: string, sources: AdminServiceSources, { admin }: Command
   if (versions.every((version) => version === versionIn(newest))) return [];
   const isMissing = versions.includes(undefined);
   const detail = isMissing ? "the rollout keeps it back" : "the rollout keeps an older version";
+  return [(isMissing ? failed : warning)("delivery", detail, rolloutRemedy(sources, commands))];
+}
+
+/** Says why a wave lacks the newest snapshot, and what ends that. */
+export function rolloutRemedy(sources: AdminServiceSources, { admin }: Commands): string {
+  const rollout = sources.rollout();
+  const newest = sources.cache.current!.snapshot;
   const [obstacle] = waveObstacles(newest, rollout, rollout.members(), admin);
-  const remedy = obstacle?.message ?? `see ${admin("status")}`;
-  return [(isMissing ? failed : warning)("delivery", detail, remedy)];
+  return obstacle?.message ?? `see ${admin("status")}`;
 }
 
 function sinkFailure(

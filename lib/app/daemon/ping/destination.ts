@@ -6,6 +6,7 @@ import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { NamedService } from "../find_service.ts";
+import type { PingStep } from "./predictions.ts";
 
 export interface PingDestination {
   /** For messages, such as "the cluster". */
@@ -22,13 +23,21 @@ export interface PingDestination {
 export interface PingProblem extends SiteProblem {
   /** The name of the site, source or instance that has it. */
   readonly site: string;
+  /** Set if it arises after the sites' objects have been merged, such as at a sink. */
+  readonly affectsAllSites?: boolean | undefined;
+  /** Set for a block that is a stage of a change. */
+  readonly isPlanned?: boolean | undefined;
+  /** For a hold, what it keeps from being lost, if all of that is known. */
+  readonly heldObjects?: readonly string[] | undefined;
 }
 
 /** A service as clients get it. */
 export interface Delivered {
   readonly service: Service;
   readonly origins: readonly Origin[];
-  readonly steps: readonly CheckStep[];
+  readonly steps: readonly PingStep[];
+  /** Set if a pin, or a rollout that has stopped, serves another version than the newest. */
+  readonly keptBack?: PingProblem | undefined;
   readonly endpoints: readonly ServedEndpoint[];
   /** Has a step for each of its routes that may lead to no endpoint. */
   readonly routeSteps: readonly CheckStep[];

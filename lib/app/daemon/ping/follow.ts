@@ -10,10 +10,11 @@ import {
 } from "../../../core/plugin/diagnosis/step.ts";
 import { matchingServices } from "../find_service.ts";
 import { type CalledEndpoint, callOf, endpointsFor, leadsToCalledHost } from "./call.ts";
-import type { Delivered, PingDestination } from "./destination.ts";
+import type { Delivered, PingDestination, PingProblem } from "./destination.ts";
 import { reportedDrainSteps } from "./drained.ts";
 import { healthSteps } from "./health.ts";
 import { explainAbsence, originSteps, relatedProblems, unencryptedSteps } from "./origins.ts";
+import { type PingStep, predicting, reportedSteps } from "./predictions.ts";
 import {
   type EndpointReport,
   type EndpointResult,
@@ -24,6 +25,13 @@ import {
 } from "./report.ts";
 import { describeServed } from "./served.ts";
 import {
+  editObstacles,
+  firstBlocks,
+  remedyOf,
+  unappliedSteps,
+  withUnapplied,
+} from "./unapplied.ts";
+import {
   speaksHttp,
   verdictWithoutDial,
   withHandshakeWarning,
@@ -32,11 +40,13 @@ import {
 
 /** The steps that depend on where `ping` runs. None may reject. */
 export interface Tester {
-  mesh(delivered: Delivered): Promise<readonly CheckStep[]>;
+  mesh(delivered: Delivered): Promise<readonly PingStep[]>;
   /** Returns a verdict for each endpoint, in their order. */
   dial(service: Service, endpoints: readonly CalledEndpoint[]): Promise<readonly EndpointResult[]>;
   /** Whether an edit of the service is still in stages. */
   isStaged(delivered: Delivered): boolean | Promise<boolean>;
+  /** Returns the blocks of the service that only the replicas of its sites know. */
+  blocksAtReplicas?(delivered: Delivered): Promise<readonly PingProblem[]>;
   untested?(delivered: Delivered): readonly string[];
 }
 
@@ -55,17 +65,27 @@ export async function followRequest(
   const delivered = await destination.follow(key);
   const ports = delivered.service.ports.filter((port) => isWanted(port, request));
   const wantsServed = request.callerNamespace !== undefined && ports.length > 0;
+  const unnamed = await tester.blocksAtReplicas?.(delivered) ?? [];
+  const obstacles = editObstacles(delivered, [...destination.problems, ...unnamed]);
   const [report, isStaged, served] = await Promise.all([
-    takeSteps(key, delivered, request, destination, tester),
+    takeSteps(key, delivered, obstacles, request, destination, tester),
     tester.isStaged(delivered),
     wantsServed ? describeServed(request, delivered, ports, destination) : undefined,
   ]);
-  return { ...report, ...(isStaged && { edit: "staged" }), ...(served && { served }) };
+  const blocked = firstBlocks(obstacles);
+  return {
+    ...report,
+    ...(!wantsServed && { steps: reportedSteps(report.steps) }),
+    ...(isStaged && { edit: "staged" }),
+    ...(blocked.length > 0 && { blocked }),
+    ...(served && { served }),
+  };
 }
 
 async function takeSteps(
   key: string,
   delivered: Delivered,
+  obstacles: readonly PingProblem[],
   request: PingRequest,
   destination: PingDestination,
   tester: Tester,
@@ -79,16 +99,25 @@ async function takeSteps(
     delivered.endpoints.some(({ tunnel }) => tunnel === undefined);
   const declared = originSteps(origins, outlastsSites);
   if (hasFailure(declared)) return stop(declared);
-  if (hasFailure(delivered.steps)) return stop([...declared, ...delivered.steps]);
+  // Without `--from`, the obstacles are only warnings among the related problems.
+  const stopsEdit = request.callerNamespace === undefined ? [] : obstacles;
+  const unapplied = unappliedSteps(stopsEdit, origins);
+  // The earlier version is still served if only an edit is blocked, so it can be tested.
+  const isOfEdit = (step: CheckStep): boolean =>
+    stopsEdit.some((one) => remedyOf(one) === step.remedy);
+  if (hasFailure(delivered.steps.filter((step) => !isOfEdit(step)))) {
+    return stop([...declared, ...withUnapplied(delivered.steps, unapplied)]);
+  }
+  const others = destination.problems.filter((problem) => !stopsEdit.includes(problem));
   const steps = [
     ...declared,
     ...reportedDrainSteps(key, origins),
     ...delivered.steps,
-    ...relatedProblems(key, origins, destination),
+    ...relatedProblems(key, origins, others),
   ];
   const ports = service.ports.filter((port) => isWanted(port, request));
   const unusable = portFailure(request, service, ports);
-  if (unusable !== undefined) return stop([...steps, unusable]);
+  if (unusable !== undefined) return stop([...withUnapplied(steps, unapplied), unusable]);
 
   // A pod may have settings of its own, so the endpoints are tested whatever the mesh's are.
   const served = endpointsFor(request.service, delivered).filter(({ servicePort }) =>
@@ -101,12 +130,14 @@ async function takeSteps(
     tester.mesh(delivered),
     testEndpoints(delivered, served, tester),
   ]);
-  const unserved = served.length === 0 ? [withoutEndpoints(service)] : delivered.routeSteps;
+  const unserved = served.length === 0
+    ? [withoutEndpoints(service)]
+    : predicting("routes", delivered.routeSteps);
   return pingReport({
     service: key,
     hosts: service.hosts,
     steps: [
-      ...steps.filter((step) => !isRepeatedIn(mesh, step)),
+      ...withUnapplied(steps.filter((step) => !isRepeatedIn(mesh, step)), unapplied),
       ...mesh,
       ...healthSteps(key, delivered, endpoints),
       ...unserved,

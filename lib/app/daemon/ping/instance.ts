@@ -6,9 +6,10 @@ import { systemSlices } from "../../../base/util/slices.ts";
 import { parseHostPort } from "../../../core/config/settings/address.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
+import { isFault } from "../../../base/model/blocks.ts";
 import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import { hasLabels } from "../../../base/model/in_service.ts";
-import { namespaceOf } from "../../../base/model/resource.ts";
+import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import type { Endpoint, Service } from "../../../base/model/service.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { TUNNEL_ANNOTATION } from "../../../base/model/tunnel.ts";
@@ -16,6 +17,7 @@ import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
 import { type CheckStep, failed, ok, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { MAX_NAMED } from "../../../core/safety/guard.ts";
 import { namesAndHostsOf, referencesOfResource } from "../../../core/safety/references.ts";
 import { trafficObjectOf } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
@@ -28,7 +30,7 @@ import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import type { DiskState } from "../config/config_follower.ts";
 import { type KnownService, knownService } from "../find_service.ts";
-import { deliverySteps, isGiven } from "./delivery.ts";
+import { deliverySteps, isGiven, rolloutRemedy } from "./delivery.ts";
 import {
   type Delivered,
   listedEndpoints,
@@ -137,6 +139,7 @@ export class InstanceDestination implements PingDestination {
         ...this.#healthSteps(key),
         ...drainSteps(key, this.#sources),
       ],
+      keptBack: this.#keptBack(key, service),
       endpoints: [...endpoints.values()],
       routeSteps: routes,
       hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
@@ -149,6 +152,24 @@ export class InstanceDestination implements PingDestination {
         hasTunnel: given.some(({ sink }) => this.#isTunnelled(service, sink)),
         hasReceiver: this.#hasReceiver(key),
       },
+    };
+  }
+
+  /** Only the first wave counts, because the proxies are compared with it. */
+  #keptBack(key: string, service: Service): PingProblem | undefined {
+    const rollout = this.#sources.rollout();
+    const served = rollout.of(rollout.waves[0]!)?.snapshot;
+    if (served === undefined || served.id === this.#newest.id) return undefined;
+    if (versionsIn(served, key, service) === versionsIn(this.#newest, key, service)) {
+      return undefined;
+    }
+    return {
+      kind: "alert",
+      severity: "error",
+      site: this.name,
+      affectsAllSites: true,
+      message: "the rollout keeps an older version",
+      remedy: rolloutRemedy(this.#sources, this.#commands),
     };
   }
 
@@ -255,18 +276,27 @@ export function withOwnProblems(
   sites: readonly FleetSite[],
   { blocked, holds, reload }: AdminServiceSources,
 ): PingProblem[] {
-  const names = new Map(sites.map(({ source, name }) => [source, name]));
+  const names = new Map([
+    ...sites.map((site) => [ownerOfSite(site), site.memberOf ?? site.name] as const),
+    ...sites.map(({ source, name }) => [source, name] as const),
+  ]);
   const nameOf = (source = instance): string => names.get(source) ?? source;
   const blocks = blocked().flatMap(({ source, blocks }) =>
-    blocks.listed.map((block): PingProblem => ({ ...blockProblem(block), site: nameOf(source) }))
+    blocks.listed.map((block): PingProblem => ({
+      ...blockProblem(block),
+      site: nameOf(source),
+      affectsAllSites: source === undefined,
+      isPlanned: !isFault(block),
+    }))
   );
-  const held = holds().list().map(({ part, message }): PingProblem => ({
+  const held = holds().list().map(({ part, message, verdict: { lost } }): PingProblem => ({
     kind: "alert",
     severity: "error",
     site: nameOf(part),
     subject: "held",
     message: "a removal waits for confirmation",
     remedy: message,
+    heldObjects: lost?.length && lost.length < MAX_NAMED ? lost : undefined,
   }));
   const errors = (reload()?.findings ?? []).filter(({ severity }) => severity === "error")
     .map(({ message, subject, position, hint }): PingProblem => ({
@@ -317,17 +347,35 @@ function serviceIn({ collections }: Snapshot, key: string): Service {
   return service;
 }
 
-function rulesIn({ collections }: Snapshot, { hosts }: Service): TrafficObject[] {
+/** Returns a text that changes with every edit of the service, its rules or its workloads. */
+function versionsIn(snapshot: Snapshot, key: string, service: Service): string {
+  const { collections, services } = snapshot;
+  const { namespace, workloadSelector } = service;
+  const workloads = workloadSelector === undefined ? [] : [...collections.get(WORKLOAD_ENTRY)!];
+  const resources = [
+    collections.get(SERVICE_ENTRY)!.get(key),
+    services.get(key),
+    ...RULE_KINDS.flatMap((kind) => rulesOfKind(kind, snapshot, service)),
+    ...workloads.filter(({ name }) => namespaceOf(name) === namespace),
+  ];
+  return resources.map((one) => one?.version).sort().join();
+}
+
+function rulesIn(snapshot: Snapshot, service: Service): TrafficObject[] {
+  return RULE_KINDS.flatMap((kind) =>
+    rulesOfKind(kind, snapshot, service).map((rule) => trafficObjectOf(kind, rule))
+  );
+}
+
+function rulesOfKind(kind: string, { collections }: Snapshot, { hosts }: Service): Resource[] {
   const own = hosts.map((host) => host.toLowerCase());
-  return RULE_KINDS.flatMap((kind) => {
-    const rules = collections.get(kind)!;
-    const indexed = own.flatMap((host) => findByHost(kind, rules, host));
-    // The index has a VirtualService only under the hosts whose subsets it names. The others
-    // are found by their own hosts, and no object has an empty name.
-    const wanted = namesAndHostsOf({ kind, name: "", hosts: own });
-    const direct = [...rules].filter((rule) =>
-      referencesOfResource(kind, rule).identities.some((one) => wanted.includes(one))
-    );
-    return [...new Set([...indexed, ...direct])].map((rule) => trafficObjectOf(kind, rule));
-  });
+  const rules = collections.get(kind)!;
+  const indexed = own.flatMap((host) => findByHost(kind, rules, host));
+  // The index has a VirtualService only under the hosts whose subsets it names. The others
+  // are found by their own hosts, and no object has an empty name.
+  const wanted = namesAndHostsOf({ kind, name: "", hosts: own });
+  const direct = [...rules].filter((rule) =>
+    referencesOfResource(kind, rule).identities.some((one) => wanted.includes(one))
+  );
+  return [...new Set([...indexed, ...direct])];
 }

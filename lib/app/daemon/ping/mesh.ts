@@ -16,13 +16,14 @@ import { findObstacles, type MeshObstacle } from "../../../kubernetes/sink/mesh/
 import { waypointSteps } from "../../../kubernetes/sink/mesh/waypoints.ts";
 import type { Delivered } from "./destination.ts";
 import { readKeys } from "./key_steps.ts";
+import { type PingStep, predicting } from "./predictions.ts";
 
 /** `timeout` is in milliseconds. */
 export async function meshSteps(
   client: ApiClient,
   delivered: Delivered,
   timeout: number,
-): Promise<CheckStep[]> {
+): Promise<PingStep[]> {
   const { service, endpoints, hasRule = false, readers } = delivered;
   const { namespace, addresses, exportTo } = service;
   const hosts = service.hosts.map((host) => ({
@@ -46,27 +47,31 @@ export async function meshSteps(
   ]);
   const steps = [
     ...availabilitySteps(mesh),
-    ...keys.steps,
-    ...waypointSteps(mesh, keys.entries),
+    ...predicting("settings", [...keys.steps, ...waypointSteps(mesh, keys.entries)]),
     ...findObstacles(mesh, use).map(stepOf),
     ...unread,
-    ...audienceSteps(exportTo, namespace),
+    ...predicting("settings", audienceSteps(exportTo, namespace)),
   ];
   return steps.length > 0 ? steps : [ok("mesh", "no obstacle was found in its settings")];
 }
 
 /** The steps of an instance that writes the service to no cluster. */
-export function unreadMesh({ service, readers }: Delivered): CheckStep[] {
+export function unreadMesh({ service, readers }: Delivered): PingStep[] {
   const { addresses, exportTo, namespace } = service;
   const detail = "this instance has no credentials for a cluster, so it cannot read the settings";
   const remedy = "for a host that DNS lacks, sidecars need ISTIO_META_DNS_CAPTURE" +
     (addresses.length > 0 ? "" : ", and over xds:// `defaults: { addresses: auto }`");
   const unread = readers?.hasIstiod ? [unverified("mesh", detail, remedy)] : [];
-  return [...unread, ...audienceSteps(exportTo, namespace)];
+  return [
+    // A proxy does not show that a service without an address gets none.
+    ...addresses.length > 0 ? predicting("settings", unread) : unread,
+    ...predicting("settings", audienceSteps(exportTo, namespace)),
+  ];
 }
 
-function stepOf({ stopsAll, detail, remedy }: MeshObstacle): CheckStep {
-  return (stopsAll ? failed : warning)("mesh", detail, remedy);
+function stepOf({ stopsAll, predicts, detail, remedy }: MeshObstacle): PingStep {
+  const step = (stopsAll ? failed : warning)("mesh", detail, remedy);
+  return predicts === undefined ? step : { ...step, predicts };
 }
 
 function kindsWithoutExport(host: string, { service, rules }: Delivered): string[] {

@@ -1,7 +1,6 @@
 /** The first step of `ping`: who declares a service, or why nobody seems to. Does no I/O. */
 import { listFirst, plural } from "../../../base/util/text.ts";
 import { problemText } from "../../../sites/fleet/query.ts";
-import type { AlertKind } from "../../../base/model/alerts.ts";
 import { type FleetSite, SITE_SCHEME } from "../../../base/model/fleet.ts";
 import {
   type CheckStep,
@@ -13,13 +12,11 @@ import {
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
 import type { Origin, PingDestination, PingProblem } from "./destination.ts";
+import { DELAYS, remedyOf } from "./unapplied.ts";
 import { unencryptedSubject, waitsForMessage } from "../../../base/model/wire_phrases.ts";
 
 /** The most sites or problems that get a step of their own. */
 const MAX_LISTED = 5;
-
-/** The alerts of a site whose newest files are not what it sends. */
-const DELAYS: readonly string[] = ["held", "pinned"] satisfies AlertKind[];
 
 const RECONNECT = "start its edge, or run `pinnace check` there to see why it cannot connect";
 
@@ -77,7 +74,7 @@ export function problemsOf(sites: readonly FleetSite[]): PingProblem[] {
 export function relatedProblems(
   key: string,
   origins: readonly Origin[],
-  { problems }: PingDestination,
+  problems: readonly PingProblem[],
 ): CheckStep[] {
   const names = siteNames(origins);
   const isSiteWide = ({ kind, subject, site }: PingProblem): boolean =>
@@ -176,8 +173,4 @@ function nameIn({ subject }: PingProblem): string | undefined {
 
 function problemStep(step: string, problem: PingProblem): CheckStep {
   return warning(step, `${problem.site}: ${problemText(problem)}`, remedyOf(problem));
-}
-
-function remedyOf({ remedy, site }: PingProblem): string {
-  return remedy ?? `run \`pinnace status\` on ${site}`;
 }

@@ -4,6 +4,7 @@ import { completeRemedy } from "../../admin/receiver_commands.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { plural, truncate } from "../../../base/util/text.ts";
 import { type CheckStep, hasFailure } from "../../../core/plugin/diagnosis/step.ts";
+import { type Prediction, PREDICTIONS, reportedSteps } from "./predictions.ts";
 import { servedSchema } from "./served_schema.ts";
 
 const outcome = {
@@ -44,6 +45,20 @@ const endpointSchema = z.object({
   httpStatus: z.int().optional(),
 });
 
+const stepSchema = z.object({
+  step: z.string().describe(
+    "One of instance, receiver, connection, site, delivery, mesh, caller, health and endpoint.",
+  ),
+  ...outcome,
+});
+
+const blockSchema = z.object({
+  site: z.string(),
+  subject: z.string().describe("The kind and namespace/name of the object."),
+  message: z.string(),
+  remedy: z.string(),
+});
+
 export const pingSchema = z.object({
   ok: z.boolean().describe("Whether `result` is `passed`, which gives the exit code 0."),
   result: z.enum(["passed", "failed", "unchecked"]).describe(
@@ -51,21 +66,26 @@ export const pingSchema = z.object({
   ),
   service: z.string().describe("namespace/name, or the argument if it matches no service."),
   hosts: z.array(z.string()).readonly(),
-  steps: z.array(z.object({
-    step: z.string().describe(
-      "One of instance, receiver, connection, site, delivery, mesh, caller, health and endpoint.",
-    ),
-    ...outcome,
-  })).readonly().describe("In the order of a request. Of the endpoints, the 20 worst have a step."),
+  steps: z.array(stepSchema).readonly().describe(
+    "In the order of a request. Of the endpoints, the 20 worst have a step.",
+  ),
   endpoints: z.array(endpointSchema).readonly().describe("Each endpoint, once for each port."),
   untested: z.array(z.string()).readonly().describe("The parts of a request that ping cannot see."),
   edit: z.enum(["unloaded", "staged"]).optional().describe(
     "Set if an edit of the instance's files is not loaded yet, or one of the service is in stages.",
   ),
+  blocked: z.array(blockSchema).readonly().optional().describe(
+    "Set if a change of the service is blocked. Has the first such object of each site.",
+  ),
 });
 
-/** An instance's answer. Only a request with a caller gets `served`, which is never printed. */
-export const pingAnswerSchema = pingSchema.extend({ served: servedSchema.optional() });
+const prediction = z.enum(PREDICTIONS).optional().catch(undefined);
+
+/** An instance's answer. Only a request with a caller gets these fields, which are never printed. */
+export const pingAnswerSchema = pingSchema.extend({
+  steps: z.array(stepSchema.extend({ predicts: prediction })).readonly(),
+  served: servedSchema.optional(),
+});
 
 export type PingReport = z.infer<typeof pingSchema>;
 export type PingAnswer = z.infer<typeof pingAnswerSchema>;
@@ -94,20 +114,23 @@ export const UNTESTED_CALLER = "the caller's own proxy, and its Sidecar, routes 
 
 const UNTESTED_POLICIES = "the AuthorizationPolicies and NetworkPolicies that apply to the caller";
 
-/** Adds the steps of `--from`. */
-export function withCallerSteps(answer: PingAnswer, caller: readonly CheckStep[]): PingReport {
+/** Adds the steps of `--from`, in place of the predictions of what it has `observed`. */
+export function withCallerSteps(
+  answer: PingAnswer,
+  caller: readonly CheckStep[],
+  observed: readonly Prediction[] = [],
+): PingReport {
   const { served: _served, ...report } = answer;
-  if (caller.length === 0) return report;
+  if (caller.length === 0) return { ...report, steps: reportedSteps(report.steps) };
   const { before = [], after = [] } = Object.groupBy(
-    report.steps,
+    reportedSteps(report.steps, observed),
     ({ step }) => AFTER_CALLER.includes(step) ? "after" : "before",
   );
-  const result = hasFailure(caller) ? "failed" : report.result;
+  const steps = [...before, ...caller.map(bounded), ...after];
   return {
     ...report,
-    ok: result === "passed",
-    result,
-    steps: [...before, ...caller.map(bounded), ...after],
+    ...verdictOf(steps, report.endpoints),
+    steps,
     untested: [UNTESTED_POLICIES, ...report.untested.filter((part) => part !== UNTESTED_CALLER)],
   };
 }
@@ -116,7 +139,9 @@ export function withCallerSteps(answer: PingAnswer, caller: readonly CheckStep[]
 export function withCompleteRemedies(report: PingAnswer, flags: string): PingAnswer {
   const steps = report.steps
     .map((step) => step.remedy ? { ...step, remedy: completeRemedy(step.remedy, flags) } : step);
-  return { ...report, steps };
+  const blocked = report.blocked
+    ?.map((block) => ({ ...block, remedy: completeRemedy(block.remedy, flags) }));
+  return { ...report, steps, ...(blocked && { blocked }) };
 }
 
 /** Adds the steps of the endpoints and the result. */
@@ -125,12 +150,18 @@ export function pingReport(
 ): PingReport {
   const { service, hosts = [], endpoints = [], untested = [] } = found;
   const steps = [...found.steps, ...endpointSteps(endpoints)].map(bounded);
+  return { ...verdictOf(steps, endpoints), service, hosts, steps, endpoints, untested };
+}
+
+function verdictOf(
+  steps: readonly CheckStep[],
+  endpoints: readonly EndpointReport[],
+): Pick<PingReport, "ok" | "result"> {
   const isOpen = ({ step, status }: CheckStep): boolean =>
     step === "endpoint" && status === "unverified";
   const isTested = endpoints.length > 0 && !steps.some(isOpen);
   const result = hasFailure(steps) ? "failed" : isTested ? "passed" : "unchecked";
-  const ok = result === "passed";
-  return { ok, result, service, hosts, steps, endpoints, untested };
+  return { ok: result === "passed", result };
 }
 
 function endpointSteps(endpoints: readonly EndpointReport[]): CheckStep[] {

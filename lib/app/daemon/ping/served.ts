@@ -75,6 +75,7 @@ export async function describeServed(
     exportTo,
     workloadSelector,
     hasEndpoints: resolution !== "NONE" && resolution !== "DYNAMIC_DNS",
+    hasAddress: service.addresses.length > 0,
     hasReceiver: readers?.hasReceiver ?? false,
     targets,
     omittedHosts: Math.max(0, hosts.length - MAX_HOSTS),

@@ -28,6 +28,8 @@ export interface MeshUse {
 export interface MeshObstacle {
   /** Set if every request is known to fail. Otherwise that depends on the caller. */
   readonly stopsAll?: boolean;
+  /** Set if a caller's own proxy shows whether it holds for that caller. */
+  readonly predicts?: "settings" | "visibility";
   readonly detail: string;
   readonly remedy: string;
 }
@@ -98,6 +100,7 @@ function* checkMutualTls(mesh: Mesh, { hosts }: MeshUse): Iterable<MeshObstacle>
     if (!policies.some((one) => one?.tls?.mode === "ISTIO_MUTUAL")) continue;
     yield {
       stopsAll: true,
+      predicts: "settings",
       detail: `the DestinationRule ${rule.namespace}/${rule.name} sets ISTIO_MUTUAL for ` +
         `${rule.host}, so sidecars fail to call backends outside the mesh at ${hostsOf(matched)}`,
       remedy: "remove that mode, which automatic mutual TLS replaces, or give these hosts a " +
@@ -130,6 +133,7 @@ function* checkDnsCapture(
   const lacking = revisions.filter((one) => !isTrue(one.proxyMetadata.ISTIO_META_DNS_CAPTURE));
   if (lacking.length === 0 || hosts.length === 0) return;
   yield {
+    predicts: "settings",
     detail: `DNS capture is off in ${listed(lacking.map(({ name }) => name))}, so sidecars ` +
       `resolve ${hostsOf(hosts)} only if the cluster's DNS does; this concerns only sidecars`,
     remedy: 'set ISTIO_META_DNS_CAPTURE: "true" in meshConfig.defaultConfig.proxyMetadata and ' +
@@ -179,6 +183,7 @@ function* checkDefaultExport({ revisions }: Mesh, { hosts }: MeshUse): Iterable<
       const audience = following.flatMap(({ namespace }) => audienceOf({ namespace, exportTo }));
       const where = audience.length > 0 ? `only in ${listed(audience)}` : "in no namespace";
       yield {
+        predicts: "settings",
         detail: `${key} in ${name} is ${JSON.stringify(exportTo)}, so sidecars get the ${kind} ` +
           `of ${hostsOf(following)} ${where}`,
         remedy: "list the callers' namespaces in the service's `exportTo`",
@@ -202,6 +207,7 @@ function* checkVisibility(
       const { applyToSidecars } = revision.config.serviceEntryVisibility!;
       yield {
         stopsAll,
+        predicts: "visibility",
         detail: `serviceEntryVisibility in ${revision.name} hides ${hostsOf(own)} from ` +
           (applyToSidecars ? "all callers" : "callers in ambient mode") +
           (visibility === "NONE" ? "" : ` outside ${namespace || "its namespace"}`),

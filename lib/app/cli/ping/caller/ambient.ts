@@ -9,7 +9,7 @@ import {
 import { waypointRemedy } from "../../../../kubernetes/sink/mesh/waypoints.ts";
 import type { ServedService } from "../../../daemon/ping/served_schema.ts";
 import { type Connection, kubectlCommand } from "../../cluster/connection.ts";
-import { CALLER_STEP } from "./compare.ts";
+import { CALLER_STEP } from "./comparison.ts";
 import { findWaypoint, keyOfPod, type MeshPod, withPermission } from "./pods.ts";
 import { listObjects } from "./surroundings.ts";
 

@@ -18,6 +18,7 @@ export async function pingInstanceFrom(
   const { admin, config, store, tokenFile, kubeconfig, context } = flags;
   const status = ["status", "--wait", ...optionArguments({ admin, config, store, tokenFile })];
   const ping: CallerPing = {
+    query: request,
     timeout: request.timeout,
     follow: (timeout) => pingInstance({ ...request, timeout }, flags),
     onWait: flags.onWait,

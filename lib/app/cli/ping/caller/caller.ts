@@ -9,14 +9,17 @@ import {
   unverified,
 } from "../../../../core/plugin/diagnosis/step.ts";
 import { ApiError, OutageError } from "../../../../kubernetes/api/errors.ts";
+import { type Prediction, reportedSteps } from "../../../daemon/ping/predictions.ts";
 import { type PingAnswer, type PingReport, withCallerSteps } from "../../../daemon/ping/report.ts";
 import type { Connection } from "../../cluster/connection.ts";
 import { CallerError } from "./caller_error.ts";
-import { CALLER_STEP } from "./compare.ts";
+import { CALLER_STEP, type CallerStep } from "./comparison.ts";
 import type { CallerName } from "./name.ts";
 import { ProxyReader } from "./proxy_reader.ts";
+import type { CallerQuery } from "./sample_request.ts";
 
 export interface CallerPing {
+  readonly query: CallerQuery;
   /** For all steps together, in milliseconds. */
   readonly timeout: number;
   /** Takes the other steps within `timeout` milliseconds. */
@@ -50,6 +53,8 @@ const EDITS = {
   unloaded: "an edit of the files is not loaded yet",
 } as const;
 
+const BEFORE_CALLER: readonly string[] = ["receiver", "connection", "site", "delivery", "mesh"];
+
 const NOT_REPEATED = unverified(
   CALLER_STEP,
   "there was no time to read again what Pinnace serves, so the proxy may have a newer edit",
@@ -62,13 +67,13 @@ export async function pingFrom(
   ping: CallerPing,
 ): Promise<PingReport> {
   const signal = AbortSignal.any([opened.signal, AbortSignal.timeout(Math.ceil(ping.timeout))]);
-  await using reader = new ProxyReader({ ...opened, signal }, from);
+  await using reader = new ProxyReader({ ...opened, signal }, from, ping.query);
   return await untilAgreed(ping, reader, monotonicClock, signal);
 }
 
 export async function untilAgreed(
   { timeout, follow, waitRemedy, onWait }: CallerPing,
-  reader: Pick<ProxyReader, "name" | "compare">,
+  reader: Pick<ProxyReader, "name" | "observed" | "compare">,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<PingReport> {
@@ -76,7 +81,8 @@ export async function untilAgreed(
   const left = (): number => endsAt - clock.now();
   let answer = await follow(TIME_SHARE * timeout);
   let followTime = timeout - left();
-  let steps: readonly CheckStep[] = [];
+  let steps: readonly CallerStep[] = [];
+  let compared = answer;
   const first = answer;
   const quietUntil = clock.now() + QUIET_WAIT;
   const announced = new Set<PingAnswer["edit"]>();
@@ -84,7 +90,8 @@ export async function untilAgreed(
     try {
       steps = answer.served === undefined
         ? []
-        : await reader.compare(answer.service, answer.served);
+        : await reader.compare(answer.service, answer.served, needsCounts(answer));
+      compared = answer;
     } catch (error) {
       // An attempt that the timeout has cut short does not replace the last whole one.
       if (isTimeout(error) && (steps.length > 0 || answer.edit === "staged")) break;
@@ -103,24 +110,53 @@ export async function untilAgreed(
     answer = await repeated(follow(TIME_SHARE * left()), answer);
     followTime = clock.now() - start;
   }
-  if (answer.edit !== "staged") {
-    const mayBeOutdated = answer === first && hasFailure(steps);
-    return withCallerSteps(answer, mayBeOutdated ? [...steps, NOT_REPEATED] : steps);
+  const { observed } = reader;
+  if (answer.edit !== "staged" && compared.edit !== "staged") {
+    const mayBeOutdated = compared === first && steps.some(mayChange);
+    const shown = reportedCallerSteps(compared, steps, observed);
+    return withCallerSteps(compared, mayBeOutdated ? [...shown, NOT_REPEATED] : shown, observed);
   }
   // A comparison with a passing stage would blame the proxy for values that no file has.
   const staged = `${EDITS.staged}, so its old endpoints may get traffic`;
-  return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy)]);
+  return withCallerSteps(answer, [failed(CALLER_STEP, staged, waitRemedy)], observed);
+}
+
+/** If a backend has failed its own test, that is the more exact cause of failing requests. */
+function needsCounts({ edit, steps }: PingAnswer): boolean {
+  const tests = steps.filter(({ step, predicts }) => step !== "delivery" && predicts === undefined);
+  return edit !== "staged" && !hasFailure(tests);
+}
+
+function mayChange({ status, isFinal }: CallerStep): boolean {
+  return status === "failed" && !isFinal;
+}
+
+/** Leaves out the remedies of differences that the failure of an earlier step explains. */
+function reportedCallerSteps(
+  answer: PingAnswer,
+  caller: readonly CallerStep[],
+  observed: readonly Prediction[],
+): CheckStep[] {
+  const earlier = reportedSteps(answer.steps, observed)
+    .filter(({ step }) => BEFORE_CALLER.includes(step));
+  const hasCause = hasFailure(earlier);
+  return caller.map(({ step, status, detail, remedy, mayBeEffect }) => {
+    const isShown = remedy !== undefined && !(hasCause && mayBeEffect);
+    return { step, status, detail, ...(isShown && { remedy }) };
+  });
 }
 
 /** Returns undefined unless an edit that is on its way could change the result. */
 function reasonToWait(
   { edit, served, steps }: PingAnswer,
-  caller: readonly CheckStep[],
+  caller: readonly CallerStep[],
 ): string | undefined {
   if (edit !== undefined) return `because ${EDITS[edit]}`;
   if (served === undefined) return undefined;
+  // Requests are too irregular for a later, quiet reading to show that they work again.
+  if (hasFailure(caller) && !caller.some(mayChange)) return undefined;
   const delivery = steps.filter(({ step }) => step === "delivery");
-  const failure = [...delivery, ...caller].find(({ status }) => status === "failed");
+  const failure = [...delivery, ...caller].find(mayChange);
   return failure && `in case an edit is on its way: ${truncate(failure.detail, MAX_NOTICE)}`;
 }
 

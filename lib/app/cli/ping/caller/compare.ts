@@ -2,16 +2,30 @@
 import { listAll, listFirst, plural } from "../../../../base/util/text.ts";
 import {
   type CheckStep,
+  failed,
   hasFailure,
   ok,
   unverified,
 } from "../../../../core/plugin/diagnosis/step.ts";
-import type { ServedService, ServedSubset } from "../../../daemon/ping/served_schema.ts";
+import type {
+  ServedService,
+  ServedSubset,
+  ServedTarget,
+} from "../../../daemon/ping/served_schema.ts";
 import { explainLack } from "./absence.ts";
+import {
+  attemptsSoFar,
+  COUNT_INTERVAL,
+  describeAttempts,
+  type FailingPort,
+  failingPorts,
+} from "./attempts.ts";
 import { compareEndpoints, placeOf } from "./compare_endpoints.ts";
 import { compareRoutes } from "./compare_routes.ts";
 import { compareTls } from "./compare_tls.ts";
 import {
+  CALLER_STEP,
+  type CallerStep,
   type CallerSurroundings,
   type Comparison,
   type Observation,
@@ -19,19 +33,21 @@ import {
   type ProxyName,
   remark,
 } from "./comparison.ts";
-import { deadEnds, hostRemarks } from "./host_health.ts";
-import { describeRule, type ProxyTarget, totalsOf } from "./proxy_view.ts";
-
-export const CALLER_STEP = "caller";
+import { countedFailures, deadEnds, hostRemarks } from "./host_health.ts";
+import { describeRule, type ProxyTarget } from "./proxy_view.ts";
 
 export interface CompareInput {
   readonly service: ServedService;
   /** The proxy's configuration for each of the service's targets, in their order. */
   readonly found: readonly ProxyTarget[];
+  /** An earlier reading of `found`. Without it, the proxy's counts fail nothing. */
+  readonly earlier?: readonly ProxyTarget[];
   readonly proxy: ProxyName;
   readonly surroundings: CallerSurroundings;
   /** The command that repeats this ping at a receiver. */
   readonly command: string;
+  /** Says how to send a request from the caller. */
+  readonly howToSend: (target: ServedTarget) => string;
 }
 
 const MAX_STEPS = 10;
@@ -40,12 +56,23 @@ const MAX_TARGETS = 5;
 
 const WORST_FIRST: readonly CheckStep["status"][] = ["failed", "warning", "unverified"];
 
-export function compareProxy(input: CompareInput): CheckStep[] {
-  const { service, found, proxy, surroundings, command } = input;
+export function compareProxy(input: CompareInput): CallerStep[] {
+  const { service, found, earlier, proxy, surroundings, command } = input;
   const comparisons = service.targets.map((served, at): Comparison => (
     { service, served, found: found[at]!, proxy, surroundings }
   ));
-  const steps = stepsOf(comparisons, proxy);
+  const differences = comparisons.map(compareTarget);
+  // A difference is the more exact cause of failing requests.
+  const isCounted = earlier !== undefined && !differences.flat().some(isFailure);
+  const failing = isCounted ? failingPorts(service, earlier, found) : [];
+  const observations = comparisons.map((one, at) => {
+    const isFailing = failing.some(({ target }) => target.port === one.served.port);
+    return [...differences[at]!, ...isFailing ? [] : countedFailures(one)];
+  });
+  const steps = [
+    ...failing.slice(0, MAX_STEPS).map((port) => failingStep(port, input)),
+    ...stepsOf(comparisons, observations, proxy),
+  ];
   if (service.hasReceiver && service.hasEndpoints) {
     const detail = `the endpoints of ${proxy.text} were not compared, because the receiver may ` +
       "replace them with tunnels, and add those of other sites";
@@ -59,13 +86,32 @@ export function compareProxy(input: CompareInput): CheckStep[] {
   return hasFailure(steps) ? steps : [summaryOf(comparisons, input), ...steps];
 }
 
-/** An observation that holds for several hosts or ports gets one step. */
-function stepsOf(comparisons: readonly Comparison[], proxy: ProxyName): CheckStep[] {
-  const all = comparisons.flatMap((comparison) =>
-    compareTarget(comparison).map((one) => ({ ...one, comparison }))
+function failingStep(
+  { target, attempts: { unit, failed: count }, isRecent }: FailingPort,
+  { proxy, howToSend }: CompareInput,
+): CallerStep {
+  const period = isRecent ? `in the last ${COUNT_INTERVAL / 1000}s` : "so far";
+  const detail = `${proxy.text} has tried ${plural(count, unit)} to port ${target.port} ` +
+    `${period}, and none has succeeded`;
+  const firewalls = "check the NetworkPolicies and firewalls between the pod and the endpoints";
+  const causes = unit === "request"
+    ? `${firewalls}, the port's protocol, and the backends' own errors, which --path shows`
+    : firewalls;
+  const remedy = isRecent ? causes : `${causes}; if that is over, ${howToSend(target)}`;
+  return { ...failed(CALLER_STEP, detail, remedy), isFinal: true };
+}
+
+/** `observations` has a list for each comparison. One that holds for several gets one step. */
+function stepsOf(
+  comparisons: readonly Comparison[],
+  observations: readonly (readonly Observation[])[],
+  proxy: ProxyName,
+): CallerStep[] {
+  const all = comparisons.flatMap((comparison, at) =>
+    observations[at]!.map((one) => ({ ...one, comparison }))
   );
-  const steps = [...Map.groupBy(all, ({ text }) => text).values()].map((group): CheckStep => {
-    const { status, text, remedy } = group[0]!;
+  const steps = [...Map.groupBy(all, ({ text }) => text).values()].map((group): CallerStep => {
+    const { text, comparison: _comparison, ...verdict } = group[0]!;
     const targets = new Set(
       group.map(({ comparison: { served } }) => `${served.host}:${served.port}`),
     );
@@ -73,7 +119,7 @@ function stepsOf(comparisons: readonly Comparison[], proxy: ProxyName): CheckSte
       targets.values().every((one) => text.includes(one));
     const scope = isNamed ? "" : `for ${listFirst([...targets], MAX_TARGETS)}, `;
     const detail = `${scope}${proxy.text} ${text}`;
-    return { step: CALLER_STEP, status, detail, ...(remedy !== undefined && { remedy }) };
+    return { step: CALLER_STEP, ...verdict, detail };
   });
   const sorted = WORST_FIRST.flatMap((worst) => steps.filter(({ status }) => status === worst));
   const omitted = sorted.slice(MAX_STEPS);
@@ -134,7 +180,7 @@ function isFailure({ status }: Observation): boolean {
 
 function summaryOf(
   comparisons: readonly Comparison[],
-  { service, proxy }: CompareInput,
+  { service, found, proxy, howToSend }: CompareInput,
 ): CheckStep {
   if (comparisons.length === 0) return unverified(CALLER_STEP, "a proxy does not handle UDP");
   const targets = comparisons.map(({ served }) => served);
@@ -150,10 +196,9 @@ function summaryOf(
     ...subsets.some(({ name }) => name !== "") ? ["its subsets"] : [],
     ...hasRoutes ? ["its routes"] : [],
   ];
-  const hosts = comparisons.flatMap(({ found }) => found.clusters).flatMap((one) => one.hosts);
-  const { requests, failedRequests } = totalsOf(hosts);
-  const counts = requests === 0
-    ? "it has counted no request"
-    : `it has counted ${plural(requests, "request")}, of which ${failedRequests} failed`;
-  return ok(CALLER_STEP, `${proxy.text} has ${listAll(parts)}; ${counts}`);
+  const agreement = `${proxy.text} has ${listAll(parts)}`;
+  const counts = describeAttempts(attemptsSoFar(service, found));
+  if (counts !== undefined) return ok(CALLER_STEP, `${agreement}; it ${counts}`);
+  const step = ok(CALLER_STEP, `${agreement}; no request was seen`);
+  return { ...step, remedy: `to test a request too, ${howToSend(targets[0]!)}` };
 }

@@ -10,7 +10,7 @@ import {
   overridden,
   remark,
 } from "./comparison.ts";
-import { describeRule, type ProxyRoute } from "./proxy_view.ts";
+import { describeRule, type ProxyRoute, type ProxyShare } from "./proxy_view.ts";
 
 const KIND = "VirtualService";
 
@@ -26,6 +26,8 @@ export function compareRoutes(comparison: Comparison): Observation[] {
     served.routes.some((one) => isFrom(route, one))
   );
   const routes = rerouted === undefined ? found.routes : [rerouted];
+  const lost = lostRequests(routes, comparison);
+  if (lost !== undefined) return [lost];
   if (routes.length === 0) return [withoutRoute(comparison)];
   const wanted = wantedRoutes(routes, comparison);
   const observations = routes.flatMap((route) => compareRoute(route, wanted, comparison));
@@ -38,6 +40,40 @@ export function compareRoutes(comparison: Comparison): Observation[] {
     ? overridden(text, rule, { kind: KIND, own }, comparison)
     : remark(text, `add a route without a match to ${rule ? describeRule(rule) : `its ${KIND}`}`);
   return [...observations, unrouted];
+}
+
+/**
+ * Finds a default route to a cluster that the proxy lacks. On a port without HTTP, any route that
+ * has a rule may be the service's, so all of those must lead to one.
+ */
+function lostRequests(
+  routes: readonly ProxyRoute[],
+  { service, found: { otherRoutes, missingClusters } }: Comparison,
+): Observation | undefined {
+  const candidates = routes.length > 0
+    ? routes.filter(({ isDefault }) => isDefault)
+    : otherRoutes.filter(({ rule }) => rule !== undefined);
+  // The comparison of that host says what the proxy lacks of it.
+  const isCompared = ({ host, port }: ProxyShare): boolean =>
+    service.targets.some((one) => one.host.toLowerCase() === host && one.port === port);
+  const isLost = (share: ProxyShare): boolean =>
+    missingClusters.includes(share.cluster) && !isCompared(share);
+  const [route] = candidates;
+  if (route === undefined || !candidates.every(({ shares }) => shares.some(isLost))) {
+    return undefined;
+  }
+  const places = listFirst(route.shares.filter(isLost).map(describeDestination), MAX_SHARES);
+  const source = route.rule === undefined ? "its route" : describeRule(route.rule);
+  const text = `sends traffic to ${places}, as ${source} says, but has no such destination`;
+  const remedy = `correct the destination in ${source}, where a short name means a host in the ` +
+    "rule's own namespace; if it is right, check that it exists, and that `exportTo` and any " +
+    "Sidecar resource show it to the caller";
+  return differs(text, remedy);
+}
+
+function describeDestination({ host, port, subset }: ProxyShare): string {
+  const place = port === 0 ? host : `${host}:${port}`;
+  return subset === "" ? place : `the subset ${subset} of ${place}`;
 }
 
 /** Returns the routes of the served rule that the proxy names, or else of the service's own. */

@@ -1,6 +1,7 @@
 /** Compares how a proxy encrypts with what the file says. Does no I/O. */
 import { listFirst, sameStrings } from "../../../../base/util/text.ts";
 import type { ServedSubset, ServedTls } from "../../../daemon/ping/served_schema.ts";
+import { attemptsOf } from "./attempts.ts";
 import {
   type Comparison,
   differs,
@@ -90,9 +91,8 @@ function unaskedTls(
 ): Observation[] {
   if (tls === undefined || rule === undefined) return [];
   if (tls.isMesh && endpoints.every(({ hasSidecar }) => hasSidecar)) return [];
-  const { requests, failedRequests, failedConnections } = totalsOf(hosts);
-  const hasSuccess = requests > failedRequests;
-  const fails = !hasSuccess && (tls.isMesh || failedRequests + failedConnections > 0);
+  const { succeeded, failed } = attemptsOf(totalsOf(hosts), served);
+  const fails = succeeded === 0 && (tls.isMesh || failed > 0);
   const text = `uses ${kindOf(tls)}, as ${describeRule(rule)} says, but the service has no \`tls\``;
   const remedy = "unless the backend expects that, take the host out of that rule" +
     (served.routeType === "tls" ? "" : ", or set tls: { mode: DISABLE } on the service");

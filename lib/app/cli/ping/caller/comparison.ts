@@ -38,8 +38,17 @@ export interface Comparison {
   readonly surroundings: CallerSurroundings;
 }
 
+export const CALLER_STEP = "caller";
+
+export interface CallerStep extends CheckStep {
+  /** Set for a failure that stands, whatever a later reading of the proxy would show. */
+  readonly isFinal?: boolean;
+  /** Set if a failure of an earlier step would explain it, and make its remedy wrong. */
+  readonly mayBeEffect?: boolean;
+}
+
 /** A step whose text continues a sentence about the proxy. */
-export interface Observation extends Pick<CheckStep, "status" | "remedy"> {
+export interface Observation extends Pick<CallerStep, "status" | "remedy" | "mayBeEffect"> {
   readonly text: string;
 }
 
@@ -47,7 +56,7 @@ export const NOT_UPDATED = "istiod has not updated the proxy: check that istiod 
   "`istioctl proxy-status` shows the proxy as synced";
 
 export function differs(text: string, remedy: string): Observation {
-  return { status: "failed", text, remedy };
+  return { status: "failed", text, remedy, mayBeEffect: remedy.includes(NOT_UPDATED) };
 }
 
 export function remark(text: string, remedy: string): Observation {

@@ -118,15 +118,25 @@ export function parseClusters(
   statuses: unknown,
   isWanted: (name: string) => boolean,
 ): ProxyCluster[] {
-  const hostsByCluster = new Map(
-    statusesSchema.parse(statuses).cluster_statuses.map((one) => [one.name, one.host_statuses]),
-  );
+  const hosts = parseHosts(statuses, isWanted);
   const wanted = dumpSchema.parse(dump).configs.filter(({ cluster }) => isWanted(cluster.name));
-  return wanted.map(({ cluster }) => {
-    const hosts = z.array(hostSchema).parse(hostsByCluster.get(cluster.name) ?? [])
+  return wanted
+    .map(({ cluster }) => toCluster(clusterSchema.parse(cluster), hosts.get(cluster.name) ?? []));
+}
+
+/** Returns the hosts of each wanted cluster in an answer of `/clusters`. Throws a ZodError. */
+export function parseHosts(
+  statuses: unknown,
+  isWanted: (name: string) => boolean,
+): Map<string, ProxyHost[]> {
+  const wanted = statusesSchema.parse(statuses).cluster_statuses.filter(({ name }) =>
+    isWanted(name)
+  );
+  return new Map(wanted.map(({ name, host_statuses }) => {
+    const hosts = z.array(hostSchema).parse(host_statuses)
       .filter(({ health_status }) => !UNUSED.includes(health_status.eds_health_status));
-    return toCluster(clusterSchema.parse(cluster), hosts.map(toHost));
-  });
+    return [name, hosts.map((host) => toHost(host, name))];
+  }));
 }
 
 function toCluster(cluster: Cluster, hosts: readonly ProxyHost[]): ProxyCluster {
@@ -152,11 +162,12 @@ function listedEndpoints({ load_assignment }: Cluster): ProxyEndpoint[] {
   );
 }
 
-function toHost(host: z.infer<typeof hostSchema>): ProxyHost {
+function toHost(host: z.infer<typeof hostSchema>, cluster: string): ProxyHost {
   const { address, hostname, weight, priority, stats, health_status } = host;
   const count = (counter: string): number => stats.find(({ name }) => name === counter)?.value ?? 0;
   return {
     ...addressOf(address),
+    cluster,
     hostname,
     weight,
     priority,
@@ -164,6 +175,8 @@ function toHost(host: z.infer<typeof hostSchema>): ProxyHost {
     // `rq_total` leaves out the requests that got no connection.
     requests: count("rq_success") + count("rq_error"),
     failedRequests: count("rq_error"),
+    // `cx_total` would include the connections that are still being opened.
+    uses: count("rq_total"),
     failedConnections: count("cx_connect_fail"),
   };
 }

@@ -203,7 +203,7 @@ function sharesOf(
     : [{ name: cluster, weight: 1 }];
   return all.filter(({ weight }) => weight > 0).map(({ name, weight }) => {
     const { host = name, subset = "", port = 0 } = parseClusterName(name) ?? {};
-    return { host, subset, port, weight };
+    return { host, subset, port, weight, cluster: name };
   });
 }
 

@@ -11,12 +11,20 @@ export interface MeshPod {
   readonly labels: Readonly<Record<string, string>>;
   readonly addresses: readonly string[];
   /** Undefined outside the mesh. */
-  readonly role: "sidecar" | "gateway" | "waypoint" | "ambient" | undefined;
+  readonly role: "sidecar" | "gateway" | "waypoint" | "ztunnel" | "ambient" | undefined;
+  /** The name of its main container, unless it has only a proxy. */
+  readonly application: string | undefined;
+  /** The names in its `hostAliases`. */
+  readonly ownNames: readonly string[];
+  /** Whether it asks other servers than the cluster's DNS. */
+  readonly hasOwnDns: boolean;
   readonly phase: string;
   readonly isReady: boolean;
 }
 
 const PROXY_CONTAINER = "istio-proxy";
+
+const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
 
 /** Istio's node agent sets it to `enabled` once ztunnel gets the pod's traffic. */
 const REDIRECTION = "ambient.istio.io/redirection";
@@ -40,7 +48,12 @@ const podSchema = z.object({
     annotations: texts,
     deletionTimestamp: z.string().nullish(),
   }),
-  spec: z.object({ containers, initContainers: containers }).prefault({}),
+  spec: z.object({
+    containers,
+    initContainers: containers,
+    hostAliases: z.array(z.object({ hostnames: z.array(z.string()).default([]) })).default([]),
+    dnsPolicy: z.string().optional(),
+  }).prefault({}),
   status: z.object({
     phase: z.string().default("Pending"),
     conditions: z.array(z.object({ type: z.string(), status: z.string() })).default([]),
@@ -72,9 +85,15 @@ export async function findCaller(connection: Connection, from: CallerName): Prom
   }
   if (pod === undefined) {
     const message = name === undefined
-      ? `the namespace ${namespace} has no ready pod`
+      ? `the namespace ${namespace} has no ready pod that can be a caller`
       : `the namespace ${namespace} has no pod ${name}`;
     throw new CallerError(message, another);
+  }
+  if (pod.role === "ztunnel") {
+    throw new CallerError(
+      `${keyOfPod(pod)} is ztunnel, which only carries other pods' requests`,
+      another,
+    );
   }
   if (pod.role === undefined) {
     const subject = name === undefined
@@ -143,7 +162,7 @@ export async function* listPods(
 async function choosePod(connection: Connection, namespace: string): Promise<MeshPod | undefined> {
   let fallback: MeshPod | undefined;
   for await (const pod of listPods(connection, namespace)) {
-    if (!pod.isReady || pod.role === "waypoint") continue;
+    if (!pod.isReady || pod.role === "waypoint" || pod.role === "ztunnel") continue;
     if (pod.role === "sidecar" || pod.role === "ambient") return pod;
     if (fallback?.role === undefined) fallback = pod;
   }
@@ -181,7 +200,7 @@ function podsPath(namespace: string): string {
 }
 
 function toPod(namespace: string, pod: z.infer<typeof podSchema>): MeshPod {
-  const { metadata: { name, labels, deletionTimestamp }, status } = pod;
+  const { metadata: { name, labels, deletionTimestamp }, spec, status } = pod;
   const isReady = status.conditions.some(({ type, status }) =>
     type === "Ready" && status === "True"
   );
@@ -191,9 +210,17 @@ function toPod(namespace: string, pod: z.infer<typeof podSchema>): MeshPod {
     labels,
     addresses: status.podIPs.map(({ ip }) => ip),
     role: roleOf(pod),
+    application: applicationOf(pod),
+    ownNames: spec.hostAliases.flatMap(({ hostnames }) => hostnames),
+    hasOwnDns: spec.dnsPolicy === "None",
     phase: status.phase,
     isReady: isReady && !deletionTimestamp,
   };
+}
+
+function applicationOf({ metadata, spec }: z.infer<typeof podSchema>): string | undefined {
+  const names = spec.containers.map(({ name }) => name).filter((name) => name !== PROXY_CONTAINER);
+  return names.find((name) => name === metadata.annotations[DEFAULT_CONTAINER]) ?? names[0];
 }
 
 /** A native sidecar is an init container. The arguments of Istio's agent name the kind of proxy. */
@@ -201,6 +228,7 @@ function roleOf({ metadata, spec }: z.infer<typeof podSchema>): MeshPod["role"] 
   if (metadata.labels[MANAGED] === WAYPOINT_CONTROLLER) return "waypoint";
   const proxy = [...spec.containers, ...spec.initContainers]
     .find(({ name }) => name === PROXY_CONTAINER);
+  if (proxy?.args.includes("ztunnel")) return "ztunnel";
   if (proxy !== undefined) return proxy.args.includes("router") ? "gateway" : "sidecar";
   return metadata.annotations[REDIRECTION] === "enabled" ? "ambient" : undefined;
 }

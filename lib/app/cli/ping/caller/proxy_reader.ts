@@ -1,29 +1,45 @@
 /** Takes the step `caller` once at a time, and keeps its port-forward open in between. */
 import * as z from "zod";
+import { monotonicClock } from "../../../../base/util/clock.ts";
 import { shellWords } from "../../../../base/util/shell.ts";
-import { type CheckStep, hasFailure } from "../../../../core/plugin/diagnosis/step.ts";
-import type { ServedService } from "../../../daemon/ping/served_schema.ts";
+import { hasFailure } from "../../../../core/plugin/diagnosis/step.ts";
+import { type Prediction, PREDICTIONS } from "../../../daemon/ping/predictions.ts";
+import type { ServedService, ServedTarget } from "../../../daemon/ping/served_schema.ts";
 import type { Connection } from "../../cluster/connection.ts";
 import { waypointOf } from "./ambient.ts";
+import { attemptsSoFar, COUNT_INTERVAL } from "./attempts.ts";
 import { CallerError } from "./caller_error.ts";
 import { compareProxy } from "./compare.ts";
-import { NO_SURROUNDINGS, type ProxyName } from "./comparison.ts";
+import { type CallerStep, NO_SURROUNDINGS, type ProxyName } from "./comparison.ts";
+import { captureSteps, type PodDns, readPodDns, serviceLookup } from "./dns_capture.ts";
 import type { CallerName } from "./name.ts";
 import { findCaller, keyOfPod, type MeshPod } from "./pods.ts";
 import { PortForward } from "./port_forward.ts";
 import type { ProxyTarget } from "./proxy_view.ts";
-import { readProxy } from "./read_proxy.ts";
+import { type AdminGet, type ProxyRole, readProxy } from "./read_proxy.ts";
+import { type CallerQuery, howToSend } from "./sample_request.ts";
 import { readSurroundings } from "./surroundings.ts";
 
+const OBSERVED: Readonly<Record<ProxyRole, readonly Prediction[]>> = {
+  sidecar: PREDICTIONS,
+  gateway: ["settings", "visibility"],
+  waypoint: ["settings", "routes"],
+};
+
 export class ProxyReader implements AsyncDisposable {
+  /** The predictions that the last comparison replaces. */
+  observed: readonly Prediction[] = [];
   readonly #connection: Connection;
   readonly #from: CallerName;
+  readonly #query: CallerQuery;
   #caller: MeshPod | undefined;
+  #dns: PodDns | undefined;
   #open: { readonly pod: string; readonly forward: PortForward } | undefined;
 
-  constructor(connection: Connection, from: CallerName) {
+  constructor(connection: Connection, from: CallerName, query: CallerQuery) {
     this.#connection = connection;
     this.#from = from;
+    this.#query = query;
   }
 
   /** The pod, or its namespace while none is chosen. */
@@ -32,26 +48,44 @@ export class ProxyReader implements AsyncDisposable {
   }
 
   /**
-   * `key` is the service's `namespace/name`. Rejects with a CallerError, an error of the API server,
-   * or the reason of the connection's signal.
+   * `key` is the service's `namespace/name`. With `needsCounts`, it also finds out whether requests
+   * are failing. Rejects with a CallerError, an error of the API server, or the signal's reason.
    */
-  async compare(key: string, service: ServedService): Promise<CheckStep[]> {
+  async compare(key: string, service: ServedService, needsCounts: boolean): Promise<CallerStep[]> {
     const connection = this.#connection;
     const caller = this.#caller ??= await findCaller(connection, this.#from);
     const pod = caller.role === "ambient"
       ? await waypointOf(connection, key, service, caller)
       : caller;
-    if ("step" in pod) return [pod];
+    if ("step" in pod) {
+      // No Envoy handles this caller's requests, so the predictions for one do not concern it.
+      this.observed = ["settings"];
+      return [pod];
+    }
+    const read = (): Promise<ProxyTarget[]> =>
+      this.#ask(pod, (get) => readProxy(get, roleOf(pod), service.targets));
+    const found = await read();
     const input = {
       service,
-      found: await this.#read(pod, service),
+      found,
       proxy: nameOf(pod, caller),
+      surroundings: NO_SURROUNDINGS,
       command: `pinnace ${shellWords(["ping", key, "--from", keyOfPod(caller)])}`,
+      howToSend: (target: ServedTarget) => howToSend(connection, caller, target, this.#query),
     };
-    const steps = compareProxy({ ...input, surroundings: NO_SURROUNDINGS });
-    if (!hasFailure(steps)) return steps;
-    const surroundings = await readSurroundings(connection, key, service, pod);
-    return compareProxy({ ...input, surroundings });
+    let steps = compareProxy(input);
+    if (hasFailure(steps)) {
+      input.surroundings = await readSurroundings(connection, key, service, pod);
+      steps = compareProxy(input);
+    }
+    const hasFailures = attemptsSoFar(service, found).some(({ failed }) => failed > 0);
+    if (needsCounts && hasFailures && !hasFailure(steps)) {
+      await monotonicClock.sleep(COUNT_INTERVAL, connection.signal);
+      steps = compareProxy({ ...input, earlier: found, found: await read() });
+    }
+    const capture = await this.#captureSteps(pod, service, found);
+    this.observed = OBSERVED[roleOf(pod)];
+    return [...steps, ...capture];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -59,13 +93,22 @@ export class ProxyReader implements AsyncDisposable {
     this.#open = undefined;
   }
 
-  async #read(pod: MeshPod, { targets }: ServedService): Promise<ProxyTarget[]> {
+  async #captureSteps(
+    pod: MeshPod,
+    service: ServedService,
+    found: readonly ProxyTarget[],
+  ): Promise<CallerStep[]> {
+    if (pod.role !== "sidecar") return [];
+    this.#dns ??= await this.#ask(pod, readPodDns);
+    return await captureSteps(pod, this.#dns, service, found, serviceLookup(this.#connection));
+  }
+
+  async #ask<T>(pod: MeshPod, read: (get: AdminGet) => Promise<T>): Promise<T> {
     if (this.#open?.pod !== keyOfPod(pod)) await this[Symbol.asyncDispose]();
     this.#open ??= { pod: keyOfPod(pod), forward: new PortForward(this.#connection, pod) };
     const { forward } = this.#open;
-    const role = pod.role === "waypoint" || pod.role === "gateway" ? pod.role : "sidecar";
     try {
-      return await readProxy((path) => forward.get(path, this.#connection.signal), role, targets);
+      return await read((path) => forward.get(path, this.#connection.signal));
     } catch (error) {
       if (!(error instanceof z.ZodError)) throw error;
       const field = error.issues[0]?.path.join(".") || "its top level";
@@ -75,6 +118,10 @@ export class ProxyReader implements AsyncDisposable {
       );
     }
   }
+}
+
+function roleOf({ role }: MeshPod): ProxyRole {
+  return role === "waypoint" || role === "gateway" ? role : "sidecar";
 }
 
 function nameOf(pod: MeshPod, caller: MeshPod): ProxyName {

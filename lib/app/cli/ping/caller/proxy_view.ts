@@ -17,6 +17,10 @@ export interface ProxyTarget {
   readonly routes: readonly ProxyRoute[] | undefined;
   /** For a port without HTTP, the routes of other hosts. A rule may have changed one's destination. */
   readonly otherRoutes: readonly ProxyRoute[];
+  /** The clusters of other hosts or ports that it lacks, although a default route leads to them. */
+  readonly missingClusters: readonly string[];
+  /** The endpoints under the service's other hosts, if its default route leads to those. */
+  readonly synonymHosts: readonly ProxyHost[];
 }
 
 export interface ProxyCluster {
@@ -57,14 +61,22 @@ export interface ProxyEndpoint {
   readonly priority: number;
 }
 
-export interface ProxyHost extends ProxyEndpoint {
+/** Counted since the proxy got the host. Each try of a request counts. */
+export interface HostCounts {
+  readonly requests: number;
+  /** Those with a status of 500 or more, or without a response. */
+  readonly failedRequests: number;
+  /** The requests, or on a TCP port the callers, that have got a connection to it. */
+  readonly uses: number;
+  readonly failedConnections: number;
+}
+
+export interface ProxyHost extends ProxyEndpoint, HostCounts {
+  /** Envoy's name of its cluster. */
+  readonly cluster: string;
   /** The DNS name that resolved to it, if any. */
   readonly hostname: string;
   readonly isEjected: boolean;
-  /** Counted since the proxy got the host. */
-  readonly requests: number;
-  readonly failedRequests: number;
-  readonly failedConnections: number;
 }
 
 export interface ProxyRoute {
@@ -82,16 +94,17 @@ export interface ProxyRoute {
 
 export interface ProxyShare extends RouteShare {
   readonly port: number;
+  /** Envoy's name of the cluster. */
+  readonly cluster: string;
 }
 
-export function totalsOf(
-  hosts: readonly ProxyHost[],
-): Pick<ProxyHost, "requests" | "failedRequests" | "failedConnections"> {
-  const sum = (count: (host: ProxyHost) => number): number =>
+export function totalsOf(hosts: readonly HostCounts[]): HostCounts {
+  const sum = (count: (host: HostCounts) => number): number =>
     hosts.reduce((total, host) => total + count(host), 0);
   return {
     requests: sum(({ requests }) => requests),
     failedRequests: sum(({ failedRequests }) => failedRequests),
+    uses: sum(({ uses }) => uses),
     failedConnections: sum(({ failedConnections }) => failedConnections),
   };
 }

@@ -3,7 +3,7 @@
  * request names one kind of resource, never secrets, and filters it by name.
  * https://www.envoyproxy.io/docs/envoy/latest/operations/admin#get--config_dump
  */
-import { clusterNames, parseClusters } from "./envoy_clusters.ts";
+import { clusterNames, parseClusters, parseHosts } from "./envoy_clusters.ts";
 import {
   type FoundRoutes,
   sidecarHttpRoutes,
@@ -12,7 +12,7 @@ import {
   waypointRoutes,
 } from "./envoy_routes.ts";
 import { parseClusterName, WAYPOINT_DIRECTION } from "./istio_names.ts";
-import type { ProxyTarget } from "./proxy_view.ts";
+import type { ProxyHost, ProxyTarget } from "./proxy_view.ts";
 
 export type ProxyRole = "sidecar" | "gateway" | "waypoint";
 
@@ -24,6 +24,9 @@ const ANY = "[ -~]*";
 
 /** The start of a host that a filter has. Envoy's default limit allows about 90 characters. */
 const MAX_FILTERED = 60;
+
+/** The destinations of a route that are looked up. Each may take a request. */
+const MAX_DESTINATIONS = 32;
 
 const WAYPOINT_LISTENER = "main_internal";
 
@@ -49,17 +52,46 @@ async function readTarget(
   role: ProxyRole,
   target: TargetName,
 ): Promise<ProxyTarget> {
-  const filter = `${ANY}\\|${escapeRegex(target.host.slice(0, MAX_FILTERED))}${ANY}`;
+  const filter = hostFilter(target.host);
   const isWanted = (name: string): boolean => isClusterOf(name, role, target);
   const dump = await get(dumpPath("dynamic_active_clusters", filter));
   if (!clusterNames(dump).some(isWanted)) {
     const warming = await get(dumpPath("dynamic_warming_clusters", filter));
     const isWarming = clusterNames(warming).some(isWanted);
-    return { clusters: [], isWarming, routes: [], otherRoutes: [] };
+    return {
+      clusters: [],
+      isWarming,
+      routes: [],
+      otherRoutes: [],
+      missingClusters: [],
+      synonymHosts: [],
+    };
   }
-  const statuses = await get(`/clusters?format=json&filter=${encodeURIComponent(filter)}`);
+  const statuses = await get(statusPath(filter));
   const clusters = parseClusters(dump, statuses, isWanted);
-  return { clusters, isWarming: false, ...await readRoutes(get, role, target) };
+  const routes = await readRoutes(get, role, target);
+  return { clusters, isWarming: false, ...routes, ...await readDestinations(get, routes, target) };
+}
+
+/** Looks up the clusters of other hosts and ports to which a target's requests may go by default. */
+async function readDestinations(
+  get: AdminGet,
+  { routes = [], otherRoutes }: FoundRoutes,
+  target: TargetName,
+): Promise<Pick<ProxyTarget, "missingClusters" | "synonymHosts">> {
+  const shares = [...routes, ...otherRoutes.filter(({ rule }) => rule !== undefined)]
+    .filter(({ isDefault }) => isDefault)
+    .flatMap((route) => route.shares)
+    .filter(({ host, port }) => host !== target.host.toLowerCase() || port !== target.port);
+  const missingClusters: string[] = [];
+  const synonymHosts: ProxyHost[] = [];
+  for (const { cluster, host, port } of shares.slice(0, MAX_DESTINATIONS)) {
+    const statuses = await get(statusPath(hostFilter(host)));
+    const hosts = parseHosts(statuses, (name) => name === cluster).get(cluster);
+    if (hosts === undefined) missingClusters.push(cluster);
+    else if (port === target.port && target.synonyms.includes(host)) synonymHosts.push(...hosts);
+  }
+  return { missingClusters, synonymHosts };
 }
 
 /** A waypoint also has `outbound` clusters for its services, but does not use them. */
@@ -86,6 +118,15 @@ async function readRoutes(
   }
   const tables = `(${escapeRegex(target.host.slice(0, MAX_FILTERED))}${ANY}:)?${port}`;
   return sidecarHttpRoutes(await get(dumpPath("dynamic_route_configs", tables)), target);
+}
+
+/** Matches a host's clusters, or a cluster such as `BlackHoleCluster`, whose name has no host. */
+function hostFilter(host: string): string {
+  return `(${ANY}\\|)?${escapeRegex(host.slice(0, MAX_FILTERED))}${ANY}`;
+}
+
+function statusPath(names: string): string {
+  return `/clusters?format=json&filter=${encodeURIComponent(names)}`;
 }
 
 function dumpPath(resource: string, names: string): string {

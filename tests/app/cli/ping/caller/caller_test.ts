@@ -16,14 +16,15 @@ async function run(
   compare: (time: number) => CheckStep,
   editAt: (time: number) => string | undefined = () => undefined,
   followTime = 0,
+  stepsAt: (time: number) => CheckStep[] = () => [ok("delivery", "")],
 ) {
   let time = 0;
   const clock = { now: () => time, sleep: (ms: number) => Promise.resolve(void (time += ms)) };
   const endpoint = { site: "fra", servicePort: 80, address: "a", port: 1, detail: "" };
-  const steps = [ok("delivery", "")];
-  const base = pingReport({ service: "a/b", steps, endpoints: [{ ...endpoint, status: "ok" }] });
+  const endpoints = [{ ...endpoint, status: "ok" }];
   const follow = () => {
     time += followTime;
+    const base = pingReport({ service: "a/b", steps: stepsAt(time), endpoints });
     return Promise.resolve({ ...base, served: {}, edit: editAt(time) });
   };
   const reader = { name: "web/app", compare: () => Promise.resolve([compare(time)]) };
@@ -86,6 +87,32 @@ Deno.test("ping --from: stops at an error, and keeps a difference past the timeo
   assertMatch(failureOf((await run(() => fail(late))).report), /web\/app could not be read in/);
   const cut = await run((time) => time === 0 ? DIFFERS : fail(late));
   assertEquals(failureOf(cut.report), "caller: it differs; wait");
+});
+
+Deno.test("ping --from: a quiet moment does not undo the finding that requests fail", async () => {
+  const failing = { ...failed("caller", "they fail", "look"), isFinal: true };
+  const { report, time } = await run((time) => time === 0 ? failing : AGREES);
+  assertEquals([time, report.steps[1]], [0, failed("caller", "they fail", "look")]);
+});
+
+Deno.test("ping --from: never passes a newer answer with an older reading of the proxy", async () => {
+  const compare = (time: number): CheckStep => {
+    if (time > 0) throw new DOMException("late", "TimeoutError");
+    return AGREES;
+  };
+  const stepsAt = (time: number) => time === 0 ? [failed("delivery", "blocked", "ask")] : [];
+  const { report } = await run(compare, undefined, 0, stepsAt);
+  assertEquals(failureOf(report), "delivery: blocked; ask");
+});
+
+Deno.test("ping --from: a difference that an earlier step explains has no remedy", async () => {
+  const remediesAfter = async (first: CheckStep) => {
+    const effect = { ...DIFFERS, mayBeEffect: true };
+    const { report } = await run(() => effect, undefined, 0, () => [first]);
+    return report.steps.flatMap(({ remedy }) => remedy ?? []);
+  };
+  assertEquals(await remediesAfter(failed("site", "stopped", "start it")), ["start it"]);
+  assertEquals(await remediesAfter(ok("site", "connected")), ["wait"]);
 });
 
 Deno.test("ping --from: only the stages of the service itself count", () => {

@@ -8,10 +8,10 @@ import { quickLaunch, Running } from "../../../daemon/running.ts";
 import { StubCluster } from "../../cluster/stub_cluster.ts";
 import { pinnace } from "../../command.ts";
 import { failureOf, flagsOf, PATIENT, ping, WebBackend } from "../rig.ts";
-import { answer, cluster as envoyCluster, HOST } from "./envoy.ts";
+import { answer, cluster as envoyCluster, counting, HOST } from "./envoy.ts";
 
 const ADDRESS = "192.0.2.10";
-const SIDECAR = { initContainers: [{ name: "istio-proxy" }] };
+const SIDECAR = { containers: [{ name: "app" }], initContainers: [{ name: "istio-proxy" }] };
 const AMBIENT = { "ambient.istio.io/redirection": "enabled" };
 
 function addPod(cluster: StubCluster, key: string, spec = {}, annotations = {}, ready = "True") {
@@ -111,6 +111,8 @@ Deno.test("ping --from: at an edge, says why there is no proxy to read", async (
   await using backend = new WebBackend();
   await using cluster = await StubCluster.start();
   addPod(cluster, "web/plain");
+  const ztunnel = { containers: [{ name: "istio-proxy", args: ["proxy", "ztunnel"] }] };
+  addPod(cluster, "istio-system/ztunnel-1", ztunnel);
   const services = [{ name: "pay", ports: ["80/HTTP"], endpoints: [`127.0.0.1:${backend.port}`] }];
   await using edge = await Running.start(quickLaunch(), `services: ${JSON.stringify(services)}\n`);
   const failure = async (from: string, flags = cluster.flags) =>
@@ -122,6 +124,8 @@ Deno.test("ping --from: at an edge, says why there is no proxy to read", async (
     /^caller: the namespace web has no pod gone; .* get pods$/,
   );
   assertMatch(await failure("empty"), /^caller: the namespace empty has no ready pod/);
+  assertMatch(await failure("istio-system"), /^caller: .* has no ready pod that can be a caller/);
+  assertMatch(await failure("istio-system/ztunnel-1"), /^caller: \S+ is ztunnel, /);
   cluster.namespaceErrors.set("wbe", 404).set("hidden", 403);
   assertMatch(await failure("wbe/app"), /^caller: the cluster has no namespace wbe; .*--context/);
   assertMatch(await failure("hidden"), /^caller: the namespace hidden has no ready pod/);
@@ -152,8 +156,8 @@ fullTest("ping --from: picks a pod in the mesh, only reads, and ends kubectl", a
   assertEquals([ok, output[0]], [true, "0"]);
   assertMatch(steps.find(({ step }) => step === "caller")!.detail, /^web\/c-sidecar has /);
   const allowed =
-    /^GET \/(?:clusters\?.*filter=|config_dump\?resource=dynamic_(?!.*secret).*regex=)/;
-  assertEquals(rig.requests.map((one) => allowed.test(one)), [true, true, true]);
+    /^GET \/(?:server_info$|clusters\?.*filter=|config_dump\?resource=dynamic_(?!.*secret).*regex=)/;
+  assertEquals(rig.requests.map((one) => allowed.test(one)), [true, true, true, true]);
   assertEquals(rig.isForwarding(), false);
 
   addPod(rig.cluster, "ambient/app", {}, AMBIENT);
@@ -161,7 +165,7 @@ fullTest("ping --from: picks a pod in the mesh, only reads, and ends kubectl", a
     await rig.run("--from", "ambient"),
     /^0 .*unverified +caller +ambient\/app .*ztunnel/s,
   );
-  assertEquals(rig.requests.length, 3);
+  assertEquals(rig.requests.length, 4);
 });
 
 fullTest("ping --from: says why a proxy cannot be read, and shows its text as text", async () => {
@@ -189,7 +193,35 @@ fullTest("ping --from: learns of stages from the site's replica", async () => {
     return await respond(path);
   };
   assertMatch(await rig.run("--from", "web"), /^0 /);
-  assertEquals(rig.requests.length, 6, "it reads the proxy again once the stages have ended");
+  assertEquals(rig.requests.length, 7, "it reads the proxy again once the stages have ended");
+});
+
+fullTest("ping --from: learns of a block that only the site's replica knows", async () => {
+  await using rig = await Rig.start();
+  const block = { site: "fra", subject: "VirtualService shop/pay", message: "frozen", remedy: "x" };
+  await rig.setKubectl(undefined, { blocked: [block] });
+  const { respond } = rig;
+  rig.respond = async (path) => {
+    await rig.setKubectl();
+    return await respond(path);
+  };
+  assertMatch(await rig.run("--from", "web"), /^0 /);
+  assertEquals(rig.requests.length, 7, "it reads the proxy again once the block has ended");
+});
+
+fullTest("ping --from: reads counted failures twice, and says how to send a request", async () => {
+  await using rig = await Rig.start();
+  const command = "--namespace web exec c-sidecar --container app -- curl .*//pay.example:80/";
+  const idle = await rig.run("--from", "web");
+  assertMatch(idle, new RegExp(`^0 .*no request was seen\\n +Hint: .*kubectl .*${command}`, "s"));
+  let failures = 0;
+  rig.respond = (path) => {
+    if (path.startsWith("/clusters")) failures += 3;
+    const hosts = [counting(ADDRESS, { rq_success: 9, rq_error: failures })];
+    return Response.json(answer({ clusters: [envoyCluster("", hosts)] }, path));
+  };
+  assertMatch(await rig.run("--from", "web"), /^1 .*FAILED +caller .* 3 requests .* last 2s/s);
+  assertEquals(failures, 6);
 });
 
 fullTest("ping --from: a signal ends kubectl before the command", async () => {

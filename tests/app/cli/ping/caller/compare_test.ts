@@ -1,15 +1,8 @@
 /** The comparisons of `ping --from`. An interop test proves them against real requests. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { withoutWaypoint } from "../../../../../lib/app/cli/ping/caller/ambient.ts";
-import { compareProxy } from "../../../../../lib/app/cli/ping/caller/compare.ts";
-import {
-  type CallerSurroundings,
-  NO_SURROUNDINGS,
-} from "../../../../../lib/app/cli/ping/caller/comparison.ts";
-import { type ProxyRole, readProxy } from "../../../../../lib/app/cli/ping/caller/read_proxy.ts";
-import { listedEndpoints, onEachPort } from "../../../../../lib/app/daemon/ping/destination.ts";
-import { describeServed } from "../../../../../lib/app/daemon/ping/served.ts";
-import type { ServedService } from "../../../../../lib/app/daemon/ping/served_schema.ts";
+import { readProxy } from "../../../../../lib/app/cli/ping/caller/read_proxy.ts";
+import { compare, serve } from "./comparing.ts";
 import {
   answer,
   cluster,
@@ -29,53 +22,6 @@ const OWN_RULE = from("shop/destination-rule/pay");
 const OWN_ROUTE = from("shop/virtual-service/pay");
 const OTHER_RULE = from("web/destination-rule/limits");
 const OTHER_ROUTE = from("shop/virtual-service/git");
-
-/** The fields of a ServiceEntry, and of its rules as Istio's JSON has them. */
-interface File {
-  readonly entry?: object;
-  readonly endpoints?: readonly object[];
-  readonly rule?: object;
-  readonly routes?: object;
-  readonly hasReceiver?: boolean;
-}
-
-function serve(file: File): Promise<ServedService> {
-  const { entry, endpoints = [{ address: A }], rule, routes, hasReceiver } = file;
-  const service = {
-    ...{ name: "pay", namespace: "shop", hosts: [HOST], resolution: "STATIC" },
-    ...{ exportTo: [], subjectAltNames: [] },
-    ports: [{ name: "http", number: 80, protocol: "HTTP", targetPort: 8080 }],
-    endpoints: endpoints
-      .map((one) => ({ ports: {}, labels: {}, network: "", serviceAccount: "", ...one })),
-    ...entry,
-  };
-  const rules = [
-    rule && { kind: "DestinationRule", name: "shop/pay", spec: { host: HOST, ...rule } },
-    routes && { kind: "VirtualService", name: "shop/pay", spec: { hosts: [HOST], ...routes } },
-  ].filter(Boolean);
-  const served = listedEndpoints(service).flatMap((one) => onEachPort(one, service));
-  const delivered = { service, rules, endpoints: served, readers: { hasReceiver } };
-  const request = { service: "pay", callerNamespace: "web", timeout: 1 };
-  return describeServed(request, delivered, service.ports, { services: [] });
-}
-
-/** Returns a line for each step. */
-async function compare(
-  file: File,
-  state: EnvoyState,
-  surroundings: Partial<CallerSurroundings> = {},
-  role: ProxyRole = "sidecar",
-): Promise<string> {
-  const service = await serve(file);
-  const steps = compareProxy({
-    service,
-    found: await readProxy((path) => Promise.resolve(answer(state, path)), role, service.targets),
-    proxy: { text: "web/app", namespace: "web", isWaypoint: role === "waypoint" },
-    surroundings: { ...NO_SURROUNDINGS, ...surroundings },
-    command: "pinnace ping shop/pay --from web/app",
-  });
-  return steps.map(({ status, detail, remedy }) => `${status}: ${detail} (${remedy})`).join("\n");
-}
 
 async function assertPasses(...args: Parameters<typeof compare>): Promise<void> {
   assertMatch(await compare(...args), /^ok: [^\n]*$/);
@@ -285,7 +231,8 @@ Deno.test("ping --from: accepts any route of the file's own rule that a caller m
 });
 
 Deno.test("ping --from: fails for a route that no request gets through", async () => {
-  const via = (one: object) => compare({}, { clusters: [cluster("", [A])], routes: [one] });
+  const clusters = [cluster("", [A]), cluster("outbound|80||egress.istio-system", [B])];
+  const via = (one: object) => compare({}, { clusters, routes: [one] });
   assertMatch(await via(route(weighted({ v9: 1 }), OTHER_ROUTE)), /^failed: .* v9, .* no such/);
   const answered = { match: { prefix: "/" }, direct_response: { status: 503 }, ...OTHER_ROUTE };
   assertMatch(await via(answered), /^failed: web\/app answers 100% .* shop\/git says[^\n]*$/);
@@ -367,4 +314,37 @@ Deno.test("ping --from: keeps its filters within the size that Envoy allows by d
   );
   assertEquals(found!.clusters.length, 1);
   assertEquals(paths.filter((path) => path.includes(long.slice(0, 61))), []);
+});
+
+Deno.test("ping --from: fails if the default route leads to a cluster that the proxy lacks", async () => {
+  const other = "outbound|80||pay.web.svc.cluster.local";
+  const own = cluster("", [A]);
+  const routes = [route({ cluster: other }, OTHER_ROUTE)];
+  const lost =
+    /^failed: .* to pay.web.svc.cluster.local:80, as the VirtualService shop\/git [^\n]*$/;
+  assertMatch(await compare({}, { clusters: [own], routes }), lost);
+  const gateway = await compare({}, { clusters: [own, cluster(other, [B])], routes });
+  assertMatch(gateway, /^ok: .*\nwarning: .* nothing to the service's endpoints/);
+
+  const shares = [{ name: own.config.name, weight: 9 }, { name: other, weight: 1 }];
+  const partly = [route({ weighted_clusters: { clusters: shares } }, OTHER_ROUTE)];
+  assertMatch(await compare({}, { clusters: [own], routes: partly }), lost);
+  const wrongPort = [route({ cluster: `outbound|8080||${HOST}` }, OTHER_ROUTE)];
+  assertMatch(await compare({}, { clusters: [own], routes: wrongPort }), /^failed: .*:8080, as/);
+  const beta = route({ cluster: other }, { ...OTHER_ROUTE, match: { prefix: "/beta" } });
+  await assertPasses({}, { clusters: [own], routes: [beta, route()] });
+
+  const tcp = { entry: { ports: [{ name: "db", number: 80, protocol: "TCP", targetPort: 8080 }] } };
+  const listeners = { "240.0.0.1_80": [tcpChain({ cluster: other }, OTHER_ROUTE)] };
+  assertMatch(await compare(tcp, { clusters: [own], listeners }), lost);
+});
+
+Deno.test("ping --from: a route with a condition must not lead to an empty subset", async () => {
+  const beta = route(weighted({ green: 1 }), { ...OTHER_ROUTE, match: { prefix: "/beta" } });
+  const routes = [beta, route()];
+  assertMatch(
+    await compare({}, { clusters: [cluster("", [A]), cluster("green", [])], routes }),
+    /^failed: .* some traffic to the subset green, .* no endpoint/,
+  );
+  assertMatch(await compare({}, { clusters: [cluster("", [A])], routes }), /\nwarning: .* no such/);
 });

@@ -11,6 +11,8 @@ export interface EnvoyState {
   readonly warming?: readonly StubbedCluster[];
   /** The routes of {@link HOST} on port 80. */
   readonly routes?: readonly object[];
+  /** Default: true. */
+  readonly hasDnsCapture?: boolean;
   readonly listeners?: Readonly<Record<string, readonly object[]>>;
 }
 
@@ -31,6 +33,12 @@ export function socketAddress(address: string): object {
 
 export function host(address: string, more: object = {}): object {
   return { address: socketAddress(address), weight: 1, ...more };
+}
+
+/** Returns a host with these counters, such as `rq_error`. */
+export function counting(address: string, counts: Readonly<Record<string, number>>): object {
+  const stats = Object.entries(counts).map(([name, value]) => ({ name, value: `${value}` }));
+  return host(address, { stats });
 }
 
 /** `name` is a subset, or a whole name. */
@@ -82,6 +90,10 @@ export function tcpChain(destinations: object, more: object = {}): object {
 export function answer(state: EnvoyState, path: string): unknown {
   const { clusters = [], warming = [], routes = [route()], listeners = {} } = state;
   const { pathname, searchParams } = new URL(path, "http://envoy");
+  if (pathname === "/server_info") {
+    const metadata = state.hasDnsCapture === false ? {} : { DNS_CAPTURE: "true" };
+    return { node: { id: "sidecar~10.0.0.1~app.web~web.svc.corp.local", metadata } };
+  }
   if (pathname === "/clusters") {
     const statuses = clusters.map((one) => ({ name: one.config.name, host_statuses: one.hosts }));
     return { cluster_statuses: statuses };

@@ -1,0 +1,111 @@
+/** Tells from a proxy's counts whether a service's requests are failing now. Does no I/O. */
+import { plural } from "../../../../base/util/text.ts";
+import type { ServedService, ServedTarget } from "../../../daemon/ping/served_schema.ts";
+import { placeOf } from "./compare_endpoints.ts";
+import { type HostCounts, type ProxyHost, type ProxyTarget, totalsOf } from "./proxy_view.ts";
+
+/** The requests or connections with which a proxy has tried to reach some endpoints. */
+export interface Attempts {
+  readonly unit: "request" | "connection";
+  readonly succeeded: number;
+  readonly failed: number;
+}
+
+export interface FailingPort {
+  /** The first of the service's hosts, on that port. */
+  readonly target: ServedTarget;
+  readonly attempts: Attempts;
+  /** Whether `attempts` are those between the two readings. Otherwise they are all so far. */
+  readonly isRecent: boolean;
+}
+
+/** What a proxy has for each of a service's targets, in their order. */
+type Reading = readonly ProxyTarget[];
+
+/** The time between the two readings, in milliseconds. */
+export const COUNT_INTERVAL = 2000;
+
+/** A proxy counts requests only where it speaks HTTP. */
+export function attemptsOf(counts: HostCounts, { routeType }: ServedTarget): Attempts {
+  const { requests, failedRequests, uses, failedConnections } = counts;
+  if (routeType !== "http" && requests === 0) {
+    return { unit: "connection", succeeded: uses, failed: failedConnections };
+  }
+  // If its caller gives up while the proxy connects, a request leaves only a failed connection.
+  const failed = Math.max(failedRequests, failedConnections);
+  return { unit: "request", succeeded: requests - failedRequests, failed };
+}
+
+/** Returns the attempts so far, for each port. */
+export function attemptsSoFar(service: ServedService, found: Reading): Attempts[] {
+  return portsOf(service).map((target) => {
+    const hosts = hostsOn(target.port, service, found);
+    return attemptsOf(totalsOf([...hosts.values()]), target);
+  });
+}
+
+/** Continues a sentence about the proxy. Returns undefined if it has counted nothing. */
+export function describeAttempts(all: readonly Attempts[]): string | undefined {
+  const parts = [...Map.groupBy(all, ({ unit }) => unit)].flatMap(([unit, group]) => {
+    const failed = group.reduce((sum, one) => sum + one.failed, 0);
+    const total = group.reduce((sum, one) => sum + one.succeeded, failed);
+    return total === 0 ? [] : [`${plural(total, unit)}, of which ${failed} failed`];
+  });
+  return parts.length === 0 ? undefined : `has counted ${parts.join(", and ")}`;
+}
+
+/** `earlier` was read {@link COUNT_INTERVAL} before `found`. */
+export function failingPorts(
+  service: ServedService,
+  earlier: Reading,
+  found: Reading,
+): FailingPort[] {
+  return portsOf(service).flatMap((target): FailingPort[] => {
+    const before = hostsOn(target.port, service, earlier);
+    const now = hostsOn(target.port, service, found);
+    const growth = [...now].flatMap(([id, host]) => growthOf(before.get(id), host) ?? []);
+    const recent = attemptsOf(totalsOf(growth), target);
+    if (haveAllFailed(recent)) return [{ target, attempts: recent, isRecent: true }];
+    const attempts = attemptsOf(totalsOf([...now.values()]), target);
+    return haveAllFailed(attempts) ? [{ target, attempts, isRecent: false }] : [];
+  });
+}
+
+function haveAllFailed({ succeeded, failed }: Attempts): boolean {
+  return failed > 0 && succeeded === 0;
+}
+
+/** Returns undefined for an endpoint that is new, or that has come back and counts from 0 again. */
+function growthOf(before: HostCounts | undefined, now: HostCounts): HostCounts | undefined {
+  if (before === undefined) return undefined;
+  const growth = {
+    requests: now.requests - before.requests,
+    failedRequests: now.failedRequests - before.failedRequests,
+    uses: now.uses - before.uses,
+    failedConnections: now.failedConnections - before.failedConnections,
+  };
+  return Object.values(growth).some((count) => count < 0) ? undefined : growth;
+}
+
+function portsOf({ targets }: ServedService): ServedTarget[] {
+  return Array.from(Map.groupBy(targets, ({ port }) => port).values(), ([first]) => first!);
+}
+
+/** Returns the endpoints of a port by their cluster and address. */
+function hostsOn(port: number, service: ServedService, found: Reading): Map<string, ProxyHost> {
+  const hosts = service.targets
+    .flatMap((target, at) => target.port === port ? routedHosts(target, found[at]!) : []);
+  return new Map(hosts.map((host) => [`${host.cluster} ${placeOf(host)}`, host]));
+}
+
+/** No new request could change the counts of a subset to which no route leads any more. */
+function routedHosts(
+  { host, port }: ServedTarget,
+  { clusters, routes, synonymHosts }: ProxyTarget,
+): ProxyHost[] {
+  const shares = routes?.flatMap((route) => route.shares)
+    .filter((share) => share.host === host.toLowerCase() && share.port === port);
+  const routed = clusters
+    .filter(({ subset }) => shares?.some((share) => share.subset === subset) ?? true);
+  return [...routed.flatMap(({ hosts }) => hosts), ...synonymHosts];
+}

@@ -1,0 +1,104 @@
+/** When a proxy's counts fail `ping --from`. */
+import { assertMatch } from "@std/assert";
+import { compare, type File } from "./comparing.ts";
+import {
+  cluster,
+  counting,
+  type EnvoyState,
+  from,
+  HOST,
+  route,
+  tcpChain,
+  tlsSocket,
+  weighted,
+} from "./envoy.ts";
+
+const [A, B] = ["192.0.2.1", "192.0.2.2"];
+const BOTH = { endpoints: [{ address: A }, { address: B }] };
+const TCP = { entry: { ports: [{ name: "db", number: 80, protocol: "TCP", targetPort: 8080 }] } };
+const LISTENERS = { "0.0.0.0_80": [tcpChain({ cluster: `outbound|80||${HOST}` })] };
+
+const NOW = /^failed: .* to port 80 in the last 2s, and none has succeeded [^\n]*$/;
+const SO_FAR = /^failed: .* to port 80 so far, and none has succeeded .*send one to 80\)$/;
+const WARNS = /^ok: [^\n]*\nwarning: [^\n]* counts these as failed[^\n]*$/;
+
+function requests(address: string, succeeded: number, failed: number): object {
+  return counting(address, { rq_success: succeeded, rq_error: failed });
+}
+
+function connections(succeeded: number, failed: number, opening = 0): object {
+  const all = succeeded + failed + opening;
+  return counting(A, { rq_total: succeeded, cx_connect_fail: failed, cx_total: all });
+}
+
+function twice(file: File, earlier: EnvoyState, state: EnvoyState): Promise<string> {
+  return compare(file, state, {}, "sidecar", earlier);
+}
+
+function having(...hosts: object[]): EnvoyState {
+  return { clusters: [cluster("", hosts)], listeners: LISTENERS };
+}
+
+Deno.test("ping --from: fails if failures grow and successes do not, or if none ever did", async () => {
+  const after = (now: object) => twice({}, having(requests(A, 50, 2)), having(now));
+  assertMatch(await after(requests(A, 50, 3)), NOW);
+  assertMatch(await after(requests(A, 51, 9)), WARNS);
+  assertMatch(await after(requests(A, 50, 2)), WARNS);
+  assertMatch(await after(counting(A, { rq_success: 50, rq_error: 2, cx_connect_fail: 1 })), NOW);
+
+  const never = having(requests(A, 0, 12));
+  assertMatch(await twice({}, never, never), SO_FAR);
+  assertMatch(await twice({}, never, having(requests(A, 1, 12))), WARNS);
+});
+
+Deno.test("ping --from: counts the connections of a TCP port", async () => {
+  const after = (now: object) => twice(TCP, having(connections(5, 1)), having(now));
+  assertMatch(await after(connections(5, 4)), NOW);
+  assertMatch(await after(connections(5, 4, 20)), NOW);
+  assertMatch(await after(connections(6, 4)), /^ok: .* 10 connections, of which 4 failed/);
+  assertMatch(await twice(TCP, having(connections(0, 1)), having(connections(0, 1))), SO_FAR);
+  assertMatch(await compare(TCP, having(connections(0, 0))), /no request was seen .*send one/);
+
+  const theirs = { ...from("web/destination-rule/tls"), transport_socket: tlsSocket(HOST, []) };
+  const encrypted = { clusters: [cluster("", [connections(5, 1)], theirs)], listeners: LISTENERS };
+  assertMatch(await twice(TCP, encrypted, encrypted), /^ok: .*\nwarning: .* uses TLS/);
+});
+
+Deno.test("ping --from: only the endpoints of both readings show growth", async () => {
+  const both = having(requests(A, 50, 2), requests(B, 9, 0));
+  assertMatch(await twice(BOTH, both, having(requests(A, 50, 7), requests(B, 10, 0))), WARNS);
+  assertMatch(await twice({}, both, having(requests(A, 51, 3))), WARNS);
+  const joined = having(requests(A, 50, 2), requests(B, 0, 4));
+  assertMatch(await twice(BOTH, having(requests(A, 50, 2)), joined), WARNS);
+  const returned = having(requests(A, 50, 2), requests(B, 0, 1));
+  assertMatch(await twice(BOTH, both, returned), WARNS);
+});
+
+Deno.test("ping --from: the successes of one port do not hide the failures of another", async () => {
+  const ports = [
+    { name: "web", number: 81, protocol: "TCP", targetPort: 8080 },
+    ...TCP.entry.ports,
+  ];
+  const other = `outbound|81||${HOST}`;
+  const at = (time: number): EnvoyState => ({
+    clusters: [cluster("", [connections(5, time)]), cluster(other, [connections(9 * time, 0)])],
+    listeners: { ...LISTENERS, "0.0.0.0_81": [tcpChain({ cluster: other })] },
+  });
+  assertMatch(await twice({ entry: { ports } }, at(1), at(2)), NOW);
+});
+
+Deno.test("ping --from: counts the clusters to which the routes lead", async () => {
+  const unused = {
+    clusters: [cluster("", [A]), cluster("blue", [A]), cluster("green", [requests(B, 0, 3)])],
+    routes: [route(weighted({ blue: 1 }))],
+  };
+  assertMatch(await twice({}, unused, unused), WARNS);
+
+  const first = "outbound|80||pay.test";
+  const alias = {
+    clusters: [cluster("", [A]), cluster(first, [requests(A, 0, 3)])],
+    routes: [route({ cluster: first })],
+  };
+  const file = { entry: { hosts: ["pay.test", HOST] }, query: HOST };
+  assertMatch(await twice(file, alias, alias), SO_FAR);
+});
