@@ -58,6 +58,8 @@ export class ClusterWriter implements AsyncDisposable {
   refusedText = "";
   /** An admission policy denies every object with this text. */
   deniedText: string | undefined;
+  /** Returns the milliseconds that a write takes, as with a slow admission webhook. */
+  delayOf: (method: string, kind: ServedKind) => number = () => 0;
   /** The `activity` above which every write is refused, which ends a loop of writes. */
   maxActivity = Infinity;
   /** Called with all objects after each write of an Istio object. */
@@ -114,6 +116,8 @@ export class ClusterWriter implements AsyncDisposable {
     const kind = this.#kinds.find((one) => PLURALS[one] === plural);
     if (kind === undefined || method === "GET") return await this.#cluster.send(request, forward);
     this.activity++;
+    const delay = this.delayOf(method, kind);
+    if (delay > 0) await new Promise((resolve) => setTimeout(resolve, delay));
     const isDeletion = method === "DELETE";
     const isMatch = kind === this.refusing && json.includes(this.refusedText);
     const isRefused = (isMatch && !isDeletion) || this.activity > this.maxActivity;

@@ -69,7 +69,7 @@ export class RouteGuard implements Disposable {
     const { clock, readers } = this.#cluster;
     const routes = new LiveRoutes(planned.workloads, this.#progress);
     const now = clock.now();
-    this.#waits.follow(planned.plan, routes, now, pause);
+    this.#waits.follow(planned, routes, now, pause);
     const { steps, waiting } = nextBatch(work.ready(), routes, {
       mayWait: (step) => this.#waits.isWaiting(step, now),
       isWithdrawn,

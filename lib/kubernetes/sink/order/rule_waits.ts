@@ -5,15 +5,19 @@
  * waits. No I/O or clock.
  */
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
+import type { ObjectChange } from "../../../core/safety/dependence.ts";
 import { ROUTE, RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { PAUSES } from "../../../core/safety/stages/stager.ts";
 import { findTlsWaits } from "../../../core/safety/resolve/tls_waits.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { isLost } from "../judge/lost_hosts.ts";
+import { isUnserved } from "../judge/lost_hosts.ts";
 import { withReferences } from "../live/cluster_change.ts";
+import { ruleKey } from "../live/index_keys.ts";
+import type { ClusterView } from "./cluster_destination.ts";
 import type { LiveRoutes } from "./live_routes.ts";
-import { isGone } from "../live/objects.ts";
+import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import type { ClusterPlan, Write } from "../plan/plan.ts";
+import type { OwnerPlan } from "../plan/planner.ts";
 import { deleteStep, type WriteStep, writeStep } from "../plan/step.ts";
 
 /** The time that an owner gets to delete a host's rules after its entry, in milliseconds. */
@@ -25,11 +29,16 @@ export class RuleWaits {
   #ends: ReadonlyMap<string, number> = new Map();
   /** The keys of the routes that another site may evict, as of the last plan. */
   #evictable: ReadonlySet<string> = new Set();
-  /** The keys of the objects that have lost a conflict, as of the last plan. */
-  #lost: ReadonlySet<string> = new Set();
+  /** The keys of the objects that were new and refused, as of the last plan. */
+  #unserved: ReadonlySet<string> = new Set();
 
   /** Must get every plan of the wanted state. `pause` is `push.stagePause` in milliseconds. */
-  follow(plan: ClusterPlan, routes: LiveRoutes, now: number, pause: number): void {
+  follow(
+    { plan, workloads: cluster }: Pick<OwnerPlan, "plan" | "workloads">,
+    routes: LiveRoutes,
+    now: number,
+    pause: number,
+  ): void {
     const ends = new Map<string, number>();
     const wait = (change: ObjectName, length: number) =>
       ends.set(keyOf(change), this.#ends.get(keyOf(change)) ?? now + length);
@@ -41,12 +50,13 @@ export class RuleWaits {
       const wasEvicted = this.#evictable.has(keyOf(write)) || this.#ends.has(keyOf(write));
       if (wasEvicted && write.live === undefined) wait(write, pause * PAUSES.prepare);
     }
-    const takeovers = plan.writes.filter((write) =>
-      write.kind === SERVICE_ENTRY && (this.#lost.has(keyOf(write)) || this.#ends.has(keyOf(write)))
-    );
+    const mayTakeOver = (entry: Write): boolean =>
+      this.#unserved.has(keyOf(entry)) || this.#ends.has(keyOf(entry)) ||
+      takesVacatedHost(entry, cluster);
+    const takeovers = plan.writes.filter(({ kind }) => kind === SERVICE_ENTRY).filter(mayTakeOver);
     for (const entry of lackingOwnTls(takeovers, plan)) wait(entry, DEPARTURE_TIME);
     this.#ends = ends;
-    this.#lost = new Set(plan.refused.filter(isLost).map(keyOf));
+    this.#unserved = new Set(plan.refused.filter(isUnserved).map(keyOf));
     this.#evictable = evictableIn(plan);
   }
 
@@ -61,13 +71,38 @@ export class RuleWaits {
   }
 }
 
-/** Returns the entries for whose hosts the plan has a TLS rule that is not written yet. */
-function lackingOwnTls(entries: readonly Write[], { writes, refused }: ClusterPlan): Write[] {
+/**
+ * Whether an entry takes a host for which another owner has a TLS rule but no entry. A site that
+ * leaves a host deletes its entry first, so that rule is probably about to go too.
+ */
+function takesVacatedHost({ resource }: Write, { objects, owner }: ClusterView): boolean {
+  const find = (key: string) => objects.find(key).values().filter((live) => !isGone(live));
+  const isOthersTls = (live: LiveObject): boolean =>
+    live.rule?.encrypts === true && live.owner !== undefined && live.owner !== owner;
+  return summarizeDesired(resource).hosts.some((host) =>
+    find(ruleKey(host)).some(isOthersTls) && !find(host).some(({ kind }) => kind === SERVICE_ENTRY)
+  );
+}
+
+/** Returns the entries for whose hosts the plan has a TLS rule that the owner has not written yet. */
+function lackingOwnTls(entries: readonly Write[], plan: ClusterPlan): Write[] {
   if (entries.length === 0) return [];
-  const rules = [...writes, ...refused].filter(({ kind }) => kind === RULE).map(withReferences);
+  const unwritten = [...plan.writes, ...plan.refused].filter(({ kind }) => kind === RULE);
+  const rules = [...unwritten.map(withReferences), ...plan.copies.flatMap(asUnwritten)];
   const noOthers = { rulesFor: () => [] };
-  const waits = findTlsWaits([...entries.map(withReferences), ...rules], noOthers, () => true);
-  return [...waits.keys()];
+  const changes = entries.map(withReferences);
+  const waits = findTlsWaits([...changes, ...rules], noOthers, () => true);
+  return changes.filter((one) => waits.has(one));
+}
+
+/**
+ * Another site's identical rule may be deleted with that site's entry, so it counts as a rule that
+ * is still to be created. One with a wildcard host belongs to no entry.
+ */
+function asUnwritten(copy: LiveObject): ObjectChange[] {
+  if (!copy.rule?.encrypts || copy.rule.host.startsWith("*")) return [];
+  const { kind, name, before } = withReferences({ kind: copy.kind, name: copy.name, live: copy });
+  return [{ kind, name, before: undefined, after: before }];
 }
 
 /** Returns the updates and deletions of DestinationRules. */
