@@ -60,6 +60,10 @@ export function includesPort({ byDefault, exceptions }: EncryptedPorts, port: nu
   return exceptions.includes(port) !== byDefault;
 }
 
+export function includesAnyPort({ byDefault, exceptions }: EncryptedPorts): boolean {
+  return byDefault || exceptions.length > 0;
+}
+
 /**
  * Returns `rule` with the settings of each further port that `other` encrypts by a setting of its
  * own. Returns `rule` itself if there is no such port.

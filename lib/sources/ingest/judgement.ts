@@ -179,7 +179,8 @@ function admitLosers(
 
   const contested = new Set([...candidates, ...storedLosers.map(keyOf)]).difference(excluded);
   const keptAfterWin = resolveChanges(stored, withoutCauses(changes, contested), surroundings);
-  const awaitingTls = changes.filter((one) => !one.cause && kept.get(keyOf(one))?.block.awaitsTls);
+  const awaitingTls = changes.filter(({ cause, delivered }) => !cause && !delivered)
+    .filter((one) => kept.get(keyOf(one))?.block.awaitsTls);
   const withoutEntry = new Set(rulesOf(awaitingTls, changes).keys().map(keyOf));
   const waits = (key: string): boolean =>
     closed.has(key) || withoutEntry.has(key) ||

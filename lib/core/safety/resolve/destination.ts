@@ -5,6 +5,7 @@
  */
 import type { BlockCause } from "../../../base/model/blocks.ts";
 import type { Resource } from "../../../base/model/resource.ts";
+import type { EncryptedPorts } from "../../../base/model/rule_tls.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
 import type { ObjectChange } from "../dependence.ts";
 import type { TrafficObject } from "./needs.ts";
@@ -34,7 +35,7 @@ export interface EndpointLimits {
 
 /** A DestinationRule at the destination. */
 export interface ServedRule extends Pick<TrafficObject, "name" | "isForeign"> {
-  readonly encrypts: boolean;
+  readonly encryptedPorts: EncryptedPorts;
 }
 
 /** What `tls_waits.ts` reads of a destination. */

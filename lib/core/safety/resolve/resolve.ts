@@ -253,13 +253,13 @@ class Resolution<Own extends Change> {
   }
 }
 
-/** Marks the entries that wait for TLS, and of which no host is served meanwhile. */
+/** Marks the entries that wait for TLS, and of which nothing is served in plaintext meanwhile. */
 function withTlsMarks<Own extends Change>(
   kept: Map<Own, Kept>,
   waits: ReadonlyMap<Own, TlsWait<Own>>,
 ): Map<Own, Kept> {
-  for (const [entry, { newHosts }] of waits) {
-    if (entry.before !== undefined || newHosts.length < entry.after!.hosts.length) continue;
+  for (const [entry, { isExposed }] of waits) {
+    if (isExposed) continue;
     kept.set(entry, { cause: { ...kept.get(entry)!.cause, awaitsTls: true } });
   }
   return kept;

@@ -11,7 +11,7 @@ import {
 } from "../../../base/model/blocks.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
 import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
-import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
+import { encryptedPortsOf } from "../../../base/model/rule_tls.ts";
 import { Collection, type Collections } from "../../snapshot/collection.ts";
 import { WORKLOAD_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
@@ -102,7 +102,7 @@ function destinationOf(
     limitsOf: (_, served, newest) => limitsOf?.(served, newest) ?? {},
     objectsFor,
     rulesFor: (host) =>
-      objectsFor(RULE, host).map((one) => ({ ...one, encrypts: makesCallersEncrypt(one.spec) })),
+      objectsFor(RULE, host).map((one) => ({ ...one, encryptedPorts: encryptedPortsOf(one.spec) })),
     retainedHostsOf: (entry) => retainedHostsOf?.(entry) ?? [],
     workloadsOf({ name, spec: { workloadSelector } }) {
       const all = set.get(WORKLOAD_ENTRY) ?? EMPTY;

@@ -5,7 +5,7 @@
  */
 import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
-import { includesPort } from "../../../base/model/rule_tls.ts";
+import { includesAnyPort, includesPort } from "../../../base/model/rule_tls.ts";
 import { Multimap } from "../../../base/util/indexes/multimap.ts";
 import { coveringHosts } from "../../convert/analysis/visibility_index.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
@@ -18,16 +18,15 @@ import { portsByHost } from "./tls_holds.ts";
 export interface TlsWait<Own> {
   /** The change of the rule that the entry waits for. */
   readonly rule: Own;
-  /** The hosts of the entry that its source does not serve yet. */
-  readonly newHosts: readonly string[];
-  /** The `newHosts`, and the hosts to which the entry brings a port. */
+  /** The hosts that its source does not serve yet, and those to which the entry brings a port. */
   readonly growingHosts: readonly string[];
+  /** Whether a port that is served already lacks its rule too, so that plaintext leaves meanwhile. */
+  readonly isExposed: boolean;
 }
 
-/** Something that an entry starts to serve. Without a `port`, it is the whole host. */
-interface Addition {
+interface HostPort {
   readonly host: string;
-  readonly port?: number;
+  readonly port: number;
 }
 
 /**
@@ -46,31 +45,23 @@ export function findTlsWaits<Own extends ObjectChange>(
   const served = portsByHost(entries.map(({ before }) => before));
   for (const entry of entries) {
     const retained = entry.before ? [] : at.retainedHostsOf?.(entry.name) ?? [];
-    const additions = additionsOf(entry, served).filter(({ host }) => !retained.includes(host));
+    const isServed = ({ host, port }: HostPort): boolean =>
+      retained.includes(host) || served.get(host)?.has(port) === true;
+    const wanted = hostPortsOf(entry.after);
+    const additions = wanted.filter((one) => !isServed(one));
     const rule = additions.values().map((one) => rules.awaitedBy(entry, one)).find(Boolean);
     if (rule === undefined) continue;
     const growingHosts = [...new Set(additions.map(({ host }) => host))];
-    const newHosts = growingHosts.filter((host) => !served.has(host));
-    waits.set(entry, { rule, newHosts, growingHosts });
+    const staying = [...hostPortsOf(entry.before), ...wanted.filter(isServed)];
+    const isExposed = staying.some((one) => rules.awaitedBy(entry, one) !== undefined);
+    waits.set(entry, { rule, growingHosts, isExposed });
   }
   return waits;
 }
 
-function additionsOf(
-  { after }: ObjectChange,
-  served: ReadonlyMap<string, ReadonlySet<number>>,
-): Addition[] {
-  if (after === undefined) return [];
-  return after.hosts.flatMap((host): Addition[] => {
-    const ports = served.get(host);
-    if (ports === undefined) return [{ host }];
-    return after.ports.filter((port) => !ports.has(port)).map((port) => ({ host, port }));
-  });
-}
-
-/** Whether a rule encrypts a new port, or any port of a new host. */
-function encryptsAddition(rule: References, { port }: Addition): boolean {
-  return port === undefined ? rule.encrypts : includesPort(rule.encryptedPorts, port);
+function hostPortsOf(entry: References | undefined): HostPort[] {
+  if (entry === undefined) return [];
+  return entry.hosts.flatMap((host) => entry.ports.map((port) => ({ host, port })));
 }
 
 class RulesByHost<Own extends ObjectChange> {
@@ -79,7 +70,7 @@ class RulesByHost<Own extends ObjectChange> {
   /** The pending changes that lead to a rule with TLS. */
   readonly #awaited = new Multimap<Own>();
   /** The version of each changed rule that is served while the pending changes wait. */
-  readonly #inEffect = new Multimap<{ readonly name: string; readonly version: References }>();
+  readonly #inEffect = new Multimap<ServedRule>();
 
   constructor(changes: readonly Own[], at: ServedTls, isPending: (rule: Own) => boolean) {
     this.#at = at;
@@ -91,46 +82,53 @@ class RulesByHost<Own extends ObjectChange> {
       }
       const version = isPending(change) ? before : after;
       if (version === undefined) continue;
-      for (const host of version.hosts) this.#inEffect.add(host, { name, version });
+      const { hosts, encryptedPorts } = version;
+      for (const host of hosts) this.#inEffect.add(host, { name, encryptedPorts });
     }
   }
 
   /**
-   * Returns the rule that an addition lacks, unless another one encrypts it. Istio applies only the
+   * Returns the rule that a port lacks, unless another one encrypts it. Istio applies only the
    * most specific rule of a namespace, and looks in that of the service before the root namespace.
    * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
    */
-  awaitedBy(entry: Own, addition: Addition): Own | undefined {
-    const { host } = addition;
+  awaitedBy(entry: Own, target: HostPort): Own | undefined {
+    const { host, port } = target;
     const patterns = [...coveringHosts(host)];
     if (!patterns.some((pattern) => this.#awaited.has(pattern))) return undefined;
     const namespace = namespaceOf(entry.name);
     const isLocal = ({ name }: ServedRule): boolean => namespaceOf(name) === namespace;
     const isDefault = ({ name }: ServedRule): boolean => namespaceOf(name) === ROOT_NAMESPACE;
     const wouldEncrypt = (rule: Own): boolean =>
-      isSameSource(entry, rule) && encryptsAddition(rule.after!, addition);
+      isSameSource(entry, rule) && includesPort(rule.after!.encryptedPorts, port);
     let awaited: Own | undefined;
     for (const pattern of patterns) {
-      const rules = this.#servedFor(pattern, addition);
+      const rules = this.#servedFor(pattern);
       // The wildcard of any other namespace is about that namespace's own callers.
       const applying = rules.filter((one) => pattern === host || isLocal(one) || isDefault(one));
-      if (applying.some(({ encrypts }) => encrypts)) return undefined;
+      if (applying.some((one) => isEnough(one, pattern, target))) return undefined;
       awaited ??= this.#awaited.get(pattern).values().find(wouldEncrypt);
       if (rules.some(isLocal)) break; // it hides the wider ones
     }
     return awaited;
   }
 
-  /** Returns the served rules for a pattern. An unchanged one encrypts if it does on any port. */
-  #servedFor(pattern: string, addition: Addition): ServedRule[] {
+  /** Returns the rules for a pattern that are served while the pending changes wait. */
+  #servedFor(pattern: string): ServedRule[] {
     const unchanged = [...this.#at.rulesFor(pattern)]
       .filter(({ name, isForeign }) =>
         isForeign || !this.#changed.has(keyOf({ kind: RULE, name }))
       );
-    const changed = Array.from(
-      this.#inEffect.get(pattern),
-      ({ name, version }) => ({ name, encrypts: encryptsAddition(version, addition) }),
-    );
-    return [...unchanged, ...changed];
+    return [...unchanged, ...this.#inEffect.get(pattern)];
   }
+}
+
+/**
+ * Another owner's rule for the host itself is enough if it encrypts any port. The owner of a shared
+ * host encrypts a new port only once most members have sent it, so they cannot wait for that.
+ */
+function isEnough(rule: ServedRule, pattern: string, { host, port }: HostPort): boolean {
+  const { isForeign, encryptedPorts } = rule;
+  if (isForeign && pattern === host) return includesAnyPort(encryptedPorts);
+  return includesPort(encryptedPorts, port);
 }

@@ -13,7 +13,11 @@ import { isMapping } from "../../../base/util/is_mapping.ts";
 import { intern, internValues } from "../../../base/util/intern.ts";
 import { bareHost, hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
-import { makesCallersEncrypt } from "../../../base/model/rule_tls.ts";
+import {
+  type EncryptedPorts,
+  encryptedPortsOf,
+  includesAnyPort,
+} from "../../../base/model/rule_tls.ts";
 import { isPlaced } from "../../../core/safety/dns_placement.ts";
 
 /** The label by which an entry selects its generated WorkloadEntries. Registrants cannot set it. */
@@ -70,6 +74,8 @@ interface RuleSummary {
   readonly hasPriorities?: true;
   /** Set if it makes callers encrypt, on any port or subset. */
   readonly encrypts?: true;
+  /** Set with `encrypts`. */
+  readonly encryptedPorts?: EncryptedPorts;
 }
 
 type Spec = NonNullable<ApiObject["spec"]>;
@@ -130,8 +136,9 @@ function selectorOf(labels: unknown): Pick<SpecSummary, "selector"> {
 function summarizeRule(spec: Spec): RuleSummary {
   const subsets = mappings(spec.subsets);
   const child = (parents: readonly Spec[], key: string) => mappings(parents.map((one) => one[key]));
-  const policies = child([spec, ...subsets], "trafficPolicy")
-    .flatMap((policy) => [policy, ...mappings(policy.portLevelSettings)]);
+  const trafficPolicies = child([spec, ...subsets], "trafficPolicy")
+    .map((policy) => ({ ...policy, portLevelSettings: mappings(policy.portLevelSettings) }));
+  const policies = trafficPolicies.flatMap((policy) => [policy, ...policy.portLevelSettings]);
   const localities = child(child(policies, "loadBalancer"), "localityLbSetting");
   const labels = [
     ...child(subsets, "labels").flatMap(Object.entries).map(([key, value]) => `${key}=${value}`),
@@ -141,16 +148,16 @@ function summarizeRule(spec: Spec): RuleSummary {
     .filter(({ mode }) => mode === "SIMPLE" || mode === "MUTUAL")
     .filter((tls) => !tls.insecureSkipVerify && list(tls.subjectAltNames).length === 0)
     .map(({ sni = "" }) => String(sni));
-  const encrypts = child(policies, "tls").some((tls) =>
-    makesCallersEncrypt({ trafficPolicy: { tls } })
-  );
+  const encryptedPorts = encryptedPortsOf({
+    subsets: trafficPolicies.map((trafficPolicy) => ({ trafficPolicy })),
+  });
   return {
     host: String(spec.host),
     labels,
     ...(subsets.length > 0 && { subsets: subsets.map(({ name }) => intern(String(name))) }),
     ...(serverNames.length > 0 && { serverNames }),
     ...(hasPriorities(spec) && { hasPriorities: true }),
-    ...(encrypts && { encrypts }),
+    ...(includesAnyPort(encryptedPorts) && { encrypts: true, encryptedPorts }),
   };
 }
 

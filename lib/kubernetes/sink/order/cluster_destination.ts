@@ -103,7 +103,7 @@ export class ClusterDestination implements Destination<PlannedChange> {
     const { objects, owner } = this.#view;
     return [...objects.find(ruleKey(host))].filter((live) => !isGone(live)).map((live) => ({
       name: live.name,
-      encrypts: live.rule?.encrypts === true,
+      encryptedPorts: live.rule?.encryptedPorts ?? NO_ENCRYPTED_PORTS,
       isForeign: live.owner === undefined || live.owner !== (owner ?? live.owner),
     }));
   }
