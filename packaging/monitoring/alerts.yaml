@@ -226,6 +226,24 @@ groups:
             Unhealthy or draining endpoints get its traffic. Repair them, or the check. For the
             service and the error, run: pinnace status --admin {{ $labels.instance }}
 
+      - alert: PinnaceNoPrimary
+        expr: pinnace_alerts{kind="noPrimary"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A database of {{ $labels.instance }} has no primary"
+          description: >-
+            No endpoint passes its check. Promote a standby, or correct the check. For the service
+            and the error, run: pinnace status --admin {{ $labels.instance }}
+
+      - alert: PinnaceSeveralPrimaries
+        expr: pinnace_alerts{kind="severalPrimaries"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A database of {{ $labels.instance }} has several primaries"
+          description: >-
+            Several endpoints pass its check. Demote all but one, or correct the check. For the
+            service and the endpoints, run: pinnace status --admin {{ $labels.instance }}
+
       - alert: PinnaceEndpointWithdrawn
         expr: pinnace_health_withdrawn_endpoints > 0
         for: 15m

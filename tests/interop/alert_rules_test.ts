@@ -68,6 +68,8 @@ const KINDS: Readonly<
   failingOpen: ["FailingOpen", 1],
   held: ["Held", 0],
   istiodGone: ["IstiodGone", 0],
+  noPrimary: ["NoPrimary", 0],
+  severalPrimaries: ["SeveralPrimaries", 0],
   notDurable: ["StoreFailing", 5],
   pinned: ["Pinned", 60],
   refused: ["Refused", 1],

@@ -157,9 +157,10 @@ export class HealthSurvey {
       (source === undefined ? undefined : this.#sites.get(source));
     if (site !== undefined || source !== undefined) return { site };
     const checks = this.#checks?.(name) ?? [];
-    const isFailingOpen = this.#ailing.get(name)?.isFailingOpen ?? false;
+    const { isFailingOpen = false, primaryFault } = this.#ailing.get(name) ?? {};
     const drained = drainedIn(this.#snapshot, name, checks).length;
-    return { own: { checks, drained, isFailingOpen, deadBackends: this.#deadBackends } };
+    const deadBackends = this.#deadBackends;
+    return { own: { checks, drained, isFailingOpen, primaryFault, deadBackends } };
   }
 
   #siteLabelled(label: string): FleetSite | undefined {

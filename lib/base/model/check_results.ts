@@ -21,13 +21,23 @@ export interface CheckFailure {
   readonly httpStatus?: number | undefined;
 }
 
-/** How many checks of a service with `healthCheck.primary` pass, if not exactly one. Reports carry these. */
+/** The faults of a service with `healthCheck.primary`. Reports carry the keys. */
 export const PRIMARY_FAULTS = {
   none: "no backend passes the check for a primary",
   several: "several backends pass the check for a primary",
 } as const;
 
 export type PrimaryFault = keyof typeof PRIMARY_FAULTS;
+
+export const PRIMARY_REMEDIES: Readonly<Record<PrimaryFault, string>> = {
+  none: "promote a standby, or correct the service's `healthCheck` or `endpoints`",
+  several: "demote all but one, or use a check that passes only on the primary",
+};
+
+/** Whether a service's traffic goes to an endpoint that is no primary. `state` is that endpoint's. */
+export function lacksPrimary(fault: PrimaryFault | undefined, state: string | undefined): boolean {
+  return fault === "none" || (fault === "several" && state === "unhealthy");
+}
 
 /** The numbers of a service's backends in each state. An absent one is 0. */
 export interface BackendCounts {

@@ -2,7 +2,13 @@
  * Says whether the backends of a service answer, for the pages, `status` and `fleet SITE`. It uses
  * only what health checks, tunnels and the reports of sites have already found.
  */
-import { type BackendCounts, describeFailure } from "../../base/model/check_results.ts";
+import {
+  type BackendCounts,
+  describeFailure,
+  lacksPrimary,
+  PRIMARY_FAULTS,
+  type PrimaryFault,
+} from "../../base/model/check_results.ts";
 import type { FleetSite, ReportedService } from "../../base/model/fleet.ts";
 import { hasLabels } from "../../base/model/in_service.ts";
 import { OUT_OF_SERVICE_ANNOTATION } from "../../base/model/registry_annotation.ts";
@@ -29,6 +35,8 @@ export interface ServiceHealth {
   readonly reason?: string | undefined;
   /** The backends that `drain` keeps out of service. The reason names them, the state ignores them. */
   readonly drained?: number;
+  /** The served address of a service with `healthCheck.primary`. The reason names it too. */
+  readonly primary?: string;
 }
 
 type Labels = Readonly<Record<string, string>>;
@@ -55,10 +63,13 @@ export interface OwnEvidence {
   readonly checks: readonly {
     readonly state: "healthy" | "unhealthy" | "unknown";
     readonly drained?: boolean | undefined;
+    readonly address?: string;
+    readonly role?: "primary" | "standby" | undefined;
   }[];
   /** The number of drained backends, with or without a check. */
   readonly drained?: number;
   readonly isFailingOpen: boolean;
+  readonly primaryFault?: PrimaryFault | undefined;
   /** The backends that the tunnels of the instance's sinks cannot reach. */
   readonly deadBackends: readonly DeadBackend[];
 }
@@ -203,17 +214,20 @@ function fromResolution(
   return isEmpty ? NO_ENDPOINTS : undefined;
 }
 
-function countChecks({ checks, isFailingOpen }: OwnEvidence): BackendCounts {
+function countChecks({ checks, isFailingOpen, primaryFault }: OwnEvidence): BackendCounts {
   const inService = checks.filter(({ drained }) => !drained);
   const { healthy = [], unhealthy = [], unknown = [] } = Object.groupBy(
     inService,
     ({ state }) => state,
   );
+  const primary = checks.find(({ role }) => role === "primary");
   return {
     passing: healthy.length,
     unhealthy: unhealthy.length,
     pending: unknown.length,
-    isFailingOpen,
+    isFailingOpen: isFailingOpen || lacksPrimary(primaryFault, primary?.state),
+    primary: primary?.address,
+    primaryFault,
   };
 }
 
@@ -222,6 +236,7 @@ function fromCounts(counts: BackendCounts): ServiceHealth | undefined {
   const { passing = 0, unhealthy = 0, pending = 0 } = counts;
   const checked = passing + unhealthy + pending;
   if (checked === 0) return undefined;
+  if (counts.primary !== undefined) return withPrimary(counts, counts.primary);
   if (unhealthy === checked) return NONE_PASSES;
   const share = `${unhealthy} of ${checked} unhealthy`;
   switch (stateOfBackends(counts)) {
@@ -237,6 +252,18 @@ function fromCounts(counts: BackendCounts): ServiceHealth | undefined {
     case "unchecked":
       return { state: "unchecked", reason: "no check has passed yet" };
   }
+}
+
+function withPrimary(counts: BackendCounts, primary: string): ServiceHealth {
+  const { passing = 0, unhealthy = 0, pending = 0, primaryFault } = counts;
+  const checked = passing + unhealthy + pending;
+  const reported = stateOfBackends(counts);
+  const state = reported === "passing" ? "healthy" : reported;
+  if (primaryFault !== undefined) {
+    return { state, reason: `${primary} is served, but ${PRIMARY_FAULTS[primaryFault]}`, primary };
+  }
+  const others = unhealthy > 0 ? `${unhealthy} of ${checked} unhealthy` : `${checked - 1} standby`;
+  return { state, reason: `primary ${primary}, ${others}`, primary };
 }
 
 /** The last report of a site that is away may be of any age. */

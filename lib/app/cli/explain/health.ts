@@ -1,9 +1,10 @@
 /** Adds the results of a running instance's health checks to an explanation. */
 import { checksSchema, type EndpointHealth } from "../../admin/checks_schema.ts";
 import { checkedEndpoints } from "../../health/target.ts";
-import { parseRecord, withdraw } from "../../health/withdraw.ts";
+import { parseRecord, withdraw, withEndpoints } from "../../health/withdraw.ts";
 import type { Service } from "../../../base/model/service.ts";
-import { entriesOf } from "../../../core/rollout/overlay.ts";
+import type { Resource } from "../../../base/model/resource.ts";
+import { entriesOf, type ServiceEdit } from "../../../core/rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { makeSnapshot } from "../../../core/snapshot/snapshot.ts";
 import { type AdminOptions, requestOptional } from "../admin/client.ts";
@@ -27,9 +28,8 @@ export async function explainWithHealth(
   };
   const { snapshot } = sources;
   const [record, entries] = [snapshot.services.get(known.key), entriesOf(snapshot)];
-  const failed = withdrawnOf(known.service, health);
-  if (record === undefined || failed.size === 0) return configured;
-  const { decision, edit } = withdraw(record, entries.get(known.key), failed);
+  if (record === undefined) return configured;
+  const { leftOut, edit } = editFor(known.service, record, entries.get(known.key), health);
   if (edit?.record === undefined) return configured;
   const served = explainService({ ...known, service: parseRecord(edit.record).service }, {
     ...sources,
@@ -42,8 +42,11 @@ export async function explainWithHealth(
   });
   const remaining = served.endpoints.values();
   const endpoints = configured.endpoints.map((one, index): typeof one => {
-    if (decision.withdrawn.has(index)) {
+    if (leftOut.has(index)) {
       const { address } = known.service.endpoints[index]!;
+      if (health.some(({ role }) => role !== undefined)) {
+        return { ...one, state: "standby", why: "not sent to any sink or client" };
+      }
       const isNew = health.some((other) => other.address === address && other.waiting);
       const cause = isNew ? "has not passed its check yet" : "unhealthy";
       return { ...one, state: "withdrawn", why: `${cause}; not sent to any sink or client` };
@@ -55,13 +58,30 @@ export async function explainWithHealth(
   return { ...configured, endpoints, clients: served.clients };
 }
 
-/** Returns the withdrawn endpoints, in the form that {@link withdraw} takes. */
-function withdrawnOf(service: Service, health: readonly EndpointHealth[]): Map<number, number> {
+/** Returns the indexes of the endpoints that the instance does not serve, and the edit for that. */
+function editFor(
+  service: Service,
+  record: Resource,
+  entry: Resource | undefined,
+  health: readonly EndpointHealth[],
+): { readonly leftOut: ReadonlySet<number>; readonly edit?: ServiceEdit | undefined } {
+  const primary = health.filter(({ role }) => role === "primary");
+  const [served] = indexesOf(service, primary).keys();
+  if (served !== undefined) {
+    const leftOut = new Set(service.endpoints.keys().filter((index) => index !== served));
+    return { leftOut, edit: withEndpoints(record, entry, [service.endpoints[served]!]) };
+  }
+  const withdrawn = health.filter((one) => one.withdrawn || one.withdrawingFrom || one.waiting);
+  const failed = indexesOf(service, withdrawn);
+  if (failed.size === 0) return { leftOut: new Set() };
+  const { decision, edit } = withdraw(record, entry, failed);
+  return { leftOut: decision.withdrawn, edit };
+}
+
+/** Returns these checked endpoints, in the form that {@link withdraw} takes. */
+function indexesOf(service: Service, health: readonly EndpointHealth[]): Map<number, number> {
   const ports = new Map(checkedEndpoints(service).map(({ index, target }) => [index, target.port]));
-  const byAddress = Map.groupBy(
-    health.filter((one) => one.withdrawn || one.withdrawingFrom || one.waiting),
-    (one) => one.address,
-  );
+  const byAddress = Map.groupBy(health, (one) => one.address);
   return new Map(service.endpoints.flatMap(({ address }, index) => {
     // The files may have lost the check that the instance still runs.
     const found = byAddress.get(address)?.find(({ port }) => port === (ports.get(index) ?? port));

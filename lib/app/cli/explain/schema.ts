@@ -20,8 +20,8 @@ const endpoint = z.object({
   locality: z.string().optional(),
   network: z.string().optional(),
   weight: z.int().optional(),
-  state: z.enum(["in service", "draining", "withdrawn"]).describe(
-    "`withdrawn` appears only with --running.",
+  state: z.enum(["in service", "draining", "withdrawn", "standby"]).describe(
+    "`withdrawn` and `standby` appear only with --running.",
   ),
   why: z.string().optional().describe(
     "The reason that the endpoint has this state, if it is not obvious.",

@@ -120,6 +120,9 @@ function endpointsOf(service: Service, served: Service | undefined): Explanation
 type State = Pick<Explanation["endpoints"][number], "state" | "why">;
 
 function stateOf(endpoint: Endpoint, service: Service, kept: ReadonlySet<Endpoint>): State {
+  if (service.healthCheck?.primary) {
+    return { state: "in service", why: "served only while it is the primary" };
+  }
   if (endpoint.drain === true) {
     if (!kept.has(endpoint)) {
       return { state: "draining", why: "receives no new requests; not sent to Istio" };

@@ -4,7 +4,11 @@
  */
 import { type AilingService, type CheckResults, nonePasses } from "../../admin/checks.ts";
 import type { StatusCertificate } from "../../admin/status.ts";
-import { describeFailure } from "../../../base/model/check_results.ts";
+import {
+  describeFailure,
+  PRIMARY_FAULTS,
+  PRIMARY_REMEDIES,
+} from "../../../base/model/check_results.ts";
 import { plural } from "../../../base/util/text.ts";
 import { VERSION } from "../../../base/util/version.ts";
 import { redact } from "../../../sites/fleet/redact.ts";
@@ -53,6 +57,14 @@ const MAX_PER_KIND = 5;
 /** The alerts whose subject is a sink. */
 const SINK_ALERTS: readonly AlertKind[] = ["sinkBehind", "tunnelDown"];
 
+/** The alerts for which the report has a more exact problem. */
+const DESCRIBED_ALERTS: readonly AlertKind[] = [
+  "sourceDown",
+  "failingOpen",
+  "noPrimary",
+  "severalPrimaries",
+];
+
 const UNUSABLE_TLS: SiteProblem = {
   kind: "alert",
   severity: "warning",
@@ -74,7 +86,7 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const { listed, omittedFaults: unlistedBlocks } = audience.blocks ?? Blocks.NONE;
   const blocks = listed.filter((block) => isFault(block) && !isUnconfirmed(block));
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
-    .sort((a, b) => Number(b.isFailingOpen) - Number(a.isFailingOpen));
+    .sort((a, b) => Number(isCritical(b)) - Number(isCritical(a)));
   const health = reportServices({ records: state.records, checked: checks?.backends() }, audience);
   const empty = health.groups.filter(({ isEmpty }) => isEmpty).flatMap(({ services }) => services);
   const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));
@@ -146,7 +158,7 @@ function unencryptedProblem(service: string): SiteProblem {
 function isKnownTo({ sink, blocks }: ReportAudience, { kind, subject }: Alert): boolean {
   if (SINK_ALERTS.includes(kind)) return subject === sink;
   if (kind === "refused" || kind === "waveStopped") return blocks?.hasRefusal ?? false;
-  return kind === "sourceDown" || kind === "failingOpen";
+  return DESCRIBED_ALERTS.includes(kind);
 }
 
 /** The receiver knows the certificates that it renews, unless the edge fails to save them. */
@@ -168,23 +180,29 @@ function outageProblem({ name, error }: Outage, { isFiltered }: ReportAudience):
   };
 }
 
+function isCritical({ isFailingOpen, primaryFault }: AilingService): boolean {
+  return isFailingOpen || primaryFault !== undefined;
+}
+
 function healthProblem(
-  { name, unhealthy, isFailingOpen, example }: AilingService,
+  service: AilingService,
   checks: Pick<CheckResults, "endpoints">,
 ): SiteProblem {
+  const { name, unhealthy, isFailingOpen, primaryFault, example } = service;
   const failure = example?.failure;
   const parts = [
-    plural(unhealthy, "unhealthy endpoint"),
+    primaryFault && `${PRIMARY_FAULTS[primaryFault]}${unhealthy > 0 ? "; " : ""}`,
+    unhealthy > 0 || isFailingOpen ? plural(unhealthy, "unhealthy endpoint") : "",
     example && `${unhealthy > 1 ? ", such as" : ":"} ${example.target}`,
     failure && ` (${describeFailure(failure)})`,
     isFailingOpen && "; too few are healthy, so the service fails open unless other sites serve it",
   ];
   return {
     kind: "health",
-    severity: isFailingOpen ? "error" : "warning",
+    severity: isCritical(service) ? "error" : "warning",
     subject: name,
     message: parts.filter(Boolean).join(""),
-    remedy: REMEDIES.health,
+    remedy: primaryFault === undefined ? REMEDIES.health : PRIMARY_REMEDIES[primaryFault],
     ...(nonePasses(checks.endpoints(name)) && { nonePasses: true }),
     ...(failure && { failure }),
   };

@@ -1,7 +1,11 @@
 /** Describes the primaries and standbys for the status, the metrics, the alerts and the log. */
 import type { Logger } from "../../../base/log/log.ts";
 import type { Alert, AlertKind } from "../../../base/model/alerts.ts";
-import type { BackendCounts, PrimaryFault } from "../../../base/model/check_results.ts";
+import {
+  type BackendCounts,
+  lacksPrimary,
+  type PrimaryFault,
+} from "../../../base/model/check_results.ts";
 import type { Clock } from "../../../base/util/clock.ts";
 import { formatHostPort } from "../../../base/util/host_port.ts";
 import { timestampOf } from "../../../base/util/monotonic_time.ts";
@@ -219,13 +223,13 @@ function stateOf(
 function countsOf({ standings, fault }: Shown): BackendCounts {
   const count = (state: Standing["state"]): number =>
     standings.filter((one) => one.state === state).length;
+  const primary = standings.find(({ role }) => role === "primary")!;
   return {
     passing: count("healthy"),
     unhealthy: count("unhealthy"),
     pending: count("unknown"),
-    // Receivers before 0.8.0 know no `primaryFault`, and show this as a failing service.
-    isFailingOpen: fault === "none",
-    primary: standings.find(({ role }) => role === "primary")!.target.address,
+    isFailingOpen: lacksPrimary(fault, primary.state),
+    primary: primary.target.address,
     ...(fault && { primaryFault: fault }),
   };
 }

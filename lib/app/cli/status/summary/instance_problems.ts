@@ -1,5 +1,6 @@
 /** Explains the problems that concern no single service: alerts, connections and certificates. */
 import { ISTIOD } from "../../../../base/model/alerts.ts";
+import { PRIMARY_REMEDIES } from "../../../../base/model/check_results.ts";
 import { lagPrefix } from "../../../../base/model/wire_phrases.ts";
 import { duration } from "../../../../base/util/display.ts";
 import { commandsWith, forgetArguments, plainCommand } from "../../../../base/util/shell.ts";
@@ -24,6 +25,12 @@ const CAUSING_ALERTS: readonly string[] = ["held", "istiodGone"];
 const NOT_ACKNOWLEDGED = "has not acknowledged";
 
 const AFTER_NACK = "change or revert what it rejected; if the fault was its own, make it reconnect";
+
+const ALERT_REMEDIES: Readonly<Record<string, string>> = {
+  refused: AFTER_NACK,
+  noPrimary: PRIMARY_REMEDIES.none,
+  severalPrimaries: PRIMARY_REMEDIES.several,
+};
 
 export function causingAlerts(status: Status): Problem[] {
   const alerts = status.alerts.filter(({ kind }) => CAUSING_ALERTS.includes(kind));
@@ -56,7 +63,8 @@ export function otherAlerts(status: Status): Problem[][] {
 function alertProblem({ kind, message }: Alert, status: Status): Problem {
   const isAboutGrant = kind === "exceedsGrants" || kind === "hostContested";
   const text = isAboutGrant ? completeRemedy(message, receiverFlagsOf(status)) : message;
-  return { statements: [text], ...(kind === "refused" && { remedy: AFTER_NACK }) };
+  const remedy = ALERT_REMEDIES[kind];
+  return { statements: [text], ...(remedy && { remedy }) };
 }
 
 function repeatsBlocks(message: string, { blocked }: Status): boolean {
