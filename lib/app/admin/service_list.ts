@@ -26,6 +26,7 @@ import type { Service } from "./changed_services.ts";
 import { type Holder, holdersOf, type Holding, holdingOf } from "./holders.ts";
 import type { PageInput } from "./page_input.ts";
 import { refusalsOf, type RefusedService } from "./refused_services.ts";
+import { servicesWithoutSink } from "./unsent_services.ts";
 
 const MAX_LISTED = 30;
 
@@ -60,11 +61,13 @@ export function* listServices(
     .concat([...refusals.keys()]);
   const warned = input.status.findings.filter(isShownFinding).flatMap((one) => one.subject ?? []);
   const failing = ailing.filter(({ state }) => state === "failing").map(({ name }) => name);
+  const withoutSink = new Set(yield* servicesWithoutSink(snapshot, input));
   const attention = new Set([
     ...failing,
     ...faulty.sort(),
     ...ailing.map(({ name }) => name),
     ...warned.filter((name) => entries.get(name) !== undefined).sort(),
+    ...withoutSink,
   ]);
   const count = entries.size + faulty.filter((name) => entries.get(name) === undefined).length;
   const others = count <= MAX_LISTED
@@ -93,6 +96,7 @@ export function* listServices(
       name,
       ...(site !== undefined && { site }),
       needsAttention: attention.has(name),
+      ...(withoutSink.has(name) && { reachesNoSink: true }),
       ...(entry && { health: { ...survey.of(entry), ...checkCounts(name, input) } }),
       delivery: found.filter((one) => one !== undefined).sort(worstFirst)[0]!,
     });

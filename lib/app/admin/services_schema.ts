@@ -20,6 +20,7 @@ const listedService = z.object({
   name: z.string().describe("namespace/name."),
   site: z.string().optional().describe("On a receiver, the site that sends it."),
   needsAttention: z.boolean(),
+  reachesNoSink: z.boolean().optional().describe("Set if filters keep it from every sink."),
   health: z.object({
     state: z.string().describe("One of failing, degraded, suspect, unchecked or healthy."),
     reason: z.string().optional(),

@@ -205,3 +205,31 @@ Deno.test("summary: a replica's fleet command works outside its pod", () => {
   assertMatch(fleetRemedy(base, "fra"), /pinnace fleet fra --admin/);
   assertMatch(fleetRemedy({ ...base, replica: true }, "fra"), /pinnace fleet fra$/);
 });
+
+fullTest("summary: a service that no sink gets needs attention, also beyond the list", async () => {
+  const address = `127.0.0.1:${freePorts(1)[0]}`;
+  await using _receiver = await Instance.start({ instance: "hub", receive: { address } });
+  const labels = { standby: "true" };
+  const peers = [{ match: { sink: address }, labels }];
+  const named = (name: string, more = {}): object =>
+    service(name, { endpoints: ["192.0.2.1"], ...more });
+  const labelled = Array.from({ length: 40 }, (_, index) => named(`a-${index}`, { labels }));
+  const config = { instance: "fra", sinks: [address], peers };
+  await using edge = await Instance.start({ ...config, services: [...labelled, named("till")] });
+  await shows(
+    edge,
+    /^fra: 41 services, 1 needs attention\n/,
+    /shop\/till +not checked +no: no sink or client gets it/,
+    /shop\/till: filters keep it from every sink\s+→ .*`peers`/,
+  );
+  const collections = ["istio/networking/v1alpha3/gateways"];
+  const sinks = [{ address, collections }];
+  await using other = await Instance.start({ instance: "ams", sinks, services: [named("scale")] });
+  await shows(other, /^ams: 1 service, 1 needs attention\n/);
+  await using alone = await Instance.start({
+    instance: "lis",
+    peers: [{ match: {}, labels }],
+    services: [named("till")],
+  });
+  await shows(alone, /^lis: 1 service, no known problem\n/);
+});

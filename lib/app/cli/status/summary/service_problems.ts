@@ -69,6 +69,15 @@ function isExplainedAbove(block: BlockedItem, { alerts, services }: Status): boo
     alerts.some(({ kind, message }) => kind === "held" && message.includes(command));
 }
 
+/** Returns one problem for all listed services that no sink gets. */
+export function filterProblems({ services }: Status): Problem[] {
+  const statements = (services?.listed ?? []).filter(({ reachesNoSink }) => reachesNoSink)
+    .map(({ name }) => ({ subject: name, message: "filters keep it from every sink" }));
+  const remedy = "unless that is meant, correct the rule in `peers` that matches the sink, the " +
+    "sink's `collections`, or the service's labels";
+  return statements.length === 0 ? [] : [problemOf(statements, remedy)];
+}
+
 /** Returns one problem for each error of a health check, and for each other cause of bad health. */
 export function backendProblems(status: Status): Problem[] {
   const failing = (status.health?.endpoints ?? [])

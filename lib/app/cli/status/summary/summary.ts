@@ -25,6 +25,7 @@ import {
   backendProblems,
   blockProblems,
   fileProblems,
+  filterProblems,
   findingProblems,
 } from "./service_problems.ts";
 import { SERVICE_COLUMNS, serviceRow, servicesOf } from "./service_table.ts";
@@ -66,6 +67,7 @@ function problemsIn(status: Status, now: number): Selection {
     causingAlerts(status),
     backendProblems(status),
     blockProblems(status),
+    filterProblems(status),
     certificateProblems(status, now),
     ...otherAlerts(status),
     findingProblems(status),
