@@ -13,4 +13,5 @@ export const CALLER_RULES: readonly string[] = [
   "pinnace/missing-https-port",
   "pinnace/tls-file-everywhere",
   "pinnace/timeout-before-retry",
+  "pinnace/sticky-port-lost",
 ];

@@ -33,6 +33,7 @@ function policyFacts(
     port,
     tls: tlsOf(settings as TlsPolicy),
     connectTimeout: millisecondsOf(settings.connectionPool?.tcp?.connectTimeout),
+    hashKey: hashKeyOf(settings),
   });
   const ports = policy.portLevelSettings.map((one, index) =>
     read(one, [...path, "portLevelSettings", index], one.port?.number ?? 0)
@@ -40,14 +41,23 @@ function policyFacts(
   return [read(policy, path), ...ports];
 }
 
-/** Returns `DestinationFact.retryDeadline`. Without `retries`, proxies retry a failed connection. */
+function hashKeyOf({ loadBalancer }: PolicySettings): string | undefined {
+  const hash = loadBalancer?.consistentHash;
+  if (hash === undefined) return undefined;
+  const { httpHeaderName, httpCookie, useSourceIp, httpQueryParameterName } = hash;
+  return JSON.stringify([httpHeaderName, httpCookie?.name, useSourceIp, httpQueryParameterName]);
+}
+
+/**
+ * Returns `DestinationFact.retryDeadline`. Without `retries`, proxies retry a failed connection. A
+ * `perTryTimeout` does not help, because it starts only once the proxy has connected.
+ */
 export function retryDeadlineOf({ timeout, retries }: HTTPRoute): number | undefined {
   const deadline = millisecondsOf(timeout);
   if (deadline === undefined || retries === undefined) return deadline;
-  const { attempts, retryOn, perTryTimeout } = retries;
+  const { attempts, retryOn } = retries;
   const isRetried = attempts > 0 && (retryOn === "" || RETRIES_FAILED_CONNECTION.test(retryOn));
-  const hasShorterTries = (millisecondsOf(perTryTimeout) ?? deadline) < deadline;
-  return isRetried && !hasShorterTries ? deadline : undefined;
+  return isRetried ? deadline : undefined;
 }
 
 /** Returns `EntryFacts.virtualHosts`. */

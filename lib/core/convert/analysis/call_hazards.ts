@@ -12,6 +12,7 @@ import type { AnalysisRule } from "./analysis_rule.ts";
 import { type AnalysedObject, type Facts, fullName, type SettingFacts } from "./facts.ts";
 import { settingsAt } from "./policy_index.ts";
 import type { Flow } from "./route_index.ts";
+import { LOST_STICKINESS_RULE } from "./sticky_ports.ts";
 import {
   checkPorts,
   type HostPort,
@@ -228,4 +229,5 @@ export const CALL_HAZARD_RULES: readonly AnalysisRule[] = [
   missingHttpsPort,
   meshWideFile,
   timeoutBeforeRetry,
+  LOST_STICKINESS_RULE,
 ];

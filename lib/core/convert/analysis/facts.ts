@@ -29,7 +29,7 @@ export interface DestinationFact {
   readonly subset: string;
   /** The gateways that the route's matches limit it to, named as in {@link RouteFacts}. */
   readonly gateways?: readonly string[];
-  /** The route's timeout in milliseconds, if it retries failed connections and no try has less. */
+  /** The route's timeout in milliseconds, if it retries failed connections. */
   readonly retryDeadline?: number;
 }
 
@@ -91,6 +91,8 @@ export interface SettingFacts {
   readonly tls: ServiceTls | undefined;
   /** In milliseconds. */
   readonly connectTimeout: number | undefined;
+  /** A text that is equal for each `consistentHash` that hashes the same part of a request. */
+  readonly hashKey: string | undefined;
 }
 
 /**

@@ -94,6 +94,7 @@ Deno.test("hazards: a timeout that ends a request before its retry", async () =>
     pool("timeout: 10s", "retries: 2"),
     pool("timeout: 500ms", "retries: { attempts: 1, retryOn: gateway-error }"),
     pool("timeout: 5s", "retries: { attempts: 2, perTryTimeout: 5s }"),
+    pool("timeout: 5s", "retries: { attempts: 2, perTryTimeout: 1s }"),
     service("80/HTTP", VERSIONS, "failover: [eu]", "timeout: 5s"),
   ]);
   const listed =
@@ -121,7 +122,6 @@ Deno.test("hazards: a timeout that ends a request before its retry", async () =>
     pool("healthCheck: { tcp: true }") + limited,
     pool("timeout: 5s", "retries: 0"),
     pool("timeout: 5s", "retries: { attempts: 2, retryOn: '503' }"),
-    pool("timeout: 5s", "retries: { attempts: 2, perTryTimeout: 1s }"),
     pool("timeout: 5s") + rule(connect("1s")),
     pool("timeout: 5s") + rule(connect("1s"), "istio-system", "*.example"),
     pool("timeout: 5s") + routes(`{ timeout: 30s, ${to()} }`),
@@ -138,6 +138,37 @@ Deno.test("hazards: a timeout that ends a request before its retry", async () =>
   ]);
   assertEquals(await rulesOf(pool("timeout: 5s") + TUNNEL, "istio", id), []);
   assertEquals(await rulesOf(pool("timeout: 5s", "tunnel: false") + TUNNEL, "istio", id), [id]);
+});
+
+Deno.test("hazards: a route that ends the sticky sessions of a port", async () => {
+  const id = "pinnace/sticky-port-lost";
+  const sticky = "loadBalancer: { consistentHash: { httpHeaderName: x-user } }";
+  const ofPort = `portLevelSettings: [{ port: { number: 80 }, ${sticky} }]`;
+  const policy = (...fields: string[]): string => `trafficPolicy: { ${fields.join(", ")} }`;
+  const cart = (...keys: string[]): string => service("80/HTTP, 81/HTTP", VERSIONS, ...keys);
+  const byAddress = "loadBalancer: { consistentHash: { useSourceIp: true } }";
+  await assertWarns(
+    id,
+    [
+      cart(policy(ofPort), "timeout: 30s"),
+      cart(policy(ofPort), "retries: 1"),
+      cart(policy(ofPort), SPLIT),
+      service("80:8443/HTTP", TWO, policy(ofPort), "timeout: 30s", "tls: true"),
+      cart(policy(byAddress, ofPort), "timeout: 30s"),
+      cart(policy(ofPort)) + routes(`{ ${to()} }`),
+      cart("timeout: 30s") + rule(policy(ofPort)),
+    ].map((text) => [text, "at the top level of `trafficPolicy`"]),
+  );
+  assertEquals(await places(cart(policy(ofPort), "timeout: 30s")), [`7 ${id}`]);
+  await assertSilent([cart(policy(ofPort), "timeout: 30s")], "envoy");
+  await assertSilent([
+    cart(policy(ofPort)),
+    cart(policy(sticky), "timeout: 30s"),
+    service("80:8443/HTTP", TWO, policy(sticky), "timeout: 30s", "tls: true"),
+    cart(policy(sticky, ofPort), SPLIT),
+    service("80/HTTP", TWO, policy(ofPort), "timeout: 30s") + routes(`{ ${to(80)} }`),
+    service("80/TCP", VERSIONS, SPLIT, policy(ofPort.replace(sticky, byAddress))),
+  ]);
 });
 
 Deno.test("hazards: a file that every sidecar would wait for", async () => {

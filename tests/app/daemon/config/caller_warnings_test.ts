@@ -7,7 +7,13 @@ import { quickLaunch, Running } from "../running.ts";
 
 const SERVICES = `services:
   - { name: pay, hosts: [pay.test], ports: ["80:443/HTTP"], tls: { caCertificates: /own.crt } }
-  - { name: orders, ports: [80/HTTP], endpoints: [192.0.2.1, 192.0.2.2], timeout: 2s }
+  - name: orders
+    ports: [80/HTTP]
+    endpoints: [192.0.2.1, 192.0.2.2]
+    timeout: 2s
+    trafficPolicy:
+      portLevelSettings:
+        - { port: { number: 80 }, loadBalancer: { consistentHash: { useSourceIp: true } } }
 `;
 
 const ISTIOD_REQUEST = discoveryRequestCodec.encode({
