@@ -12,7 +12,7 @@ import { leadsToCaller, LOOPBACK_REMEDY } from "../../base/model/loopback_endpoi
 import { invitedSiteOf } from "../../base/model/fleet.ts";
 
 /** The flags of `pinnace grant`, by the key in `receive.from`. */
-const FLAGS: Readonly<Record<GrantKey, string>> = {
+export const FLAGS: Readonly<Record<GrantKey, string>> = {
   namespaces: "--namespace",
   kinds: "--kind",
   hosts: "--host",

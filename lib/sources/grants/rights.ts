@@ -51,7 +51,7 @@ export interface Violation extends Pick<BlockCause, "isHostLost"> {
   readonly reason: string;
   /** The key and the item that would allow it. */
   readonly grant: readonly [key: GrantKey, item: string];
-  /** Set if that grant would let the object pass, but not work. It is then suggested instead. */
+  /** Set if that grant would let the object pass, but not work. This text then replaces it. */
   readonly remedy?: string | undefined;
   /** Tells apart the violations of an object that need the same grant. It is not shown. */
   readonly variant?: string;
@@ -358,11 +358,12 @@ export class Rights {
   ): Generator<Violation, void> {
     const mayRoute = (host: string) =>
       this.#checkHost(host, claims, declared.has(host)).next().done;
-    for (const { field, reason, identity, reference } of claims.restricted?.() ?? []) {
+    for (const { field, reason, identity, isHarmful, reference } of claims.restricted?.() ?? []) {
       if (matchesAny(this.#grants.fields ?? [], field)) continue;
       if (reference?.to === "host" && mayRoute(reference.name)) continue;
       if (reference?.to === "delegate" && delegates.has(reference.name)) continue;
-      yield { reason, grant: ["fields", field], variant: identity };
+      const remedy = isHarmful && `change or remove that value of ${field}`;
+      yield { reason, grant: ["fields", field], remedy, variant: identity };
     }
   }
 

@@ -6,6 +6,7 @@
 import { describeMinority, ONE_SITE_REASON, ONE_SITE_REMEDY } from "../hosts/findings.ts";
 import type { Minority } from "../hosts/verdict.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
+import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
 import type { LostClaim, MergeClaim } from "./claim.ts";
@@ -79,10 +80,13 @@ export function hiddenRule({ kind, resource, host, owner, subset }: BlockedRule)
 export function conflictBlock({ kind, name, host, winner, cause }: Hidden): BlockedObject {
   const owner = winner === LOCAL_PART ? "the receiver's own configuration" : "another source";
   const change = host === undefined ? "use another name or namespace" : "use another host";
+  // An entry with a cause of its own is meant to merge, so its rules must equal the owner's anyway.
+  const isContested = kind === SERVICE_ENTRY ? cause === undefined : RULE_KINDS.includes(kind);
   return {
     kind,
     name,
     code: "conflict",
+    ...(isContested && { contested: host ?? name }),
     ...(host !== undefined && kind === SERVICE_ENTRY && { isHostLost: true }),
     reason: `${host === undefined ? "its name" : `its host ${host}`} belongs to ${owner}`,
     remedy: `${change}, or have the owner remove its object`,

@@ -147,8 +147,11 @@ Deno.test("fields: each refusal quotes the grant that lifts it, and spares other
   for (const [wanted, path] of [...REFUSED, ...UNKNOWN]) {
     const refusal = refusalOf(wanted);
     assert(refusal, path);
-    const quoted = load(/`([^`]*)` in the source's/.exec(refusal.remedy)[1]);
-    assertEquals(quoted, { fields: [`${wanted.kind}.${path}`] });
+    const quoted = { fields: [`${wanted.kind}.${path}`] };
+    if (/would break other proxies|proxies reserve/.test(refusal.reason)) {
+      // The grant lifts this refusal too, but the value would not work.
+      assertEquals(refusal.remedy, `change or remove that value of ${quoted.fields[0]}`);
+    } else assertEquals(load(/`([^`]*)` in the source's/.exec(refusal.remedy)[1]), quoted);
     assertEquals(refusalOf(wanted, { ...CONFINED, ...quoted }), undefined);
     assertEquals(refusalOf(wanted, { ...CONFINED, fields: [`${wanted.kind}.*`] }), undefined);
     assert(refusalOf(wanted, { ...CONFINED, fields: [`${wanted.kind}.exportTo`] }), path);
@@ -231,7 +234,9 @@ for (const [place, asServed] of [["a store", (one) => ({ ...one })], ["a cluster
       [header("%ENVIRONMENT(A)%"), header("%ENVIRONMENT(B)%")],
       [header("%ENVIRONMENT(A)%"), header("%ENVIRONMENT(A)%", "y")],
     ];
-    for (const [served, wanted] of gains) assertMatch(refusal(served, wanted).remedy, /fields: /);
+    for (const [served, wanted] of gains) {
+      assertMatch(refusal(served, wanted).remedy, /fields: |that value of /);
+    }
   });
 }
 

@@ -47,7 +47,8 @@ const missingHttpsPort: AnalysisRule = {
 function httpsPortEdit(at: HostPort, rule: Facts): string {
   const { service, port } = at;
   const edits = [`add \`${httpsPortOf(at)}\` to \`ports\``];
-  if (service.entry!.hasEndpointPorts) {
+  // A target port is also copied to each endpoint, so only without one are their ports their own.
+  if (service.entry!.hasEndpointPorts && port.target !== HTTPS_PORT) {
     const target = service.isManifest
       ? `targetPort: ${HTTPS_PORT}`
       : `"${port.number}:${HTTPS_PORT}/${port.protocol}"`;

@@ -22,6 +22,8 @@ export interface RestrictedValue {
   readonly reason: string;
   /** Differs if the value has another effect, but not if it only moves within a list. */
   readonly identity: string;
+  /** Set if it does not work even with the grant. */
+  readonly isHarmful?: true | undefined;
   /** Set if it needs no grant while the source has this canonical host or `namespace/name`. */
   readonly reference?: { readonly to: "host" | "delegate"; readonly name: string };
 }
@@ -50,12 +52,14 @@ export function restrictedValues(
   const values: RestrictedValue[] = [];
   for (const { path, message, variant } of rejectedByEnvoy(kind, spec as SpecByKind[TableKind])) {
     const objection = `would break other proxies: ${message}`;
-    values.push(restricted(valueAt(kind, spec, path), ["envoy", variant], objection));
+    const value = restricted(valueAt(kind, spec, path), ["envoy", variant], objection);
+    values.push({ ...value, isHarmful: true });
   }
   walkSpec(kind, spec, (verdict, found) => {
     if (verdict.is === "limited") {
       const objection = verdict.objection(found.value as never);
-      if (objection !== undefined) values.push(restricted(found, [verdict.is], objection));
+      if (objection === undefined) return;
+      values.push({ ...restricted(found, [verdict.is], objection), isHarmful: verdict.isHarmful });
     } else if (verdict.is === "reference") {
       const target = targetOf(verdict.to, found.value, namespaceOf(name), domain);
       if (verdict.to === "host" && hosts.includes(target)) return;

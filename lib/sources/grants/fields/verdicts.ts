@@ -15,8 +15,13 @@ export type FieldVerdict =
   | { readonly is: "claim" }
   /** The value must name a host or a VirtualService of the same source. */
   | { readonly is: "reference"; readonly to: "host" | "delegate" }
-  /** `objection` continues "its FIELD …", for a value that needs the grant. */
-  | { readonly is: "limited"; readonly objection: (value: never) => string | undefined };
+  | {
+    readonly is: "limited";
+    /** Continues "its FIELD …", for a value that needs the grant. */
+    readonly objection: (value: never) => string | undefined;
+    /** Set if such a value does not work even with the grant. */
+    readonly isHarmful?: true;
+  };
 
 export const ALLOWED: FieldVerdict = { is: "allowed" };
 export const CLAIM: FieldVerdict = { is: "claim" };
@@ -62,9 +67,12 @@ export const PLAIN_SERVER_NAME: FieldVerdict = limited((name: string) =>
 /** https://istio.io/latest/docs/ops/deployment/application-requirements/#ports-used-by-istio */
 const PROXY_PORTS = [15000, 15001, 15002, 15004, 15006, 15008, 15020, 15021, 15053, 15090];
 
-export const UNRESERVED_PORT: FieldVerdict = limited(({ number }: ServicePort) =>
-  PROXY_PORTS.includes(number) ? `include ${number}, which Istio's proxies reserve` : undefined
-);
+export const UNRESERVED_PORT: FieldVerdict = {
+  is: "limited",
+  objection: ({ number }: ServicePort) =>
+    PROXY_PORTS.includes(number) ? `include ${number}, which Istio's proxies reserve` : undefined,
+  isHarmful: true,
+};
 
 /**
  * The variables that describe only the request and its connections. Others can read the proxy's

@@ -58,6 +58,8 @@ Deno.test("hazards: TLS to port 443 of a host that lacks that port", async () =>
     [entry(TO_443) + rule(simpleOn(80)), "add `{ number: 443, name: https, protocol: HTTPS }`"],
     [entry(TO_443) + rule(SIMPLE), "move the `tls` of DestinationRule shop/own"],
   ]);
+  const [listed] = await findings(service("80:443/HTTP", "tls: true", TWO), "istio");
+  assertEquals(listed!.hint, "add `443/HTTPS` to `ports`");
   assertEquals(await places(secure), [`5 ${id}`]);
   assertEquals(await rulesOf(secure + SINK, "envoy", id), [id]);
   await assertSilent([secure], "envoy");

@@ -58,7 +58,9 @@ export class PortForward implements AsyncDisposable {
   async get(path: string, signal: AbortSignal): Promise<unknown> {
     const port = await untilAborted(this.#port, signal);
     if (port === undefined) {
-      throw await this.#failure("kubectl port-forward has ended", "kubectl is installed");
+      const hasRun = await this.#kubectl.ended === undefined;
+      const action = hasRun ? "correct what kubectl reports" : "check that kubectl is installed";
+      throw await this.#failure("kubectl port-forward has ended", action);
     }
     try {
       const url = new URL(`http://${LOOPBACK}:${port}${path}`);
@@ -70,7 +72,7 @@ export class PortForward implements AsyncDisposable {
       signal.throwIfAborted();
       throw await this.#failure(
         errorMessage(error),
-        `the pod's Envoy answers on port ${ADMIN_PORT}`,
+        `check that the pod's Envoy answers on port ${ADMIN_PORT}`,
       );
     }
   }
@@ -89,8 +91,8 @@ export class PortForward implements AsyncDisposable {
     this.#errors = (this.#errors + text).slice(-MAX_OUTPUT);
   }
 
-  /** `condition` is what the remedy asks to check. */
-  async #failure(reason: string, condition: string): Promise<CallerError> {
+  /** `action` starts the remedy. */
+  async #failure(reason: string, action: string): Promise<CallerError> {
     await new Promise((resolve) => setTimeout(resolve, LAST_WORDS));
     const printed = truncate(this.#errors.trim().replaceAll(/\s+/g, " "), MAX_ERROR);
     const why = [truncate(reason.trim(), MAX_ERROR), printed].filter(Boolean).join(": ");
@@ -98,7 +100,7 @@ export class PortForward implements AsyncDisposable {
     const command = kubectlCommand(this.#connection, ...this.#arguments());
     const remedy = /forbidden/i.test(printed)
       ? `you need get on pods and create on pods/portforward in the namespace ${this.#pod.namespace}`
-      : `check that ${condition}, and that this works: ${command}`;
+      : `${action}, until this works: ${command}`;
     return new CallerError(message, remedy);
   }
 }

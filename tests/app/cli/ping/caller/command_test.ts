@@ -182,6 +182,9 @@ fullTest("ping --from: says why a proxy cannot be read, and shows its text as te
 
   await rig.setKubectl(`echo 'error: pods "c-sidecar" is forbidden' >&2; exit 1`);
   assertMatch(await rig.run("--from", "web"), /^1 .*forbidden.*create on pods\/portforward in/s);
+  await rig.setKubectl("echo 'error: error upgrading connection' >&2; exit 1");
+  const failed = await rig.run("--from", "web");
+  assertMatch(failed, /^1 .*error\s+upgrading\s+connection.*Remedy: correct what kubectl reports/s);
 });
 
 fullTest("ping --from: learns of stages from the site's replica", async () => {
