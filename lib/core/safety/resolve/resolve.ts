@@ -4,7 +4,8 @@
  *
  * 1. The changes that depend on a blocked one wait too, as a new entry does for its TLS rule.
  * 2. Each ServiceEntry that waits stays served in its previous version, with the newest endpoints
- *    that fit that version and that the destination allows.
+ *    that fit that version and that the destination allows. The route of a service with a primary
+ *    follows those endpoints (`primary_routes.ts`).
  * 3. The result is checked: each routed subset must be defined and have an endpoint, unless the
  *    source sent it otherwise. No canary may get traffic for lack of a route.
  * 4. For each check that fails, an endpoint is retained or a further change waits, and all steps
@@ -27,13 +28,16 @@ import {
 } from "./host_changes.ts";
 import { keepEntry, type KeptEntry } from "./kept_entry.ts";
 import { type Need, type TrafficObject, unmetNeeds } from "./needs.ts";
+import { PrimaryRoutes } from "./primary_routes.ts";
 import { findRepair } from "./repairs.ts";
 import { findTlsHolds } from "./tls_holds.ts";
 import { findTlsWaits, type TlsWait } from "./tls_waits.ts";
 
-/** The decision on a change that waits. Its object stays as it is served, except for `entry`. */
+/** The decision on a change that waits. Its object stays as it is served, except for `entry` or `route`. */
 export interface Kept extends Partial<KeptEntry> {
   readonly cause: BlockCause;
+  /** The served version of a route, with the weight for a new primary. */
+  readonly route?: Resource;
 }
 
 /** Returns the changes that wait. All others pass as they were sent. */
@@ -51,6 +55,7 @@ export function resolve<Own extends Change>(
     const tlsHolds = findTlsHolds(changes, (entry) => kept.has(entry));
     if (resolution.holdTls(tlsHolds, kept)) continue;
     if (resolution.repair(kept) || resolution.protectCanaries(kept)) continue;
+    if (resolution.followPrimaries(kept)) continue;
     return withTlsMarks(kept, tlsWaits);
   }
 }
@@ -63,6 +68,7 @@ class Resolution<Own extends Change> {
   readonly #at: Destination<Own>;
   readonly #dependences: Dependences<Own>;
   readonly #hosts: ChangesByHost<Own>;
+  readonly #routes: readonly Own[];
   /** The changes that are blocked or must wait. It only grows. */
   readonly #causes = new Map<Own, BlockCause>();
   /** For each entry that waits, the labels of the subsets that it must give an endpoint. */
@@ -74,6 +80,7 @@ class Resolution<Own extends Change> {
     this.#at = at;
     this.#dependences = dependences;
     this.#hosts = new ChangesByHost(changes, at);
+    this.#routes = changes.filter(({ kind }) => kind === ROUTE);
     for (const change of changes) if (change.cause) this.#causes.set(change, change.cause);
   }
 
@@ -164,6 +171,24 @@ class Resolution<Own extends Change> {
       if (early !== undefined) this.#delay(host.host, early, kept);
     }
     return this.#early.size + this.#causes.size > known;
+  }
+
+  /** Step 2 for the routes of services with a primary. Returns false if no further one must wait. */
+  followPrimaries(kept: Map<Own, Kept>): boolean {
+    const known = this.#causes.size;
+    const primaries = new PrimaryRoutes(kept, this.#at, this.#dependences);
+    for (const change of this.#routes) {
+      if (kept.has(change)) {
+        const route = primaries.switchedVersionOf(change);
+        if (route !== undefined) kept.set(change, { ...kept.get(change)!, route });
+        continue;
+      }
+      const entry = primaries.awaitedBy(change);
+      if (entry === undefined) continue;
+      const { cause } = kept.get(entry)!;
+      this.#causes.set(change, { ...cause, waitsFor: cause.waitsFor ?? keyOf(entry) });
+    }
+    return this.#causes.size > known;
   }
 
   #delay(host: string, early: EarlyEndpoints<Own>, kept: ReadonlyMap<Own, Kept>): void {
@@ -260,7 +285,8 @@ function withTlsMarks<Own extends Change>(
 ): Map<Own, Kept> {
   for (const [entry, { isExposed }] of waits) {
     if (isExposed) continue;
-    kept.set(entry, { cause: { ...kept.get(entry)!.cause, awaitsTls: true } });
+    const decision = kept.get(entry)!;
+    kept.set(entry, { ...decision, cause: { ...decision.cause, awaitsTls: true } });
   }
   return kept;
 }

@@ -42,7 +42,7 @@ export interface Surroundings {
 
 export interface KeptObject {
   readonly block: BlockedObject;
-  /** The delivered version, with the newest endpoints that it may have. */
+  /** The delivered version, with the newest endpoints, or the weight for a primary, that it may have. */
   readonly served: Resource | undefined;
 }
 
@@ -55,11 +55,11 @@ export function resolveChanges(
   const objects = new Map<string, KeptObject>();
   if (changes.every(({ cause }) => cause === undefined)) return objects;
   const kept = resolve(changes.map(withReferences), destinationOf(set, surroundings));
-  for (const [change, { cause, entry, newest }] of kept) {
+  for (const [change, { cause, entry, newest, route }] of kept) {
     const { kind, name, delivered } = change;
     const isStale = entry !== undefined && hasStaleEndpoints(entry, newest!);
     const block = { kind, name, ...cause, ...(isStale && { staleEndpoints: true }) };
-    objects.set(keyOf(change), { block, served: entry ?? delivered });
+    objects.set(keyOf(change), { block, served: entry ?? route ?? delivered });
   }
   return objects;
 }

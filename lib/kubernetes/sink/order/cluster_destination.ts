@@ -25,7 +25,7 @@ import { resourceOfLive, withoutMarks } from "../live/live_resources.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
 import { SELECTOR_KEY } from "../live/spec_summary.ts";
-import type { StepHistory, WriteStep } from "../plan/step.ts";
+import { type StepHistory, type WriteStep, writeStep } from "../plan/step.ts";
 import { entriesSelecting } from "../workloads/selection.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 
@@ -142,6 +142,16 @@ export class ClusterDestination implements Destination<PlannedChange> {
     const isChanged = entry !== this.servedOf(change);
     const write = isChanged ? endpointsStep(change, newest!, entry) : [];
     return [write, this.#retryOf(change) ?? []].flat();
+  }
+
+  /**
+   * Returns the write of a waiting route's weight for a new primary. There is none for a route that
+   * the cluster refuses, whose retries it would restart, or that another owner has written.
+   */
+  switchSteps({ kind, name, live, step, cause }: PlannedChange, { route }: Kept): WriteStep[] {
+    if (route === undefined || (step && cause)) return [];
+    if (live!.owner !== (this.#view.owner ?? live!.owner)) return [];
+    return [{ ...writeStep({ kind, name, live, resource: route }, false), isSwitch: true }];
   }
 
   /** Retries the best list of endpoints. If it now fails differently, a partial list may pass. */

@@ -88,6 +88,7 @@ export function resolveSteps(
       ...passingSteps(decision),
       ...retriesOf(decision),
       ...waiting.flatMap((change) => cluster.endpointSteps(change, kept.get(change)!)),
+      ...waiting.flatMap((change) => cluster.switchSteps(change, kept.get(change)!)),
     ],
     generated: withoutRetained(generated, decision),
     blocked: withRetainingEntries(blocked, decision),

@@ -1,0 +1,164 @@
+/** On both kinds of receiver, a primary's route changes right after its old endpoint has gone. */
+import { assert, assertEquals } from "@std/assert";
+import { keyOf } from "../../lib/base/model/blocks.ts";
+import {
+  describeServed,
+  HOST,
+  type Ledger,
+  plainEntry,
+  primaryService,
+} from "../primary_objects.ts";
+import type { Replica } from "./replica.ts";
+import type { IstioObject, SiteStream } from "./streams.ts";
+import { World } from "./world.ts";
+
+const [A, B] = ["10.0.0.1", "10.0.0.2"];
+const ROUTE = "VirtualService shop/ledger";
+
+/** The states of a switch from A to B, in their order. */
+const SWITCH = [`${B} at 1`, `${B} at 2`];
+
+/** Milliseconds. A retry, a stage or a wait for another site would take longer. */
+const AT_ONCE = 300;
+const REACTION_TIME = 30_000;
+
+/** Returns the states that are served from now on, each once. */
+async function watch({ receiver, time }: World): Promise<string[]> {
+  await time.sleep(AT_ONCE);
+  const states: string[] = [];
+  let last = describeServed(await receiver.objects());
+  receiver.onWrite = (objects) => {
+    const state = describeServed(objects);
+    if (state !== last) states.push(state);
+    last = state;
+  };
+  return states;
+}
+
+async function assertSwitches(world: World, site: SiteStream, next: IstioObject[]): Promise<void> {
+  const states = await watch(world);
+  await world.publish(site, next);
+  await world.time.sleep(AT_ONCE);
+  assertEquals(states, SWITCH);
+  await world.time.sleep(REACTION_TIME);
+  assertEquals(states, SWITCH);
+}
+
+function confinement(hosts: string[], more: object = {}): object {
+  return { from: [{ source: "*", confined: true, namespaces: ["shop"], hosts, ...more }] };
+}
+
+function tlsRule(port: number): IstioObject {
+  const tls = { mode: "SIMPLE", caCertificates: "/etc/ledger/ca.crt" };
+  const trafficPolicy = { portLevelSettings: [{ port: { number: port }, tls }] };
+  return { kind: "DestinationRule", name: "shop/ledger", spec: { host: HOST, trafficPolicy } };
+}
+
+for (const kind of ["single", "replica"] as const) {
+  for (const mode of ["separate", "merge"] as const) {
+    const title = `primary order: ${kind}, ${mode}`;
+
+    Deno.test(`${title}: the route follows the entry`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      const site = await world.connect("a", primaryService(A, 1));
+      await assertSwitches(world, site, primaryService(B, 2));
+      assertEquals(site.blocks.size, 0);
+    });
+
+    Deno.test(`${title}: a switch passes an edit that is invalid`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      const site = await world.connect("a", primaryService(A, 1));
+      // Istio cannot tell two hosts apart on a TCP port.
+      const edit: Ledger = { hosts: [HOST, "other.test"] };
+      await world.publish(site, primaryService(A, 1, edit));
+      await assertSwitches(world, site, primaryService(B, 2, edit));
+      assertEquals(site.blocks.get(ROUTE)?.code, "rejected");
+    });
+
+    Deno.test(`${title}: a switch passes a new port that waits for its TLS rule`, async () => {
+      await using world = new World(kind, mode, confinement([HOST]));
+      await world.receiver.start();
+      const site = await world.connect("a", primaryService(A, 1));
+      const edit: Ledger = { ports: [5432, 6432] };
+      await world.publish(site, [...primaryService(A, 1, edit), tlsRule(6432)]);
+      await assertSwitches(world, site, [...primaryService(B, 2, edit), tlsRule(6432)]);
+      assertEquals(site.blocks.get("ServiceEntry shop/ledger")?.waitsFor, keyOf(tlsRule(6432)));
+    });
+
+    Deno.test(`${title}: a switch passes a hold of the guard`, async () => {
+      await using world = new World(kind, mode);
+      await world.receiver.start();
+      const others = Array.from(
+        { length: 30 },
+        (_, at) => plainEntry("10.9.0.1", { name: `s${at}`, hosts: [`s${at}.test`] }),
+      );
+      const site = await world.connect("a", [...primaryService(A, 1), ...others]);
+      await world.publish(site, primaryService(A, 1));
+      await assertSwitches(world, site, primaryService(B, 2));
+      assert(site.blocks.listed.some(({ code }) => code === "held"));
+    });
+
+    Deno.test(`${title}: a route that is not granted stops neither the entry nor a switch`, async () => {
+      await using world = new World(kind, mode, confinement([HOST]));
+      await world.receiver.start();
+      const withGateway = (objects: IstioObject[]): IstioObject[] => [
+        objects[0]!,
+        { ...objects[1]!, spec: { ...objects[1]!.spec, gateways: ["mesh", "other/public"] } },
+      ];
+      const site = await world.connect("a", withGateway(primaryService(A, 1)));
+      const states = await watch(world);
+      assertEquals(describeServed(await world.receiver.objects()), A);
+      await world.publish(site, withGateway(primaryService(B, 2)));
+      assertEquals(states, [B]);
+      assertEquals(site.blocks.listed.map(keyOf), [ROUTE]);
+    });
+
+    Deno.test(`${title}: the route waits while the new endpoint is refused`, async () => {
+      await using world = new World(
+        kind,
+        mode,
+        confinement([HOST], { endpointRanges: [`${A}/32`] }),
+      );
+      await world.receiver.start();
+      const site = await world.connect("a", primaryService(A, 1));
+      const states = await watch(world);
+      await world.publish(site, primaryService(B, 2));
+      await world.time.sleep(REACTION_TIME);
+      assertEquals(states, []);
+      assertEquals(site.blocks.get(ROUTE)?.waitsFor, "ServiceEntry shop/ledger");
+    });
+  }
+}
+
+for (const mode of ["separate", "merge"] as const) {
+  Deno.test(`primary order: replica, ${mode}: the route waits while the entry's write fails`, async () => {
+    await using world = new World("replica", mode);
+    const replica = world.receiver as Replica;
+    await replica.start();
+    const site = await world.connect("a", primaryService(A, 1));
+    const states = await watch(world);
+    replica.refusing = "ServiceEntry";
+    site.publish(primaryService(B, 2));
+    await world.time.sleep(REACTION_TIME);
+    assertEquals(states, []);
+    replica.refusing = undefined;
+    await world.time.sleep(REACTION_TIME);
+    assertEquals(states, SWITCH);
+  });
+
+  Deno.test(`primary order: replica, ${mode}: the entry switches while the route's write fails`, async () => {
+    await using world = new World("replica", mode);
+    const replica = world.receiver as Replica;
+    await replica.start();
+    const site = await world.connect("a", primaryService(A, 1));
+    const states = await watch(world);
+    replica.refusing = "VirtualService";
+    site.publish(primaryService(B, 2));
+    await world.time.sleep(AT_ONCE);
+    assertEquals(states, [`${B} at 1`]);
+    await world.time.sleep(REACTION_TIME);
+    assertEquals(site.blocks.listed.map(keyOf), [ROUTE]);
+  });
+}
