@@ -88,7 +88,7 @@ export interface BlockCause {
   readonly causedBy?: ObjectName | undefined;
   /** The host, or else the name, that an object has lost to another source in a conflict. */
   readonly contested?: string | undefined;
-  /** Set for a new entry that is not served at all while its TLS rule is blocked. */
+  /** Set for an entry that waits for its TLS rule, unless a port is served in plaintext meanwhile. */
   readonly awaitsTls?: boolean | undefined;
 }
 
