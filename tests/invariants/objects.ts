@@ -116,9 +116,11 @@ export function rulesOf(service: Service): IstioObject[] {
     outlierDetection: { consecutive5xxErrors: 5 },
   };
   const hasPolicy = hasPriority || service.hasTls;
+  // Like the key `tls`, this encrypts each port by a setting of its own.
+  const portLevelSettings = [{ port: { number: service.port }, tls: { mode: "SIMPLE" } }];
   const trafficPolicy = {
     ...(hasPriority && priority),
-    ...(service.hasTls && { tls: { mode: "SIMPLE" } }),
+    ...(service.hasTls && { portLevelSettings }),
   };
   const rules: IstioObject[] = [];
   if (subsets.length > 0 || hasPolicy) {

@@ -30,7 +30,7 @@ export const ROUTES: readonly Setup[] = [
 
 const LENGTH = 12;
 /** In one of this many seeds, services have TLS. It has no factor in common with the routes' number. */
-const TLS_PERIOD = 4;
+const TLS_PERIOD = 2;
 const VERSIONS = ["v1", "v2", "v3"];
 
 /** In milliseconds. They end before, between and within the stages of an edit. */

@@ -153,6 +153,18 @@ export const GENERAL_CASES: Cases = {
       policies: [DENY_TILLS, { ...DENY_TILLS, name: "u", app: "pos", callers: ["guests"] }],
     },
   ]),
+  "two policies swap the callers that they deny": on([REPLICA, EDGE], [
+    {
+      do: "secure",
+      site: "a",
+      policies: [DENY_TILLS, { ...DENY_TILLS, name: "u", callers: ["guests"] }],
+    },
+    {
+      do: "secure",
+      site: "a",
+      policies: [{ ...DENY_TILLS, callers: ["guests"] }, { ...DENY_TILLS, name: "u" }],
+    },
+  ]),
   "a denial moves to a new policy": on([REPLICA, EDGE], [
     { do: "secure", site: "a", policies: [{ ...ALLOW_TILLS, action: "DENY" }] },
     {

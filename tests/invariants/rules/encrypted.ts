@@ -1,23 +1,38 @@
 /**
- * Part of rule 4: a host is not served before the rule that makes its callers encrypt.
+ * Part of rule 4: no port of a service with TLS is served without a rule that makes its callers
+ * encrypt on that port.
  *
  * @module
  */
+import type { Json } from "../../comparison/memory_api.ts";
+import type { ServedObject } from "../../comparison/streams.ts";
 import { type Moment, servicesOf, type Violation } from "../moment.ts";
+import type { Host } from "../served.ts";
 
 export function* checkEncrypted(moment: Moment): Generator<Violation, void> {
-  const { served, previous, recent } = moment;
-  for (const { name, entries: [entry], rules } of served.hosts) {
-    if (entry === undefined || previous.host(name).entries.length > 0) continue;
-    const hasAlwaysHadTls = recent.every((state) =>
-      servicesOf(state, entry.owner).every(({ hosts, hasTls }) =>
-        !hosts.includes(name) || (hasTls && hosts[0] === name)
-      )
-    );
-    const isSent = recent.some((state) =>
-      servicesOf(state, entry.owner).some(({ hosts }) => hosts.includes(name))
-    );
-    if (!isSent || !hasAlwaysHadTls || rules.some(({ spec }) => spec.trafficPolicy?.tls)) continue;
-    yield { check: "closed: new host without TLS", host: name, subject: entry.name };
+  for (const host of moment.served.hosts) {
+    const before = moment.previous.host(host.name);
+    const exposedBefore = before.entries.flatMap((entry) => plaintextPortsOf(entry, before));
+    for (const entry of host.entries.filter((one) => wantsTls(moment, one, host.name))) {
+      const exposed = plaintextPortsOf(entry, host).filter((port) => !exposedBefore.includes(port));
+      for (const port of exposed) {
+        yield { check: "closed: port without TLS", host: host.name, subject: `${port}` };
+      }
+    }
   }
+}
+
+/** Whether the entry's owner has sent the host since the last rest, and always with a TLS rule. */
+function wantsTls({ recent }: Moment, { owner }: ServedObject, host: string): boolean {
+  const versions = recent.flatMap((state) => servicesOf(state, owner))
+    .filter(({ hosts }) => hosts.includes(host));
+  return versions.length > 0 && versions.every(({ hosts, hasTls }) => hasTls && hosts[0] === host);
+}
+
+function plaintextPortsOf(entry: ServedObject, { rules }: Host): number[] {
+  const encrypted = rules.flatMap(({ spec }) => spec.trafficPolicy?.portLevelSettings ?? [])
+    .filter(({ tls }: Json) => tls !== undefined)
+    .map(({ port }: Json) => port.number);
+  const served: number[] = entry.spec.ports.map(({ number }: Json) => number);
+  return served.filter((port) => !encrypted.includes(port));
 }
