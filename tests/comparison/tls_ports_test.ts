@@ -104,6 +104,7 @@ for (const mode of ["separate", "merge"] as const) {
         await world.publish(site, service(edited, { tls: CA_FILE, address: "10.1.0.2" }));
         assertEquals(await served(world), unedited);
         assertEquals(blocksOf(site), { [RULE]: "rejected", [ENTRY]: RULE });
+        assertEquals(site.blocks.get(ENTRY)!.awaitsTls, true);
         const addresses = JSON.stringify(await world.receiver.objects()).match(/10\.1\.0\.\d/g);
         assertEquals(new Set(addresses), new Set(["10.1.0.2"]));
 
