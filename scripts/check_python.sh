@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks the format, lint and types of the example scripts, with tools from PyPI.
+# Checks the format, lint and types of the example scripts and the tests' database clients, with
+# tools from PyPI.
 set -euo pipefail
 cd "$(dirname "$0")/../docs/examples"
 
@@ -13,3 +14,9 @@ options=(--isolated --no-cache --line-length 100 --target-version py39)
 "$tools/bin/ruff" format --check "${options[@]}" .
 "$tools/bin/ruff" check "${options[@]}" .
 "$tools/bin/mypy" --strict --cache-dir "$tools/cache" inventory git
+
+# The clients' libraries are installed only with the interop peers, so their types are not known here.
+cd ../../tests/interop/databases
+"$tools/bin/ruff" format --check "${options[@]}" .
+"$tools/bin/ruff" check "${options[@]}" .
+"$tools/bin/mypy" --strict --ignore-missing-imports --cache-dir "$tools/cache" .

@@ -1,6 +1,6 @@
 /**
  * Follows docs/changes.md with its own names, addresses and ports. `recipes_test.ts` runs the
- * release, the database and the providers.
+ * release and the providers.
  */
 import { interopTest } from "./lib/binaries.ts";
 import { CONSUL } from "./lib/consul.ts";

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { errorMessage } from "../../../lib/base/util/error_message.ts";
 import { BIN, binary } from "./binaries.ts";
 import { CONDA_PEERS, type CondaPeer, CONSUL_PEER, fetchConda, RELEASE_TOOLS } from "./conda.ts";
+import { DATABASE_PYTHON, MYSQL, POSTGRES } from "./database_peers.ts";
 import { type DebianPeer, fetchDebian } from "./debian.ts";
 import { install, type InstalledPeer, INSTALLS, step, toolVersion } from "./installs.ts";
 import { copyModuleFile, GATEWAY_CRDS, ISTIO_CRDS, type ModuleFile } from "./module_files.ts";
@@ -41,7 +42,7 @@ export const ALL: Wanted = {
   conda: [...CONDA_PEERS, CONSUL_PEER, ...RELEASE_TOOLS],
   files: [ISTIO_CRDS, ...GATEWAY_CRDS],
   wheels: WHEELS,
-  installs: INSTALLS,
+  installs: [...INSTALLS, POSTGRES, MYSQL, DATABASE_PYTHON],
   releases: RELEASE_PEERS,
   built: PEERS,
 };

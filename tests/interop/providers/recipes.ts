@@ -7,7 +7,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { load } from "js-yaml";
 import { blocks, section } from "../lib/guide.ts";
 import { until } from "../lib/wait.ts";
-import { change } from "../recipes/machine.ts";
+import { change, databaseRecipe } from "../recipes/machine.ts";
 import type { Caller } from "./caller.ts";
 import { PROVIDER_HOSTS } from "./cases.ts";
 import { atSite, documents, fileOf, hostOf, manifest, type Mesh } from "./mesh.ts";
@@ -100,7 +100,7 @@ export const RECIPES: Scenarios = {
   "the recipe for keepalive makes the proxy probe an idle connection": {
     async run(mesh, fixtures) {
       await fixtures.provider(backend(20, { port: LEDGER_PORT, isStream: true }));
-      const [recipe] = await change("Keep idle database connections open", "yaml");
+      const [recipe] = await databaseRecipe("Keep idle database connections open", "yaml");
       await mesh.save("ledger", recipe!);
       await assertKeptAlive(mesh.caller, hostOf("ledger"), LEDGER_PORT);
     },

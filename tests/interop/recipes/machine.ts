@@ -18,7 +18,7 @@ export const HOSTS = {
   "api.example.org": "192.0.2.4",
 };
 
-/** The servers of "Call a provider". */
+/** The servers of "Call a provider", and the managed databases and brokers. */
 export const VENDOR_HOSTS = {
   "api.vendor.example": "192.0.2.70",
   "reports.paas.example": "192.0.2.71",
@@ -44,6 +44,11 @@ export function recipe(title: string, language: string): Promise<string[]> {
 /** Returns the code blocks of a task in docs/changes.md. */
 export function change(title: string, language: string): Promise<string[]> {
   return adapted("changes.md", title, language);
+}
+
+/** Returns the code blocks of a recipe in docs/databases.md. */
+export function databaseRecipe(title: string, language: string): Promise<string[]> {
+  return adapted("databases.md", title, language);
 }
 
 /** Returns the code blocks of a task in docs/single-receiver.md, for a site without systemd. */

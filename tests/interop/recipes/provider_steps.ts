@@ -1,5 +1,6 @@
 /**
- * Follows "Call a provider" at an invited site, and calls each provider through istiod's sidecar.
+ * Follows "Call a provider" and the recipes for a provider's databases and brokers at an invited
+ * site, and calls each provider through istiod's sidecar.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { StreamUpstream } from "../lib/upstreams.ts";
 import { until } from "../lib/wait.ts";
 import { Caller, prepareCalls } from "../providers/caller.ts";
 import { Provider } from "../providers/provider.ts";
-import { change, Machine, VENDOR_HOSTS } from "./machine.ts";
+import { change, databaseRecipe, Machine, VENDOR_HOSTS } from "./machine.ts";
 
 const TITLE = "Call a provider";
 
@@ -41,7 +42,12 @@ async function publish(machine: Machine): Promise<void> {
   const [grant] = await change(TITLE, "sh");
   await machine.run(grant!);
   await machine.run("mkdir fra/services");
-  for (const [index, text] of (await change(TITLE, "yaml")).entries()) {
+  const examples = [
+    ...await change(TITLE, "yaml"),
+    ...await databaseRecipe("Call a managed database", "yaml"),
+    ...await databaseRecipe("Call a cluster of brokers", "yaml"),
+  ];
+  for (const [index, text] of examples.entries()) {
     await Deno.writeTextFile(machine.folder.at(`fra/services/${index}.yaml`), text);
   }
   await machine.edit("fra/pinnace.yaml", /^services:/m, "include: [services/]\nservices:");

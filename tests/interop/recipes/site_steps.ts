@@ -15,7 +15,7 @@ import { Load, respondingUpstreams, sendMany, sendOne, sum } from "../lib/load.t
 import type { Process } from "../lib/process.ts";
 import { callStream, HttpUpstream, linesOf, StreamUpstream } from "../lib/upstreams.ts";
 import { DEADLINE, until } from "../lib/wait.ts";
-import { change, Machine, receiverTask, recipe, tokenIn } from "./machine.ts";
+import { change, databaseRecipe, Machine, receiverTask, recipe, tokenIn } from "./machine.ts";
 
 /** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
 const SIDECAR = {
@@ -124,8 +124,8 @@ async function releaseWithSplit(): Promise<void> {
 }
 
 async function publishDatabase(): Promise<void> {
-  const [services] = await change("Publish a database", "yaml");
-  const [validate] = await change("Publish a database", "sh");
+  const [services] = await databaseRecipe("Publish a database", "yaml");
+  const [validate] = await databaseRecipe("Publish a database", "sh");
   stack.use(new StreamUpstream({ name: "primary", hostname: "192.0.2.20", port: 5432 }));
   stack.use(new StreamUpstream({ name: "promoted", hostname: "192.0.2.21", port: 5432 }));
   const reaches = (name: string) =>

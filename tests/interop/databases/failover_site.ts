@@ -1,0 +1,75 @@
+/**
+ * One Patroni cluster, and pools that reach it in every way at once, so that all see the same event.
+ * The interop test and the benchmark share it. It needs the namespaces of `isolated.ts`.
+ *
+ * @module
+ */
+import { Process } from "../lib/process.ts";
+import { databaseRecipe } from "../recipes/machine.ts";
+import { type HaproxyTiming, startHaproxy, throughHaproxy } from "./haproxy.ts";
+import { hostOf, Mesh, openMachine, type Site, TUNNEL } from "./mesh.ts";
+import { Patroni, type Timing } from "./patroni.ts";
+import { Pool, poolCommand } from "./pool.ts";
+
+/** The recipe's service at the tunnelled site, and its copy at the direct one. */
+export const SERVICES = { tunnel: "ledger", direct: "ledger-direct" } as const;
+
+export type Route = keyof typeof SERVICES;
+
+export interface FailoverSite {
+  readonly mesh: Mesh;
+  readonly patroni: Patroni;
+  /** Each route has a site of its own, because a backend that two services share is not reset. */
+  readonly sites: Readonly<Record<Route, Site>>;
+  readonly pools: Readonly<Record<Route | HaproxyTiming, Pool>>;
+}
+
+/** What is left out has the default of Patroni or Istio. */
+export interface FailoverOptions {
+  readonly timing?: Timing;
+  /** The sidecar's drain time in seconds. */
+  readonly drainTime?: number;
+  /** Further items for the direct site's `services`, as YAML. */
+  readonly moreServices?: string;
+}
+
+/** Returns when every pool writes to the primary. */
+export async function openFailoverSite(
+  stack: AsyncDisposableStack,
+  { timing, drainTime, moreServices = "" }: FailoverOptions = {},
+): Promise<FailoverSite> {
+  const machine = await openMachine(stack);
+  const [patroni, [mesh, sites]] = await Promise.all([
+    Patroni.start(stack, machine, timing),
+    Mesh.start(stack, machine, drainTime).then(withSites),
+  ]);
+  const primary = await patroni.settled();
+  const [recipe] = await databaseRecipe("Follow the primary", "yaml");
+  await sites.tunnel.publish(recipe!);
+  await sites.direct.publish(recipe!.replace(SERVICES.tunnel, SERVICES.direct) + moreServices);
+  await mesh.resolve(hostOf(SERVICES.tunnel), [TUNNEL]);
+  await mesh.resolve(hostOf(SERVICES.direct), [primary]);
+  stack.use(await startHaproxy(machine));
+
+  const inPod = (route: Route): Pool =>
+    new Pool(mesh.startInPod(`${route} pool`, poolCommand(`host=${hostOf(SERVICES[route])}`)));
+  const behindHaproxy = (listener: HaproxyTiming): Pool => {
+    const [command, ...args] = poolCommand(throughHaproxy(listener));
+    const name = `pool behind the ${listener} HAProxy`;
+    return new Pool(stack.use(Process.start({ name, command: command!, args })));
+  };
+  const pools = {
+    tunnel: inPod("tunnel"),
+    direct: inPod("direct"),
+    usual: behindHaproxy("usual"),
+    quick: behindHaproxy("quick"),
+  };
+  await Promise.all(Object.values(pools).map((pool) => pool.writesTo(primary)));
+  return { mesh, patroni, sites, pools };
+}
+
+async function withSites(mesh: Mesh): Promise<[Mesh, FailoverSite["sites"]]> {
+  const tunnel = await mesh.addSite("fra", "tunnel");
+  const direct = await mesh.addSite("ams", "direct");
+  return [mesh, { tunnel, direct }];
+}
