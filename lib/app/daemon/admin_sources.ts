@@ -47,7 +47,7 @@ export interface AdminServiceSources {
   readonly withheld: () => readonly WithholdingReason[];
   readonly backend: () => Pick<
     ReceiverBackend,
-    "name" | "publishesSources" | "whyNotReady" | "withAllSites"
+    "name" | "publishesSources" | "whyNotReady" | "withAllSites" | "writersOf"
   >;
   /** All firing alerts. */
   readonly alerts: () => readonly Alert[];

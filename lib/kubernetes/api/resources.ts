@@ -223,6 +223,8 @@ export class ApiResources {
       for (const item of items ?? []) objects.push(this.#read(item, read));
       if (!metadata.continue) return { objects, resourceVersion: metadata.resourceVersion };
       search.set("continue", metadata.continue);
+      // The token has a version of its own, and the server refuses a second one.
+      search.delete("resourceVersion");
     }
     throw this.client.badResponse(
       `the list of ${pluralOf(scope.kind)} does not end within ${MAX_OBJECTS} objects`,

@@ -12,7 +12,7 @@ import type { Admission, Contacts, ReceiverBackend } from "../../sources/receive
 export interface ConnectedReplica
   extends
     Required<Pick<Admission, "claim" | "refusal" | "refused">>,
-    Required<Pick<ReceiverBackend, "sharedHosts" | "dryRun" | "withAllSites">> {
+    Required<Pick<ReceiverBackend, "sharedHosts" | "dryRun" | "withAllSites" | "writersOf">> {
   contacts(): Contacts;
 }
 

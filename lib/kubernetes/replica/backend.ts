@@ -8,6 +8,7 @@ import type { Sources } from "../../sources/ingest/sources.ts";
 import type { Log } from "../../base/log/log.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import type { SharedHost, SiteContact } from "../../base/model/fleet.ts";
+import type { Service } from "../../base/model/service.ts";
 import type { KubernetesSinkSettings, SinkSettings } from "../../base/model/settings.ts";
 import type { TunnelPlacement, TunnelStatus } from "../../base/model/tunnel.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
@@ -22,6 +23,7 @@ import type {
   Delivery,
   DryRunRequest,
   ReceiverBackend,
+  ServiceWriters,
 } from "../../sources/receiver/backend.ts";
 import { ReplicaListing } from "./listing.ts";
 import type { ConnectedReplica, ReplicaAttachment, TunnelKeeper } from "./attachment.ts";
@@ -115,6 +117,10 @@ export class ReplicaBackend implements ReceiverBackend, ReplicaAttachment {
   async withAllSites(listed: Snapshot): Promise<AllSites> {
     return await this.#connected?.withAllSites(listed) ??
       { snapshot: listed, incomplete: this.#problem };
+  }
+
+  writersOf(service: Service): ServiceWriters {
+    return this.#connected?.writersOf(service) ?? {};
   }
 
   placementOf(source: string): TunnelPlacement {

@@ -22,7 +22,7 @@ import {
   recordsByName,
   stateOf,
 } from "./lease_records.ts";
-import { leaseName, type LeaseObject } from "./lease_rules.ts";
+import { leaseName, type LeaseObject, ROLE_KEY } from "./lease_rules.ts";
 import type { SiteFacts } from "./sharing/offers.ts";
 
 /** The time before a forbidden watch is tried again, in milliseconds. */
@@ -32,6 +32,12 @@ const RETRY_AFTER = 10_000;
 export function leaseScope(namespace: string): Scope {
   const labelSelector = Object.entries(MANAGED_BY).map((label) => label.join("=")).join();
   return { kind: LEASE, namespace, labelSelector };
+}
+
+/** Leaves out the Leases of tunnel ports, of which each tunnelled endpoint of the fleet has one. */
+export function scopeWithoutPorts(namespace: string): Scope {
+  const scope = leaseScope(namespace);
+  return { ...scope, labelSelector: `${scope.labelSelector},${ROLE_KEY}!=port` };
 }
 
 /** Reads once what {@link LeaseDirectory.contacts} returns. An empty namespace stands for all. */
@@ -48,13 +54,14 @@ export async function listLeases(
   client: ApiClient,
   namespace: string,
   signal: AbortSignal,
+  scope: Scope = leaseScope(namespace),
 ): Promise<LeaseRecords> {
   const read = (lease: ApiObject): [string, LeaseRecord] => {
     const record = recordOf(lease);
     // The names of the other Leases are not looked up, and may repeat across namespaces.
     return [record.role === "replica" || record.tunnel ? record.name : lease.metadata.uid, record];
   };
-  const { objects } = await new ApiResources(client).list(leaseScope(namespace), {}, read, signal);
+  const { objects } = await new ApiResources(client).list(scope, {}, read, signal);
   return new Map(objects);
 }
 

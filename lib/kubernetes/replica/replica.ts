@@ -6,6 +6,7 @@ import { errorMessage } from "../../base/util/error_message.ts";
 import { whenAborted } from "../../base/util/until_aborted.ts";
 import { policyOf, siteSourceName } from "../../sources/ingest/source_rules.ts";
 import { Throttle } from "../../base/log/log.ts";
+import type { Service } from "../../base/model/service.ts";
 import type { KubernetesSinkSettings } from "../../base/model/settings.ts";
 import type { EndStatus } from "../../core/net/grpc/push_stream.ts";
 import type {
@@ -13,6 +14,7 @@ import type {
   ArrivingSource,
   Delivery,
   DryRunRequest,
+  ServiceWriters,
 } from "../../sources/receiver/backend.ts";
 import type { SinkContext } from "../../core/plugin/sink.ts";
 import { ruleFor, sinkFacts } from "../../base/model/peer_rules.ts";
@@ -43,6 +45,7 @@ import type { ConnectedReplica, ReplicaAttachment } from "./attachment.ts";
 import { type RefusedDial, RIVAL_REFUSAL } from "../../sites/fleet/refusals.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import { SiteListing } from "./all_sites.ts";
+import { writersOf } from "./writers.ts";
 import { SharedRefusals } from "./shared_refusals.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
@@ -209,6 +212,10 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   withAllSites(listed: Snapshot): Promise<AllSites> {
     this.#listing ??= new SiteListing(this.#context, this.#identity);
     return this.#listing.of(listed);
+  }
+
+  writersOf(service: Service): ServiceWriters {
+    return writersOf(this.#context.cluster, service);
   }
 
   /** Loads the code for tunnels, once this replica offers them or another has used them. */

@@ -11,6 +11,7 @@ import type { BlockedObject } from "../../base/model/blocks.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import type { SharedHost, SiteContact, SiteReport } from "../../base/model/fleet.ts";
+import type { Service } from "../../base/model/service.ts";
 import type { TunnelPlacement } from "../../base/model/tunnel.ts";
 import type { ReceiveSettings, SinkSettings } from "../../base/model/settings.ts";
 import type { Sink } from "../../core/plugin/sink.ts";
@@ -107,6 +108,12 @@ export interface Admission {
   refusal?(claimant: ArrivingSource, signal: AbortSignal): Promise<EndStatus | undefined>;
 }
 
+/**
+ * By kind, the owner labels of the objects in a cluster that concern a service. A kind is absent if
+ * they are unknown.
+ */
+export type ServiceWriters = Readonly<Record<string, readonly string[]>>;
+
 export interface ReceiverBackend extends Admission {
   /** The name of the back end in the status and the metrics. */
   readonly name: "single" | "replica";
@@ -138,6 +145,8 @@ export interface ReceiverBackend extends Admission {
   listed(published: Snapshot): Snapshot;
   /** Adds the services of the sites that are not connected here. Absent if `listed` has them. */
   withAllSites?(listed: Snapshot): Promise<AllSites>;
+  /** Absent unless the back end writes to a cluster. */
+  writersOf?(service: Service): ServiceWriters;
 
   placementOf(source: string): TunnelPlacement;
   /** Resolves, within 23 s, when the mesh no longer needs this process's tunnels. Never rejects. */

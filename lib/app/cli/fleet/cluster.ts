@@ -4,7 +4,7 @@ import { DAMAGED_HINT, parseRecord } from "../../../sites/enrol/record.ts";
 import { ServedCertificate } from "../../../sites/enrol/served_certificate.ts";
 import { buildFleet } from "../../../sites/fleet/fleet.ts";
 import type { Fleet, SharedHost } from "../../../base/model/fleet.ts";
-import { leaseScope, listLeases } from "../../../kubernetes/replica/directory.ts";
+import { listLeases, scopeWithoutPorts } from "../../../kubernetes/replica/directory.ts";
 import { contactsOf, type LeaseRecords } from "../../../kubernetes/replica/lease_records.ts";
 import {
   ClusterSiteStore,
@@ -23,7 +23,7 @@ import {
 import { chooseNamespace, type ReceiverFlags } from "../sites/receiver.ts";
 import { ArgumentError, reportErrors, SetupError } from "../certs/setup_error.ts";
 import type { Screens } from "../output/terminal.ts";
-import { readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
+import { OwnedObjects, readSharedHosts, readSiteEntries } from "./cluster_hosts.ts";
 import type { FleetSource, UseFleet } from "./source.ts";
 import { optionArguments } from "../flags.ts";
 
@@ -61,13 +61,15 @@ function clusterSource(
   screens: Screens,
 ): FleetSource {
   let leases: LeaseRecords = new Map();
+  let owned = new OwnedObjects(connection);
   const readWith = async (sharedHosts: () => Promise<SharedHost[]>): Promise<Fleet> => {
     leases = await listLeases(connection.resources.client, namespace, connection.signal);
+    owned = new OwnedObjects(connection);
     return await readFleet(connection, namespace, leases, sharedHosts);
   };
   return {
     read: async () => {
-      const fleet = await readWith(() => sharedHostsOrWarn(connection, leases, screens));
+      const fleet = await readWith(() => sharedHostsOrWarn(owned, leases, screens));
       if (fleet.sites.length === 0) {
         await warn(screens, [
           `the namespace ${namespace} has no sites; if the replicas run in another, use --receiver-namespace`,
@@ -78,7 +80,7 @@ function clusterSource(
     poll: () => readWith(() => Promise.resolve([])),
     isOutage: (error) => error instanceof OutageError,
     detailsOf: async (site) => ({
-      entries: await readSiteEntries(connection, site, leases),
+      entries: await readSiteEntries(owned, site, leases),
       receiverFlags: flagsFor(flags, connection),
     }),
   };
@@ -96,7 +98,7 @@ function flagsFor(
 /** A receiver without enrolment publishes no profile, and is found by the Leases of its sources. */
 export async function searchNamespaces({ resources, signal }: Connection): Promise<string[]> {
   const { objects } = await resources.list(
-    leaseScope(""),
+    scopeWithoutPorts(""),
     {},
     ({ metadata }) => metadata.namespace,
     signal,
@@ -126,11 +128,11 @@ async function readFleet(
 }
 
 function sharedHostsOrWarn(
-  connection: Connection,
+  owned: OwnedObjects,
   leases: LeaseRecords,
   screens: Screens,
 ): Promise<SharedHost[]> {
-  return readSharedHosts(connection, leases).catch(async (error) => {
+  return readSharedHosts(owned, leases).catch(async (error) => {
     if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
     await warn(screens, [
       `cannot read the shared hosts, which needs list on ServiceEntries and WorkloadEntries: ${error.message}`,

@@ -9,7 +9,11 @@ import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { ApiError, hasStatus, OutageError } from "../../../kubernetes/api/errors.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
 import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
-import { OWNER_KEY, summarizeLive } from "../../../kubernetes/sink/live/objects.ts";
+import {
+  type LiveObject,
+  OWNER_KEY,
+  summarizeLive,
+} from "../../../kubernetes/sink/live/objects.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { writtenFor } from "../cluster/search.ts";
@@ -20,17 +24,53 @@ import {
   withWorkloads,
 } from "./services.ts";
 
+/** Pinnace's objects in a cluster. Each kind is listed once, for the fleet and for a site in it. */
+export class OwnedObjects {
+  readonly #connection: Connection;
+  readonly #byKind = new Map<string, readonly LiveObject[]>();
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** Reads all namespaces, or `fallback` if that is forbidden. A later one must be a part of it. */
+  async of(kind: string, fallback: ReadonlySet<string>): Promise<readonly LiveObject[]> {
+    if (!this.#byKind.has(kind)) this.#byKind.set(kind, await this.#list(kind, fallback));
+    return this.#byKind.get(kind)!;
+  }
+
+  async #list(kind: string, fallback: ReadonlySet<string>): Promise<LiveObject[]> {
+    const { resources, signal } = this.#connection;
+    const objects: LiveObject[] = [];
+    const list = async (namespace: string): Promise<void> => {
+      const scope = { kind, namespace, labelSelector: OWNER_KEY };
+      const read = (object: ApiObject): LiveObject => summarizeLive(kind, object);
+      for (const live of (await resources.list(scope, {}, read, signal)).objects) {
+        objects.push(live);
+      }
+    };
+    try {
+      await list("");
+    } catch (error) {
+      if (!hasStatus(error, 403) || fallback.size === 0) throw error;
+      await forEachConcurrently(fallback, MAX_IN_FLIGHT, list);
+    }
+    return objects;
+  }
+}
+
 /** Rejects with an ApiError or an OutageError unless it can read all of them. */
 export async function readSharedHosts(
-  connection: Connection,
+  owned: OwnedObjects,
   leases: LeaseRecords,
 ): Promise<SharedHost[]> {
   const owners = [...leases.values()].filter(({ role }) => role === "owner");
   if (owners.length === 0) return [];
   const namespaces = new Set(owners.flatMap(({ writtenTo }) => writtenTo));
   const objects = new ObjectIndex();
-  const index = (kind: string): Promise<void> =>
-    listOwned(connection, kind, namespaces, (one) => objects.observe(objects.summarize(kind, one)));
+  const index = async (kind: string): Promise<void> => {
+    for (const live of await owned.of(kind, namespaces)) objects.observe(live);
+  };
   await index(SERVICE_ENTRY);
   if (!objects.ofKind(SERVICE_ENTRY).some(isShareable)) return [];
   await index(WORKLOAD_ENTRY);
@@ -40,7 +80,7 @@ export async function readSharedHosts(
 
 /** Returns the ServiceEntries that the cluster has for a site, or why they cannot be read. */
 export async function readSiteEntries(
-  connection: Connection,
+  owned: OwnedObjects,
   site: FleetSite,
   leases: LeaseRecords,
 ): Promise<ServedEntries | string> {
@@ -49,14 +89,12 @@ export async function readSiteEntries(
   const namespaces = new Set(own.flatMap(({ writtenTo }) => writtenTo));
   const shared = new Set(site.sharedHosts?.entries.map(({ entry }) => entry));
   const entries = new Map<string, ServedEntry>();
-  const read = (object: ApiObject): void => {
-    const live = summarizeLive(SERVICE_ENTRY, object);
-    if (writtenFor(live) !== owner && !shared.has(live.name)) return;
-    entries.set(live.name, { ...JSON.parse(live.spec), annotations: object.metadata.annotations });
-  };
   try {
-    await listOwned(connection, SERVICE_ENTRY, namespaces, read);
-    return await withWorkloads(entries, () => readWorkloads(connection, namespaces));
+    for (const live of await owned.of(SERVICE_ENTRY, namespaces)) {
+      if (writtenFor(live) !== owner && !shared.has(live.name)) continue;
+      entries.set(live.name, { ...JSON.parse(live.spec), annotations: live.annotations });
+    }
+    return await withWorkloads(entries, () => readWorkloads(owned, namespaces));
   } catch (error) {
     if (!(error instanceof ApiError || error instanceof OutageError)) throw error;
     // A site that has written nothing needs no right to list.
@@ -66,37 +104,16 @@ export async function readSiteEntries(
 
 /** Without the right to list them, the health of their services is only less certain. */
 async function readWorkloads(
-  connection: Connection,
+  owned: OwnedObjects,
   namespaces: ReadonlySet<string>,
 ): Promise<NamedWorkload[]> {
-  const workloads: NamedWorkload[] = [];
-  const read = (object: ApiObject): void => {
-    const { name, spec } = summarizeLive(WORKLOAD_ENTRY, object);
-    const workload: NamedWorkload = { ...JSON.parse(spec), name };
-    workloads.push({ ...workload, labels: { ...workload.labels, ...object.metadata.labels } });
-  };
   try {
-    await listOwned(connection, WORKLOAD_ENTRY, namespaces, read);
+    return (await owned.of(WORKLOAD_ENTRY, namespaces)).map(({ name, spec, labels }) => {
+      const workload: NamedWorkload = { ...JSON.parse(spec), name };
+      return { ...workload, labels: { ...workload.labels, ...labels } };
+    });
   } catch (error) {
     if (!hasStatus(error, 403)) throw error;
-  }
-  return workloads;
-}
-
-/** Reads Pinnace's objects: of all namespaces, or of `fallback` if that is forbidden. */
-async function listOwned(
-  { resources, signal }: Connection,
-  kind: string,
-  fallback: ReadonlySet<string>,
-  read: (object: ApiObject) => void,
-): Promise<void> {
-  const list = async (namespace: string): Promise<void> => {
-    await resources.list({ kind, namespace, labelSelector: OWNER_KEY }, {}, read, signal);
-  };
-  try {
-    await list("");
-  } catch (error) {
-    if (!hasStatus(error, 403) || fallback.size === 0) throw error;
-    await forEachConcurrently(fallback, MAX_IN_FLIGHT, list);
+    return [];
   }
 }

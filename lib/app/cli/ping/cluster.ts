@@ -88,8 +88,15 @@ async function follow(
   const { resources } = connection;
   const namespace = given ?? await chooseNamespace(connection, searchNamespaces(connection));
   const fallback = /^([a-z0-9-]+)\//.exec(request.service)?.slice(1) ?? [];
-  const cluster = await ClusterDestination.read({ resources, namespace, fallback, signal });
   const pods = new Pods(connection, request, left);
+  const cluster = await ClusterDestination.read({
+    resources,
+    request,
+    namespace,
+    fallback,
+    writersOf: (service, owner) => pods.writersOf(service, owner, namespace),
+    signal,
+  });
   const hasCaller = request.callerNamespace !== undefined;
   const report = await followRequest(request, cluster, {
     mesh: (delivered) => meshSteps(resources.client, delivered, left() / 2),

@@ -1,10 +1,12 @@
 /** Runs `pinnace ping` in the pods of replicas, with `kubectl exec`. */
 import type { PingRequest } from "../../admin/ping_route.ts";
+import { monotonicClock, waitAtMost } from "../../../base/util/clock.ts";
 import { truncate } from "../../../base/util/text.ts";
 import { SERVICE_FOLDER, SERVICE_STORE } from "../../daemon/config/installed_service.ts";
 import { hostIn } from "../../daemon/ping/call.ts";
 import type {
   Delivered,
+  Origin,
   PingProblem,
   Replica,
   ServedEndpoint,
@@ -13,6 +15,8 @@ import { type EndpointResult, type PingReport, pingSchema } from "../../daemon/p
 import { notTested, recordedDeath } from "../../daemon/ping/verdicts.ts";
 import { parseJson } from "../../../sites/enrol/record.ts";
 import type { Service } from "../../../base/model/service.ts";
+import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import type { ServiceWriters } from "../../../sources/receiver/backend.ts";
 import { type Connection, kubectlCommand } from "../cluster/connection.ts";
 import { POD_NAME } from "./caller/name.ts";
 import { runKubectl } from "./kubectl.ts";
@@ -31,6 +35,12 @@ const NO_REPLICA = notTested(
   "no replica has this site, so there is no pod to dial from",
   "run ping with the --config of the instance that writes to the cluster",
 );
+
+/**
+ * Without the pod nothing is dialled, so `ping` cannot pass, and other sites' rules are not worth a
+ * list. The site's Lease still names those that cancel a key.
+ */
+const NO_OTHER_RULES: ServiceWriters = Object.fromEntries(RULE_KINDS.map((kind) => [kind, []]));
 
 export class Pods {
   readonly #connection: Connection;
@@ -64,6 +74,21 @@ export class Pods {
       if (!asked.has(replica.name)) asked.set(replica.name, this.#verdictsOf(replica, key));
       return (await asked.get(replica.name)!)(endpoint);
     }));
+  }
+
+  /** Asks the replica of the site that owns the entry. The steps later use the same answer. */
+  async writersOf(
+    service: Service,
+    { members }: Origin,
+    namespace: string,
+  ): Promise<ServiceWriters> {
+    const name = members.find(({ replica }) => replica !== undefined)?.replica;
+    if (name === undefined) return {};
+    let answer: PingReport | string | undefined;
+    const asking = this.#ask({ name, namespace }, this.#queryFor(service));
+    // A pod that hangs must leave the time to read the cluster without its help.
+    await waitAtMost(monotonicClock, this.#left() / 2, asking.then((one) => void (answer = one)));
+    return typeof answer === "string" ? NO_OTHER_RULES : answer?.writers ?? {};
   }
 
   /** Only the replica that writes a site's objects knows their stages. */

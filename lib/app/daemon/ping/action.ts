@@ -8,6 +8,7 @@ import { type CheckStep, failed, unverified } from "../../../core/plugin/diagnos
 import { ApiClient } from "../../../kubernetes/api/client.ts";
 import { readAccess } from "../../../kubernetes/api/kubeconfig.ts";
 import { ApiResources } from "../../../kubernetes/api/resources.ts";
+import type { ServiceWriters } from "../../../sources/receiver/backend.ts";
 import type { AdminServiceSources } from "../admin_sources.ts";
 import type { Commands } from "../command_flags.ts";
 import { ClusterDestination } from "./cluster.ts";
@@ -65,10 +66,21 @@ export async function ping(
     using client = await connect(sink, folder);
     const { leaseNamespace: namespace = client.access.namespace, namespaces = [] } =
       sink.kubernetes;
-    const query = { resources: new ApiResources(client), namespace, fallback: namespaces, signal };
-    const cluster = await ClusterDestination.read(query);
+    let writers: ServiceWriters | undefined;
+    const cluster = await ClusterDestination.read({
+      resources: new ApiResources(client),
+      request,
+      namespace,
+      fallback: namespaces,
+      writersOf(service) {
+        writers = sources.backend().writersOf?.(service);
+        return Promise.resolve(writers ?? {});
+      },
+      signal,
+    });
     cluster.problems = withOwnProblems(settings.instance, cluster.sites, sources);
-    return await followRequest(request, cluster, tester);
+    const answer = await followRequest(request, cluster, tester);
+    return { ...answer, ...(writers && { writers }) };
   } catch (error) {
     const remedy = `run ${commands.offline("check")}`;
     return stop("receiver", `the replica cannot read its cluster: ${errorMessage(error)}`, remedy);

@@ -10,7 +10,11 @@ import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { REPLICA_STAND_IN } from "../../../base/model/stand_in.ts";
 import { isMarkedUnhealthy } from "../../../base/model/workload_health.ts";
 import { failed, ok, unverified } from "../../../core/plugin/diagnosis/step.ts";
-import { listLeases } from "../../../kubernetes/replica/directory.ts";
+import {
+  leaseScope,
+  listLeases,
+  scopeWithoutPorts,
+} from "../../../kubernetes/replica/directory.ts";
 import {
   contactsOf,
   type LeaseRecords,
@@ -18,6 +22,7 @@ import {
 } from "../../../kubernetes/replica/lease_records.ts";
 import { holderOf, instanceOf } from "../../../kubernetes/replica/lease_rules.ts";
 import { ClusterSiteStore } from "../../../kubernetes/replica/site_store.ts";
+import { portLeaseName, readPort } from "../../../kubernetes/replica/tunnel/records.ts";
 import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
 import type { ApiObject, ApiResources } from "../../../kubernetes/api/resources.ts";
@@ -29,11 +34,13 @@ import {
   summarizeLive,
 } from "../../../kubernetes/sink/live/objects.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
-import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
+import { WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { TrafficObject, TrafficSpec } from "../../../core/safety/resolve/needs.ts";
 import { serviceOfEntry, toEndpoint } from "../../../core/view/service_of_entry.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import type { WorkloadEntry } from "../../../base/wire/messages.ts";
+import type { ServiceWriters } from "../../../sources/receiver/backend.ts";
+import type { PingRequest } from "../../admin/ping_route.ts";
 import type { NamedService } from "../find_service.ts";
 import {
   type Delivered,
@@ -44,15 +51,26 @@ import {
   type PingProblem,
   type ServedEndpoint,
 } from "./destination.ts";
+import { findEntries } from "./entry_search.ts";
+import {
+  EVERY_OBJECT,
+  listNamed,
+  NarrowLists,
+  ownedOrForeign,
+  type Selection,
+} from "./narrow_lists.ts";
 import { problemsOf, siteOrigin } from "./origins.ts";
 import { routeSteps } from "./routes.ts";
 
 export interface ClusterQuery {
   readonly resources: ApiResources;
+  readonly request: PingRequest;
   /** The namespace of the receiver's Leases. */
   readonly namespace: string;
   /** The namespaces to search if not all may be listed, besides those that sites have written to. */
   readonly fallback: readonly string[];
+  /** Asks a replica whose objects to read. `owner` is that of the entry. It must not reject. */
+  readonly writersOf: (service: Service, owner: Origin) => Promise<ServiceWriters>;
   readonly signal: AbortSignal;
 }
 
@@ -60,6 +78,9 @@ export interface ClusterQuery {
 type Listed = readonly [endpoint: Endpoint, live: LiveObject];
 
 const UNKNOWN = "an unknown backend";
+
+/** For more tunnel ports than these, one list is faster than a request for each. */
+const MAX_SINGLE_PORTS = 100;
 
 export class ClusterDestination implements PingDestination {
   readonly name = "the cluster";
@@ -70,7 +91,9 @@ export class ClusterDestination implements PingDestination {
   readonly #leases: LeaseRecords;
   readonly #now: number;
   readonly #entries: ReadonlyMap<string, LiveObject>;
-  readonly #targets: ReadonlyMap<number, string>;
+  /** The backend of each tunnel port that has been read. */
+  readonly #targets = new Map<number, string>();
+  #nearby: NarrowLists | undefined;
 
   private constructor(
     query: ClusterQuery,
@@ -84,19 +107,21 @@ export class ClusterDestination implements PingDestination {
     this.problems = problemsOf(fleet.sites);
     this.#entries = new Map(entries.map((live) => [live.name, live]));
     this.services = entries.map(namesOf);
-    const ports = fleet.leases.values().flatMap(({ port }) => port ? [port] : []);
-    this.#targets = new Map(ports.map(({ port, target }) => [port, target]));
   }
 
   /** Rejects with an ApiError, an OutageError or the signal's reason. */
   static async read(query: ClusterQuery): Promise<ClusterDestination> {
-    const { resources: { client }, namespace, signal } = query;
-    const leases = await listLeases(client, namespace, signal);
+    const { resources, request, namespace, fallback, signal } = query;
+    const { client } = resources;
+    const leases = await listLeases(client, namespace, signal, scopeWithoutPorts(namespace));
     const now = client.serverTime;
     const texts = await new ClusterSiteStore(client, namespace, signal).list();
     const records = [...texts].flatMap(([id, text]) => parseRecord(id, text) ?? []);
     const { sites } = buildFleet(contactsOf(leases, now), records, now);
-    return new ClusterDestination(query, { leases, sites, now }, await listEntries(query, leases));
+    const written = leases.values().flatMap(({ writtenTo }) => writtenTo);
+    const namespaces = new Set([...fallback, ...written]);
+    const entries = await findEntries(request, { resources, namespaces, signal });
+    return new ClusterDestination(query, { leases, sites, now }, entries);
   }
 
   /** Whether a Lease shows that a replica runs. With `liveness: source`, an idle one has none. */
@@ -113,10 +138,12 @@ export class ClusterDestination implements PingDestination {
     const entry = this.#entries.get(key)!;
     const service = serviceOf(entry);
     if (service === undefined) throw new Error(`the ServiceEntry ${key} cannot be read`);
+    const nearby = this.#nearbyOf(service, entry);
     const listed = [
       ...listedEndpoints(service).map((one): Listed => [one, entry]),
-      ...await this.#selected(service),
+      ...await this.#selected(service, nearby),
     ];
+    await this.#readTargets(listed);
     const origins = new Map<string, Origin>();
     const originOf = (live: LiveObject): Origin => {
       const owner = ownerNameOf(live) ?? ownerNameOf(entry)!;
@@ -137,7 +164,7 @@ export class ClusterDestination implements PingDestination {
     const step = entry.isTerminating
       ? failed("delivery", `the ServiceEntry ${key} is being deleted`, "remove its finalizers")
       : ok("delivery", `the cluster has the ServiceEntry ${key}`);
-    const rules = await this.#rules(service);
+    const rules = await this.#rules(service, nearby);
     const routes = rules === undefined
       ? [unverified("mesh", `you may not list the traffic rules in ${service.namespace}`)]
       : routeSteps(service, listed.map(([endpoint]) => endpoint), rules);
@@ -148,21 +175,32 @@ export class ClusterDestination implements PingDestination {
       endpoints,
       routeSteps: routes,
       rules: rules ?? [],
+      nearby,
     };
   }
 
-  /** Reads the rules in the service's namespace, whoever has written them. Undefined if forbidden. */
-  async #rules({ namespace }: Service): Promise<TrafficObject[] | undefined> {
-    const { resources, signal } = this.#query;
-    const list = async (kind: string): Promise<readonly TrafficObject[]> => {
-      const read = ({ metadata, spec = {} }: ApiObject): TrafficObject => ({
+  /** The service that is followed first decides, because the others only share its hosts. */
+  #nearbyOf(service: Service, entry: LiveObject): NarrowLists {
+    if (this.#nearby !== undefined) return this.#nearby;
+    const { resources, signal, writersOf } = this.#query;
+    const writers = writersOf(service, siteOrigin(ownerNameOf(entry)!, this.sites));
+    const select = async (kind: string): Promise<Selection> => {
+      const owners = (await writers)[kind];
+      return owners === undefined ? EVERY_OBJECT : ownedOrForeign([entry.owner!, ...owners]);
+    };
+    this.#nearby = new NarrowLists(resources, service.namespace, select, signal);
+    return this.#nearby;
+  }
+
+  /** Reads the rules that may concern it, whoever has written them. Undefined if forbidden. */
+  async #rules({ namespace }: Service, nearby: NarrowLists): Promise<TrafficObject[] | undefined> {
+    const list = async (kind: string): Promise<readonly TrafficObject[]> =>
+      (await nearby.of(kind)).map(({ metadata, spec = {} }) => ({
         kind,
         name: `${namespace}/${metadata.name}`,
         spec: spec as TrafficSpec,
         isForeign: metadata.labels?.[OWNER_KEY] === undefined,
-      });
-      return (await resources.list({ kind, namespace }, {}, read, signal)).objects;
-    };
+      }));
     try {
       return (await Promise.all(RULE_KINDS.map(list))).flat();
     } catch (error) {
@@ -173,7 +211,7 @@ export class ClusterDestination implements PingDestination {
     }
   }
 
-  async #selected({ namespace, workloadSelector }: Service): Promise<Listed[]> {
+  async #selected({ workloadSelector }: Service, nearby: NarrowLists): Promise<Listed[]> {
     if (workloadSelector === undefined) return [];
     const read = (object: ApiObject): Listed[] => {
       const live = summarizeLive(WORKLOAD_ENTRY, object);
@@ -186,9 +224,27 @@ export class ClusterDestination implements PingDestination {
       const endpoint = toEndpoint(decodeObject(WORKLOAD_ENTRY, resource).spec as WorkloadEntry);
       return [[{ ...endpoint, labels }, live]];
     };
-    const { resources, signal } = this.#query;
-    const { objects } = await resources.list({ kind: WORKLOAD_ENTRY, namespace }, {}, read, signal);
-    return objects.flat();
+    return (await nearby.of(WORKLOAD_ENTRY)).flatMap(read);
+  }
+
+  /** Reads from the Leases of their ports to which backends the tunnelled endpoints lead. */
+  async #readTargets(listed: readonly Listed[]): Promise<void> {
+    const { resources, namespace, signal } = this.#query;
+    const tunnelled = listed.filter(([{ address }, { tunnel }]) =>
+      tunnel?.receiver === namespace && address.startsWith(REPLICA_STAND_IN)
+    );
+    const ports = new Set(tunnelled.flatMap(([{ ports }]) => Object.values(ports)));
+    const add = (lease: ApiObject): void => {
+      const { port, target } = readPort(lease) ?? {};
+      if (port !== undefined) this.#targets.set(port, target!);
+    };
+    const scope = leaseScope(namespace);
+    if (ports.size > MAX_SINGLE_PORTS) return void await resources.list(scope, {}, add, signal);
+    await forEachConcurrently(ports, MAX_IN_FLIGHT, async (port) => {
+      for (const lease of await listNamed(resources, scope, portLeaseName(port), signal)) {
+        add(lease);
+      }
+    });
   }
 
   /** Replaces the stand-in of a tunnelled endpoint with the address that the cluster has. */
@@ -209,26 +265,6 @@ export class ClusterDestination implements PingDestination {
     // The address of a replica that has died stays until another one removes it.
     return { ...endpoint, address: holder ? placement.address ?? "" : "", tunnel };
   }
-}
-
-async function listEntries(
-  { resources, fallback, signal }: ClusterQuery,
-  leases: LeaseRecords,
-): Promise<LiveObject[]> {
-  const entries: LiveObject[] = [];
-  const list = async (namespace: string): Promise<void> => {
-    const scope = { kind: SERVICE_ENTRY, namespace, labelSelector: OWNER_KEY };
-    const read = (object: ApiObject): LiveObject => summarizeLive(SERVICE_ENTRY, object);
-    for (const one of (await resources.list(scope, {}, read, signal)).objects) entries.push(one);
-  };
-  try {
-    await list("");
-  } catch (error) {
-    const known = new Set([...fallback, ...leases.values().flatMap(({ writtenTo }) => writtenTo)]);
-    if (!hasStatus(error, 403) || known.size === 0) throw error;
-    await forEachConcurrently(known, MAX_IN_FLIGHT, list);
-  }
-  return entries;
 }
 
 function namesOf({ name: key, hosts, addresses = [], annotations }: LiveObject): NamedService {

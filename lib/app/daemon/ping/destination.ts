@@ -6,6 +6,7 @@ import type { TunnelStatus, TunnelTarget } from "../../../base/model/tunnel.ts";
 import type { CheckStep } from "../../../core/plugin/diagnosis/step.ts";
 import type { TrafficObject } from "../../../core/safety/resolve/needs.ts";
 import type { NamedService } from "../find_service.ts";
+import type { NarrowLists } from "./narrow_lists.ts";
 import type { PingStep } from "./predictions.ts";
 
 export interface PingDestination {
@@ -45,6 +46,10 @@ export interface Delivered {
   readonly hasRule?: boolean;
   /** The served VirtualServices and DestinationRules. Some may be for other hosts. */
   readonly rules: readonly TrafficObject[];
+  /** For a cluster, the objects in the service's namespace that may concern it. */
+  readonly nearby?: NarrowLists;
+  /** For an instance, the `namespace/name` of its DestinationRules whose wildcards cover a host. */
+  readonly wildcardRules?: readonly string[];
   /** The service as written, if this instance's own files declare it. */
   readonly declared?: Service | undefined;
   /** Absent for a cluster. */

@@ -4,6 +4,7 @@ import { formatHostPort } from "../../../base/util/host_port.ts";
 import { isLoopback } from "../../../base/util/loopback.ts";
 import { systemSlices } from "../../../base/util/slices.ts";
 import { parseHostPort } from "../../../core/config/settings/address.ts";
+import { coveringHosts } from "../../../core/convert/analysis/visibility_index.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { isFault } from "../../../base/model/blocks.ts";
@@ -144,6 +145,7 @@ export class InstanceDestination implements PingDestination {
       routeSteps: routes,
       hasRule: first.collections.get("DestinationRule")!.get(key) !== undefined,
       rules,
+      wildcardRules: wildcardRulesIn(first, service),
       declared: owner === undefined ? knownService(entry, first)?.service : undefined,
       readers: {
         sinks: given.flatMap(({ sink }) => sink ?? []),
@@ -365,6 +367,14 @@ function rulesIn(snapshot: Snapshot, service: Service): TrafficObject[] {
   return RULE_KINDS.flatMap((kind) =>
     rulesOfKind(kind, snapshot, service).map((rule) => trafficObjectOf(kind, rule))
   );
+}
+
+function wildcardRulesIn({ collections }: Snapshot, { hosts }: Service): string[] {
+  const kind = "DestinationRule";
+  const patterns = hosts.flatMap((host) => [...coveringHosts(host.toLowerCase())]);
+  return patterns.filter((pattern) => pattern.startsWith("*"))
+    .flatMap((pattern) => findByHost(kind, collections.get(kind)!, pattern))
+    .map(({ name }) => name);
 }
 
 function rulesOfKind(kind: string, { collections }: Snapshot, { hosts }: Service): Resource[] {

@@ -2,19 +2,19 @@
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { generatorsOf } from "../../../base/model/generated_names.ts";
 import { MCP_RESOURCE_TYPE_URL } from "../../../base/model/kind.ts";
-import type { Service } from "../../../base/model/service.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { type CheckStep, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
 import { Collection, type Collections } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { hasStatus } from "../../../kubernetes/api/errors.ts";
-import type { ApiObject, ApiResources } from "../../../kubernetes/api/resources.ts";
+import type { ApiObject } from "../../../kubernetes/api/resources.ts";
 import { findCancelledKeys } from "../../../kubernetes/sink/keys/cancelled_keys.ts";
 import { keyedEntries } from "../../../kubernetes/sink/keys/entry_keys.ts";
 import { resourceOfLive } from "../../../kubernetes/sink/live/live_resources.ts";
 import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
 import { type LiveObject, summarizeLive } from "../../../kubernetes/sink/live/objects.ts";
 import type { WaypointUse } from "../../../kubernetes/sink/mesh/waypoints.ts";
+import type { NarrowLists } from "./narrow_lists.ts";
 
 export interface KeysInCluster {
   /** One for each rule that can cancel a key. */
@@ -23,35 +23,38 @@ export interface KeysInCluster {
   readonly entries: readonly WaypointUse[];
 }
 
-/** Does not reject. Needs only `list`, which a sink has on each kind that it writes. */
+/**
+ * Does not reject. `entries` has the service's ServiceEntry, if the cluster has it. It needs only
+ * `list`, which a sink has on each kind that it writes.
+ */
 export async function readKeys(
-  resources: Pick<ApiResources, "list">,
-  service: Pick<Service, "namespace" | "name" | "hosts">,
-  signal: AbortSignal,
+  entries: Promise<readonly ApiObject[]>,
+  nearby: NarrowLists,
 ): Promise<KeysInCluster> {
-  const { namespace, name } = service;
-  const list = async (kind: string, query: Record<string, string> = {}): Promise<LiveObject[]> => {
-    const read = (object: ApiObject): LiveObject => summarizeLive(kind, object);
-    try {
-      return (await resources.list({ kind, namespace }, query, read, signal)).objects;
-    } catch (error) {
-      // An account that may not list a kind has written no keys to it, or is told so elsewhere.
-      if (hasStatus(error, 403, 404)) return [];
-      throw error;
-    }
-  };
   try {
-    const [entries, ...rules] = await Promise.all([
-      list(SERVICE_ENTRY, { fieldSelector: `metadata.name=${name}` }),
-      ...RULE_KINDS.map((kind) => list(kind)),
+    const [[entry], ...rules] = await Promise.all([
+      summarize(SERVICE_ENTRY, entries),
+      ...RULE_KINDS.map((kind) => summarize(kind, nearby.of(kind))),
     ]);
-    const entry = entries!.find((one) => one.name === `${namespace}/${name}`);
     return entry?.owner === undefined ? { steps: [], entries: [] } : judge(entry, rules.flat());
   } catch (error) {
     const detail = `the rules and the waypoint of the service were not read: ${
       errorMessage(error)
     }`;
     return { steps: [unverified("mesh", detail)], entries: [] };
+  }
+}
+
+async function summarize(
+  kind: string,
+  listing: Promise<readonly ApiObject[]>,
+): Promise<LiveObject[]> {
+  try {
+    return (await listing).map((object) => summarizeLive(kind, object));
+  } catch (error) {
+    // An account that may not list a kind has written no keys to it, or is told so elsewhere.
+    if (hasStatus(error, 403, 404)) return [];
+    throw error;
   }
 }
 

@@ -1,5 +1,6 @@
 /** The third step of `ping`: the advice on the mesh's settings, for one service. */
 import { listFirst } from "../../../base/util/text.ts";
+import { namespaceOf } from "../../../base/model/resource.ts";
 import {
   type CheckStep,
   failed,
@@ -7,15 +8,18 @@ import {
   unverified,
   warning,
 } from "../../../core/plugin/diagnosis/step.ts";
+import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ApiClient } from "../../../kubernetes/api/client.ts";
-import { ApiResources } from "../../../kubernetes/api/resources.ts";
+import { type ApiObject, ApiResources } from "../../../kubernetes/api/resources.ts";
+import { OWNER_KEY } from "../../../kubernetes/sink/live/objects.ts";
 import { readMesh } from "../../../kubernetes/sink/mesh/advice.ts";
 import { availabilitySteps } from "../../../kubernetes/sink/mesh/availability.ts";
 import { findObstacles, type MeshObstacle } from "../../../kubernetes/sink/mesh/obstacles.ts";
 import { waypointSteps } from "../../../kubernetes/sink/mesh/waypoints.ts";
 import type { Delivered } from "./destination.ts";
 import { readKeys } from "./key_steps.ts";
+import { EVERY_OBJECT, listNamed, NarrowLists, type Selection } from "./narrow_lists.ts";
 import { type PingStep, predicting } from "./predictions.ts";
 
 /** `timeout` is in milliseconds. */
@@ -41,9 +45,14 @@ export async function meshSteps(
     isAlsoServed: readers?.hasIstiod ?? false,
   };
   const signal = AbortSignal.timeout(Math.ceil(timeout));
+  const resources = new ApiResources(client);
+  const entries = listNamed(resources, { kind: SERVICE_ENTRY, namespace }, service.name, signal);
+  const nearby = delivered.nearby ??
+    new NarrowLists(resources, namespace, (kind) => rulesAtSink(kind, entries, delivered), signal);
+  const knownRules = (one: string) => one === namespace ? nearby.of(RULE) : undefined;
   const [{ mesh, unread }, keys] = await Promise.all([
-    readMesh(client, use, signal),
-    readKeys(new ApiResources(client), service, signal),
+    readMesh(client, use, signal, knownRules),
+    readKeys(entries, nearby),
   ]);
   const steps = [
     ...availabilitySteps(mesh),
@@ -53,6 +62,23 @@ export async function meshSteps(
     ...predicting("settings", audienceSteps(exportTo, namespace)),
   ];
   return steps.length > 0 ? steps : [ok("mesh", "no obstacle was found in its settings")];
+}
+
+/** A sink has one owner label for all its services, and the instance knows which rules it sends. */
+async function rulesAtSink(
+  kind: string,
+  entries: Promise<readonly ApiObject[]>,
+  { service, rules, wildcardRules = [] }: Delivered,
+): Promise<Selection> {
+  // The failure is reported with the service's keys.
+  const [entry] = await entries.catch(() => []);
+  const owner = entry?.metadata.labels?.[OWNER_KEY];
+  if (owner === undefined) return EVERY_OBJECT;
+  const keys = rules.filter((rule) => rule.kind === kind).map(({ name }) => name);
+  const names = [...keys, ...kind === RULE ? wildcardRules : []]
+    .filter((key) => namespaceOf(key) === service.namespace)
+    .map((key) => key.slice(service.namespace.length + 1));
+  return { selectors: [`${OWNER_KEY}!=${owner}`], names };
 }
 
 /** The steps of an instance that writes the service to no cluster. */

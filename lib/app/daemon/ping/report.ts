@@ -77,6 +77,9 @@ export const pingSchema = z.object({
   blocked: z.array(blockSchema).readonly().optional().describe(
     "Set if a change of the service is blocked. Has the first such object of each site.",
   ),
+  writers: z.record(z.string(), z.array(z.string()).readonly()).optional().describe(
+    "From a replica: by kind, the owner labels of the objects that concern the service, if known.",
+  ),
 });
 
 const prediction = z.enum(PREDICTIONS).optional().catch(undefined);

@@ -2,7 +2,7 @@
 import { type CheckStep, unverified, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { ApiClient } from "../../api/client.ts";
 import { findObstacles, type MeshUse, type PlannedHost } from "./obstacles.ts";
-import { MeshReader } from "./reader.ts";
+import { type KnownRules, MeshReader } from "./reader.ts";
 import type { Mesh } from "./settings.ts";
 
 /** The time for all requests together, in milliseconds. */
@@ -23,8 +23,12 @@ export async function readMesh(
   client: Pick<ApiClient, "call">,
   { hosts }: MeshUse,
   signal: AbortSignal,
+  knownRules?: KnownRules,
 ): Promise<{ readonly mesh: Mesh; readonly unread: readonly CheckStep[] }> {
-  const reader = new MeshReader((path) => client.call({ path, failFast: true }, signal));
+  const reader = new MeshReader(
+    (path) => client.call({ path, failFast: true }, signal),
+    knownRules,
+  );
   const mesh = await reader.read(hosts.flatMap(({ namespace }) => namespace || []));
   if (reader.unread.size === 0) return { mesh, unread: [] };
   const detail = `some mesh settings were not checked: ${[...reader.unread].sort().join(", ")}`;

@@ -19,6 +19,9 @@ import {
 /** Returns the JSON at a path of the API server. */
 export type Get = (path: string) => Promise<unknown>;
 
+/** Returns the DestinationRules of a namespace that matter, or undefined to have all listed. */
+export type KnownRules = (namespace: string) => Promise<readonly unknown[]> | undefined;
+
 const ISTIO_NAMESPACE = "istio-system";
 
 /** The version that every supported Istio serves. */
@@ -43,9 +46,11 @@ export class MeshReader {
   /** What could not be read, each with the reason. */
   readonly unread = new Set<string>();
   readonly #get: Get;
+  readonly #knownRules: KnownRules | undefined;
 
-  constructor(get: Get) {
+  constructor(get: Get, knownRules?: KnownRules) {
     this.#get = get;
+    this.#knownRules = knownRules;
   }
 
   /** `namespaces` are those of the services. A failed request only adds to {@link unread}. */
@@ -65,12 +70,17 @@ export class MeshReader {
       const path = `namespaces/${encodeURIComponent(name)}`;
       const found = await this.#object("namespaces", `/api/v1/${path}`, labelled);
       if (found !== undefined) namespaceLabels.set(name, found.metadata.labels);
-      const rulesPath = `${NETWORKING}/${path}/destinationrules`;
-      for (const one of await this.#list("DestinationRules", rulesPath, rule)) {
-        rules.push({ ...one.metadata, ...one.spec });
-      }
+      for (const one of await this.#rules(name)) rules.push({ ...one.metadata, ...one.spec });
     });
     return { revisions, rootNamespaces, environments, istiodPods, namespaceLabels, rules };
+  }
+
+  async #rules(namespace: string): Promise<z.output<typeof rule>[]> {
+    const what = "DestinationRules";
+    const known = this.#knownRules?.(namespace);
+    if (known !== undefined) return await this.#parsed(what, known, z.array(rule)) ?? [];
+    const path = `${NETWORKING}/namespaces/${encodeURIComponent(namespace)}/destinationrules`;
+    return await this.#list(what, path, rule);
   }
 
   /** Prefers Istio's usual namespace, where an account may have only `get`. */
@@ -166,9 +176,17 @@ export class MeshReader {
     return list?.items ?? [];
   }
 
-  async #object<T>(what: string, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  #object<T>(what: string, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+    return this.#parsed(what, Promise.try(this.#get, path), schema);
+  }
+
+  async #parsed<T>(
+    what: string,
+    answer: Promise<unknown>,
+    schema: z.ZodType<T>,
+  ): Promise<T | undefined> {
     try {
-      return schema.parse(await this.#get(path));
+      return schema.parse(await answer);
     } catch (error) {
       if (!hasStatus(error, 404)) this.#failed(what, error);
       return undefined;

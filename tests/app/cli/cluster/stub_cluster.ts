@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ownerLabel } from "../../../../lib/kubernetes/sink/live/objects.ts";
+import { MANAGED_BY, ownerLabel } from "../../../../lib/kubernetes/sink/live/objects.ts";
 import { leaseName } from "../../../../lib/kubernetes/replica/lease_rules.ts";
 import { folder } from "../command.ts";
 
@@ -27,8 +27,23 @@ const PATH =
 /** The server's clock stands still. */
 const NOW = Date.UTC(2026, 0, 2);
 
+/** https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors */
+function holds(term: string, labels: Readonly<Record<string, string>>): boolean {
+  const [, not, key = "", operator, values = ""] = /^(!?)([\w./-]+)(!=|=| in )?\(?([^)]*)/.exec(
+    term,
+  )!;
+  if (operator === undefined) return (key in labels) !== (not === "!");
+  return values.split(",").includes(labels[key]!) !== (operator === "!=");
+}
+
 export class StubCluster implements AsyncDisposable {
   objects: Stored[] = [];
+  /** If set, the objects with which a list at `resourceVersion=0` is answered. */
+  cached: Stored[] | undefined;
+  /** Whether a list applies its `labelSelector`. Many tests have objects without their labels. */
+  selectsLabels = false;
+  /** The names of the objects in all answers to lists. */
+  readonly listed: string[] = [];
   /** The status with which getting a namespace fails, by its name. */
   readonly namespaceErrors = new Map<string, number>();
   /** Returns a status with which the request fails. It may also change the objects. */
@@ -74,7 +89,8 @@ export class StubCluster implements AsyncDisposable {
 
   addLease(owner: string, secondsAgo: number, namespaces = "shop"): void {
     const annotations = { "pinnace/owner": owner, "pinnace/namespaces": namespaces };
-    this.#add("leases", `hub/${leaseName(owner)}`, owner, { annotations }, {
+    const labels = { ...MANAGED_BY, "pinnace/owner": ownerLabel(owner) };
+    this.#add("leases", `hub/${leaseName(owner)}`, owner, { annotations, labels }, {
       holderIdentity: "hub-0/abc/1",
       renewTime: new Date(NOW - 1000 * secondsAgo).toISOString(),
     });
@@ -97,6 +113,15 @@ export class StubCluster implements AsyncDisposable {
     this.objects.push({ plural, metadata, spec });
   }
 
+  #isSelected({ metadata }: Stored, query: URLSearchParams): boolean {
+    const [, name = metadata.name] =
+      /^metadata\.name=(.*)$/.exec(query.get("fieldSelector") ?? "") ?? [];
+    const terms = query.get("labelSelector")?.match(/(?:\(.*?\)|[^,])+/g) ?? [];
+    const labels = (metadata.labels ?? {}) as Readonly<Record<string, string>>;
+    return name === metadata.name &&
+      (!this.selectsLabels || terms.every((term) => holds(term, labels)));
+  }
+
   async #answer(request: Request): Promise<Response> {
     const [, namespace, plural = "", name] = PATH.exec(new URL(request.url).pathname) ?? [];
     const verb = request.method === "DELETE" ? "delete" : name === undefined ? "list" : "get";
@@ -106,11 +131,17 @@ export class StubCluster implements AsyncDisposable {
     if (wanted !== undefined) return reply(this.namespaceErrors.get(wanted) ?? 200);
     const status = this.intercept({ verb, plural, namespace, name });
     if (status !== undefined) return reply(status);
-    const items = this.objects.filter(({ metadata, ...one }) =>
+    const query = new URL(request.url).searchParams;
+    const isCached = query.get("resourceVersion") === "0";
+    const items = ((isCached && this.cached) || this.objects).filter(({ metadata, ...one }) =>
       one.plural === plural && metadata.namespace === (namespace ?? metadata.namespace) &&
       metadata.name === (name ?? metadata.name)
     );
-    if (verb === "list") return reply(200, { metadata: { resourceVersion: "1" }, items });
+    if (verb === "list") {
+      const selected = items.filter((one) => this.#isSelected(one, query));
+      this.listed.push(...selected.map(({ metadata }) => metadata.name));
+      return reply(200, { metadata: { resourceVersion: "1" }, items: selected });
+    }
     const [found] = items;
     if (found === undefined) return reply(404);
     if (verb === "get") return reply(200, found);

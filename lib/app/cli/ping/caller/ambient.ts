@@ -22,11 +22,8 @@ export async function waypointOf(
 ): Promise<MeshPod | CheckStep> {
   const { namespace } = service;
   const subject = `${keyOfPod(caller)} is in ambient mode`;
-  const listing = listObjects(connection, SERVICE_ENTRY, namespace);
-  const entries = await withPermission("list", pluralOf(SERVICE_ENTRY), namespace, listing);
-  // A shared host's entry may have another site's name.
-  const entry = entries.find(({ metadata }) => `${namespace}/${metadata.name}` === key) ??
-    entries.find((one) => hasHost(one, service));
+  const search = findEntry(connection, key, service);
+  const entry = await withPermission("list", pluralOf(SERVICE_ENTRY), namespace, search);
   if (entry === undefined) {
     const remedy = "ambient mode reads only the cluster's objects, and not xds://: deliver the " +
       "service through a Kubernetes sink or replicas, and check --context";
@@ -44,6 +41,20 @@ export async function waypointOf(
     `${subject}, and the service's waypoint ${binding.name} has no ready pod`,
     `check its pods: ${kubectlCommand(connection, "--namespace", place, "get", "pods")}`,
   );
+}
+
+async function findEntry(
+  connection: Connection,
+  key: string,
+  service: ServedService,
+): Promise<ApiObject | undefined> {
+  const { namespace } = service;
+  const fieldSelector = `metadata.name=${key.slice(namespace.length + 1)}`;
+  const [named] = await listObjects(connection, SERVICE_ENTRY, namespace, { fieldSelector });
+  if (named !== undefined) return named;
+  // A shared host's entry may have another site's name.
+  const entries = await listObjects(connection, SERVICE_ENTRY, namespace);
+  return entries.find((one) => hasHost(one, service));
 }
 
 function hasHost({ spec }: ApiObject, { targets }: ServedService): boolean {

@@ -36,9 +36,10 @@ export async function listObjects(
   { resources, signal }: Connection,
   kind: string,
   namespace: string,
+  query: Readonly<Record<string, string>> = {},
 ): Promise<ApiObject[]> {
   try {
-    return (await resources.list({ kind, namespace }, {}, (object) => object, signal)).objects;
+    return (await resources.list({ kind, namespace }, query, (object) => object, signal)).objects;
   } catch (error) {
     if (hasStatus(error, 404)) return [];
     throw error;
