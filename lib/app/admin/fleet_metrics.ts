@@ -1,5 +1,6 @@
 /** The metrics of the fleet, which are equal on all replicas of a receiver. */
-import { countFleet, tunnelStateOf } from "../../sites/fleet/query.ts";
+import { tunnelStateOf } from "../../sites/fleet/harm.ts";
+import { countFleet } from "../../sites/fleet/query.ts";
 import type { Fleet, FleetSite } from "../../base/model/fleet.ts";
 import { truncateLabel } from "./counters.ts";
 import type { Meters, MetricReading, ReadSamples } from "./meters.ts";

@@ -88,6 +88,10 @@ export interface ServiceCounts {
 
 export interface ReportedHealth {
   readonly counts: ServiceCounts;
+  /** The part of `counts` that the receiver refuses. Absent if it refuses none. Since 0.8.0. */
+  readonly refused?: ServiceCounts | undefined;
+  /** The number of services that have opted out of the sink's tunnel, if any. Since 0.8.0. */
+  readonly direct?: number | undefined;
   /** The failing services first. One of which nothing is known is in no group. */
   readonly groups: readonly ServiceGroup[];
   /** The number of names that did not fit. */
@@ -254,12 +258,14 @@ export interface FleetSite extends SiteContact {
   readonly invitation?: { readonly expires: string; readonly grants?: ListedGrants } | undefined;
   /** The problems of the report and those that the receiver sees, the most severe first. */
   readonly problems: readonly SiteProblem[];
+  /** Set if another member of its HA site is connected, and that member's tunnel is not down. */
+  readonly hasPartner?: true | undefined;
   /** Absent if the site shares no host. A member of an HA site has those of its site. */
   readonly sharedHosts?: HostList<HostPart> | undefined;
 }
 
 export interface Fleet {
-  /** Sites with problems come first. */
+  /** Those with the most services that do not work come first, and then others with problems. */
   readonly sites: readonly FleetSite[];
   /** Absent if no host is shared. */
   readonly sharedHosts?: HostList<HostSummary> | undefined;

@@ -14,6 +14,7 @@ import {
   sourceOf,
 } from "./record.ts";
 import { sourceRule } from "../../base/model/identity_pattern.ts";
+import { grantChanges } from "./grant_changes.ts";
 import { inviteAgain, restoreOrInvite } from "./invite_again.ts";
 import { REFUSAL_PHRASES } from "../../base/model/wire_phrases.ts";
 
@@ -146,8 +147,9 @@ export class Roster {
 
   #logChange(before: SiteRecord | undefined, { source, revoked, grants }: SiteRecord): void {
     if (revoked && revoked.at !== before?.revoked?.at) this.#log.info("site revoked", { source });
-    if (before?.grants && JSON.stringify(before.grants) !== JSON.stringify(grants)) {
-      this.#log.info("the grants of a site changed", { source });
+    const changes = before?.grants && grantChanges(before.grants, grants);
+    if (changes?.added ?? changes?.removed) {
+      this.#log.info("the grants of a site changed", { source, ...changes });
     }
   }
 }

@@ -6,7 +6,6 @@ import {
   type ListedGrants,
   ownerOfSite,
   type SharedHost,
-  SITE_STATES,
   type SiteContact,
   type SiteProblem,
   type SiteState,
@@ -14,6 +13,7 @@ import {
 } from "../../base/model/fleet.ts";
 import type { DeadBackend } from "../../base/model/tunnel.ts";
 import { DROPPED_RENEWAL, hasDroppedRenewal } from "./dropped_renewal.ts";
+import { sortByHarm, withPartners } from "./harm.ts";
 import { loopbackProblems } from "./loopback.ts";
 import { errorsFirst } from "./report.ts";
 import { SharedHostIndex } from "./shared_hosts.ts";
@@ -81,7 +81,7 @@ export function buildFleet(
     };
   });
   return {
-    sites: sites.sort(compareSites),
+    sites: sortByHarm(withPartners(sites)),
     ...(hosts.summary && { sharedHosts: hosts.summary }),
     ...(incomplete && { incomplete }),
   };
@@ -220,15 +220,4 @@ function certificateProblems(
       ? "replace it, or let the site renew its own with `pinnace invite`"
       : "the edge renews it once it can reach the receiver",
   }];
-}
-
-function compareSites(a: FleetSite, b: FleetSite): number {
-  return rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1);
-}
-
-/** Sites with only warnings follow the disconnected ones. */
-function rankOf({ state, problems }: FleetSite): number {
-  const rank = SITE_STATES.indexOf(state);
-  const needsAttention = state === "disconnected" || problems.length > 0;
-  return needsAttention ? rank : SITE_STATES.length + rank;
 }

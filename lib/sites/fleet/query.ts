@@ -13,8 +13,9 @@ import { waitsForMessage } from "../../base/model/wire_phrases.ts";
 import { keyOf } from "../../base/model/blocks.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { shortName } from "./fleet.ts";
-import { describeServiceCounts } from "./reported_services.ts";
-import type { TunnelStatus } from "../../base/model/tunnel.ts";
+import { worstProblem } from "./harm.ts";
+
+export { tunnelStateOf } from "./harm.ts";
 
 /** The version of a site that has sent no report, in filters, counts and metrics. */
 export const UNKNOWN_VERSION = "unknown";
@@ -145,26 +146,28 @@ export function summarizeProblems({ problems, report }: FleetSite): string {
   return problemText(first) + (more > 0 ? ` (and ${more} more)` : "");
 }
 
-/** Returns the numbers of a site's services by health, or an empty string if none is known. */
-export function summarizeServices(site: FleetSite): string {
-  const counts = site.report?.health?.counts;
-  // Checks that pass at the site say nothing while its services cannot be reached.
-  if (counts === undefined || !site.isConnected || tunnelStateOf(site) === "down") return "";
-  const { failing, degraded, passing, drainedBackends } = counts;
-  return failing + degraded + passing + drainedBackends > 0 ? describeServiceCounts(counts) : "";
+/** Returns the problem that stands for a site in a list. It is never the mere effect of another. */
+export function leadingProblem(site: FleetSite): SiteProblem | undefined {
+  return worstProblem({ ...site, problems: withoutEffects(site.problems) });
 }
 
-/** Returns the state of a site's tunnel, if it uses one. A tunnel that has never been open is down. */
-export function tunnelStateOf({ tunnel, report }: FleetSite): TunnelStatus["state"] | undefined {
-  return tunnel?.state ?? (report?.usesTunnel ? "down" : undefined);
+/** Counts a site's problems besides `shown`, with those that its report had no room for. */
+export function countOtherProblems({ problems, report }: FleetSite, shown: SiteProblem): number {
+  const listed = withoutEffects(problems).length - (problems.includes(shown) ? 1 : 0);
+  return listed + (report?.omitted ?? 0);
 }
 
 /** Returns one `key: values` for each grant that is set. */
 export function grantLines(grants: ListedGrants = {}): string[] {
-  return Object.entries(grants).flatMap(([key, value = []]) => {
-    const items = Array.isArray(value)
-      ? value
-      : Object.entries(value).map(([unit, limit]) => `${limit} ${unit}`);
+  return Object.entries(grants).flatMap(([key, value]) => {
+    const items = grantItems(value);
     return items.length === 0 ? [] : [`${key}: ${listFirst(items, MAX_GRANTED)}`];
   });
+}
+
+/** Returns the values of one grant, or its limits as in "5 objects". */
+export function grantItems(value: ListedGrants[string] = []): readonly string[] {
+  if (Array.isArray(value)) return value;
+  const limits = Object.entries(value).filter(([, limit]) => limit !== undefined);
+  return limits.map(([unit, limit]) => `${limit} ${unit}`);
 }

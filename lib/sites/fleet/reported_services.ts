@@ -14,6 +14,9 @@ export const REPORTED_STATES = ["failing", "degraded", "passing", "unchecked"] a
 
 export type ReportedState = typeof REPORTED_STATES[number];
 
+/** The worst first. */
+const TALLIED_STATES = ["failing", "refused", "degraded", "passing", "unchecked"] as const;
+
 /** These characters need no escape in JSON, and take one byte each. */
 const NAME_SYNTAX = /^[\w.-]{1,63}\/[\w.-]{1,253}$/;
 
@@ -35,20 +38,50 @@ export function groupServices(
   services: ReadonlyMap<string, ReportedService>,
   total: number,
 ): ReportedHealth {
-  const counts = { failing: 0, degraded: 0, passing: 0, unchecked: 0, drainedBackends: 0 };
   const byKey = new Map<string, ReportedService & { readonly services: string[] }>();
   for (const name of [...services.keys()].sort()) {
     const service = readService({ ...services.get(name) });
-    counts[stateOf(service)]++;
-    counts.drainedBackends += service.drained ?? 0;
     const key = JSON.stringify(service);
     const group = byKey.get(key) ?? { ...service, services: [] };
     byKey.set(key, group);
     group.services.push(name);
   }
-  counts.unchecked += total - services.size;
   const groups = [...byKey.values()].sort((a, b) => rankOf(a) - rankOf(b));
-  return { counts, groups, omitted: 0 };
+  const known = countGroups(groups);
+  const counts = { ...known, unchecked: known.unchecked + total - services.size };
+  const refused = groups.filter(({ isRefused }) => isRefused);
+  return {
+    counts,
+    ...(refused.length > 0 && { refused: countGroups(refused) }),
+    groups,
+    omitted: 0,
+  };
+}
+
+function countGroups(groups: readonly ServiceGroup[]): ServiceCounts {
+  const counts = { failing: 0, degraded: 0, passing: 0, unchecked: 0, drainedBackends: 0 };
+  for (const group of groups) {
+    counts[stateOf(group)] += group.services.length;
+    counts.drainedBackends += (group.drained ?? 0) * group.services.length;
+  }
+  return counts;
+}
+
+/** Like the counts of a report, but a refused service is in no other state. */
+export interface ServiceTally extends ServiceCounts {
+  readonly refused: number;
+}
+
+export function tallyServices({ counts, refused, groups }: ReportedHealth): ServiceTally {
+  // An edge of 0.7.0 only names its refused services.
+  const part = refused ?? countGroups(groups.filter(({ isRefused }) => isRefused));
+  const tally = { ...counts, refused: 0 };
+  for (const state of REPORTED_STATES) {
+    const moved = Math.min(part[state], counts[state]);
+    tally[state] -= moved;
+    tally.refused += moved;
+  }
+  return tally;
 }
 
 function rankOf(service: ReportedService): number {
@@ -61,8 +94,8 @@ function rankOf(service: ReportedService): number {
 }
 
 /** Returns the same counts without any name. No form of them has longer JSON. */
-export function withoutNames({ counts }: ReportedHealth): ReportedHealth {
-  return { counts, groups: [], omitted: MAX_COUNT };
+export function withoutNames(health: ReportedHealth): ReportedHealth {
+  return { ...health, groups: [], omitted: MAX_COUNT };
 }
 
 /** Keeps the first names that add at most `room` bytes to the JSON of {@link withoutNames}. */
@@ -82,7 +115,7 @@ export function fitNames(health: ReportedHealth, room: number): ReportedHealth {
     if (left < 0) break;
   }
   const omitted = readCount(health.omitted + countNames(health.groups) - countNames(groups));
-  return { counts: health.counts, groups, omitted };
+  return { ...health, groups, omitted };
 }
 
 function countNames(groups: readonly ServiceGroup[]): number {
@@ -92,21 +125,28 @@ function countNames(groups: readonly ServiceGroup[]): number {
 /** Returns undefined unless the value has the form. {@link fitNames} checks the names. */
 export function readHealth(value: unknown): ReportedHealth | undefined {
   if (!isMapping(value)) return undefined;
-  const { counts, groups, omitted } = value;
+  const { counts, refused, groups, omitted } = value;
   if (!isMapping(counts) || !Array.isArray(groups)) return undefined;
+  const direct = readCount(value["direct"]);
   return {
-    counts: {
-      failing: readCount(counts["failing"]),
-      degraded: readCount(counts["degraded"]),
-      passing: readCount(counts["passing"]),
-      unchecked: readCount(counts["unchecked"]),
-      drainedBackends: readCount(counts["drainedBackends"]),
-    },
+    counts: readCounts(counts),
+    ...(isMapping(refused) && { refused: readCounts(refused) }),
+    ...(direct > 0 && { direct }),
     groups: groups.filter(isMapping).map((group) => {
       const names: unknown[] = Array.isArray(group["services"]) ? group["services"] : [];
       return { ...readService(group), services: names.filter((one) => typeof one === "string") };
     }),
     omitted: readCount(omitted),
+  };
+}
+
+function readCounts(counts: Readonly<Record<string, unknown>>): ServiceCounts {
+  return {
+    failing: readCount(counts["failing"]),
+    degraded: readCount(counts["degraded"]),
+    passing: readCount(counts["passing"]),
+    unchecked: readCount(counts["unchecked"]),
+    drainedBackends: readCount(counts["drainedBackends"]),
   };
 }
 
@@ -138,9 +178,9 @@ export function hasUnnamedAiling(health: ReportedHealth): boolean {
 }
 
 /** Returns a text such as "1 failing, 4 passing, 2 not checked, 1 backend drained". */
-export function describeServiceCounts(counts: ServiceCounts): string {
+export function describeServiceCounts(counts: ServiceTally): string {
   const { drainedBackends: drained } = counts;
-  const states = REPORTED_STATES.filter((state) => counts[state] > 0)
+  const states = TALLIED_STATES.filter((state) => counts[state] > 0)
     .map((state) => `${counts[state]} ${state === "unchecked" ? "not checked" : state}`);
   if (drained > 0) states.push(`${drained} ${drained === 1 ? "backend" : "backends"} drained`);
   return states.join(", ");

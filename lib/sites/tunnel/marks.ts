@@ -27,8 +27,17 @@ const MARK = Buffer.from(TUNNEL_ANNOTATION);
 
 /** Whether an edge has sent the object to be tunnelled. Its addresses must then not be served. */
 export function isMarked(kind: string, resource: Resource): boolean {
-  return TUNNEL_KINDS.includes(kind) && contains(resource, MARK) &&
-    decodeObject(kind, resource).annotations[TUNNEL_ANNOTATION] === "true";
+  return markOf(kind, resource) === "true";
+}
+
+/** Whether the object has `tunnel: false`. */
+export function hasOptedOut(kind: string, resource: Resource): boolean {
+  return markOf(kind, resource) === "false";
+}
+
+function markOf(kind: string, resource: Resource): string | undefined {
+  if (!TUNNEL_KINDS.includes(kind) || !contains(resource, MARK)) return undefined;
+  return decodeObject(kind, resource).annotations[TUNNEL_ANNOTATION];
 }
 
 export function isStandIn(address: string): boolean {

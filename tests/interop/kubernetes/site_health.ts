@@ -79,7 +79,7 @@ export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
   const cluster = ["--kubeconfig", await s.kubeconfig()];
   assertMatch(
     await succeeds("fleet", ...cluster),
-    /^par .* 2 failing, 2 passing, 8 not checked, 1 backend drained +\S+ledger: /m,
+    /^par .* 2 failing, 7 refused, 2 passing, 1 not checked, 1 backend drained$[^]*^par .*ledger: /m,
   );
   assertMatch(
     await succeeds("fleet", "par", ...cluster),

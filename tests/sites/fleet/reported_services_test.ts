@@ -2,7 +2,8 @@ import { assert, assertEquals } from "@std/assert";
 import type { ReportedService, SiteProblem, SiteReport } from "../../../lib/base/model/fleet.ts";
 import { refusedServices } from "../../../lib/sites/fleet/blocked.ts";
 import { buildFleet } from "../../../lib/sites/fleet/fleet.ts";
-import { summarizeProblems, summarizeServices } from "../../../lib/sites/fleet/query.ts";
+import { summarizeServices } from "../../../lib/sites/fleet/harm.ts";
+import { summarizeProblems } from "../../../lib/sites/fleet/query.ts";
 import { boundReport, MAX_REPORT_BYTES, parseReport } from "../../../lib/sites/fleet/report.ts";
 import { groupServices } from "../../../lib/sites/fleet/reported_services.ts";
 import { serviceHealth } from "../../../lib/sites/fleet/service_health.ts";
@@ -65,7 +66,7 @@ Deno.test("reported services: none passes at a site that cannot be reached", () 
   const report = { ...received([["shop/a", PASSING]]), usesTunnel: true as const };
   for (const more of [{ tunnel: { state: "down" } }, { isConnected: false, tunnel: undefined }]) {
     assert(!judge(report, "shop/a", more).startsWith("healthy"));
-    assertEquals(summarizeServices(siteOf(report, more)), "");
+    assertEquals(summarizeServices(siteOf(report, more)), "1 unreachable");
   }
 });
 

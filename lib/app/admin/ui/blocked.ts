@@ -2,7 +2,8 @@
 import { PAGE_SIZE } from "./page.ts";
 import type { PageInput } from "../page_input.ts";
 import { age, type MarkupContent, note, prose, section, table } from "./markup.ts";
-import { listBlocked, placeOfBlock } from "../blocked.ts";
+import { originLinks } from "./site_summary.ts";
+import { listBlocked } from "../blocked.ts";
 import type { BlockedList } from "../blocked_schema.ts";
 import { BLOCKED_TITLE } from "../holders.ts";
 import { Mentions } from "../mentions.ts";
@@ -25,19 +26,20 @@ export function pageProblems(
 
 export function blockedSection(
   { blocked: { count, objects }, mentions }: PageProblems,
-  now: number,
+  input: PageInput,
 ): MarkupContent {
+  const originLink = originLinks(input);
   const details = mentions.blockDetails("the alert of the hold on the overview");
   const rows = objects.map((one, at) => [
     keyOf(one),
-    placeOfBlock(one),
+    one.destination ?? ["here, from ", originLink(one.source!)],
     one.code,
-    age(one.since, now),
+    age(one.since, input.now),
     prose(details[at]!.text),
   ]);
   return count > 0 && section(
     BLOCKED_TITLE,
     table("Causes of blocked objects", ["Object", "At", "Cause", "For", "Detail"], rows),
-    count > objects.length && note(`${count - objects.length} more are not listed.`),
+    count > objects.length && note(`The first ${objects.length} of ${count}.`),
   );
 }

@@ -15,6 +15,7 @@ import {
   type State,
 } from "./markup.ts";
 import type { PageInput } from "../page_input.ts";
+import { countServices } from "./service_health.ts";
 import { filesState, States } from "./states.ts";
 
 /** Nodes on one side. With more, the last one stands for the rest. */
@@ -117,14 +118,15 @@ function side(title: "Sources" | "Sinks", all: readonly Node[]): Markup {
   return html`<ul class="${title.toLowerCase()}" aria-label="${title}">${items}</ul>`;
 }
 
-function centre({ status, snapshot, now }: PageInput): Markup {
+function centre(input: PageInput): Markup {
+  const { status, now } = input;
   const { snapshot: published, rollout: { pin } } = status;
   const state: State = published === undefined || status.withheld !== undefined
     ? { tone: "warn", label: "Not serving" }
     : pin !== undefined
     ? { tone: "warn", label: "Pinned" }
     : { tone: "good", label: "Serving" };
-  const services = count(snapshot?.collections.get("ServiceEntry")?.size ?? 0, "service");
+  const services = count(countServices(input).total, "service");
   const content = [
     html`<b>Pinnace</b>`,
     badge(state),

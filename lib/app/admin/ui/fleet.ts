@@ -2,12 +2,14 @@
 import { truncate } from "../../../base/util/text.ts";
 import {
   countFleet,
+  countOtherProblems,
   filterFleet,
+  leadingProblem,
   problemText,
-  summarizeServices,
   UNKNOWN_VERSION,
   versionOf,
 } from "../../../sites/fleet/query.ts";
+import { summarizeServices } from "../../../sites/fleet/harm.ts";
 import {
   type Fleet,
   type FleetSite,
@@ -36,6 +38,7 @@ import {
   lastContactOf,
   NO_REPORT,
   SITE_BADGES,
+  siteBadge,
   siteLink,
 } from "./site_summary.ts";
 import { tunnelDetail } from "./tunnel.ts";
@@ -176,16 +179,17 @@ function rowOf(site: FleetSite, now: number): MarkupContent[] {
       detail(site.memberOf && `member of ${site.memberOf}`),
       detail(summarizeServices(site)),
     ],
-    [badge(SITE_BADGES[site.state]), tunnelDetail(site)],
+    [badge(siteBadge(site)), tunnelDetail(site)],
     site.report?.version ?? html`<span class="muted">${NO_REPORT}</span>`,
     lastContactOf(site, now),
     problemCell(site),
   ];
 }
 
-function problemCell({ problems: [first, ...others], report }: FleetSite): MarkupContent {
+function problemCell(site: FleetSite): MarkupContent {
+  const first = leadingProblem(site);
   if (first === undefined) return false;
-  const more = others.length + (report?.omitted ?? 0);
+  const more = countOtherProblems(site, first);
   return [
     first.severity === "warning" && [html`<b class="verb warn">Warning:</b>`, " "],
     prose(truncate(problemText(first), MAX_PROBLEM_LENGTH)),

@@ -1,6 +1,6 @@
 /** The list of published changes, and of the stored snapshots from before this process started. */
 import { duration } from "../../../base/util/display.ts";
-import { formatCauses } from "../../../base/model/cause.ts";
+import { type Cause, formatCauses } from "../../../base/model/cause.ts";
 import { changedGroups } from "../change_text.ts";
 import type { ChangeEvent } from "../events.ts";
 import type { ListedSnapshot } from "../sources.ts";
@@ -35,12 +35,18 @@ export async function historyPage(input: PageInput): Promise<Page> {
   };
 }
 
-export function changeTable(events: readonly ChangeEvent[], { now }: PageInput): MarkupContent {
+export function changeTable(
+  events: readonly ChangeEvent[],
+  { now, fleet }: PageInput,
+): MarkupContent {
   if (events.length === 0) return note("Nothing has been published yet.");
+  const names = new Map(fleet?.sites.map(({ source, name }) => [source, name]));
+  const withSiteName = (cause: Cause): Cause =>
+    cause.kind === "source" ? { ...cause, name: names.get(cause.name) ?? cause.name } : cause;
   const rows = events.map((event) => [
     [age(event.at, now), " ago"],
     changedNames(event),
-    formatCauses(event.causes),
+    formatCauses(event.causes.map(withSiteName)),
     responses(event.answers),
     link(href("change", { seq: event.seq, to: event.id }), ["Diff ", code(event.id.slice(0, 8))]),
   ]);

@@ -55,6 +55,8 @@ function navigation(name: string, { status, fleet }: PageInput): MarkupContent {
   const findings = status.findings.length;
   return NAVIGATION.map(([label, ...pages]) => {
     if (pages[0] === "fleet" && fleet === undefined) return false;
+    // A replica publishes nothing, so its history is empty.
+    if (pages[0] === "history" && status.replica) return false;
     const current = pages.includes(name) ? "page" : "false";
     const number = pages[0] === "findings" && findings > 0 && ` (${findings})`;
     return html`<a href="./${pages[0]}" aria-current="${current}">${label}${number}</a>`;

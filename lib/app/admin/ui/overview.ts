@@ -31,12 +31,12 @@ import {
 } from "./markup.ts";
 import { type Page, replicaNote } from "./page.ts";
 import type { PageInput } from "../page_input.ts";
-import { type PageProblem, problemsOf } from "./problems.ts";
+import type { PageProblem } from "./page_problem.ts";
+import { problemsOf } from "./problems.ts";
 import { ailingServices, servicesOverview } from "./service_health.ts";
 import { serviceLink } from "./service_summary.ts";
 import { blockedSection, pageProblems } from "./blocked.ts";
 import { fleetOverview } from "./fleet.ts";
-import { siteLink } from "./site_summary.ts";
 
 /** Further problems are collapsed, so that the diagram stays in reach. */
 const MAX_DETAILED = 5;
@@ -55,7 +55,8 @@ export async function overviewPage(input: PageInput): Promise<Page> {
   const others = [
     html`<summary>${count(rest.length, "more alert")}</summary>`,
     cards.slice(MAX_DETAILED),
-    rest.length > MAX_LISTED && note(link("peers", "All sinks and sources")),
+    rest.length > MAX_LISTED &&
+    note(input.fleet ? link("fleet", "All sites") : link("peers", "All sinks and sources")),
   ];
   return {
     title: "Overview",
@@ -68,12 +69,12 @@ export async function overviewPage(input: PageInput): Promise<Page> {
         rest.length > 0 && html`<details>${others}</details>`,
       ),
       servicesOverview(ailing, input),
-      blockedSection(listed, input.now),
+      blockedSection(listed, input),
       fleetOverview(input),
       section("Delivery", diagram(input), replicaNote(input.status)),
       healthOverview(input),
       rolloutSection(input.status.rollout),
-      section(
+      !input.status.replica && section(
         "Latest changes",
         changeTable(input.status.events, input),
         note(link("history", "All changes")),
@@ -83,14 +84,19 @@ export async function overviewPage(input: PageInput): Promise<Page> {
 }
 
 function alertCard(problem: PageProblem, mentions: Mentions, input: PageInput): Markup {
-  const { kind = "", tone, title, reason, since, consumers, removes, sites, more } = problem;
+  const { tone, title, since, consumers, removes, also, more } = problem;
   const lasting = since !== undefined && html`<span>for ${age(since, input.now)}</span>`;
+  const explain = ({ kind = "", reason: message, isWhole }: PageProblem): MarkupContent => {
+    const text = isWhole ? message : mentions.alert({ kind, message }, `the alert “${title}”`);
+    return prose(brief(text));
+  };
   const details = facts({
-    Sites: sites && commas(sites.slice(0, 5).map(siteLink), 5, sites.length),
-    Why: prose(brief(mentions.alert({ kind, message: reason }, `the alert “${title}”`))),
+    Services: problem.services,
+    Why: explain(problem),
+    Also: also?.map((one) => html`<div>${explain(one)}</div>`),
     "Out of date": consumers && lacking(consumers),
     ...(consumers && relatedChange(consumers, since, input)),
-    Next: problem.advice,
+    Next: prose(problem.advice),
     "Would remove": removes &&
       [commas(removes, removes.length), removes.length >= MAX_NAMED && ", …"],
   });

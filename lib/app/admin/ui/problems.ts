@@ -5,7 +5,6 @@
 import { duration } from "../../../base/util/display.ts";
 import { forgetArguments } from "../../../base/util/shell.ts";
 import { FILE_MOUNT_RULE } from "../../../core/config/files/file_mounts.ts";
-import type { Consumer } from "../../../core/plugin/consumer.ts";
 import type { Status } from "../status.ts";
 import { EXPIRY_WARNING_MS } from "../thresholds.ts";
 import { expiryRemedy, isExpiryProblem, isRenewedByEdge } from "../certificate_remedy.ts";
@@ -26,36 +25,16 @@ import {
 } from "./states.ts";
 import { type AlertKind, ALERTS, ISTIOD } from "../../../base/model/alerts.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
-import { summarizeProblems } from "../../../sites/fleet/query.ts";
-import { INCOMPLETE, siteName, siteUrl } from "./site_summary.ts";
+import type { PageProblem } from "./page_problem.ts";
+import { namesRefusedToSites, withSiteCards } from "./site_problems.ts";
 import { waveIn } from "../../../base/model/wire_phrases.ts";
-
-export interface PageProblem {
-  /** Set if the problem is a firing alert. */
-  readonly kind?: string;
-  readonly tone: "bad" | "warn";
-  readonly title: string;
-  readonly reason: string;
-  /** An RFC 3339 timestamp. */
-  readonly since?: string | undefined;
-  /** Set if a sink or peer lacks data. Empty for a sink that has no connection. */
-  readonly consumers?: readonly Consumer[];
-  /** Set if several sites have the problem. */
-  readonly sites?: readonly FleetSite[];
-  /** Advice that needs no command. */
-  readonly advice?: string;
-  /** The first resources that a held change would remove. */
-  readonly removes?: readonly string[] | undefined;
-  readonly action?: Action | undefined;
-  /** The URL of a page with details. */
-  readonly more?: string;
-}
 
 const known = new WeakMap<PageInput, readonly PageProblem[]>();
 
 /** Returns the problems, worst first. */
 export function problemsOf(input: PageInput): readonly PageProblem[] {
-  const problems = known.get(input) ?? [...collect(input)].sort(byUrgency);
+  const problems = known.get(input) ??
+    withSiteCards([...collect(input)], input).toSorted(byUrgency);
   known.set(input, problems);
   return problems;
 }
@@ -67,10 +46,9 @@ function* collect(input: PageInput): Iterable<PageProblem> {
   for (const alert of status.alerts) {
     if (!REPLACED_ALERTS.includes(alert.kind)) yield alertProblem(alert, status);
   }
-  yield* findingProblems(status);
+  yield* findingProblems(input);
   yield* sinkProblems(status, states);
   yield* peerProblems(status, states);
-  yield* siteProblems(input);
   yield* sourceProblems(status, states);
   for (const { message } of status.withheld ?? []) {
     if (status.alerts.some((alert) => alert.message === message)) continue;
@@ -84,6 +62,9 @@ function* collect(input: PageInput): Iterable<PageProblem> {
 
 /** Sinks and peers are reported from their state, which is sooner and names them. */
 const REPLACED_ALERTS = ["sinkBehind", "tunnelDown", "refused"];
+
+/** The alerts whose subject can be the name of a source. */
+const SOURCE_ALERTS = ["held", "staleSource", "exceedsGrants"];
 
 const RETRY = {
   advice: "Change or revert what it rejected. If the fault was its own, make it reconnect: " +
@@ -148,43 +129,6 @@ function* peerProblems({ peers }: Status, states: States): Iterable<PageProblem>
   }
 }
 
-/** Reports one problem per state, because a network outage disconnects many sites at once. */
-function* siteProblems({ fleet, status }: PageInput): Iterable<PageProblem> {
-  if (fleet === undefined) return;
-  if (fleet.incomplete !== undefined) {
-    yield { tone: "warn", title: INCOMPLETE, reason: fleet.incomplete, more: "fleet" };
-  }
-  const { error, disconnected } = Object.groupBy(fleet.sites, ({ state }) => state);
-  if (error !== undefined) {
-    const first = error[0]!;
-    const reason = (error.length > 1 ? `${siteName(first)}: ` : "") + summarizeProblems(first);
-    yield { tone: "bad", reason, ...aboutSites(error, "has an error", "have errors") };
-  }
-  // A replica with an incomplete list cannot tell a site that is down from one that has moved.
-  if (disconnected !== undefined && !(status.replica && fleet.incomplete)) {
-    yield {
-      tone: "warn",
-      reason: status.replica ? "no connection to any replica" : "no connection",
-      since: disconnected.length === 1 ? disconnected[0]!.lastContact : undefined,
-      ...aboutSites(disconnected, "is disconnected", "are disconnected"),
-    };
-  }
-}
-
-/** `sites` has at least one site, and all have the same state. */
-function aboutSites(
-  sites: readonly FleetSite[],
-  singular: string,
-  plural: string,
-): Pick<PageProblem, "title" | "sites" | "more"> {
-  const first = sites[0]!;
-  if (sites.length === 1) {
-    return { title: `Site ${siteName(first)} ${singular}`, more: siteUrl(first) };
-  }
-  const more = href("fleet", { state: first.state });
-  return { title: `${count(sites.length, "site")} ${plural}`, sites, more };
-}
-
 function* sourceProblems(
   { sources, alerts, replica }: Status,
   states: States,
@@ -201,7 +145,8 @@ function* sourceProblems(
       continue;
     }
     const more = href("peers", { q: source.name });
-    yield { tone, title: `Source ${source.name} ${verbOf(state)}`, reason, since, more };
+    const title = `Source ${source.name} ${verbOf(state)}`;
+    yield { tone, title, reason, since, more, source: source.name };
   }
 }
 
@@ -210,7 +155,8 @@ function hasRefusedObjects(site: FleetSite | undefined): boolean {
   return site?.state === "error" && site.problems[0]?.kind === "blocked";
 }
 
-function* findingProblems(status: Status): Iterable<PageProblem> {
+function* findingProblems(input: PageInput): Iterable<PageProblem> {
+  const { status } = input;
   const errors = status.findings.filter(({ severity }) => severity === "error");
   const describe = (one: Status["findings"][number] | undefined) =>
     [one && locationOf(one, status), one?.subject, one?.message].filter(Boolean).join(": ");
@@ -227,7 +173,8 @@ function* findingProblems(status: Status): Iterable<PageProblem> {
   for (const { message, hint } of status.findings.filter(({ rule }) => rule === FILE_MOUNT_RULE)) {
     yield { tone: "warn", title: "Edits may go unseen", reason: `${message}; ${hint}` };
   }
-  const others = errors.filter(({ runtime }) => runtime);
+  const inCards = namesRefusedToSites(input);
+  const others = errors.filter(({ runtime, subject = "" }) => runtime && !inCards.has(subject));
   if (others.length === 0) return;
   const title = `${count(others.length, "error")} in sinks, sources or the store`;
   yield { tone: "bad", title, reason: describe(others[0]), more: "findings" };
@@ -283,7 +230,13 @@ function alertProblem(alert: Status["alerts"][number], status: Status): PageProb
       .replaceAll(action.command, "the command below");
   const { kind, subject: name, since, resources: removes } = alert;
   const link = kind === "failingOpen" && name !== undefined && { more: href("service", { name }) };
-  return { kind, tone, title, reason, since, removes, action, ...link };
+  return { kind, tone, title, reason, since, removes, action, source: sourceOf(alert), ...link };
+}
+
+/** The subject of `hostContested` is the source and then the entry, whose name has no space. */
+function sourceOf({ kind, subject }: Status["alerts"][number]): string | undefined {
+  if (kind === "hostContested") return subject?.slice(0, subject.lastIndexOf(" "));
+  return SOURCE_ALERTS.includes(kind) ? subject : undefined;
 }
 
 function actionFor(

@@ -48,7 +48,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
         pinNote(status),
         incompleteNote(input),
         missing,
-        blockedSection(listed, input.now),
+        blockedSection(listed, input),
         changesOf([name], input),
       ],
     };
@@ -72,7 +72,7 @@ export async function servicePage(input: PageInput): Promise<Page> {
         command: configCommand(status, "explain", name, ...(isLive ? ["--running"] : [])),
       }),
       findings.length > 0 && section("Findings", findingTable(findings, status, listed.mentions)),
-      blockedSection(listed, input.now),
+      blockedSection(listed, input),
       section("Who has it", await sliced(holders({ entry, spec }, input))),
       healthSection(checks, input),
       section("Endpoints", endpointList(entry, endpoints, input)),

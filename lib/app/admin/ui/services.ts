@@ -1,5 +1,5 @@
 /** The searchable list of services, with the failing and the refused ones first. */
-import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
+import { ownerOfSite } from "../../../base/model/fleet.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { Service } from "../changed_services.ts";
@@ -25,7 +25,7 @@ import { portsOf, specOf } from "../service_spec.ts";
 import { refusalsOf, type RefusedService } from "../refused_services.ts";
 import { refusalRow, refusedEdit } from "./refused_services.ts";
 import { originOf, searchText, serviceLink } from "./service_summary.ts";
-import { siteLink } from "./site_summary.ts";
+import { originLinks } from "./site_summary.ts";
 
 const COLUMNS = ["Service", "Health", "Ports", "Endpoints", "Origin", "Who has it"];
 
@@ -57,10 +57,7 @@ export async function servicesPage(input: PageInput): Promise<Page> {
     ? note(query["q"] ? "No service matches." : "There are no services here.")
     : table("Services", COLUMNS, await sliced(rowsOf(items, edits, snapshot, input)));
   const total = `${count(found.length, "service")}${query["q"] ? " found" : ""}`;
-  const tally = [
-    healthCounts(ailing),
-    unserved.length > 0 && [" ", badge({ tone: "bad", label: `${unserved.length} refused` })],
-  ];
+  const tally = healthCounts(ailing, unserved.length);
   const form = searchForm("services", "Name, host, address, port or origin", query);
   return {
     title: "Services",
@@ -129,7 +126,7 @@ function* rowsOf(
     yield;
   }
   const survey = new HealthSurvey(snapshot, input);
-  const sites = new Map(input.fleet?.sites.map((site) => [site.source, site]));
+  const originLink = originLinks(input);
   const byName = new Map(rows.map((row) => [row.entry.name, row]));
   return items.map((item) => {
     if ("site" in item) return refusalRow(item);
@@ -140,15 +137,10 @@ function* rowsOf(
       healthCell(survey.of(row.entry)),
       commas(portsOf(spec), 3),
       endpointsCell(row, input),
-      originCell(originOf(snapshot, name), sites),
+      originLink(originOf(snapshot, name)),
       edits.has(name) ? refusedEdit(edits.get(name)!) : holdersCell(row),
     ];
   });
-}
-
-function originCell(origin: string, sites: ReadonlyMap<string, FleetSite>): MarkupContent {
-  const site = sites.get(origin);
-  return site === undefined ? origin : siteLink(site);
 }
 
 function endpointsCell({ entry, spec }: Service, input: PageInput): MarkupContent {

@@ -12,7 +12,7 @@ import {
   type SiteProblem,
   type SiteState,
 } from "../../../base/model/fleet.ts";
-import { describeServiceCounts } from "../../../sites/fleet/reported_services.ts";
+import { describeServiceCounts, tallyServices } from "../../../sites/fleet/reported_services.ts";
 import { receiverFlagsOf, withReceiverFlags } from "../receiver_commands.ts";
 import { describeHosts, describeOwner, describeRole } from "../shared_host_text.ts";
 import { fleetPage } from "./fleet.ts";
@@ -37,7 +37,7 @@ import {
 } from "./markup.ts";
 import type { Page } from "./page.ts";
 import type { PageInput } from "../page_input.ts";
-import { incompleteNotice, lastContactOf, SITE_BADGES, siteName } from "./site_summary.ts";
+import { incompleteNotice, lastContactOf, siteBadge, siteName } from "./site_summary.ts";
 import { tunnelSection } from "./tunnel.ts";
 
 const PROBLEM_TITLES: Readonly<Record<SiteProblem["kind"], string>> = {
@@ -77,7 +77,7 @@ export function sitePage(input: PageInput): Page | Promise<Page> {
       content: [html`<h1>Unknown site</h1>`, why, back],
     };
   }
-  const state = SITE_BADGES[site.state];
+  const state = siteBadge(site);
   const explanation = EXPLANATIONS[site.state];
   const panels = [
     connectionSection(site, input),
@@ -191,7 +191,7 @@ function reportSection({ report, isConnected, lastContact }: FleetSite): Markup 
     isConnected ? "Report" : "Last report",
     facts({
       Version: link(href("fleet", { version }), version),
-      Services: [services, detail(health && describeServiceCounts(health.counts))],
+      Services: [services, detail(health && describeServiceCounts(tallyServices(health)))],
       "Configuration errors": counts.configErrors,
       "Blocked objects": counts.blockedObjects,
       "Unhealthy endpoints": counts.unhealthyEndpoints,

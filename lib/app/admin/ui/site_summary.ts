@@ -1,6 +1,7 @@
 /** The parts of a site's description that several pages show. */
 import type { FleetSite, SiteState } from "../../../base/model/fleet.ts";
 import { truncate } from "../../../base/util/text.ts";
+import { countBroken } from "../../../sites/fleet/harm.ts";
 import {
   age,
   href,
@@ -21,6 +22,12 @@ export const SITE_BADGES: Readonly<Record<SiteState, State>> = {
   ok: { tone: "good", label: "OK" },
 };
 
+/** A disconnected site is as urgent as an error if its services have gone with it. */
+export function siteBadge(site: FleetSite): State {
+  const state = SITE_BADGES[site.state];
+  return site.state === "disconnected" && countBroken(site) > 0 ? { ...state, tone: "bad" } : state;
+}
+
 export const NO_REPORT = "no report";
 
 /** Longer names are cut, except on the site's own page. In UTF-16 code units. */
@@ -37,6 +44,15 @@ export function siteName({ name }: FleetSite): string {
 
 export function siteLink(site: FleetSite): Markup {
   return link(siteUrl(site), siteName(site));
+}
+
+/** Returns a function that links the site of a source. Any other name is returned as it is. */
+export function originLinks({ fleet }: PageInput): (origin: string) => MarkupContent {
+  const sites = new Map(fleet?.sites.map((site) => [site.source, site]));
+  return (origin) => {
+    const site = sites.get(origin);
+    return site === undefined ? origin : siteLink(site);
+  };
 }
 
 export function lastContactOf(

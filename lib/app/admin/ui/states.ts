@@ -8,7 +8,7 @@ import type { State } from "./markup.ts";
 import type { PageInput } from "../page_input.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import { summarizeProblems } from "../../../sites/fleet/query.ts";
-import { SITE_BADGES } from "./site_summary.ts";
+import { SITE_BADGES, siteBadge } from "./site_summary.ts";
 import { whyDown } from "../../../base/model/tunnel.ts";
 
 export type Sink = Status["sinks"][number];
@@ -68,6 +68,9 @@ export class States {
     const state = sourceState(source);
     const site = this.siteOf(source);
     if (site?.state === "revoked") return SITE_BADGES.revoked;
+    if (site?.state === "disconnected" && state.code === "disconnected") {
+      return { ...state, tone: siteBadge(site).tone };
+    }
     if (state.tone !== "good" || site?.state !== "error") return state;
     return { ...SITE_BADGES.error, reason: summarizeProblems(site) };
   }

@@ -1,5 +1,6 @@
 /** The parts of the pages that show a tunnel. */
-import { lastTunnelError, tunnelStateOf } from "../../../sites/fleet/query.ts";
+import { tunnelStateOf } from "../../../sites/fleet/harm.ts";
+import { lastTunnelError } from "../../../sites/fleet/query.ts";
 import type { FleetSite } from "../../../base/model/fleet.ts";
 import type { TunnelStatus } from "../../../base/model/tunnel.ts";
 import type { Mentions } from "../mentions.ts";

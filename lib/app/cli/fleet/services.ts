@@ -3,7 +3,7 @@ import { portsOf, type ServiceSpec, specOf } from "../../admin/service_spec.ts";
 import { listFirst } from "../../../base/util/text.ts";
 import { blockedServices, mayHaveUnnamedBlocks } from "../../../sites/fleet/blocked.ts";
 import { isLoopbackProblem } from "../../../sites/fleet/loopback.ts";
-import { tunnelStateOf } from "../../../sites/fleet/query.ts";
+import { tunnelStateOf } from "../../../sites/fleet/harm.ts";
 import { type FleetSite, ownerOfSite } from "../../../base/model/fleet.ts";
 import { SOURCE_LABEL, sourceLabel } from "../../../core/convert/source_label.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";

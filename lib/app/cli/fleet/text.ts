@@ -3,14 +3,14 @@ import { duration } from "../../../base/util/display.ts";
 import { plural } from "../../../base/util/text.ts";
 import {
   countFleet,
+  countOtherProblems,
   grantLines,
   lastTunnelError,
+  leadingProblem,
   mergeProblems,
   problemText,
-  summarizeProblems,
-  summarizeServices,
-  tunnelStateOf,
 } from "../../../sites/fleet/query.ts";
+import { countBroken, summarizeServices, tunnelStateOf } from "../../../sites/fleet/harm.ts";
 import type {
   Fleet,
   FleetSite,
@@ -23,6 +23,7 @@ import {
   type Cell,
   cell,
   type Column,
+  messageLines,
   type TableLayout,
   tableLines,
   textLine,
@@ -45,17 +46,22 @@ const STYLES: Readonly<Record<SiteState, Style>> = {
 };
 
 const COLUMNS: readonly Column[] = [
-  { title: "SITE", minWidth: 20 },
+  { title: "SITE", minWidth: 32 },
   { title: "MEMBER OF", minWidth: 9 },
   { title: "VERSION", minWidth: 9 },
   { title: "STATE" },
   { title: "TUNNEL" },
   { title: "LAST CONTACT" },
-  { title: "SERVICES", minWidth: 12 },
-  { title: "PROBLEM", minWidth: 20 },
+  { title: "SERVICES", minWidth: 20 },
 ];
 
+/** The columns that a row of a table may take, also in a pipe or a wider terminal. */
+const MAX_ROW_WIDTH = 120;
+
 const LABEL_WIDTH = 21;
+
+const MORE_PROBLEMS =
+  "To see all problems of a site and their remedies, add its name to the command.";
 
 const WHEN_DISCONNECTED =
   "To see why, run `pinnace check` at the site. If that passes, start the edge.";
@@ -79,18 +85,45 @@ export function fleetLines(fleet: Fleet, total: number, layout: FleetLayout): st
     site.lastContact
       ? relativeTime(Math.min(Date.parse(site.lastContact), layout.now), layout.now)
       : "-",
-    summarizeServices(site),
-    summarizeProblems(site),
+    cell(summarizeServices(site), countBroken(site) > 0 ? "bad" : "plain"),
   ]);
   const counts = Object.entries(countFleet(fleet).states)
     .filter(([, count]) => count > 0).map(([state, count]) => `${count} ${state}`);
   const share = sites.length < total ? `${sites.length} of ` : "";
   return [
-    ...tableLines(COLUMNS, rows, layout),
+    ...tableLines(COLUMNS, rows, forRows(layout)),
     "",
     `${share}${plural(total, "site")}: ${counts.join(", ")}`,
-    ...sectionLines("SHARED HOSTS", SUMMARY_COLUMNS, summaryRows(fleet.sharedHosts), layout),
+    ...worstProblemLines(sites, layout),
+    ...sectionLines(
+      "SHARED HOSTS",
+      SUMMARY_COLUMNS,
+      summaryRows(fleet.sharedHosts),
+      forRows(layout),
+    ),
   ];
+}
+
+export function forRows({ colours, width = MAX_ROW_WIDTH }: TableLayout): TableLayout {
+  return { colours, width: Math.min(width, MAX_ROW_WIDTH) };
+}
+
+/** Gives each problem one whole line, after the names of all sites whose worst it is. */
+function worstProblemLines(sites: readonly FleetSite[], layout: TableLayout): string[] {
+  const found = sites.flatMap((site) => {
+    const problem = leadingProblem(site);
+    if (problem === undefined) return [];
+    const others = countOtherProblems(site, problem);
+    return [{ problem, label: others > 0 ? `${site.name} (+${others})` : site.name }];
+  });
+  if (found.length === 0) return [];
+  const byText = Map.groupBy(found, ({ problem }) => problemText(problem));
+  const lines = [...byText].flatMap(([text, alike]) => {
+    const names = alike.map(({ label }) => label).join(", ");
+    const style = alike[0]!.problem.severity === "error" ? "bad" : "warn";
+    return messageLines([cell(`${names}: `, style), text], layout, true);
+  });
+  return ["", textLine([cell("PROBLEMS", "bold")], layout), ...lines, "", MORE_PROBLEMS];
 }
 
 /** Lines are not cut to the terminal's width, because no other output has the whole text. */
@@ -129,7 +162,8 @@ export function siteLines(
     .flatMap(([label, value]) =>
       value ? [[cell(`${label}:`.padEnd(LABEL_WIDTH), "dim"), value]] : []
     );
-  if (site.state === "disconnected" && problems.length === 0) lines.push([], [WHEN_DISCONNECTED]);
+  const isExplained = site.problems.some(({ severity }) => severity === "error");
+  if (site.state === "disconnected" && !isExplained) lines.push([], [WHEN_DISCONNECTED]);
   if (problems.length > 0) lines.push([], ...problems.flatMap(problemLines));
   if (problems.length > 0 && report?.omitted) {
     lines.push([`and ${report.omitted} more that did not fit into the report`]);
@@ -179,8 +213,10 @@ function describeCounts({ services, counts }: SiteReport): string {
   return [plural(services, "service"), ...found].join(", ");
 }
 
-export function stateCell({ state }: FleetSite): Cell {
-  return cell(state, STYLES[state] ?? "plain");
+export function stateCell(site: FleetSite): Cell {
+  const { state } = site;
+  const isOutage = state === "disconnected" && countBroken(site) > 0;
+  return cell(state, isOutage ? "bad" : STYLES[state] ?? "plain");
 }
 
 function tunnelCell(site: FleetSite): Cell {

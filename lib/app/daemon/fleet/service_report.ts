@@ -8,6 +8,7 @@ import { lacksEndpoints } from "../../../base/wire/entry_head.ts";
 import type { Collection } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { groupServices } from "../../../sites/fleet/reported_services.ts";
+import { hasOptedOut } from "../../../sites/tunnel/marks.ts";
 import { drainedIn, hasDrain } from "../../admin/drained.ts";
 
 export interface ServiceEvidence {
@@ -24,14 +25,17 @@ const ABSENT = {};
 
 export function reportServices(
   evidence: ServiceEvidence,
-  { entries, blocks = Blocks.NONE }: ReportAudience,
+  { entries, blocks = Blocks.NONE, tunnelProblems }: ReportAudience,
 ): ReportedHealth {
   if (entries === undefined) return groupServices(new Map(), 0);
   const { records = ABSENT, checked = ABSENT } = evidence;
-  return known.get(
+  const health = known.get(
     [entries, records, checked, blocks],
     () => groupServices(collect(evidence, entries, blocks), entries.size),
   );
+  const usesTunnel = tunnelProblems !== undefined;
+  const direct = usesTunnel ? countDirect(entries) : 0;
+  return direct > 0 ? { ...health, direct } : health;
 }
 
 function collect(
@@ -58,6 +62,14 @@ function collect(
 
 const withDrainIn = cachedByIdentity((run: readonly Resource[]): readonly string[] =>
   run.filter(hasDrain).map(({ name }) => name)
+);
+
+const countDirect = cachedByIdentity((entries: NonNullable<ReportAudience["entries"]>): number =>
+  entries.runs().flatMap(directIn).length
+);
+
+const directIn = cachedByIdentity((run: readonly Resource[]): readonly Resource[] =>
+  run.filter((entry) => hasOptedOut(SERVICE_ENTRY, entry))
 );
 
 const emptyIn = cachedByIdentity((run: readonly Resource[]): readonly string[] =>

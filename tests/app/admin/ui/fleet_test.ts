@@ -26,7 +26,10 @@ Deno.test("fleet page: lists problems first, and each count follows the other fi
   assertMatch(await read(fleet, "fleet?q=REFUSED+802"), / 1 of 1,000 sites/);
   assertMatch(await read(fleet, "fleet?version=constructor"), /constructor 0 No site matches/);
   assertMatch(await read(fleet, "fleet?state=down"), /The state must be one of error, /);
-  assertMatch(await read(fleet, ""), /2 alerts.* 2 sites have errors.* 4 sites are disconnected/);
+  assertMatch(
+    await read(fleet, ""),
+    /7 alerts.* Site shop-417 has an error.* shop-071 is disconnected.* shop-233 needs attention/,
+  );
 });
 
 Deno.test("site page: has the remedy, and explains a missing report or site", async () => {

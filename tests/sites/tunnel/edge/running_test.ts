@@ -189,7 +189,7 @@ fullTest(
     assertEquals((await edge.status()).findings.map(({ rule }) => rule), ["tunnel/not-offered"]);
     await until(
       "the report",
-      async () => /fra .* down .*offers no tunnel/.test(await run(receiver, "fleet")),
+      async () => /fra .* down .*\nfra.*offers no tunnel/s.test(await run(receiver, "fleet")),
     );
     assertMatch(
       (await pinnace("check", edge.config)).stdout,

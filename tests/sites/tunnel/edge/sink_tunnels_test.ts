@@ -14,7 +14,7 @@ import { RetainedTargets } from "../../../../lib/sites/tunnel/retained_targets.t
 import { sinkAlerts } from "../../../../lib/app/daemon/sink_manager.ts";
 import { TUNNEL_DOWN } from "../../../../lib/base/model/fleet.ts";
 import { buildFleet } from "../../../../lib/sites/fleet/fleet.ts";
-import { tunnelStateOf } from "../../../../lib/sites/fleet/query.ts";
+import { tunnelStateOf } from "../../../../lib/sites/fleet/harm.ts";
 import { parseReport } from "../../../../lib/sites/fleet/report.ts";
 import type { TunnelLink } from "../../../../lib/core/dialout/tunnel_hooks.ts";
 
