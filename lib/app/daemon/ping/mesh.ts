@@ -21,6 +21,7 @@ import type { Delivered } from "./destination.ts";
 import { readKeys } from "./key_steps.ts";
 import { EVERY_OBJECT, listNamed, NarrowLists, type Selection } from "./narrow_lists.ts";
 import { type PingStep, predicting } from "./predictions.ts";
+import { serviceClashSteps } from "./service_clash.ts";
 
 /** `timeout` is in milliseconds. */
 export async function meshSteps(
@@ -50,12 +51,14 @@ export async function meshSteps(
   const nearby = delivered.nearby ??
     new NarrowLists(resources, namespace, (kind) => rulesAtSink(kind, entries, delivered), signal);
   const knownRules = (one: string) => one === namespace ? nearby.of(RULE) : undefined;
-  const [{ mesh, unread }, keys] = await Promise.all([
+  const [{ mesh, unread }, keys, clashes] = await Promise.all([
     readMesh(client, use, signal, knownRules),
     readKeys(entries, nearby),
+    serviceClashSteps(resources, service.hosts, signal),
   ]);
   const steps = [
     ...availabilitySteps(mesh),
+    ...clashes,
     ...predicting("settings", [...keys.steps, ...waypointSteps(mesh, keys.entries)]),
     ...findObstacles(mesh, use).map(stepOf),
     ...unread,

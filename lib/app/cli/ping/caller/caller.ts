@@ -13,7 +13,8 @@ import { type Prediction, reportedSteps } from "../../../daemon/ping/predictions
 import { type PingAnswer, type PingReport, withCallerSteps } from "../../../daemon/ping/report.ts";
 import type { Connection } from "../../cluster/connection.ts";
 import { CallerError } from "./caller_error.ts";
-import { CALLER_STEP, type CallerStep } from "./comparison.ts";
+import { withClashVerdict, withClashWarnings } from "./clash.ts";
+import { BEFORE_CALLER, CALLER_STEP, type CallerStep } from "./comparison.ts";
 import type { CallerName } from "./name.ts";
 import { ProxyReader } from "./proxy_reader.ts";
 import type { CallerQuery } from "./sample_request.ts";
@@ -53,8 +54,6 @@ const EDITS = {
   unloaded: "an edit of the files is not loaded yet",
 } as const;
 
-const BEFORE_CALLER: readonly string[] = ["receiver", "connection", "site", "delivery", "mesh"];
-
 const NOT_REPEATED = unverified(
   CALLER_STEP,
   "there was no time to read again what Pinnace serves, so the proxy may have a newer edit",
@@ -68,7 +67,9 @@ export async function pingFrom(
 ): Promise<PingReport> {
   const signal = AbortSignal.any([opened.signal, AbortSignal.timeout(Math.ceil(ping.timeout))]);
   await using reader = new ProxyReader({ ...opened, signal }, from, ping.query);
-  return await untilAgreed(ping, reader, monotonicClock, signal);
+  const follow = async (timeout: number): Promise<PingAnswer> =>
+    await withClashWarnings(await ping.follow(timeout), { ...opened, signal });
+  return await untilAgreed({ ...ping, follow }, reader, monotonicClock, signal);
 }
 
 export async function untilAgreed(
@@ -113,8 +114,9 @@ export async function untilAgreed(
   const { observed } = reader;
   if (answer.edit !== "staged" && compared.edit !== "staged") {
     const mayBeOutdated = compared === first && steps.some(mayChange);
-    const shown = reportedCallerSteps(compared, steps, observed);
-    return withCallerSteps(compared, mayBeOutdated ? [...shown, NOT_REPEATED] : shown, observed);
+    const judged = withClashVerdict(compared, steps, observed.length > 0);
+    const shown = reportedCallerSteps(judged, steps, observed);
+    return withCallerSteps(judged, mayBeOutdated ? [...shown, NOT_REPEATED] : shown, observed);
   }
   // A comparison with a passing stage would blame the proxy for values that no file has.
   const staged = `${EDITS.staged}, so its old endpoints may get traffic`;

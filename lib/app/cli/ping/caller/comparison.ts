@@ -38,6 +38,15 @@ export interface Comparison {
   readonly surroundings: CallerSurroundings;
 }
 
+/** The steps whose failure can explain a difference at the caller. */
+export const BEFORE_CALLER: readonly string[] = [
+  "receiver",
+  "connection",
+  "site",
+  "delivery",
+  "mesh",
+];
+
 export const CALLER_STEP = "caller";
 
 export interface CallerStep extends CheckStep {
