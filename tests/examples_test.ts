@@ -8,7 +8,9 @@ const FOLDER = `${ROOT}/docs/examples`;
 
 for (const name of EXAMPLE_NAMES) {
   Deno.test(`examples: ${name} has no errors or warnings`, () => {
-    const { findings, manifests } = readConfig(`${FOLDER}/${name}/pinnace.yaml`);
+    const { findings, manifests } = readConfig(`${FOLDER}/${name}/pinnace.yaml`, undefined, [
+      "sidecar",
+    ]);
     assertEquals(findings.map(formatFinding), []);
     assert(manifests.length > 0, "the example has manifests");
   });

@@ -11,11 +11,17 @@ const DEFAULTS = "defaults: { namespace: shop, addresses: auto, exportTo: [] }\n
 const GUIDE = [...Deno.readDirSync(`${ROOT}/docs`)].map(({ name }) => `docs/${name}`)
   .filter((path) => path.endsWith(".md"));
 
+/** These are reported only if the kind of caller is known. */
+const ROUTE_HAZARDS = ["pinnace/timeout-before-retry", "pinnace/sticky-port-lost"];
+
 async function assertNoWarning(services: string): Promise<void> {
   await using dir = await folder({ "pinnace.yaml": DEFAULTS + services });
   const { findings } = readConfig(`${dir.path}/pinnace.yaml`);
   const problems = findings.filter(({ severity }) => severity !== "note");
   assertEquals(problems.map(formatFinding), [], services);
+  const ofSidecars = readConfig(`${dir.path}/pinnace.yaml`, undefined, ["sidecar"]).findings;
+  const ofRoutes = ofSidecars.filter(({ rule }) => ROUTE_HAZARDS.includes(rule));
+  assertEquals(ofRoutes.map(formatFinding), [], services);
 }
 
 Deno.test("docs: no service in the guide gets a warning", async () => {
