@@ -2,7 +2,7 @@
  * Some changes of a source lose a conflict or exceed its grants, and others depend on them, as a
  * route does on its service. This file decides which changes enter the source's stored objects (its
  * set), which changes wait, and which previous versions stay served meanwhile. That decision is
- * called a judgement, and needs no I/O. `sources/hosts/README.md` defines the words for conflicts.
+ * called a judgement, and needs no I/O. docs/contributing/glossary.md defines its words.
  */
 import { type BlockCause, keyOf } from "../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
