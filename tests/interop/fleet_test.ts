@@ -281,7 +281,7 @@ async function olderReceiverGetsNone(s: Scenario): Promise<void> {
 
 interopTest(
   "fleet",
-  [...KUBE_PEERS, releasePeer(OLD), releasePeer(FAILURES_ONLY)],
+  [...KUBE_PEERS, releasePeer(OLD), releasePeer(orLastRelease(FAILURES_ONLY))],
   (t) =>
     runScenarios(t, {
       "every replica and the kubeconfig give one answer": replicasAgree,
@@ -291,8 +291,10 @@ interopTest(
       "a report has every kind of problem, but no hidden service or server's message":
         reportsKeepSecrets,
       "health: every replica lists every site's services": everyReplicaListsEverySite,
-      "health: a flapping check costs no more writes than before": flapCostsNoMoreWrites,
-      "health: releases read each other's reports": releasesShareReports,
+      ...(isStarted(FAILURES_ONLY) && {
+        "health: a flapping check costs no more writes than before": flapCostsNoMoreWrites,
+        "health: releases read each other's reports": releasesShareReports,
+      }),
       ...(isStarted("0.2.0") && { "an older receiver gets no report": olderReceiverGetsNone }),
     }, { crds: ["ServiceEntry", "WorkloadEntry"] }),
 );

@@ -10,12 +10,12 @@ import { TRANSPORT } from "./kubernetes/transport.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { ADMISSION } from "./kubernetes/admission.ts";
-import { RIVAL_RULES } from "./kubernetes/rival_rules.ts";
-import { LAST_RELEASE, releasePeer } from "./lib/releases.ts";
+import { OLDER_EDGE, RIVAL_RULES } from "./kubernetes/rival_rules.ts";
+import { releasePeer } from "./lib/releases.ts";
 
 interopTest(
   "kubernetes sink",
-  [...KUBE_PEERS, releasePeer(LAST_RELEASE)],
+  [...KUBE_PEERS, releasePeer(OLDER_EDGE)],
   (t) =>
     runScenarios(t, {
       ...TRANSPORT,

@@ -1,10 +1,10 @@
 /** Shows a service's keys and the manual's recipes with real requests, on every route to a proxy. */
-import { runsInFull, variantsOf } from "../scale.ts";
+import { runsInFull } from "../scale.ts";
 import { interopTest } from "./lib/binaries.ts";
 import { ENVOY } from "./lib/envoy.ts";
 import { KUBE_PEERS } from "./lib/kube.ts";
 import { runInOwnNetwork } from "./lib/own_network.ts";
-import { releasePeer } from "./lib/releases.ts";
+import { isStarted, releasePeer } from "./lib/releases.ts";
 import { PROVIDER_HOSTS } from "./providers/cases.ts";
 import type { RouteName } from "./providers/routes.ts";
 import { HOSTS } from "./recipes/machine.ts";
@@ -23,13 +23,10 @@ testRoute("a sidecar, by xds://", SIDECAR);
 testRoute("a sidecar, by Kubernetes", [...SIDECAR, ...KUBE_PEERS]);
 testRoute("invited sites of a replica", [...SIDECAR, ...KUBE_PEERS]);
 
-const INVITED: readonly RouteName[] = [
-  "invited sites",
-  "invited sites of a 0.6.0 receiver",
-];
+testRoute("invited sites", SIDECAR);
 
-for (const route of variantsOf("the receiver of providers", INVITED)) {
-  testRoute(route, [...SIDECAR, releasePeer("0.6.0")]);
+if (isStarted("0.6.0")) {
+  testRoute("invited sites of a 0.6.0 receiver", [...SIDECAR, releasePeer("0.6.0")]);
 }
 
 if (runsInFull("providers of invited sites, in Envoy directly")) {
