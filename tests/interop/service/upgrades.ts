@@ -41,6 +41,7 @@ export async function upgradeTarball(machine: Machine): Promise<void> {
   await survivesDebugSignal(machine);
   await survivesLostSession(machine);
   await refusesTakenPort(machine);
+  await printsRefusedFile(machine);
 
   const failing = `'1i if (Deno.args[0] === "--config") Deno.exit(1);'`;
   await machine.shell(`sed -i ${failing} ${PACKAGE}/bundle/main.js`);
@@ -154,6 +155,24 @@ async function refusesTakenPort(machine: Machine): Promise<void> {
   assertMatch(await machine.shell("! pinnace service install 2>&1"), /listens on port 15020/);
   assertEquals(await pidOf(machine), pid);
   await machine.shell(`sed -i 's/^listen:.*/listen: []/' ${INSTALLED}`);
+}
+
+/** Only the service knows that the file had a service, so validation passes. */
+async function printsRefusedFile(machine: Machine): Promise<void> {
+  const install = async (text: string): Promise<string> => {
+    await machine.shell(`systemctl stop pinnace; printf '%s\\n' '${text}' > ${INSTALLED}`);
+    return await machine.shell('pinnace service install 2>&1; echo "exit code $?"');
+  };
+  const withService = EDGE.replace("services: []", "services: [{ name: a, ports: [80/HTTP] }]");
+  assertMatch(await install(withService), /exit code 0\n$/);
+  const cut = EDGE.replace("\nservices: []", "");
+  const cases = [[cut, "error"], [cut.replace(/admin: .*/, "admin: false"), "journal"]] as const;
+  for (const [text, origin] of cases) {
+    const said = await install(text);
+    assertMatch(said, new RegExp(`^${origin}: .*\\[config/services-gone\\]`, "m"));
+    assertMatch(said, /But it has refused a file.*exit code 1\n$/s);
+  }
+  assertMatch(await install(withService), /exit code 0\n$/);
 }
 
 async function assertUndone(machine: Machine, command: string, message: RegExp): Promise<void> {

@@ -14,9 +14,14 @@ const START_TIMEOUT = 120_000;
 const POLLS_WITH_PORT = 4;
 const POLLS_WITHOUT_PORT = 20;
 
+/** Returns the present moment as `journalctl --since` takes it. */
+export function journalTime(): string {
+  return `@${(Date.now() / 1000).toFixed(3)}`;
+}
+
 /** Throws a {@link SetupError} with the service's last messages if it does not stay up. */
 export async function startService([listener]: readonly HostPort[]): Promise<void> {
-  const since = `@${(Date.now() / 1000).toFixed(3)}`;
+  const since = journalTime();
   await runTool("systemctl", "start", UNIT);
   const pid = await unitProperty("MainPID");
   const deadline = performance.now() + START_TIMEOUT;

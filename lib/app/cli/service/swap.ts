@@ -12,13 +12,16 @@ import {
   restoreProgram,
   UNIT_PROGRAM,
 } from "./program.ts";
-import { startService } from "./start.ts";
+import { journalTime, startService } from "./start.ts";
+import { errorsOfService } from "./started_errors.ts";
 import { adoptStore, dropCopiedStore, needsCopy } from "./store.ts";
 import { runTool } from "./system.ts";
 import { UNIT, unitProgram, unitProperty } from "./unit.ts";
 
 /** The name under which the journal has the result. */
 export const SWAP_NAME = "pinnace-install";
+
+const REFUSED_FILE = "But it has refused a file, whose edits do not apply until you correct it.";
 
 /** The service as it was before the swap. */
 interface Before {
@@ -30,8 +33,11 @@ interface Before {
   readonly restoreFiles: Restore;
 }
 
-/** The program must be staged. Throws the cause if the new version does not run. */
-export async function swap(plan: InstallPlan, program: Program, output: Output): Promise<void> {
+/**
+ * The program must be staged. Throws the cause if the new version does not run. Returns whether it
+ * has accepted its files.
+ */
+export async function swap(plan: InstallPlan, program: Program, output: Output): Promise<boolean> {
   const before: Before = {
     wasInstalled: await unitProperty("LoadState") === "loaded",
     wasRunning: !["inactive", "failed"].includes(await unitProperty("ActiveState")),
@@ -39,8 +45,10 @@ export async function swap(plan: InstallPlan, program: Program, output: Output):
     lackedStore: needsCopy(plan.store),
     restoreFiles: checkpoint(filesChangedBy(plan)),
   };
+  let startedAt: string;
   try {
     if (before.wasRunning) await runTool("systemctl", "stop", UNIT);
+    startedAt = journalTime();
     await applyPlan(plan, output);
   } catch (error) {
     const canUndo = before.wasInstalled || before.wasRunning;
@@ -49,9 +57,12 @@ export async function swap(plan: InstallPlan, program: Program, output: Output):
     throw error;
   }
   dropSpareCopies();
-  await report(await describeSuccess(program), output);
-
   const { source, layout: { config } } = plan;
+  const { lines, hasFileError } = await errorsOfService(config, startedAt);
+  output.err.push(linesToText(lines));
+  const success = await describeSuccess(program);
+  await report(hasFileError ? `${success} ${REFUSED_FILE}` : success, output);
+
   output.out.push(linesToText([
     `From now on, edit ${config}${source === config ? "" : `, not ${source}`}.`,
     "",
@@ -59,6 +70,7 @@ export async function swap(plan: InstallPlan, program: Program, output: Output):
     "  sudo pinnace status",
     "  sudo journalctl -u pinnace",
   ]));
+  return !hasFileError;
 }
 
 /** The journal gets the result too, for an operator whose session has ended. */

@@ -75,7 +75,7 @@ export async function runSwap(): Promise<number> {
     // Nothing is printed before the end, because the terminal may be stalled or gone.
     const output: Output = { out: [], err: [] };
     try {
-      await swap(plan, program, output);
+      return await swap(plan, program, output) ? EXIT.ok : EXIT.failure;
     } finally {
       await print(output.err.join(""), Deno.stderr);
       await print(output.out.join(""), Deno.stdout);
