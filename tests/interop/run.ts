@@ -120,7 +120,7 @@ const LONG = [
  * share that other files cannot take, so they run beside those that do not depend on timing. At full
  * size they run alone, because a large push would leave the others no CPU time.
  */
-const WITH_SYSTEMD = ["requests", "service"];
+const WITH_SYSTEMD = ["requests", "service", "git"];
 
 /** These are endurance tests at any size. They run with `--full`, or if named. */
 const FULL_ONLY = ["soak"];

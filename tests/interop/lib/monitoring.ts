@@ -27,10 +27,19 @@ export async function promtool(args: readonly string[], input = ""): Promise<voi
 
 /** Starts a Prometheus that scrapes the targets as the job `mesh`, and evaluates the rules. */
 export function startPrometheus(folder: string, port: number, targets: string[]): Promise<Process> {
+  return startPrometheusJobs(folder, port, [{ job_name: "mesh", static_configs: [{ targets }] }]);
+}
+
+/** Like {@link startPrometheus}, for any `scrape_configs`. Their paths start at `folder`. */
+export function startPrometheusJobs(
+  folder: string,
+  port: number,
+  jobs: object[],
+): Promise<Process> {
   return start("prometheus", folder, port, [`--storage.tsdb.path=${folder}/tsdb`], {
     global: { scrape_interval: "500ms", evaluation_interval: "500ms" },
     rule_files: [RULES_FILE],
-    scrape_configs: [{ job_name: "mesh", static_configs: [{ targets }] }],
+    scrape_configs: jobs,
   });
 }
 

@@ -1,0 +1,169 @@
+/**
+ * The failures of a delivery, and the commits that it must not trust.
+ *
+ * @module
+ */
+import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
+import { FULL, runsInFull } from "../../scale.ts";
+import { write } from "../requests/programs.ts";
+import { type Chain, printed, servicesFile } from "./chain.ts";
+import type { Site } from "./site.ts";
+
+export const FAILURE_STEPS = [badCommits, unreachableRepository, fullDisk, foreignFiles, kills];
+
+/** Commands for the checkout of `fra`, and the reason that the journal must give. */
+const BAD_COMMITS: readonly (readonly [string, RegExp])[] = [
+  ["sed -i s/ports/prots/ services/orders.yaml", /\/etc\/pinnace\/services\/orders.yaml:2:.*prots/],
+  ["sed -i s/TILL/UNSET/ services/till.yaml", /UNSET/],
+  ["ln -s /etc/shadow services/link.yaml", /link.yaml.* is a symbolic link/],
+  ["git init -q more; git -C more commit --allow-empty -m More", /fra\/more.* or a submodule/],
+  ["sed -i 's|services/|&, ../ams/services/|' pinnace.yaml", /ams\/services\/.* does not exist/],
+  ["sed -i 's|services/|&, ../shared-*.yaml|' pinnace.yaml", /shared-.* matches no files/],
+  ["rm pinnace.yaml", /has no sites\/fra\/pinnace.yaml/],
+];
+
+/** Asserts that a delivery fails for this reason, and changes nothing. */
+async function assertRefused(site: Site, reason: RegExp): Promise<void> {
+  const [state, journal] = [await site.state(), await site.journal()];
+  await site.failsToDeliver();
+  assertMatch((await site.journal()).slice(journal.length), reason);
+  assertEquals(await site.state(), state);
+}
+
+async function badCommits(chain: Chain): Promise<void> {
+  for (const [commands, reason] of BAD_COMMITS) {
+    await chain.run(`cd sites/fra; ${commands}`);
+    await chain.merge();
+    await assertRefused(chain.fra, reason);
+    await chain.run("rm -rf sites/fra/more");
+    await chain.revert();
+  }
+  const [, journal] = await printed("Wait until the sites run a change");
+  assertMatch(await chain.fra.run(journal!), /has no sites\/fra\/pinnace.yaml/);
+
+  await chain.run("sed -i s/ports/prots/ sites/fra/services/orders.yaml");
+  await chain.merge();
+  const wait = () => chain.run("pinnace fleet --files sites/ --wait --timeout 1s");
+  await assertRejects(wait, Error, "fra: the site has loaded other files");
+  await chain.revert();
+}
+
+async function unreachableRepository(chain: Chain): Promise<void> {
+  const { fra } = chain;
+  await chain.stopServer();
+  await assertRefused(fra, /unable to connect/);
+  await chain.startServer();
+  await chain.merge({ "fra/services/orders.yaml": servicesFile("192.0.2.11", "orders") });
+  await fra.deliver();
+
+  // A killed fetch leaves its lock.
+  await fra.run("touch /var/lib/pinnace-git/clone/shallow.lock");
+  await chain.merge({ "fra/services/orders.yaml": servicesFile("192.0.2.12", "orders") });
+  await assertRefused(fra, /shallow.lock/);
+  await fra.deliver();
+  await chain.wait();
+}
+
+/** The disk has room for the first of the two files. */
+async function fullDisk(chain: Chain): Promise<void> {
+  const { fra } = chain;
+  const padding = "\n# A comment that takes space.".repeat(2000);
+  await chain.merge({
+    "fra/services/orders.yaml": servicesFile("192.0.2.13", "orders") + padding,
+    "fra/services/till.yaml": servicesFile("192.0.2.14", "till-fra") + padding,
+  });
+  await fra.run("! cat /dev/zero > filler; truncate --size=-80K filler");
+  await assertRefused(fra, /No space left on device/);
+  await fra.run("rm filler");
+  await fra.deliver();
+  await chain.wait();
+}
+
+async function foreignFiles(chain: Chain): Promise<void> {
+  const { ams } = chain;
+  const own = "cat environment tls/*";
+  const before = await ams.run(own);
+  const oddName = "services/-a b\t'\"$(id)\nü.yaml";
+  const text = servicesFile("192.0.2.21", "odd");
+  await chain.merge({
+    [`ams/${oddName}`]: text,
+    "ams/environment": "TILL=192.0.2.66",
+    "ams/tls/ca.crt": "replaced",
+    "ams/tls/more.yaml": "services: []",
+    "ams/.git-installed": "{}",
+    "ams/.gitattributes": "* export-ignore ident eol=crlf",
+  });
+  await ams.deliver();
+  await chain.wait();
+  assertEquals(await ams.run(own), before);
+  assertEquals(await ams.run("cat services/-a*"), `${text}\n`);
+}
+
+/** Runs the script, and kills it before its Nth change of a folder, once it starts to switch. */
+const KILLER = `
+import os, runpy, sys
+left, kinds = int(sys.argv.pop(1)), sys.argv.pop(1).split(",")
+def count(event, _):
+    global left
+    if event in kinds and os.path.exists("/etc/pinnace/.git-delivery/absent"):
+        left -= 1
+        if left < 0:
+            os.kill(os.getpid(), 9)
+sys.addaudithook(count)
+runpy.run_path(sys.argv.pop(1), run_name="__main__")`;
+
+/**
+ * One commit moves a service to another file, adds a file, removes one and edits the main file. A
+ * mixture would lose the service or have it twice.
+ */
+async function kills(chain: Chain): Promise<void> {
+  const { fra } = chain;
+  const [a, b, c] = ["a", "b", "c"].map((name) => `fra/services/${name}.yaml`);
+  const moved = (...names: string[]) => servicesFile("192.0.2.30", ...names);
+  await chain.merge({ [a!]: moved("moves", "stays"), [b!]: moved("renamed") });
+  await fra.deliver();
+  await chain.run("echo '# An edit.' >> sites/fra/pinnace.yaml");
+  await chain.merge({ [a!]: moved("stays"), [b!]: null, [c!]: moved("moves", "renamed") });
+
+  // A file that is being added or removed has no services meanwhile.
+  const read = () => fra.run(`cat pinnace.yaml services/* | grep -vxF '{ "services": [] }'`);
+  const logged = (await fra.run("journalctl --unit pinnace --output cat")).length;
+  const outcomes = new Set<string>();
+  // Five renames make the links, one switches, and four turn the links into files.
+  const steps = runsInFull("a kill at every step") ? Array(99).keys() : [3, 6, 8];
+  for (const step of steps) {
+    const before = await read();
+    const isKilled = await deliverUntil(fra, step);
+    const halfway = await read();
+    await fra.run("pinnace validate");
+    await fra.deliver();
+    const after = await read();
+    assert(before !== after && [before, after].includes(halfway), `step ${step}:\n${halfway}`);
+    assertEquals(await fra.run("find . -type l -o -name .git-delivery"), "");
+    if (!isKilled) break;
+    outcomes.add(halfway === before ? "old" : "new");
+    await chain.revert();
+  }
+  assertEquals([...outcomes], ["old", "new"]);
+  await fra.deliver();
+  await chain.wait();
+  const log = (await fra.run("journalctl --unit pinnace --output cat")).slice(logged);
+  assertNotMatch(log, /ERROR|changed="\+\d+ ~\d+ -[1-9]/);
+}
+
+/** Returns whether the script came as far as this step. */
+async function deliverUntil(site: Site, step: number): Promise<boolean> {
+  const { root } = site.machine;
+  const unit = `${root}/etc/systemd/system/pinnace-git.service`;
+  const text = await Deno.readTextFile(unit);
+  const kinds = FULL ? "os.rename,os.remove,os.symlink,os.link" : "os.rename";
+  await write(`${root}/etc/killer.py`, KILLER);
+  await write(unit, text.replace(/\S+deliver\.py/, `/etc/killer.py ${step} ${kinds} $&`));
+  await site.run("systemctl daemon-reload");
+  await site.deliver().catch(() => {}); // The unit's result says why it has failed.
+  const result = (await site.run("systemctl show --value --property Result pinnace-git")).trim();
+  assertMatch(result, /^(signal|success)$/, await site.journal());
+  await Deno.writeTextFile(unit, text);
+  await site.run("systemctl daemon-reload");
+  return result === "signal";
+}
