@@ -107,7 +107,9 @@ function fieldLines(fields: Fields, styled: Styler): string[] {
 
 function firstFields(lines: string[]): string[] {
   const more = lines.length - MAX_FIELDS;
-  return more > 0 ? [...lines.slice(0, MAX_FIELDS), `    and ${more} more fields`] : lines;
+  return more > 0
+    ? [...lines.slice(0, MAX_FIELDS), `    and ${plural(more, "more field")}`]
+    : lines;
 }
 
 function changeLine(
