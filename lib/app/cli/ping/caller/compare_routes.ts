@@ -1,6 +1,7 @@
 /** Compares a proxy's routes with the service's `split`, `timeout` and `retries`. Does no I/O. */
 import { namespaceOf } from "../../../../base/model/resource.ts";
 import { listFirst, sameStrings } from "../../../../base/util/text.ts";
+import { switchWeightOf } from "../../../../core/convert/switch_route.ts";
 import type { RouteRetries, RouteShare, ServedRoute } from "../../../daemon/ping/served_schema.ts";
 import {
   type Comparison,
@@ -121,6 +122,10 @@ function differencesOf(route: ProxyRoute, wanted: ServedRoute, { served }: Compa
     const yours = describeShares(wanted.shares, host);
     differences.push(`sends ${its}, but the file says ${yours}`);
   }
+  const weight = switchWeightIn(wanted.shares);
+  if (weight !== undefined && switchWeightIn(route.shares) !== weight && differences.length === 0) {
+    differences.push("lacks the route that ends the connections to a former primary");
+  }
   if (wanted.shares.length === 0) return differences;
   const timeout = wanted.timeout ?? (isOwn ? 0 : route.timeout);
   if (route.timeout !== timeout) {
@@ -134,6 +139,13 @@ function differencesOf(route: ProxyRoute, wanted: ServedRoute, { served }: Compa
     differences.push(`has ${its}, but the file says ${yours}`);
   }
   return differences;
+}
+
+/** The route of a service with `primary` has one destination twice, weighted by its last switch. */
+function switchWeightIn(shares: readonly RouteShare[]): number | undefined {
+  return switchWeightOf(
+    shares.map(({ host, subset, weight }) => ({ destination: { host, subset }, weight })),
+  );
 }
 
 function isFrom({ rule }: ProxyRoute, served: ServedRoute): boolean {

@@ -348,3 +348,17 @@ Deno.test("ping --from: a route with a condition must not lead to an empty subse
   );
   assertMatch(await compare({}, { clusters: [cluster("", [A])], routes }), /\nwarning: .* no such/);
 });
+
+Deno.test("ping --from: a primary's route must be that of its last switch", async () => {
+  const entry = { ports: [{ name: "db", number: 80, protocol: "TCP", targetPort: 8080 }] };
+  const targets = [37, 63].map((weight) => ({ ...WHOLE[0], weight }));
+  const file = { entry, routes: { tcp: [{ route: targets }] } };
+  const via = (weights: readonly number[], rule = OWN_ROUTE) => {
+    const clusters = weights.map((weight) => ({ name: `outbound|80||${HOST}`, weight }));
+    const listeners = { "0.0.0.0_80": [tcpChain({ weighted_clusters: { clusters } }, rule)] };
+    return compare(file, { clusters: [cluster("", [A])], listeners });
+  };
+  assertMatch(await via([37, 63]), /^ok: [^\n]*$/);
+  assertMatch(await via([36, 64]), /^failed: .* former primary.*istiod/);
+  assertMatch(await via([1], OTHER_ROUTE), /^failed: .* former primary.*shop\/git overrides/);
+});
