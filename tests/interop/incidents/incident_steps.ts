@@ -21,7 +21,12 @@ import { Incident } from "./page.ts";
 /** istiod gives such a sidecar listeners on 127.0.0.1, so it needs no redirection. */
 const SIDECAR = {
   id: "sidecar~10.9.9.9~web-1.web~web.svc.cluster.local",
-  metadata: { NAMESPACE: "web", ISTIO_VERSION: "1.31.0", INTERCEPTION_MODE: "NONE" },
+  metadata: {
+    NAMESPACE: "web",
+    ISTIO_VERSION: "1.31.0",
+    INTERCEPTION_MODE: "NONE",
+    DNS_CAPTURE: "true",
+  },
 };
 
 const HOST = "orders.shop.svc.cluster.local";
@@ -29,8 +34,13 @@ const HOST = "orders.shop.svc.cluster.local";
 /** Names the file of the folder in which a command runs. */
 const CONFIG = "--config pinnace.yaml";
 
-/** Only replicas give this answer. `requests/pings.ts` causes it in a cluster. */
-const ANSWERS_OF_REPLICAS = ["DNS capture is off"];
+/** These answers need a whole cluster. `requests/pings.ts` and `ping_from/cases.ts` cause them. */
+const ANSWERS_IN_CLUSTERS = [
+  "none has succeeded",
+  "has no such destination",
+  "DNS capture is off",
+  "without DNS capture",
+];
 
 const incidents = await Incident.readAll();
 const request = incidents.get("A request gets 503")!;
@@ -480,4 +490,4 @@ await siteIsRevoked();
 await releaseIsUndone();
 await routeIsStaged();
 
-assertEquals([...incidents.values(), single].flatMap(({ unseen }) => unseen), ANSWERS_OF_REPLICAS);
+assertEquals([...incidents.values(), single].flatMap(({ unseen }) => unseen), ANSWERS_IN_CLUSTERS);
