@@ -20,6 +20,7 @@ import { SharedHostIndex } from "./shared_hosts.ts";
 import { sourcesUnder } from "./dns_names.ts";
 import { refusalProblems } from "./refusals.ts";
 import { reportedAndObserved, withOwnRemedies } from "./remedies.ts";
+import { withTrueCauses } from "./earlier_problems.ts";
 
 /** The fields of a site record that the view reads. Times are in milliseconds since the epoch. */
 export interface EnrolledSite {
@@ -139,7 +140,7 @@ function assess(
     ...record?.receiverProblem ? [record.receiverProblem] : [],
     ...refusalProblems(contact),
     ...withdrawals,
-    ...reportedAndObserved(contact),
+    ...withTrueCauses(reportedAndObserved(contact)),
     ...tunnelProblems(contact),
     ...isDropped ? [DROPPED_RENEWAL] : [],
     ...expires ? certificateProblems(expires, lifetime, now) : [],

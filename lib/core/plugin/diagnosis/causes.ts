@@ -8,7 +8,8 @@ import { ADD_CLIENT, REISSUE_CLIENT } from "../../net/tls/tls_errors.ts";
 import { connectErrorOf, NO_PROXY_CONNECTION, TimeoutError } from "../../net/connect_error.ts";
 import { phrasePattern, REFUSAL_PHRASES as PHRASES } from "../../../base/model/wire_phrases.ts";
 import { drainReasonStart, NOT_GRPC_ADVICE } from "../../net/dial/dial_failure.ts";
-import { MTU_ADVICE } from "../../net/path_advice.ts";
+import { hasEnrolledCertificate } from "../../net/tls/enrolled.ts";
+import { inspectionAdvice, MTU_ADVICE } from "../../net/path_advice.ts";
 import { checkClock } from "../../../base/model/certificate_expiry.ts";
 import { INSTANCE_HEADER } from "../../../base/model/stream_headers.ts";
 
@@ -150,6 +151,11 @@ export async function explainFailure(
   const known = find(STATUS_CAUSES, failure) ?? unauthenticated(endpoint, failure) ??
     (stages.has("http2") ? undefined : await explainOtherProtocol(endpoint, outcome)) ??
     explainConnectError(error) ?? (tls && find(GOAWAY_CAUSES, failure));
+  if (known?.remedy === ADD_CLIENT && await hasEnrolledCertificate(tls!.files)) {
+    const remedy = "this site has sent one, so something on the way ends TLS: " +
+      `${inspectionAdvice(endpoint.target.host)}; a load balancer must pass TLS through`;
+    return { ...known, remedy };
+  }
   if (known !== undefined) return known;
   const step = tls !== undefined && !stages.has("tls") ? "tls" : "protocol";
   if (error instanceof TimeoutError) return failed(step, failure, silenceRemedy(outcome));
