@@ -27,6 +27,7 @@ const listedService = z.object({
     checked: z.int().optional().describe("Backends in service that this instance checks."),
     passing: z.int().optional(),
     drained: z.int().optional(),
+    primary: z.string().optional().describe("The served address, with `healthCheck.primary`."),
   }).optional().describe("Absent if this instance refuses the service."),
   delivery: z.object({
     state: z.string().describe(`One of ${DELIVERY_STATES.join(", ")}. More may be added.`),

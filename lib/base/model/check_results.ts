@@ -29,11 +29,6 @@ export const PRIMARY_FAULTS = {
 
 export type PrimaryFault = keyof typeof PRIMARY_FAULTS;
 
-export const PRIMARY_REMEDIES: Readonly<Record<PrimaryFault, string>> = {
-  none: "promote a standby, or correct the service's `healthCheck` or `endpoints`",
-  several: "demote all but one, or use a check that passes only on the primary",
-};
-
 /** Whether a service's traffic goes to an endpoint that is no primary. `state` is that endpoint's. */
 export function lacksPrimary(fault: PrimaryFault | undefined, state: string | undefined): boolean {
   return fault === "none" || (fault === "several" && state === "unhealthy");

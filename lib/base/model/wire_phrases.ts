@@ -77,6 +77,12 @@ export const REPORT_REMEDIES = {
     "the receiver",
 } as const;
 
+/** The remedies for a service that has no single primary. A receiver shows these too. */
+export const PRIMARY_REMEDIES = {
+  none: "promote a standby, or correct the service's `healthCheck` or `endpoints`",
+  several: "demote all but one, or use a check that passes only on the primary",
+} as const;
+
 /** The remedy of a configuration error in the report to a sink that gets only some objects. */
 export const FILTERED_REMEDY =
   "run `pinnace validate` on the site's files; a filtered sink gets no details";

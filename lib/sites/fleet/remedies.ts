@@ -5,6 +5,7 @@ import { maskUnknownKey } from "./redact.ts";
 import {
   FILTERED_REMEDY,
   NAME_REMEDY,
+  PRIMARY_REMEDIES,
   REPORT_REMEDIES,
   TRUNCATION_REMEDIES,
 } from "../../base/model/wire_phrases.ts";
@@ -24,7 +25,11 @@ const FILTERED_ADVICE = `${REMEDIES.config}; a filtered sink gets no details`;
 /** The remedies for a valid file that an edge refuses. */
 export const FILE_REMEDIES: readonly string[] = Object.values(TRUNCATION_REMEDIES);
 
-const SPECIFIC: readonly string[] = [...FILE_REMEDIES, ...Object.values(REPORT_REMEDIES)];
+const SPECIFIC: readonly string[] = [
+  ...FILE_REMEDIES,
+  ...Object.values(REPORT_REMEDIES),
+  ...Object.values(PRIMARY_REMEDIES),
+];
 
 /** No edge puts a command into a message, where a list of sites would show it like a remedy. */
 const COMMAND = /(?<![\w/.-])(?:pinnace|kubectl|helm|sudo)\s+[a-z-][^`]*/g;

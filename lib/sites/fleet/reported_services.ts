@@ -1,5 +1,5 @@
 /** The part of a report that has the health of each service: its order, its size and its meaning. */
-import type { BackendCounts } from "../../base/model/check_results.ts";
+import { type BackendCounts, PRIMARY_FAULTS } from "../../base/model/check_results.ts";
 import type {
   ReportedHealth,
   ReportedService,
@@ -20,12 +20,15 @@ const TALLIED_STATES = ["failing", "refused", "degraded", "passing", "unchecked"
 /** These characters need no escape in JSON, and take one byte each. */
 const NAME_SYNTAX = /^[\w.-]{1,63}\/[\w.-]{1,253}$/;
 
+/** An IP address or a DNS name, in such characters. */
+const ADDRESS_SYNTAX = /^[\w.:-]{1,253}$/;
+
 const MAX_COUNT = 1_000_000_000;
 
 export function stateOfBackends(counts: BackendCounts): ReportedState {
   const { passing = 0, unhealthy = 0, pending = 0, isFailingOpen } = counts;
   if (isFailingOpen || (unhealthy > 0 && passing + pending === 0)) return "failing";
-  if (unhealthy > 0) return "degraded";
+  if (unhealthy > 0 || counts.primaryFault !== undefined) return "degraded";
   return passing > 0 ? "passing" : "unchecked";
 }
 
@@ -155,7 +158,13 @@ function readService(value: Readonly<Record<string, unknown>>): ReportedService 
   const numbers = ["passing", "unhealthy", "pending", "drained"]
     .map((key) => [key, readCount(value[key])]);
   const flags = ["isFailingOpen", "isEmpty", "isRefused"].map((key) => [key, value[key] === true]);
-  return Object.fromEntries([...numbers, ...flags].filter(([, one]) => one));
+  const { primary, primaryFault } = value;
+  const isFault = typeof primaryFault === "string" && Object.hasOwn(PRIMARY_FAULTS, primaryFault);
+  const texts = [
+    ["primary", typeof primary === "string" && ADDRESS_SYNTAX.test(primary) && primary],
+    ["primaryFault", isFault && primaryFault],
+  ];
+  return Object.fromEntries([...numbers, ...flags, ...texts].filter(([, one]) => one));
 }
 
 export function readCount(value: unknown): number {

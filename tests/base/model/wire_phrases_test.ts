@@ -77,6 +77,11 @@ Deno.test("wire phrases: the remedies of a report", () => {
     loopback: "list this machine's address, or turn on the tunnel: `tunnel: true` on the edge's " +
       "sink, no `tunnel: false` on the service, and `receive.tunnel` on the receiver",
   });
+  // Read since 0.8.0.
+  assertEquals(phrases.PRIMARY_REMEDIES, {
+    none: "promote a standby, or correct the service's `healthCheck` or `endpoints`",
+    several: "demote all but one, or use a check that passes only on the primary",
+  });
   // Read since 0.4.0.
   assertEquals(
     phrases.FILTERED_REMEDY,

@@ -4,11 +4,7 @@
  */
 import { type AilingService, type CheckResults, nonePasses } from "../../admin/checks.ts";
 import type { StatusCertificate } from "../../admin/status.ts";
-import {
-  describeFailure,
-  PRIMARY_FAULTS,
-  PRIMARY_REMEDIES,
-} from "../../../base/model/check_results.ts";
+import { describeFailure, PRIMARY_FAULTS } from "../../../base/model/check_results.ts";
 import { plural } from "../../../base/util/text.ts";
 import { VERSION } from "../../../base/util/version.ts";
 import { redact } from "../../../sites/fleet/redact.ts";
@@ -25,7 +21,7 @@ import { type ConfigProblems, errorsOf } from "./config_problems.ts";
 import { blockProblem } from "../../../sites/fleet/blocked.ts";
 import { loopbackProblem } from "../../../sites/fleet/loopback.ts";
 import { REMEDIES } from "../../../sites/fleet/remedies.ts";
-import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
+import { PRIMARY_REMEDIES, unencryptedSubject } from "../../../base/model/wire_phrases.ts";
 import { classifyFailure } from "../../../sites/fleet/failure_class.ts";
 import { reportServices, type ServiceEvidence } from "./service_report.ts";
 import { sinkUse } from "../client_certificates.ts";

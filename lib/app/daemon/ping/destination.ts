@@ -1,4 +1,5 @@
 /** The place from which clients get services, as `ping` reads it: a cluster, or an instance. */
+import type { BackendCounts } from "../../../base/model/check_results.ts";
 import type { FleetSite, SiteProblem } from "../../../base/model/fleet.ts";
 import type { Endpoint, Service, ServicePort } from "../../../base/model/service.ts";
 import { UNHEALTHY_LABEL } from "../../../base/model/shared_hosts.ts";
@@ -78,6 +79,8 @@ export interface Origin {
   readonly members: readonly FleetSite[];
   /** For the instance's own files, whether every checked endpoint is unhealthy. */
   readonly nonePasses?: boolean;
+  /** For the instance's own files, the results of the service's checks. */
+  readonly backends?: BackendCounts | undefined;
 }
 
 /** An endpoint on one port of its service. */

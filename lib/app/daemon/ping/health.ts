@@ -1,6 +1,7 @@
 /** The step of `ping` for a service none of whose backends passes its health check. Does no I/O. */
 import { type CheckStep, failed, warning } from "../../../core/plugin/diagnosis/step.ts";
 import type { Delivered, Origin, ServedEndpoint } from "./destination.ts";
+import { primarySteps } from "./primary.ts";
 import type { EndpointReport } from "./report.ts";
 
 const NONE_PASSES = "no backend passes its health check";
@@ -8,9 +9,11 @@ const NONE_PASSES = "no backend passes its health check";
 /** `tested` has the verdicts of `ping` itself. */
 export function healthSteps(
   key: string,
-  { endpoints }: Delivered,
+  { endpoints, origins }: Delivered,
   tested: readonly EndpointReport[],
 ): CheckStep[] {
+  const ofPrimary = primarySteps(key, origins);
+  if (ofPrimary.length > 0) return ofPrimary;
   const isFailing = ({ isUnhealthy, origin }: ServedEndpoint): boolean =>
     isUnhealthy || origin.nonePasses || reportsNonePassing(origin, key);
   if (endpoints.length === 0 || !endpoints.every(isFailing)) return [];

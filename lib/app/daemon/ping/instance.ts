@@ -203,7 +203,8 @@ export class InstanceDestination implements PingDestination {
     if (source === undefined) {
       const step = ok("site", `the files of ${this.name} declare it`);
       const checked = this.#sources.checks()?.endpoints(key) ?? [];
-      return { name: this.name, members: [], step, nonePasses: nonePasses(checked) };
+      const backends = this.#sources.checks()?.backends().get(key);
+      return { name: this.name, members: [], step, nonePasses: nonePasses(checked), backends };
     }
     const pull = this.#sources.sources().find(({ name, via }) => name === source && via === "pull");
     if (pull === undefined) return siteOrigin(source, this.sites);

@@ -11,6 +11,7 @@ import {
 } from "../../../core/plugin/diagnosis/step.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { suggestService } from "../find_service.ts";
+import { isPrimaryFault } from "./primary.ts";
 import type { Origin, PingDestination, PingProblem } from "./destination.ts";
 import { DELAYS, remedyOf } from "./unapplied.ts";
 import { unencryptedSubject, waitsForMessage } from "../../../base/model/wire_phrases.ts";
@@ -82,6 +83,7 @@ export function relatedProblems(
     (kind === "config" || (kind === "tunnel" && !subject) || DELAYS.includes(subject ?? ""));
   return problems.filter((one) => nameIn(one) === key || isSiteWide(one))
     .filter(({ subject }) => subject !== unencryptedSubject(key))
+    .filter((one) => !isPrimaryFault(one))
     .slice(0, MAX_LISTED).map((one) => problemStep("delivery", one));
 }
 

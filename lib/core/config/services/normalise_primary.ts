@@ -1,9 +1,10 @@
 /** Validates `healthCheck.primary` against the other keys of a service, and applies it. */
 import { type HealthCheck, isCheckable } from "../../../base/model/health_check.ts";
+import { isOpaque } from "../../../base/model/opaque_protocol.ts";
+import { callerEncrypts } from "../../../base/model/port_tls.ts";
 import { PRIMARY_ANNOTATION } from "../../../base/model/primary.ts";
 import type { Service } from "../../../base/model/service.ts";
 import type { Path } from "../../../base/util/value_path.ts";
-import { isTcp } from "../../convert/rules/protocols.ts";
 import { type Problem, problem, warning } from "../problem.ts";
 import type { HealthCheckInput } from "./health_schema.ts";
 import { sorted } from "./normalise_traffic.ts";
@@ -48,7 +49,9 @@ export function checkPrimary(input: ServiceInput, service: Service): Problem[] {
 
 /** Returns the service with its check, its mark for receivers, and the key that asks for a route. */
 export function asPrimary(service: Service, healthCheck: HealthCheck): Service {
-  const hasConnections = service.ports.some(({ protocol }) => isTcp(protocol));
+  const hasConnections = service.ports.some((port) =>
+    isOpaque(port.protocol) || callerEncrypts(port)
+  );
   return {
     ...service,
     endpoints: service.endpoints.map(({ drain: _, ...endpoint }) => endpoint),

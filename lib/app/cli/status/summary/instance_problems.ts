@@ -1,7 +1,6 @@
 /** Explains the problems that concern no single service: alerts, connections and certificates. */
 import { ISTIOD } from "../../../../base/model/alerts.ts";
-import { PRIMARY_REMEDIES } from "../../../../base/model/check_results.ts";
-import { lagPrefix } from "../../../../base/model/wire_phrases.ts";
+import { lagPrefix, PRIMARY_REMEDIES } from "../../../../base/model/wire_phrases.ts";
 import { duration } from "../../../../base/util/display.ts";
 import { commandsWith, forgetArguments, plainCommand } from "../../../../base/util/shell.ts";
 import { plural, withoutPrefix } from "../../../../base/util/text.ts";

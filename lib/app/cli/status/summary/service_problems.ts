@@ -80,10 +80,15 @@ export function filterProblems({ services }: Status): Problem[] {
 
 /** Returns one problem for each error of a health check, and for each other cause of bad health. */
 export function backendProblems(status: Status): Problem[] {
+  // The alert of such a service has the cause and the remedy.
+  const alerted = status.alerts
+    .filter(({ kind }) => kind === "noPrimary" || kind === "severalPrimaries")
+    .map(({ subject }) => subject);
   const failing = (status.health?.endpoints ?? [])
+    .filter(({ service, role }) => role !== "primary" || !alerted.includes(service))
     .filter(({ state, waiting, failures }) => state === "unhealthy" || (waiting && failures > 0));
   const byError = Map.groupBy(failing, ({ lastError }) => lastError);
-  const checked = new Set(failing.map(({ service }) => service));
+  const checked = new Set([...failing.map(({ service }) => service), ...alerted]);
   const others = (status.serviceHealth?.services ?? []).filter(({ name }) => !checked.has(name));
   const sites = new Map(status.services?.listed.map(({ name, site }) => [name, site]));
   const byRemedy = Map.groupBy(

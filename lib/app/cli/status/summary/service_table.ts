@@ -48,9 +48,10 @@ export function serviceRow(service: ListedService, status: Status): Cell[] {
 
 /** The paragraph below the table has the reason for bad health. */
 function backendsCell(health: NonNullable<ListedService["health"]>): Cell {
-  const { state, reason, checked, passing, drained } = health;
+  const { state, reason, checked, passing, drained, primary } = health;
   const more = drained ? `, ${drained} drained` : "";
-  const share = checked === undefined ? "" : `: ${passing} of ${checked} passing`;
+  const counted = checked === undefined ? "" : `: ${passing} of ${checked} passing`;
+  const share = primary === undefined ? counted : `: primary ${primary}`;
   switch (state) {
     case "healthy":
       return cell(reason ?? "passing", "good");

@@ -1,0 +1,104 @@
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { explanationSchema } from "../../../lib/app/cli/explain/schema.ts";
+import { Instance } from "../../interop/kubernetes/instance.ts";
+import { freePort } from "../../interop/lib/ports.ts";
+import { fullTest } from "../../scale.ts";
+import { pinnace } from "../cli/command.ts";
+import { Peer, PEER_PROTOCOLS } from "./peer.ts";
+import { quickLaunch, Running } from "./running.ts";
+
+const [A, B] = ["127.0.0.1", "127.0.0.2"];
+
+/** Two machines that answer as Patroni does. */
+function startMachines(stack: AsyncDisposableStack) {
+  const machines = { port: freePort(), primaries: [B] };
+  for (const hostname of [A, B]) {
+    const answer = () =>
+      new Response(null, { status: machines.primaries.includes(hostname) ? 200 : 503 });
+    stack.use(Deno.serve({ hostname, port: machines.port, onListen() {} }, answer));
+  }
+  return machines;
+}
+
+function database(name: string, port: number) {
+  const healthCheck = { http: "/primary", primary: true, timeout: "1s" };
+  return { name, ports: [`5432:${port}/TCP`], endpoints: [A, B], healthCheck };
+}
+
+fullTest(
+  "primary: no peer gets a standby, from the first start to a rename while stopped",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const machines = startMachines(stack);
+    const config = (name: string) => `services: [${JSON.stringify(database(name, machines.port))}]`;
+    const running = stack.use(await Running.start(quickLaunch(), config("db")));
+    const firstResponse = async () => {
+      using peer = await Peer.open(running.address, PEER_PROTOCOLS.delta);
+      await running.process.expect("the peer has a response", () => peer.held.size > 0);
+      return Object.fromEntries(peer.held);
+    };
+    assertEquals(await firstResponse(), { "default/db": [B] });
+
+    const flags = ["--config", running.config, "--store", running.store];
+    const status = await pinnace("status", ...flags);
+    assertMatch(status.stdout, /default\/db +primary 127\.0\.0\.2, 1 standby/);
+    assertNotMatch(status.stdout, /degraded|unhealthy/);
+    assertStringIncludes((await pinnace("ping", "db", ...flags)).stdout, `the primary is ${B}`);
+    const explained = await pinnace("explain", running.config, "db", "--running", "-o", "json");
+    const { endpoints } = explanationSchema.parse(JSON.parse(explained.stdout));
+    assertEquals(endpoints.map(({ state }) => state), ["standby", "in service"]);
+    assertStringIncludes((await running.get("/ui/services")).text, `primary ${B}`);
+    assertMatch((await running.get("/ui/service?name=default/db")).text, /Standby[^]*Primary/);
+    const metrics = (await running.get("/metrics")).text;
+    assertStringIncludes(metrics, "pinnace_health_withdrawn_endpoints 0\n");
+    assertStringIncludes(metrics, 'pinnace_health_endpoints{state="healthy"} 2\n');
+
+    await running.end("SIGTERM");
+    // A new choice would be the first listed endpoint.
+    machines.primaries = [A, B];
+    await running.write(config("ledger"));
+    await running.run();
+    assertEquals(await firstResponse(), { "default/ledger": [B] });
+    using peer = await Peer.open(running.address, PEER_PROTOCOLS.delta);
+    machines.primaries = [A];
+    await peer.holds({ "default/ledger": [A] });
+    await running.logged(/primary has changed.*127\.0\.0\.2.*127\.0\.0\.1/);
+  },
+);
+
+fullTest("primary: a receiver names it, and says when there is none", async () => {
+  await using stack = new AsyncDisposableStack();
+  const machines = startMachines(stack);
+  machines.primaries = [];
+  const address = `127.0.0.1:${freePort()}`;
+  const receive = { address, from: [{ source: "*", namespaces: ["default"] }] };
+  const receiver = stack.use(await Instance.prepare({ receive }, "in-process"));
+  await receiver.start();
+  const services = [database("db", machines.port)];
+  const settings = { instance: "fra", sinks: [{ name: "hub", address }], services };
+  const edge = stack.use(await Instance.prepare(settings, "in-process"));
+  await edge.start();
+  const at = (instance: Instance, ...args: string[]) =>
+    pinnace(...args, "--admin", instance.running.admin, "--store", instance.running.store);
+  const shows = (pattern: RegExp) =>
+    receiver.running.process.expect(
+      `fleet shows ${pattern}`,
+      async () => pattern.test((await at(receiver, "fleet", "fra")).stdout.replace(/\s+/g, " ")),
+    );
+
+  await shows(/no backend passes the check for a primary.*promote a standby/);
+  const peer = stack.use(await Peer.open(receiver.running.address, PEER_PROTOCOLS.delta));
+  await peer.holds({ "default/db": [A] });
+  const ping = await at(receiver, "ping", "db");
+  assertEquals(ping.code, 1);
+  assertEquals(ping.stdout.match(/no backend passes/g)?.length, 1, ping.stdout);
+  const status = (await at(edge, "status")).stdout;
+  assertMatch(status, /default\/db +failing: primary 127\.0\.0\.1/);
+  assertEquals(status.match(/promote a standby|repair/g), ["promote a standby"], status);
+
+  machines.primaries = [B];
+  await peer.holds({ "default/db": [B] });
+  await shows(/healthy: primary 127\.0\.0\.2, 1 standby/);
+  assertStringIncludes((await at(receiver, "ping", "db")).stdout, `the primary is ${B}`);
+  assertStringIncludes((await receiver.running.get("/ui/services")).text, `primary ${B}`);
+});
