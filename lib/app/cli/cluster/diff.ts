@@ -1,5 +1,6 @@
 /** `pinnace diff` with a cluster as the old side. It only reads. */
 import { listFirst, plural } from "../../../base/util/text.ts";
+import { keyOf } from "../../../base/model/blocks.ts";
 import { kindByName } from "../../../base/model/kind.ts";
 import { kubernetesSinks, replicaSink } from "../../../base/model/kubernetes_sinks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
@@ -27,6 +28,7 @@ import {
   withCluster,
 } from "./connection.ts";
 import type { ClusterFlags } from "./flags.ts";
+import { withLivePrimaries } from "./live_primaries.ts";
 import { describeGaps, missingNamespaces, requireListed, type Search, search } from "./search.ts";
 import { readSinkState, type SinkState } from "./sink_state.ts";
 import { mergeModeOf } from "../../../base/model/settings.ts";
@@ -67,8 +69,11 @@ async function compare(options: ClusterDiffOptions, screens: Screens): Promise<D
   requireScopes(scopes, found);
   const hasRemote = describeRemoteSources(read) !== "";
   const stored = hasRemote ? state.snapshot() : undefined;
+  const byKey = new Map(found.objects.map((live) => [keyOf(live), contents.get(live.uid)]));
   const { warnings, ...changes } = changesOf({
-    ...{ owner, desired, isRelayed },
+    owner,
+    desired: withLivePrimaries(desired, (kind, name) => byKey.get(keyOf({ kind, name }))),
+    isRelayed,
     live: found.objects,
     contentOf: (live) => contents.get(live.uid)!,
     isRemote: ({ kind, name }) =>
