@@ -18,6 +18,12 @@ import {
   type Scenario,
 } from "./kubernetes/scenario.ts";
 import {
+  clusterMustHaveFiles,
+  filesOfEarlierReleases,
+  replicasFollowFiles,
+  WITHOUT_FILES,
+} from "./kubernetes/site_files.ts";
+import {
   everyReplicaListsEverySite,
   FAILURES_ONLY,
   flapCostsNoMoreWrites,
@@ -122,7 +128,7 @@ async function replicasAgree(s: Scenario): Promise<void> {
     "old ok",
   );
   const table = await succeeds("fleet", ...cluster);
-  assertMatch(table, /^fra .* error .*yaml:\d+:\d+: .*bogus/m);
+  assertMatch(table, /^fra .* error [^]*^fra\b.*yaml:\d+:\d+: .*bogus/m);
   assertMatch(table, new RegExp(`^ams +${VERSION} +disconnected`, "m"));
   assertMatch(table, new RegExp(`^old +${OLD === "0.2.0" ? "no report" : OLD} +ok`, "m"));
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/ams"\} 0/);
@@ -281,9 +287,18 @@ async function olderReceiverGetsNone(s: Scenario): Promise<void> {
 
 interopTest(
   "fleet",
-  [...KUBE_PEERS, releasePeer(OLD), releasePeer(orLastRelease(FAILURES_ONLY))],
+  [
+    ...KUBE_PEERS,
+    releasePeer(OLD),
+    releasePeer(orLastRelease(FAILURES_ONLY)),
+    releasePeer(orLastRelease(WITHOUT_FILES)),
+  ],
   (t) =>
     runScenarios(t, {
+      "files: replicas follow edits, refusals, holds and restarts": replicasFollowFiles,
+      "files: a write that the cluster denies is not confirmed": clusterMustHaveFiles,
+      ...(isStarted(WITHOUT_FILES) &&
+        { "files: those of an earlier edge or receiver are not known": filesOfEarlierReleases }),
       "every replica and the kubeconfig give one answer": replicasAgree,
       "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
       "a single receiver keeps the report of an edge that started with a broken file":

@@ -15,8 +15,6 @@ import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { shortName } from "./fleet.ts";
 import { worstProblem } from "./harm.ts";
 
-export { tunnelStateOf } from "./harm.ts";
-
 /** The version of a site that has sent no report, in filters, counts and metrics. */
 export const UNKNOWN_VERSION = "unknown";
 

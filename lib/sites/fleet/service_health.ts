@@ -17,7 +17,7 @@ import { type DeadBackend, MAX_DEAD_BACKENDS, TUNNEL_ANNOTATION } from "../../ba
 import { formatHostPort } from "../../base/util/host_port.ts";
 import { listFirst } from "../../base/util/text.ts";
 import { causeInWords } from "./failure_class.ts";
-import { tunnelStateOf } from "./query.ts";
+import { tunnelStateOf } from "./harm.ts";
 import {
   countUnnamed,
   hasUnnamedAiling,

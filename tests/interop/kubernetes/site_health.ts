@@ -142,6 +142,10 @@ export async function flapCostsNoMoreWrites(s: Scenario): Promise<void> {
   const bothFail = (): Promise<void> =>
     everyPageShows([replica], /vieweb.* Failing .*refused/, /zurweb.* Failing .*refused/);
   await bothFail();
+  await replica.expect("the files are confirmed", async () => {
+    const { report } = JSON.parse((await replica.running.get("/api/v1/fleet/vie")).text);
+    return report.files?.isConfirmed;
+  });
   const { length: before } = await s.kube.writes();
   for (let round = 0; round < 2; round++) {
     {

@@ -301,7 +301,10 @@ async function renameAndRetire(): Promise<void> {
   const old = await Deno.readTextFile(machine.folder.at("fra/pinnace.yaml"));
   await machine.edit("ber/pinnace.yaml", /^services:.*/ms, /^services:.*/ms.exec(old)![0]);
   await machine.serve(start!);
-  await until("ber is waiting", async () => /^ber .*\berror\b.*another owner/m.test(await fleet()));
+  await until(
+    "ber is waiting",
+    async () => /^ber .*\berror\b[^]*^ber\b.*another owner/m.test(await fleet()),
+  );
   assertEquals(Object.fromEntries((await load.stop()).failures), {});
 
   await machine.run(retire!);

@@ -56,6 +56,8 @@ fullTest("enrolment: the operator is told what happened, and what to do next", a
   await t.step("a withdrawn host stays where it is, and `grant` says so", async () => {
     const said = await succeeds("grant", "fra", "--replace", "--namespace", "shop", ...config);
     assertMatch(said, /Withdrew the grant for pay.example.org.*remains/s);
+    await logged(receiver, /grants of a site changed.* added="namespaces: lab"\n/);
+    await logged(receiver, /grants of a site changed.* removed="[^"]*hosts: pay.example.org/);
     await shows(/pinnace grant fra --host 'pay.example.org'/);
     await bench.edit("fra/pinnace.yaml", '["10.0.0.1"]', '["10.0.0.2"]');
     await shows(/cannot change where that host leads/);

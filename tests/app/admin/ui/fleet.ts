@@ -128,7 +128,7 @@ export function serveFleet(fleet: () => Fleet | undefined): Promise<AdminServer>
       health: unused,
       ready: unused,
       metrics: unused,
-      snapshots: unused,
+      snapshots: () => Promise.resolve([]),
       forget: unused,
       confirm: unused,
     },
