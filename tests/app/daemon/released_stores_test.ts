@@ -2,23 +2,27 @@
  * Each archive contains the configurations, stores and expected output of one release.
  * `tests/interop/fixtures/stores.ts` records and describes them.
  */
-import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch, assertObjectMatch } from "@std/assert";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { dump, load } from "js-yaml";
+import { parseReport } from "../../../lib/sites/fleet/report.ts";
 import { FileSiteStore } from "../../../lib/sites/enrol/file_store.ts";
 import { ConfigRecordStore, readConfigRecord } from "../../../lib/core/store/config_record.ts";
 import { disk } from "../../../lib/core/store/file_system.ts";
 import { readSnapshotFile, storedFiles } from "../../../lib/core/store/stored_file.ts";
-import { RETAINED_STATE, StateFile } from "../../../lib/core/store/state_file.ts";
+import { FLEET_STATE, RETAINED_STATE, StateFile } from "../../../lib/core/store/state_file.ts";
 import { PermittedTargets } from "../../../lib/sites/tunnel/edge/permitted_targets.ts";
 import { RetainedTargets } from "../../../lib/sites/tunnel/retained_targets.ts";
 import { FakeIstiod } from "../../core/rollout/stages/fake_istiod.ts";
 import { folder, pinnace } from "../cli/command.ts";
+import { ENDING_FILES } from "../../interop/fixtures/endings.ts";
 import { assertRecordsAreWhole, Sites } from "../../interop/fixtures/sites.ts";
 import { CHECKED, REMOVED_TARGET, STAGES } from "../../interop/fixtures/unfinished.ts";
+import { clusterFixtureUrl } from "../../interop/kubernetes/released_cluster.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 import {
+  FILE_ENDING_RELEASES,
   ISTIOD_WATCH_RELEASES,
   RELEASES,
   STAGING_RELEASES,
@@ -55,9 +59,12 @@ async function unpack(name, stack) {
     await one.run();
     assertEquals(one.process.text.filter((line) => /damaged|set is lost|ignoring/.test(line)), []);
   };
-  const start = async (role) => {
+  const start = async (role, files = {}) => {
     const one = stack.use(await Running.prepare(quickLaunch()));
-    // The included files are missing and no source connects, so only the store can answer.
+    for (const [name, text] of Object.entries(files)) {
+      await Deno.writeTextFile(`${one.folder}/${name}`, text);
+    }
+    // Other included files are missing and no source connects, so only the store can answer.
     const config = load(read(`${role}/p.yaml`));
     for (const key of ["admin", "listen", "log", "sinks"]) delete config[key];
     const address = `127.0.0.1:${freePort()}`;
@@ -170,5 +177,43 @@ for (const release of ISTIOD_WATCH_RELEASES) {
     const { code, stdout } = await pinnace("ping", "web", "--admin", admin, "--store", store);
     assertEquals(code, 1);
     assertMatch(stdout, /FAILED +delivery +no istiod or Pilot is connected/);
+  });
+}
+
+for (const release of FILE_ENDING_RELEASES) {
+  fullTest(`released stores: ${release} knows how its files ended`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { read, start } = await unpack(archiveOf(release), stack);
+    const unended = ENDING_FILES["unended.yaml"].replace("name: b", "name: c");
+    const edge = await start("endings", { ...ENDING_FILES, "unended.yaml": unended });
+    await edge.process.expect("the edit applies", async () => /name: c\n/.test(await served(edge)));
+    // `b` stays, because it may have moved to the refused file.
+    const objects = (await served(edge)).split("---\n").filter((one) => !/name: c\n/.test(one));
+    const expected = read("expected/endings.yaml");
+    assertEquals(objects.join("---\n"), expected);
+    assertMatch(expected, /httpHeaderName: x-user/);
+    const errors = (await edge.status()).findings.filter(({ severity }) => severity === "error");
+    assertEquals(errors.map(({ rule }) => rule), ["config/cut-off"]);
+    assertMatch(errors[0].file, /cut\.yaml$/);
+  });
+
+  Deno.test(`released stores: the reports of ${release} are read whole`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const { path } = await unpack(archiveOf(release), stack);
+    const sites = await new StateFile(FLEET_STATE, `${path}/receiver.store`, { files: disk })
+      .load();
+    const { objects } = JSON.parse(await Deno.readTextFile(clusterFixtureUrl(release)));
+    const ofLeases = objects.flatMap(({ metadata }) =>
+      metadata.annotations?.["pinnace/report"] ?? []
+    );
+    for (
+      const reports of [
+        sites.map(({ report }) => report),
+        ofLeases.map((text) => JSON.parse(text)),
+      ]
+    ) {
+      assertMatch(JSON.stringify(reports), /"failure":.*"groups":\[\{/);
+      for (const report of reports) assertObjectMatch(parseReport(JSON.stringify(report)), report);
+    }
   });
 }

@@ -56,6 +56,9 @@ export const STAGING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(relea
 /** The releases that store which changes wait for an istiod that has disconnected. */
 export const ISTIOD_WATCH_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.6.0"));
 
+/** The releases that store how their files end, `trafficPolicy`, and the health of a site's services. */
+export const FILE_ENDING_RELEASES = ALL_RELEASES.filter((release) => isAtLeast(release, "0.7.0"));
+
 export interface ReleasePeer extends Peer {
   readonly commit: string;
 }
