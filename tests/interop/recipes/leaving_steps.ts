@@ -80,7 +80,9 @@ async function startReceiver(): Promise<Pod> {
   const { config, ...volumes } = documentedValues().find((one) => /prometheus/.test(dump(one)))!;
   Object.assign(values.config.admin, (config as { admin: Values }).admin);
   const release = ["pinnace", "--kubeconfig", kube.kubeconfig, "--namespace", "pinnace"];
-  await helm(["install", ...release], { ...values, ...volumes, tunnel: { enabled: true } });
+  // The pod shares this machine's ports with the edge.
+  const more = { tunnel: { enabled: true }, ports: { admin: 15114 } };
+  await helm(["install", ...release], { ...values, ...volumes, ...more });
   return await Pod.start(kube, "pinnace", "pinnace", { address: POD_IP, prefix: [] });
 }
 
@@ -138,7 +140,7 @@ const recipe = await section("recipes.md", "Leave Pinnace, and keep the services
 const [remove, unmark, adopt] = blocks(recipe, "sh");
 await machine.edit("fra/pinnace.yaml", /^ +tunnel: true.*\n/m, "");
 await machine.run(WAIT);
-assertMatch(await machine.run("pinnace fleet"), /^fra .* ok /m);
+assertMatch(await machine.run("pinnace fleet --kubeconfig $KUBECONFIG"), /^fra .* ok /m);
 
 const before = await generations();
 for (const kind of ["ServiceEntry", "WorkloadEntry", "DestinationRule", "VirtualService"]) {
