@@ -6,7 +6,7 @@
 import type { Process } from "../lib/process.ts";
 import { pythonClient } from "./mesh.ts";
 import { LOGIN } from "./postgres.ts";
-import { outageOf, type Write, WRITERS } from "./writes.ts";
+import { type Write, WRITERS } from "./writes.ts";
 
 /** The writes of each writer that must succeed in a row. They use every connection of the pool. */
 const STREAK = 8;
@@ -35,10 +35,5 @@ export class Pool {
       return latest.length === WRITERS * STREAK && latest.every((one) => one.server === server);
     };
     await this.process.expect(`all writes reach ${server}`, isSteady, { deadline: RECOVERY });
-  }
-
-  /** See {@link outageOf}. */
-  outage(from: number, to: number): number {
-    return outageOf(this.writes, from, to);
   }
 }

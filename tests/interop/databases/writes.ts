@@ -28,3 +28,18 @@ export function outageOf(writes: readonly Write[], from: number, to: number): nu
   const lastFailure = observed.findLast(({ error }) => error !== undefined)?.at ?? from;
   return ((active.size < WRITERS ? to : lastFailure) - from) / 1000;
 }
+
+/** Describes each period in which writes failed between `from` and `to`, with its first error. */
+export function describeFailures(writes: readonly Write[], from: number, to: number): string[] {
+  const periods: { readonly first: Write; last: Write }[] = [];
+  for (const write of writes) {
+    if (write.error === undefined || write.at < from || write.at > to) continue;
+    const period = periods.at(-1);
+    if (period !== undefined && write.at - period.last.at < HANGING) period.last = write;
+    else periods.push({ first: write, last: write });
+  }
+  const secondOf = ({ at }: Write): string => ((at - from) / 1000).toFixed(1);
+  return periods.map(({ first, last }) =>
+    `${secondOf(first)} to ${secondOf(last)} s, ${first.error!.split("\n")[0]}`
+  );
+}
