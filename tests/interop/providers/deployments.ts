@@ -16,6 +16,7 @@ import { HOSTS, type Machine, tokenIn } from "../recipes/machine.ts";
 import { Caller } from "./caller.ts";
 import { GATEWAY_LABELS, MAIL_HOST, PAY_HOSTS } from "./cases.ts";
 import { type Cluster, documents, hostOf, Mesh, type Receiver, type Site } from "./mesh.ts";
+import { MOVABLE_GRANTS } from "./moves.ts";
 import { STANDBY_HOST } from "./recipes.ts";
 import { Webhook } from "./webhook.ts";
 
@@ -39,12 +40,15 @@ const GATEWAY = {
   metadata: { NAMESPACE: "shop", ISTIO_VERSION: "1.31.0", LABELS: GATEWAY_LABELS },
 };
 
+const FIRST_SITES: readonly Site[] = ["fra", "ams"];
+
 const SHARED_HOSTS = [hostOf("merged"), STANDBY_HOST];
 
 /** The only grants are those that any service needs for a host that is shared or not a default one. */
 const GRANTED_HOSTS: Readonly<Record<Site, readonly string[]>> = {
-  fra: [...SHARED_HOSTS, MAIL_HOST, ...PAY_HOSTS, "*.vendor.example"],
-  ams: SHARED_HOSTS,
+  fra: [...SHARED_HOSTS, MAIL_HOST, ...PAY_HOSTS, "*.vendor.example", ...MOVABLE_GRANTS],
+  ams: [...SHARED_HOSTS, ...MOVABLE_GRANTS],
+  ber: MOVABLE_GRANTS,
 };
 
 export async function edgeWithEnvoy(setting: Setting): Promise<Mesh> {
@@ -69,6 +73,13 @@ export async function edgeWithCluster(setting: Setting): Promise<Mesh> {
   const sinks = [{ name: "cluster", kubernetes: { kubeconfig: cluster.kube.kubeconfig } }];
   await startEdge(machine, { sinks });
   return new Mesh({ machine, cluster, caller: await sidecarIn(cluster, setting) });
+}
+
+export async function twoEdgesWithCluster(setting: Setting): Promise<Mesh> {
+  const mesh = await edgeWithCluster(setting);
+  const sinks = [{ name: "cluster", kubernetes: { kubeconfig: mesh.cluster.kube.kubeconfig } }];
+  await startEdge(setting.machine, { sinks, listen: [], admin: "127.0.0.1:16014" }, [], "ams");
+  return mesh;
 }
 
 /** Two sites with tunnels, at a single receiver that `program` runs. */
@@ -106,9 +117,11 @@ export async function replicaWithCluster(setting: Setting): Promise<Mesh> {
   await until("the replica takes invitations", () => machine.run(`pinnace sites list ${flags}`), {
     every: 1000,
   });
-  await joinSites(machine, (site) => `pinnace invite ${site} --address ${address} ${flags}`);
+  const join = (site: Site): Promise<void> =>
+    joinSite(machine, site, `pinnace invite ${site} --address ${address} ${flags}`);
+  for (const site of FIRST_SITES) await join(site);
   const caller = await sidecarIn(cluster, setting);
-  return new Mesh({ machine, cluster, receiver: { flags }, caller });
+  return new Mesh({ machine, cluster, receiver: { flags, join }, caller });
 }
 
 function firstServices(site: Site): object {
@@ -120,12 +133,13 @@ async function startEdge(
   machine: Machine,
   settings: object,
   manifests: readonly object[] = [],
+  site: Site = "fra",
 ): Promise<void> {
-  const config = { instance: "fra", listen: [XDS], defaults: { namespace: "shop" }, ...settings };
-  await machine.run("mkdir -p fra/services");
-  const text = documents([{ ...config, ...firstServices("fra") }, ...manifests]);
-  await Deno.writeTextFile(machine.folder.at("fra/pinnace.yaml"), text);
-  await machine.serve("pinnace --config fra/pinnace.yaml");
+  const config = { instance: site, listen: [XDS], defaults: { namespace: "shop" }, ...settings };
+  await machine.run(`mkdir -p ${site}/services`);
+  const text = documents([{ ...config, ...firstServices(site) }, ...manifests]);
+  await Deno.writeTextFile(machine.folder.at(`${site}/pinnace.yaml`), text);
+  await machine.serve(`pinnace --config ${site}/pinnace.yaml`);
 }
 
 async function startCluster({ stack, existing }: Setting): Promise<Cluster> {
@@ -156,22 +170,22 @@ async function startReceiver(
   await Deno.writeTextFile(path, documents([{ ...written, receive, ...settings }, ...existing]));
   const flags = `--config ${RECEIVER}`;
   const server = await machine.serve(`${program} ${flags}`);
-  await joinSites(machine, (site) => `${program} invite ${site} --tunnel ${flags}`);
+  const join = (site: Site): Promise<void> =>
+    joinSite(machine, site, `${program} invite ${site} --tunnel ${flags}`);
+  for (const site of FIRST_SITES) await join(site);
   const upgrade = async (): Promise<void> => {
     server.signal("SIGTERM");
     await server.end();
     await machine.serve(`pinnace ${flags}`);
   };
-  return { flags, upgrade };
+  return { flags, join, upgrade };
 }
 
-/** `invite` returns the command for a site, without the grants. */
-async function joinSites(machine: Machine, invite: (site: Site) => string): Promise<void> {
-  for (const site of ["fra", "ams"] as const) {
-    const hosts = GRANTED_HOSTS[site].map((host) => `--host '${host}'`).join(" ");
-    const token = tokenIn(await machine.run(`${invite(site)} --namespace shop ${hosts}`));
-    await machine.run(`pinnace join ${token} --dir ${site}\nmkdir ${site}/services`);
-    await machine.edit(`${site}/pinnace.yaml`, /^services:.*/ms, dump(firstServices(site)));
-    await machine.serve(`pinnace --config ${site}/pinnace.yaml`);
-  }
+/** `invite` is the command without the grants. */
+async function joinSite(machine: Machine, site: Site, invite: string): Promise<void> {
+  const hosts = GRANTED_HOSTS[site].map((host) => `--host '${host}'`).join(" ");
+  const token = tokenIn(await machine.run(`${invite} --namespace shop ${hosts}`));
+  await machine.run(`pinnace join ${token} --dir ${site}\nmkdir ${site}/services`);
+  await machine.edit(`${site}/pinnace.yaml`, /^services:.*/ms, dump(firstServices(site)));
+  await machine.serve(`pinnace --config ${site}/pinnace.yaml`);
 }

@@ -12,8 +12,8 @@ import type { Machine } from "../recipes/machine.ts";
 import type { Caller } from "./caller.ts";
 import type { Webhook } from "./webhook.ts";
 
-/** Each site has a folder of its name. Only routes with a receiver have the second. */
-export type Site = "fra" | "ams";
+/** Each site has a folder of its name. Not every route has `ams`, and `ber` joins on demand. */
+export type Site = "fra" | "ams" | "ber";
 
 export interface Cluster {
   readonly kube: Kube;
@@ -23,6 +23,8 @@ export interface Cluster {
 export interface Receiver {
   /** Selects the receiver in a command. */
   readonly flags: string;
+  /** Invites a further site, and starts it. */
+  join(site: Site): Promise<void>;
   /** Replaces a single receiver by one of this checkout, with the same store. */
   upgrade?(): Promise<void>;
 }
@@ -60,6 +62,11 @@ export class Mesh {
   get cluster(): Cluster {
     if (this.#parts.cluster === undefined) throw new Error("this route has no cluster");
     return this.#parts.cluster;
+  }
+
+  /** Undefined on a route without a cluster. */
+  get webhook(): Webhook | undefined {
+    return this.#parts.cluster?.webhook;
   }
 
   get receiver(): Receiver {

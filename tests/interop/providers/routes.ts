@@ -14,8 +14,10 @@ import {
   receiverWithIstiod,
   replicaWithCluster,
   type Setting,
+  twoEdgesWithCluster,
 } from "./deployments.ts";
 import type { Mesh } from "./mesh.ts";
+import { BLOCKED_RULES, HOST_MOVES, SERVICE_MOVES, SITE_CHANGES } from "./moves.ts";
 import { BEHIND_A_WEBHOOK, NEW_ENTRIES, UPGRADE, WITHOUT_A_GRANT } from "./new_entries.ts";
 import { CLUSTER_RULES, SILENCE } from "./other_rules.ts";
 import { EGRESS, OWN_ROUTES } from "./own_routes.ts";
@@ -43,6 +45,8 @@ const OF_AN_EDGE = { ...EVERYWHERE, ...scenariosOf(WILDCARDS), ...OWN_ROUTES };
 const OF_A_SITE = { ...EVERYWHERE, ...scenariosOf(MERGED), ...HTTPS_RECIPE };
 
 const IN_A_CLUSTER = { ...BEHIND_A_WEBHOOK, ...CLUSTER_RULES };
+
+const MOVES = { ...HOST_MOVES, ...SERVICE_MOVES, ...BLOCKED_RULES };
 
 export const ROUTES = {
   "Envoy directly": {
@@ -92,6 +96,21 @@ export const ROUTES = {
     phases: [{ ...NEW_ENTRIES, ...WITHOUT_A_GRANT, ...RECIPES, ...HTTPS_RECIPE }],
     start: receiverWithEnvoy,
   },
+
+  "moves: invited sites of a replica": {
+    phases: [MOVES, SITE_CHANGES],
+    start: replicaWithCluster,
+  },
+
+  "moves: invited sites of a single receiver": {
+    phases: [MOVES, SITE_CHANGES],
+    start: (setting) => receiverWithIstiod("pinnace", setting),
+  },
+
+  "moves: two edges that write to a cluster": { phases: [MOVES], start: twoEdgesWithCluster },
+
+  // There is only one site, and istiod blocks no rule.
+  "moves: an edge that istiod reads": { phases: [HOST_MOVES], start: edgeWithIstiod },
 } satisfies Record<string, Route>;
 
 export type RouteName = keyof typeof ROUTES;
