@@ -243,7 +243,8 @@ function checkPort(
   port: ServicePort | number,
 ): Problem[] {
   if (typeof port === "number") {
-    if (input?.port === undefined) return [];
+    // The check for a primary usually asks an agent beside the database.
+    if (input?.port === undefined || input.primary) return [];
     const message =
       `the service has no TCP port ${port}, so the check uses that port of each endpoint`;
     const hint = "correct the number, unless the endpoints have a separate port for health checks";
