@@ -59,6 +59,10 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
     findings: files.state?.findings,
     loopbackAt: (sink) => intake.rules.loopbackAt(sink),
     checks: delivery.live.results,
+    deadBackendsAt: (sink) => {
+      const { tunnels = [] } = delivery.sinks.status().find(({ name }) => name === sink) ?? {};
+      return tunnels.flatMap(({ deadBackends = [] }) => deadBackends);
+    },
     records: intake.publisher.newest?.services,
     outages: intake.sources.outages(),
     alerts: alertsOf(parts),

@@ -92,6 +92,8 @@ export interface ReportedHealth {
   readonly refused?: ServiceCounts | undefined;
   /** The number of services that have opted out of the sink's tunnel, if any. Since 0.8.0. */
   readonly direct?: number | undefined;
+  /** The services without a check whose backends the tunnel has all found dead. Since 0.8.0. */
+  readonly dead?: number | undefined;
   /** The failing services first. One of which nothing is known is in no group. */
   readonly groups: readonly ServiceGroup[];
   /** The number of names that did not fit. */

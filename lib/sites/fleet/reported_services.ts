@@ -70,12 +70,12 @@ function countGroups(groups: readonly ServiceGroup[]): ServiceCounts {
   return counts;
 }
 
-/** Like the counts of a report, but a refused service is in no other state. */
+/** Like the counts of a report, but a refused service is in no other state, and a dead one fails. */
 export interface ServiceTally extends ServiceCounts {
   readonly refused: number;
 }
 
-export function tallyServices({ counts, refused, groups }: ReportedHealth): ServiceTally {
+export function tallyServices({ counts, refused, dead = 0, groups }: ReportedHealth): ServiceTally {
   // An edge of 0.7.0 only names its refused services.
   const part = refused ?? countGroups(groups.filter(({ isRefused }) => isRefused));
   const tally = { ...counts, refused: 0 };
@@ -84,7 +84,8 @@ export function tallyServices({ counts, refused, groups }: ReportedHealth): Serv
     tally[state] -= moved;
     tally.refused += moved;
   }
-  return tally;
+  const failing = Math.min(dead, tally.unchecked);
+  return { ...tally, failing: tally.failing + failing, unchecked: tally.unchecked - failing };
 }
 
 function rankOf(service: ReportedService): number {
@@ -131,10 +132,12 @@ export function readHealth(value: unknown): ReportedHealth | undefined {
   const { counts, refused, groups, omitted } = value;
   if (!isMapping(counts) || !Array.isArray(groups)) return undefined;
   const direct = readCount(value["direct"]);
+  const dead = readCount(value["dead"]);
   return {
     counts: readCounts(counts),
     ...(isMapping(refused) && { refused: readCounts(refused) }),
     ...(direct > 0 && { direct }),
+    ...(dead > 0 && { dead }),
     groups: groups.filter(isMapping).map((group) => {
       const names: unknown[] = Array.isArray(group["services"]) ? group["services"] : [];
       return { ...readService(group), services: names.filter((one) => typeof one === "string") };

@@ -309,7 +309,7 @@ function fromTunnel(entry: JudgedEntry, site: FleetSite): ServiceHealth | undefi
 }
 
 /** An endpoint has the receiver's ports once it is mapped, and its own address before. */
-function fromDeadBackends(
+export function fromDeadBackends(
   { endpoints = [], ports = [] }: JudgedEntry,
   dead: readonly DeadBackend[],
 ): ServiceHealth | undefined {

@@ -39,6 +39,7 @@ export interface EdgeState {
   /** Returns the objects whose loopback endpoints a sink gets without a tunnel. */
   readonly loopbackAt?: (sink: string) => readonly string[];
   readonly checks: Pick<CheckResults, "ailing" | "endpoints" | "backends"> | undefined;
+  readonly deadBackendsAt?: (sink: string) => ServiceEvidence["deadBackends"];
   readonly records?: ServiceEvidence["records"];
   readonly outages: readonly Outage[];
   readonly alerts: readonly Alert[];
@@ -83,7 +84,12 @@ export function buildReport(state: EdgeState, audience: ReportAudience): SiteRep
   const blocks = listed.filter((block) => isFault(block) && !isUnconfirmed(block));
   const ailing = (checks?.ailing() ?? []).filter(({ name }) => audience.has(name))
     .sort((a, b) => Number(isCritical(b)) - Number(isCritical(a)));
-  const health = reportServices({ records: state.records, checked: checks?.backends() }, audience);
+  const evidence = {
+    records: state.records,
+    checked: checks?.backends(),
+    deadBackends: audience.tunnelProblems && state.deadBackendsAt?.(audience.sink),
+  };
+  const health = reportServices(evidence, audience);
   const empty = health.groups.filter(({ isEmpty }) => isEmpty).flatMap(({ services }) => services);
   const alerts = state.alerts.filter((alert) => !isKnownTo(audience, alert));
   const certificate = state.certificates.find(({ use }) => use === sinkUse(audience.sink));

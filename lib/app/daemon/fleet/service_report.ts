@@ -3,11 +3,14 @@ import { BLOCK_CODES, Blocks } from "../../../base/model/blocks.ts";
 import type { BackendCounts } from "../../../base/model/check_results.ts";
 import type { ReportAudience, ReportedHealth, ReportedService } from "../../../base/model/fleet.ts";
 import type { Resource } from "../../../base/model/resource.ts";
+import type { DeadBackend } from "../../../base/model/tunnel.ts";
 import { CacheByIdentities, cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
-import { lacksEndpoints } from "../../../base/wire/entry_head.ts";
+import { decodeEntry } from "../../../base/wire/decode_entry.ts";
+import { lacksEndpoints, readEndpointAddresses } from "../../../base/wire/entry_head.ts";
 import type { Collection } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { groupServices } from "../../../sites/fleet/reported_services.ts";
+import { groupServices, namedServices } from "../../../sites/fleet/reported_services.ts";
+import { fromDeadBackends } from "../../../sites/fleet/service_health.ts";
 import { hasOptedOut } from "../../../sites/tunnel/marks.ts";
 import { drainedIn, hasDrain } from "../../admin/drained.ts";
 
@@ -16,7 +19,11 @@ export interface ServiceEvidence {
   readonly records: Collection | undefined;
   /** The counts of backends, for each service that has a check. */
   readonly checked: ReadonlyMap<string, BackendCounts> | undefined;
+  /** The backends that the sink's tunnels cannot reach. */
+  readonly deadBackends?: readonly DeadBackend[] | undefined;
 }
+
+type Entries = NonNullable<ReportAudience["entries"]>;
 
 /** A report is built every second, and an idle edge must not visit its services for that. */
 const known = new CacheByIdentities<ReportedHealth>();
@@ -33,14 +40,38 @@ export function reportServices(
     [entries, records, checked, blocks],
     () => groupServices(collect(evidence, entries, blocks), entries.size),
   );
-  const usesTunnel = tunnelProblems !== undefined;
-  const direct = usesTunnel ? countDirect(entries) : 0;
-  return direct > 0 ? { ...health, direct } : health;
+  if (tunnelProblems === undefined) return health;
+  const direct = countDirect(entries);
+  // A health check has the last word, so that one failure does not change the report twice.
+  const dead = deadServices(entries, evidence.deadBackends ?? [])
+    .filter((name) => !evidence.checked?.has(name) && !namedServices(health).get(name)?.isRefused)
+    .length;
+  return { ...health, ...(direct > 0 && { direct }), ...(dead > 0 && { dead }) };
+}
+
+/** The last result of {@link deadServices} for a set of entries. */
+const knownDead = new WeakMap<Entries, { readonly targets: string; readonly names: string[] }>();
+
+/** Returns the names of the tunnelled entries that have only dead backends. */
+function deadServices(entries: Entries, backends: readonly DeadBackend[]): readonly string[] {
+  if (backends.length === 0) return [];
+  const targets = backends.map(({ target }) => target).join();
+  const last = knownDead.get(entries);
+  if (last?.targets === targets) return last.names;
+  const isDead = (entry: Resource): boolean =>
+    fromDeadBackends(decodeEntry(entry)?.entry ?? {}, backends)?.state === "failing" &&
+    !hasOptedOut(SERVICE_ENTRY, entry);
+  // This saves decoding most entries.
+  const mayBeDead = ({ bytes }: Resource): boolean =>
+    (readEndpointAddresses(bytes) ?? []).some((address) => targets.includes(address.toLowerCase()));
+  const names = entries.runs().flat().filter(mayBeDead).filter(isDead).map(({ name }) => name);
+  knownDead.set(entries, { targets, names });
+  return names;
 }
 
 function collect(
   { records, checked }: ServiceEvidence,
-  entries: NonNullable<ReportAudience["entries"]>,
+  entries: Entries,
   blocks: Blocks,
 ): Map<string, ReportedService> {
   const services = new Map<string, ReportedService>();
@@ -64,7 +95,7 @@ const withDrainIn = cachedByIdentity((run: readonly Resource[]): readonly string
   run.filter(hasDrain).map(({ name }) => name)
 );
 
-const countDirect = cachedByIdentity((entries: NonNullable<ReportAudience["entries"]>): number =>
+const countDirect = cachedByIdentity((entries: Entries): number =>
   entries.runs().flatMap(directIn).length
 );
 

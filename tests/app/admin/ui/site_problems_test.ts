@@ -1,7 +1,12 @@
 /** A receiver with enrolment, merging and tunnels, whose sites have several faults at once. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { fullTest } from "../../../scale.ts";
-import { Mesh, sourceOf } from "../../../sources/receiver/single/tunnel/mesh.ts";
+import {
+  eventually,
+  greeting,
+  Mesh,
+  sourceOf,
+} from "../../../sources/receiver/single/tunnel/mesh.ts";
 import { Checkout } from "../../cli/fleet/checkout.ts";
 import { serveFleet, thousandSites } from "./fleet.ts";
 import { shows, textOf } from "./site.ts";
@@ -50,6 +55,25 @@ fullTest("overview: each site with a problem has one card, the worst first", asy
     /^lis .* 4 of 5 unreachable\nber .* 3 refused\nams .* 1 refused, 1 not checked\n/m,
   );
 });
+
+fullTest(
+  "overview: a service without a check fails if the tunnel finds all backends dead",
+  async () => {
+    await using mesh = new Mesh();
+    await mesh.start();
+    const alive = `127.0.0.1:${mesh.backend("a")}`;
+    await mesh.edge("fra", [
+      mesh.service("db", [], { endpoints: ["127.0.0.1:1"] }),
+      mesh.service("half", [], { endpoints: ["127.0.0.1:1", alive] }),
+    ]);
+    await eventually(async () => {
+      await greeting(mesh.address, mesh.portsOf("db")[0]!);
+      assertMatch(await mesh.command("fleet"), /^fra .* ok .* 1 failing, 1 not checked$/m);
+    });
+    await shows(mesh.receiver, "", /Site fra needs attention .*1 failing.*refuses connections/);
+    await shows(mesh.receiver, "services", /2 services 1 failing/);
+  },
+);
 
 Deno.test("overview: a replica has no tab for its history, but keeps the page", async () => {
   await using server = await serveFleet(() => thousandSites());
