@@ -201,7 +201,9 @@ async function keepsServedValues(s, sinks) {
     const { sites } = JSON.parse((await receiver.running.get("/api/v1/fleet")).text);
     return sites.find((one) => one.source === source).problems
       .filter(({ message }) => message.startsWith("stays served"))
-      .map(({ subject, remedy }) => [subject, /fields: \["(.*)"\]/.exec(remedy)[1]]);
+      .map((
+        { subject, remedy },
+      ) => [subject, /(?:fields: \["|that value of )([\w.]+)/.exec(remedy)[1]]);
   };
   const serve = (address, ports) =>
     site.edit({ services: [s.service("till", address, { hosts: undefined, ports })] });
