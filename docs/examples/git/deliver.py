@@ -1,6 +1,10 @@
 """Installs sites/SITE of a Git branch in /etc/pinnace. See docs/git.md.
 
 Usage, by pinnace-git.service: deliver.py REPOSITORY BRANCH SITE
+
+Replacing the files in turn could leave a mixture, in which a service that moves between two files
+is missing. So the changed files become links through CURRENT, and one rename moves CURRENT from
+OLD to NEW. However a run ends, `settle` can then turn the links back into files.
 """
 
 from __future__ import annotations
@@ -61,8 +65,11 @@ def main(repository: str, branch: str, site: str) -> None:
     try:
         stage(changes)
         validate(commit)
+        link_to_old(list(changes))
+        time.sleep(1)  # The links have started a reload, which should not read across the switch.
         save_hand_edits([name for name in changes if name != RECORD], installed)
-        switch(list(changes))
+        sync()
+        replace_with_link(CURRENT, NEW)
     finally:
         settle()
     print(f"installed {commit}, which changed {sorted(changes.keys() - {RECORD})}")
@@ -81,7 +88,7 @@ def as_git_user(*command: str) -> bytes:
 def fetch(repository: str, branch: str) -> str:
     """Nothing is checked out, so Git runs no hook or filter, and fetches no submodule."""
     try:
-        as_git_user("git", "init", "--quiet", "--bare", "--initial-branch=unused")
+        as_git_user("git", "init", "--quiet", "--bare")
         as_git_user("git", "config", "gc.autoDetach", "false")
         refs = f"+refs/heads/{branch}:refs/fetched"
         as_git_user("git", "fetch", "--quiet", "--depth=1", "--no-tags", "--", repository, refs)
@@ -123,6 +130,8 @@ def stage(changes: dict[str, bytes | None]) -> None:
     skipped = shutil.ignore_patterns("tls", WORK.name, BACKUPS.name)
     WORK.mkdir()
     shutil.copytree(CONFIG, NEW, symlinks=True, ignore=skipped, copy_function=os.link)
+    for folder, _, _ in os.walk(NEW):
+        copy_owner_and_mode(CONFIG / Path(folder).relative_to(NEW), Path(folder))
     for name, content in changes.items():
         present, staged = CONFIG / name, NEW / name
         staged.unlink(missing_ok=True)
@@ -131,9 +140,13 @@ def stage(changes: dict[str, bytes | None]) -> None:
         staged.parent.mkdir(parents=True, exist_ok=True)
         staged.write_bytes(content)
         if present.exists():
-            shutil.chown(staged, present.stat().st_uid, present.stat().st_gid)
-            shutil.copystat(present, staged)
-            staged.touch()
+            copy_owner_and_mode(present, staged)
+
+
+def copy_owner_and_mode(source: Path, target: Path) -> None:
+    os.chown(target, source.stat().st_uid, source.stat().st_gid)
+    shutil.copystat(source, target)  # Also copies ACLs, and the time, which must be new.
+    os.utime(target)
 
 
 def validate(commit: str) -> None:
@@ -149,22 +162,8 @@ def validate(commit: str) -> None:
         raise Refusal("\n".join([f"{commit} does not pass `pinnace validate`", *problems]))
 
 
-def save_hand_edits(names: list[str], installed: dict[str, str]) -> None:
-    folder = BACKUPS / time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-    for name in names:
-        content = read(name)
-        if content is not None and digest(content) != installed.get(name):
-            BACKUPS.mkdir(mode=0o700, exist_ok=True)
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_bytes(content)
-            print(f"saved a hand edit as {str(folder / name)!r}")
-
-
-def switch(names: list[str]) -> None:
-    """Changes all files with one rename, so that a kill or a power cut leaves no mixture.
-
-    Each file first becomes a link through CURRENT to its old content. Then CURRENT moves to NEW.
-    """
+def link_to_old(names: list[str]) -> None:
+    """Replaces each file with a link through CURRENT to its old content."""
     # Pinnace reports a link that leads nowhere, so an added or removed file is empty meanwhile.
     ABSENT.write_text('{ "services": [] }\n')
     for name in names:
@@ -180,9 +179,19 @@ def switch(names: list[str]) -> None:
     for name in names:
         (CONFIG / name).parent.mkdir(parents=True, exist_ok=True)
         replace_with_link(CONFIG / name, CURRENT / name)
-    sync()
-    time.sleep(1)  # The links have started a reload, which should not read across the rename.
-    replace_with_link(CURRENT, NEW)
+
+
+def save_hand_edits(names: list[str], installed: dict[str, str]) -> None:
+    folder = BACKUPS / time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    for name in names:
+        if not is_real(OLD / name):
+            continue
+        content = (OLD / name).read_bytes()
+        if digest(content) != installed.get(name):
+            BACKUPS.mkdir(mode=0o700, exist_ok=True)
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_bytes(content)
+            print(f"saved a hand edit as {str(folder / name)!r}")
 
 
 def replace_with_link(path: Path, target: Path) -> None:
@@ -199,12 +208,16 @@ def settle() -> None:
         target = CURRENT / path.relative_to(CONFIG)
         if not path.is_symlink() or path.readlink() != target:
             continue
-        if target.exists() and not target.is_symlink():
+        if is_real(target):
             target.replace(path)
         else:
             path.unlink()
     sync()
     shutil.rmtree(WORK)
+
+
+def is_real(path: Path) -> bool:
+    return path.exists() and not path.is_symlink()
 
 
 def sync() -> None:

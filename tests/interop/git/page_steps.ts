@@ -83,7 +83,7 @@ async function checkPullRequest(chain: Chain): Promise<void> {
 
 async function changeTwoSitesFirst(chain: Chain): Promise<void> {
   const { fra, ams } = chain;
-  await ams.run("chown pinnace services/till.yaml; chmod 400 services/till.yaml");
+  await ams.run("chown -R pinnace services; chmod 700 services; chmod 400 services/till.yaml");
   const commit = await chain.merge({
     "ams/services/till.yaml": servicesFile("192.0.2.20", "till-ams"),
   });
@@ -127,6 +127,7 @@ async function editByHand(chain: Chain): Promise<void> {
   await chain.wait();
   assertStringIncludes(await fra.run("cat .replaced/*/services/orders.yaml"), "192.0.2.66");
   assertEquals(await fra.run("stat --format %a .replaced"), "2700\n");
+  assertNotMatch(await fra.journal(), /warning:|hint:/);
   // Files that only Git has changed are not saved.
   assertEquals(await chain.ams.run("find .replaced -name till.yaml"), "");
 }
