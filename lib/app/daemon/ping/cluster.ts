@@ -31,6 +31,7 @@ import {
   type LiveObject,
   OWNER_KEY,
   ownerNameOf,
+  parentOf,
   summarizeLive,
 } from "../../../kubernetes/sink/live/objects.ts";
 import { decodeObject } from "../../../core/snapshot/decode_object.ts";
@@ -175,6 +176,7 @@ export class ClusterDestination implements PingDestination {
       endpoints,
       routeSteps: routes,
       rules: rules ?? [],
+      declaredAs: [...new Set(listed.flatMap(([, live]) => parentOf(live) ?? []))],
       nearby,
     };
   }

@@ -47,6 +47,8 @@ export interface Delivered {
   readonly hasRule?: boolean;
   /** The served VirtualServices and DestinationRules. Some may be for other hosts. */
   readonly rules: readonly TrafficObject[];
+  /** For a cluster, the `namespace/name` under which each site of a shared host declares it. */
+  readonly declaredAs?: readonly string[];
   /** For a cluster, the objects in the service's namespace that may concern it. */
   readonly nearby?: NarrowLists;
   /** For an instance, the `namespace/name` of its DestinationRules whose wildcards cover a host. */

@@ -65,19 +65,22 @@ export async function followRequest(
   const delivered = await destination.follow(key);
   const ports = delivered.service.ports.filter((port) => isWanted(port, request));
   const wantsServed = request.callerNamespace !== undefined && ports.length > 0;
-  const unnamed = await tester.blocksAtReplicas?.(delivered) ?? [];
-  const obstacles = editObstacles(delivered, [...destination.problems, ...unnamed]);
+  const test = async (): Promise<PingReport> => {
+    const unnamed = await tester.blocksAtReplicas?.(delivered) ?? [];
+    const obstacles = editObstacles(delivered, [...destination.problems, ...unnamed]);
+    const report = await takeSteps(key, delivered, obstacles, request, destination, tester);
+    const blocked = firstBlocks(obstacles);
+    return blocked.length === 0 ? report : { ...report, blocked };
+  };
   const [report, isStaged, served] = await Promise.all([
-    takeSteps(key, delivered, obstacles, request, destination, tester),
+    test(),
     tester.isStaged(delivered),
     wantsServed ? describeServed(request, delivered, ports, destination) : undefined,
   ]);
-  const blocked = firstBlocks(obstacles);
   return {
     ...report,
     ...(!wantsServed && { steps: reportedSteps(report.steps) }),
     ...(isStaged && { edit: "staged" }),
-    ...(blocked.length > 0 && { blocked }),
     ...(served && { served }),
   };
 }

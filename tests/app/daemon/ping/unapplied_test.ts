@@ -94,6 +94,9 @@ Deno.test("ping --from: a shared host fails only if all its sites are affected",
     await follow([site("fra"), site("ams", [TYPO])], { owners }),
     /^passed\nwarning delivery: an edit may not have applied: ams: a.yaml: unknown protocol$/,
   );
+  const renamed = [site("fra"), site("ams", [blocked("ServiceEntry shop/billing")])];
+  const delivered = { declaredAs: ["shop/billing"] };
+  assertMatch(await follow(renamed, { owners, delivered }), /^passed\nwarning .* ams: .*frozen$/);
   const both = [site("fra", [alert("pinned")]), site("ams", [TYPO])];
   assertMatch(await follow(both, { owners }), /^failed\nfailed .* fra: .*\nfailed .* ams: /);
   const sink = site("hub", [blocked("ServiceEntry shop/pay", { affectsAllSites: true })]);
