@@ -1,5 +1,6 @@
 /**
- * The two pods that send requests: one with a sidecar, and one in ambient mode behind a waypoint.
+ * The pods that send requests: one with a sidecar, one whose sidecar has no DNS capture, and one in
+ * ambient mode behind a waypoint.
  *
  * @module
  */
@@ -12,9 +13,11 @@ import type { AmbientMesh } from "../lib/ambient/mesh.ts";
 import { Envoy } from "../lib/envoy.ts";
 import { bootstrapFor } from "../lib/envoy_bootstrap.ts";
 import type { PortForwards } from "../lib/port_forward.ts";
-import type { Subject } from "./subject.ts";
+import { run } from "../lib/run_command.ts";
+import { SIDECAR_ADDRESS } from "./firewall.ts";
+import { IN_DNS, type Subject } from "./subject.ts";
 
-export type ProxyKind = "sidecar" | "waypoint";
+export type ProxyKind = "sidecar" | "uncaptured" | "waypoint";
 
 export interface Reply {
   readonly status: number;
@@ -30,34 +33,92 @@ export interface Caller {
 }
 
 /** The ports that the cases use. */
-const PORTS = [80, 81, 9000];
+const PORTS = [80, 81, 9000, 9001];
 
-/** What DNS answers for a host without a virtual IP. Nothing listens there. */
-const ANY_ADDRESS = "198.18.0.250";
+/** The source address of the application without DNS capture, and the port of its sidecar. */
+const UNCAPTURED = { source: "127.0.1.8", port: 15_101 };
 
-const SIDECAR = {
-  id: "sidecar~10.9.9.9~checkout.web~web.svc.cluster.local",
-  locality: "here",
+function bootstrapOf(
+  { istiod }: AmbientMesh,
+  pod: string,
+  more: Readonly<Record<string, string>> = {},
+) {
   // istiod ignores the priorities of `failover` for a pod without labels.
-  metadata: { NAMESPACE: "web", ISTIO_VERSION: "1.31.0", LABELS: { app: "checkout" } },
-};
+  const metadata = { NAMESPACE: "web", ISTIO_VERSION: "1.31.0", LABELS: { app: pod }, ...more };
+  const node = {
+    id: `sidecar~10.9.9.9~${pod}.web~web.svc.cluster.local`,
+    locality: "here",
+    metadata,
+  };
+  return sidecarBootstrap(bootstrapFor({ ads: istiod.xds, delta: true, ...node }));
+}
 
 /** A pod in `web`, whose connections are redirected to its proxy. `--from` has to pick it. */
 export async function startSidecar(
-  { istiod }: AmbientMesh,
+  mesh: AmbientMesh,
   forwards: PortForwards,
   stack: AsyncDisposableStack,
 ): Promise<Caller> {
   await redirect(PORTS);
-  const bootstrap = sidecarBootstrap(bootstrapFor({ ads: istiod.xds, delta: true, ...SIDECAR }));
+  const source_address = { address: SIDECAR_ADDRESS, port_value: 0 };
+  const bootstrap = {
+    ...bootstrapOf(mesh, "checkout", { DNS_CAPTURE: "true" }),
+    cluster_manager: { upstream_bind_config: { source_address } },
+  };
   await forwards.addPod("web", "checkout", stack.use(await Envoy.run(bootstrap, "warning")));
   return {
     kind: "sidecar",
     from: "web",
     request({ host, keys }, port, path) {
-      const address = keys.addresses?.[0] ?? ANY_ADDRESS;
+      const address = keys.addresses?.[0] ?? IN_DNS.address;
       return send({ host: address, port, localAddress: SOURCE.istiod }, host, path);
     },
+  };
+}
+
+/** A second pod in `web`, whose application resolves names without its sidecar. */
+export async function startUncapturedPod(
+  mesh: AmbientMesh,
+  forwards: PortForwards,
+  stack: AsyncDisposableStack,
+): Promise<Caller> {
+  const { source, port: own } = UNCAPTURED;
+  // Both sidecars are in one network namespace, so this one needs other ports.
+  const patch = (name: string, patch: object) => ({
+    applyTo: "LISTENER",
+    match: { listener: { name } },
+    patch,
+  });
+  const value = { address: { socket_address: { port_value: own } } };
+  const configPatches = [
+    patch("virtualOutbound", { operation: "MERGE", value }),
+    patch("virtualInbound", { operation: "REMOVE" }),
+  ];
+  await mesh.kube.request(
+    "POST",
+    "/apis/networking.istio.io/v1alpha3/namespaces/web/envoyfilters",
+    {
+      apiVersion: "networking.istio.io/v1alpha3",
+      kind: "EnvoyFilter",
+      metadata: { name: "other-ports" },
+      spec: { workloadSelector: { labels: { app: "old" } }, configPatches },
+    },
+  );
+  await run("nft", `add rule ip mesh out ip saddr ${source} tcp dport 80 dnat to 127.0.0.1:${own}`);
+  // Without the filter, it would share the other sidecar's port, and take some of its connections.
+  await mesh.istiod.process.expect(
+    "istiod has the EnvoyFilter",
+    async () => JSON.stringify(await mesh.istiod.allObjects()).includes("other-ports"),
+  );
+  await forwards.addPod(
+    "web",
+    "old",
+    stack.use(await Envoy.run(bootstrapOf(mesh, "old"), "warning")),
+  );
+  return {
+    kind: "uncaptured",
+    from: "web/old",
+    request: ({ host }, port, path) => send({ host, port, localAddress: source }, host, path),
   };
 }
 

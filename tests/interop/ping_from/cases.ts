@@ -6,7 +6,8 @@
  */
 import { Backend, BACKEND_PORT } from "./backend.ts";
 import type { ProxyKind } from "./callers.ts";
-import { NAMED_BACKEND, port, type Subject } from "./subject.ts";
+import { shutOutSidecar } from "./firewall.ts";
+import { IN_DNS, NAMED_BACKEND, port, type Subject } from "./subject.ts";
 
 export interface Case {
   /** Sets the keys of the working service, and writes the rules that are older than it. */
@@ -16,20 +17,34 @@ export interface Case {
   readonly breaks?: Readonly<Partial<Record<ProxyKind, RegExp>>>;
   /** The proxies whose requests it breaks in a way that the reference lists as unseen. */
   readonly unseen?: readonly ProxyKind[];
+  /** The only caller that it is about. Default: the sidecar and the waypoint. */
+  readonly caller?: ProxyKind;
+  /** The paths that the caller requests over and over while `ping` runs. */
+  readonly load?: readonly string[];
 }
 
 export type Cases = Readonly<Record<string, Case>>;
 
 const LIMITS = { connectionPool: { tcp: { maxConnections: 100 } } };
 
+const MUTUAL_TLS = { exportTo: undefined, trafficPolicy: { tls: { mode: "ISTIO_MUTUAL" } } };
+
 const CHECK = { http: "/", interval: "1s", timeout: "1s", unhealthyAfter: 3 };
 
-function both(cause: RegExp): Case["breaks"] & object {
+export function both(cause: RegExp): Case["breaks"] & object {
   return { sidecar: cause, waypoint: cause };
 }
 
 function withTls(s: Subject): void {
   s.edit({ hosts: [`${s.name}.vendor.example`], tls: true });
+}
+
+function withTcp(s: Subject): void {
+  s.edit({ ports: [port(9000, "TCP")], addresses: [s.virtualIp] });
+}
+
+function toHost(host: string): { route: object[] } {
+  return { route: [{ destination: { host } }] };
 }
 
 function withSplit(s: Subject): void {
@@ -114,7 +129,7 @@ export const BREAKING: Cases = {
     prepare(s) {
       withSplit(s);
       withOlderRoutes(s);
-      s.edit({ ports: [port(9000, "TCP")], addresses: [s.virtualIp] });
+      withTcp(s);
     },
     change: (s) => s.routes("shop", { tcp: [s.to("green")] }),
     breaks: both(/green/),
@@ -185,10 +200,60 @@ export const BREAKING: Cases = {
     change: (s) => void (s.blue.status = 503),
     breaks: both(/no backend passes its health check/),
   },
+  "unchecked-backend-fails": {
+    change: (s) => void (s.blue.status = 503),
+    load: ["/"],
+    breaks: both(/requests? to port 80 in the last 2s/),
+  },
+  "firewall": {
+    change: (s) => shutOutSidecar(s.blue),
+    load: ["/"],
+    breaks: { sidecar: /requests? to port 80 in the last 2s.*firewalls/ },
+  },
+  "tcp-firewall": {
+    prepare: withTcp,
+    change: (s) => shutOutSidecar(s.blue),
+    load: ["/"],
+    breaks: { sidecar: /connections? to port 9000 in the last 2s.*firewalls/ },
+  },
+  "never-reached": {
+    async change(s) {
+      s.edit({ endpoints: [s.at("green")] });
+      await shutOutSidecar(s.green);
+    },
+    breaks: { sidecar: /so far, and none has succeeded.*kubectl .* exec checkout .* curl / },
+  },
+  "short-name": {
+    change: (s) => s.routes("web", { exportTo: ["."], http: [toHost(s.name)] }),
+    breaks: { sidecar: /short-name.web.svc.*web\/short-name-theirs/ },
+  },
+  "missing-destination": {
+    change: (s) => s.routes("shop", { http: [toHost("nowhere.test")] }),
+    breaks: both(/shop\/missing-destination-theirs says, but has no such destination/),
+  },
+  "tcp-missing-destination": {
+    prepare(s) {
+      withTcp(s);
+      s.edit({ ports: [port(9001, "TCP")] });
+    },
+    change: (s) => s.routes("shop", { tcp: [toHost("nowhere.test")] }),
+    breaks: both(/but has no such destination/),
+  },
+  "mesh-wide-mutual-tls": {
+    prepare: (s) => s.edit({ hosts: ["one.strict.test"] }),
+    change: (s) => s.rule("istio-system", { ...MUTUAL_TLS, host: "*.strict.test" }),
+    breaks: { sidecar: /^caller: [^\n]*istio-system\/mesh-wide-mutual-tls-theirs[^\n]*$/ },
+  },
+  "name-needs-capture": {
+    caller: "uncaptured",
+    prepare: (s) => s.edit({ hosts: [IN_DNS.hosts[0]!] }),
+    change: (s) => s.edit({ hosts: [`${s.name}.shop.svc.cluster.local`] }),
+    breaks: { uncaptured: /without DNS capture, so it cannot resolve/ },
+  },
 };
 
 export const UNSEEN: Cases = {
-  "unchecked-backend-fails": {
+  "idle-backend-fails": {
     change: (s) => void (s.blue.status = 503),
     unseen: ["sidecar", "waypoint"],
   },
@@ -284,6 +349,48 @@ export const HARMLESS: Cases = {
   "host-and-port-added": {
     prepare: withSplit,
     change: (s) => s.edit({ hosts: [s.host, "alias.example.org"], ports: [port(80), port(81)] }),
+  },
+  "some-requests-fail": {
+    change() {},
+    load: ["/", "/error"],
+  },
+  "tcp-in-use": {
+    prepare: withTcp,
+    change() {},
+    load: ["/"],
+  },
+  "routed-to-another-host": {
+    change(s) {
+      const host = `${s.name}.other.test`;
+      const ports = [{ name: "http", number: 80, targetPort: BACKEND_PORT, protocol: "HTTP" }];
+      const entry = { hosts: [host], ports, resolution: "STATIC", endpoints: [s.at("blue")] };
+      s.write("ServiceEntry", "shop", entry);
+      s.routes("shop", { http: [toHost(host)] });
+    },
+  },
+  "exempt-from-mutual-tls": {
+    caller: "sidecar",
+    prepare: (s) => s.edit({ hosts: ["one.exempt.test"] }),
+    change(s) {
+      s.rule("web", { trafficPolicy: { tls: { mode: "DISABLE" } } });
+      s.rule("istio-system", { ...MUTUAL_TLS, host: "*.exempt.test" });
+    },
+  },
+  "name-in-dns": {
+    caller: "uncaptured",
+    prepare: (s) => s.edit({ hosts: [IN_DNS.hosts[1]!] }),
+    change: (s) => s.edit({ endpoints: s.both }),
+  },
+  "primary-switched": {
+    prepare(s) {
+      withTcp(s);
+      s.edit({ endpoints: s.both, healthCheck: { http: "/", timeout: "1s", primary: true } });
+      s.green.status = 503;
+    },
+    change(s) {
+      s.blue.status = 503;
+      s.green.status = 200;
+    },
   },
   "dns-name": {
     async change(s) {

@@ -15,10 +15,11 @@ import { Pinnace } from "../lib/pinnace.ts";
 import { PortForwards } from "../lib/port_forward.ts";
 import { run } from "../lib/run_command.ts";
 import { pause, until } from "../lib/wait.ts";
-import { type Caller, startAmbientPod, startSidecar } from "./callers.ts";
+import { type Caller, startAmbientPod, startSidecar, startUncapturedPod } from "./callers.ts";
 import { BREAKING, type Case, type Cases, HARMLESS, UNSEEN, WITHOUT_ISTIOD } from "./cases.ts";
 import { observe } from "./observe.ts";
 import { BACKEND_RANGE, Subject } from "./subject.ts";
+import { type Obstacle, OBSTACLES } from "./unapplied.ts";
 
 /** One case, as one caller sees it. */
 interface Trial {
@@ -29,6 +30,9 @@ interface Trial {
 
 /** An instance answers four pings at a time. */
 const PARALLEL = 4;
+
+/** In milliseconds. */
+const LOAD_PAUSE = 50;
 
 /** A difference at the proxy takes the whole timeout, and a pass returns at once. */
 const TIMEOUTS = { short: "8s", long: "40s" };
@@ -43,10 +47,13 @@ const callers = await Promise.all([
   startSidecar(mesh, forwards, stack),
   startAmbientPod(mesh, forwards),
 ]);
+const uncaptured = await startUncapturedPod(mesh, forwards, stack);
+await addZtunnel();
 
 // The harmless rules come first, so a proxy that has the breaking ones has them too.
 const WITH_ISTIOD = { ...HARMLESS, ...UNSEEN, ...BREAKING };
-const ALL = { ...WITH_ISTIOD, ...WITHOUT_ISTIOD };
+const UNAPPLIED: Cases = Object.assign({}, ...OBSTACLES.map(({ cases }) => cases));
+const ALL = { ...WITH_ISTIOD, ...WITHOUT_ISTIOD, ...UNAPPLIED };
 const subjects = new Map(
   Object.keys(ALL).map((name, at) => [name, new Subject(name, at + 1, mesh.authority)]),
 );
@@ -56,9 +63,24 @@ const edge = stack.use(await Pinnace.prepare({ services: [] }, { env }));
 
 const usesBothCallers = runsInFull("each case of ping --from with both of its callers");
 
+/** It sorts before the callers, and its container has the name of a sidecar. */
+async function addZtunnel(): Promise<void> {
+  const pods = "/api/v1/namespaces/web/pods";
+  const containers = [{ name: "istio-proxy", image: "none", args: ["proxy", "ztunnel"] }];
+  await mesh.kube.request("POST", pods, {
+    metadata: { name: "a-ztunnel" },
+    spec: { nodeName: "node-1", serviceAccountName: "checkout", containers },
+  });
+  const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
+  await mesh.kube.request("PATCH", `${pods}/a-ztunnel/status`, { status });
+}
+
 function trialsOf(cases: Cases): Trial[] {
   return Object.entries(cases).flatMap(([name, planned]) => {
-    const all = callers.map((caller) => ({ subject: subjects.get(name)!, caller, planned }));
+    const chosen = planned.caller === undefined
+      ? callers
+      : [...callers, uncaptured].filter(({ kind }) => kind === planned.caller);
+    const all = chosen.map((caller) => ({ subject: subjects.get(name)!, caller, planned }));
     const telling = all.some(isBroken) ? all.filter(isBroken) : all;
     return usesBothCallers
       ? all
@@ -81,13 +103,13 @@ async function applyRules(): Promise<void> {
   await mesh.kube.kubectl(["apply", "--validate=false", "--filename", "-"], list);
 }
 
-function writeFile(): Promise<void> {
+function writeFile(more: readonly object[] = []): Promise<void> {
   return edge.write({
     sinks: [{ name: "cluster", kubernetes: { kubeconfig: mesh.kube.kubeconfig } }],
     push: { stagePause: "200ms" },
     log: { level: "info" },
     defaults: { exportTo: [] }, // as `join` writes it
-    services: [...subjects].map(([name, { keys }]) => ({ name, ...keys })),
+    services: [...Array.from(subjects, ([name, { keys }]) => ({ name, ...keys })), ...more],
   });
 }
 
@@ -119,18 +141,33 @@ async function ping({ subject, caller }: Trial, timeout: string): Promise<PingRe
 /** On a busy machine, `ping` may only say that the time was too short. That is no verdict. */
 async function pingBriefly(trial: Trial): Promise<PingReport> {
   const report = await ping(trial, TIMEOUTS.short);
-  const isLate = report.steps.some(({ remedy }) => remedy?.includes("raise --timeout"));
+  const isLate = report.edit === "unloaded" ||
+    report.steps.some(({ remedy }) => remedy?.includes("raise --timeout"));
   return isLate ? await ping(trial, TIMEOUTS.long) : report;
+}
+
+/** Requests the case's `load` until `work` has ended. */
+async function underLoad<T>({ subject, caller, planned }: Trial, work: Promise<T>): Promise<T> {
+  let isRunning = planned.load !== undefined;
+  const send = async (): Promise<void> => {
+    const port = parseInt(subject.keys.ports[0]!);
+    while (isRunning) {
+      await Promise.all(planned.load!.map((path) => caller.request(subject, port, path)));
+      await pause(LOAD_PAUSE);
+    }
+  };
+  const [result] = await Promise.all([work.finally(() => isRunning = false), send()]);
+  return result;
 }
 
 /** Returns how `ping` disagrees with the requests, if it does. */
 async function compare(trial: Trial): Promise<string | undefined> {
   const { subject, caller, planned } = trial;
   const cause = planned.breaks?.[caller.kind];
-  const [fault, { ok, steps }] = await Promise.all([
-    observe(subject, caller),
-    cause === undefined ? ping(trial, TIMEOUTS.long) : pingBriefly(trial),
-  ]);
+  // Some of these requests are meant to fail, so they must end before `ping` counts failures.
+  const fault = await observe(subject, caller);
+  const pinging = cause === undefined ? ping(trial, TIMEOUTS.long) : pingBriefly(trial);
+  const { ok, steps } = await underLoad(trial, pinging);
   const failures = steps.filter(({ status }) => status === "failed")
     .map(({ step, detail, remedy }) => `${step}: ${detail}; ${remedy}`).join("\n");
   const hasReadProxy = steps.some(({ step }) => step === "caller");
@@ -146,14 +183,15 @@ async function compare(trial: Trial): Promise<string | undefined> {
     .join("\n");
 }
 
-async function runCases(cases: Cases): Promise<string[]> {
+async function runCases(cases: Cases, obstacle?: Obstacle): Promise<string[]> {
+  await obstacle?.setUp?.(edge, mesh.kube);
   for (const [name, planned] of Object.entries(cases)) await planned.change(subjects.get(name)!);
   await applyRules();
-  await writeFile();
+  await writeFile(obstacle?.alsoSaved);
   const trials = trialsOf(cases);
   await settle(trials, isBroken);
   const { code, out, err } = await edge.command(["status", "--wait"]);
-  assertEquals(code, 0, out + err);
+  assertEquals(code, obstacle === undefined ? 0 : 1, out + err);
   const disagreements: string[] = [];
   await forEachConcurrently(trials, PARALLEL, async (trial) => {
     const found = await compare(trial);
@@ -179,6 +217,7 @@ try {
 } finally {
   mesh.istiod.process.signal("SIGCONT");
 }
+for (const obstacle of OBSTACLES) disagreements.push(...await runCases(obstacle.cases, obstacle));
 await stack.disposeAsync();
 assertEquals(disagreements.length, 0, `\n${disagreements.join("\n\n")}`);
 Deno.exit();

@@ -12,6 +12,9 @@ export const BACKEND_RANGE = "198.18.0.0/16";
 /** The one backend that has a DNS name. */
 export const NAMED_BACKEND = { name: "vm.example.org", address: "198.18.0.1" };
 
+/** The hosts that the pods' own DNS knows. Nothing listens at their address. */
+export const IN_DNS = { hosts: ["one.known.test", "two.known.test"], address: "198.18.0.250" };
+
 export interface Endpoint {
   readonly address: string;
   readonly labels?: { readonly version: string };
