@@ -7,7 +7,7 @@ import type { EndpointReport } from "../../../../lib/app/daemon/ping/report.ts";
 function verdictsOn(...unhealthy: boolean[]): string[] {
   const endpoints = unhealthy.map((isUnhealthy) => ({ isUnhealthy, origin: { members: [] } }));
   const tested = unhealthy.map(() => ({ status: "ok" }) as EndpointReport);
-  const delivered = { endpoints } as unknown as Delivered;
+  const delivered = { endpoints, origins: [] } as unknown as Delivered;
   return healthSteps("shop/orders", delivered, tested).map(({ status }) => status);
 }
 

@@ -27,7 +27,7 @@ async function run(
     const base = pingReport({ service: "a/b", steps: stepsAt(time), endpoints });
     return Promise.resolve({ ...base, served: {}, edit: editAt(time) });
   };
-  const reader = { name: "web/app", compare: () => Promise.resolve([compare(time)]) };
+  const reader = { name: "web/app", observed: [], compare: () => Promise.resolve([compare(time)]) };
   const notices: string[] = [];
   const onWait = (notice: string) => Promise.resolve(void notices.push(notice));
   const ping = { timeout: TIMEOUT, follow, onWait, waitRemedy: "run status --wait" };
