@@ -8,6 +8,7 @@ import {
   assertEquals,
   assertMatch,
   assertNotEquals,
+  assertNotMatch,
   assertStringIncludes,
 } from "@std/assert";
 import { cp } from "node:fs/promises";
@@ -161,10 +162,10 @@ async function refusesTakenPort(machine: Machine): Promise<void> {
 async function printsRefusedFile(machine: Machine): Promise<void> {
   const install = async (text: string): Promise<string> => {
     await machine.shell(`systemctl stop pinnace; printf '%s\\n' '${text}' > ${INSTALLED}`);
-    return await machine.shell('pinnace service install 2>&1; echo "exit code $?"');
+    return await machine.shell('pinnace service install 2>&1 || echo "exit code $?"');
   };
   const withService = EDGE.replace("services: []", "services: [{ name: a, ports: [80/HTTP] }]");
-  assertMatch(await install(withService), /exit code 0\n$/);
+  assertNotMatch(await install(withService), /refused|exit code/);
   const cut = EDGE.replace("\nservices: []", "");
   const cases = [[cut, "error"], [cut.replace(/admin: .*/, "admin: false"), "journal"]] as const;
   for (const [text, origin] of cases) {
@@ -172,7 +173,7 @@ async function printsRefusedFile(machine: Machine): Promise<void> {
     assertMatch(said, new RegExp(`^${origin}: .*\\[config/services-gone\\]`, "m"));
     assertMatch(said, /But it has refused a file.*exit code 1\n$/s);
   }
-  assertMatch(await install(withService), /exit code 0\n$/);
+  assertNotMatch(await install(withService), /refused|exit code/);
 }
 
 async function assertUndone(machine: Machine, command: string, message: RegExp): Promise<void> {
