@@ -112,6 +112,14 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "reference/safety.md",
+    sentence:
+      "The same holds if two sites send identical manifests, and one then uses the rule's " +
+      "name for another host.",
+    checks: /^closed: port without TLS/,
+    applies: ({ host }, moment) => losesSharedRule(moment, host),
+  },
+  {
+    page: "reference/safety.md",
     sentence: "Two sources cannot swap hosts in one step: one must give up its host first.",
     checks: /^history/,
     applies: ({ host }, moment) =>
@@ -232,6 +240,19 @@ function isReplaced({ served, previous, recent }: Moment, name: string): boolean
   const hasOtherHost = (rule: ServedObject | undefined): boolean =>
     rule !== undefined && !hostsOf(rule).includes(name);
   return isGivenUp && rules.some((rule) => hasOtherHost(served.find(rule)));
+}
+
+/** Whether a site has inherited an entry, whose identical rule the last owner has given another host. */
+function losesSharedRule({ served, rested, state }: Moment, name: string): boolean {
+  const heir = served.host(name).entries[0]?.owner;
+  const sent = servicesOf(state, heir).flatMap(rulesOf);
+  return rested.host(name).rules.some((rule) => {
+    const isShared = rule.owner !== heir &&
+      sent.some((one) => one.name === rule.name && isDeepStrictEqual(one.spec, rule.spec));
+    const now = served.find(rule);
+    return isShared && now !== undefined && now.owner === rule.owner &&
+      !hostsOf(now).includes(name);
+  });
 }
 
 /** Whether a shared host is passing to a member, which has a further host that its owner wants. */
