@@ -29,7 +29,9 @@ export function withRootCauses<T extends Blocked>(objects: readonly T[]): readon
   const byName = Map.groupBy(causes, ({ name }) => name);
   const losers = new Map<string, T>();
   for (const one of causes) {
-    if (one.contested !== undefined) losers.set(one.name, one).set(one.contested, one);
+    // An entry that waits for its rule has only a copy of that rule's cause.
+    if (one.contested === undefined || one.waitsFor !== undefined) continue;
+    losers.set(one.name, one).set(one.contested, one);
   }
   const rootOf = ({ name, causedBy, contested = "" }: T): T | undefined =>
     causedBy === undefined
