@@ -310,7 +310,7 @@ function fromTunnel(entry: JudgedEntry, site: FleetSite): ServiceHealth | undefi
 
 /** An endpoint has the receiver's ports once it is mapped, and its own address before. */
 export function fromDeadBackends(
-  { endpoints = [], ports = [] }: JudgedEntry,
+  { endpoints = [], ports = [] }: Pick<JudgedEntry, "endpoints" | "ports">,
   dead: readonly DeadBackend[],
 ): ServiceHealth | undefined {
   if (dead.length === 0) return undefined;
