@@ -188,7 +188,7 @@ Deno.test("status page in Chromium", SANITIZERS, async (t) => {
     const overview = `http://${server.address}/ui/`;
     const seen: string[] = [];
     await using own = await open(browser, overview, seen);
-    await own.getByRole("link", { name: "<img" }).click();
+    await own.locator(".alert", { hasText: "Site <img" }).getByRole("link").click();
     await own.getByRole("heading", { name: MARKUP }).waitFor();
     for (const url of [own.url(), overview, `${overview}fleet?state=error`]) {
       await assertReadable(own, url);

@@ -34,81 +34,81 @@ export async function runSnapshots({ running }: Instance, ...args: string[]): Pr
 }
 
 async function commentAndRestart({ checkout, sink, namespace }: RolloutBench): Promise<void> {
-  const edge = await checkout.addSite("ams", { sinks: [sink] });
-  const included = dump({ services: [serviceIn(namespace, "ams")] });
+  const edge = await checkout.addSite("bcn", { sinks: [sink] });
+  const included = dump({ services: [serviceIn(namespace, "bcn")] });
   await edge.writeFile("till.yaml", included);
   await edge.write({ include: ["till.yaml"] });
-  checkout.write("ams/pinnace.yaml", checkout.copy("ams", edge).replaceAll("\n", "\r\n"));
-  checkout.write("ams/till.yaml", included.replaceAll("\n", "\r\n"));
-  await checkout.confirmed("ams");
+  checkout.write("bcn/pinnace.yaml", checkout.copy("bcn", edge).replaceAll("\n", "\r\n"));
+  checkout.write("bcn/till.yaml", included.replaceAll("\n", "\r\n"));
+  await checkout.confirmed("bcn");
 
-  checkout.write("ams/till.yaml", `# reviewed\n${included}`);
-  await checkout.lacks("ams", "differ", /other files/);
+  checkout.write("bcn/till.yaml", `# reviewed\n${included}`);
+  await checkout.lacks("bcn", "differ", /other files/);
   await edge.writeFile("till.yaml", `# reviewed\n${included}`);
-  await checkout.confirmed("ams");
+  await checkout.confirmed("bcn");
 
   await edge.stop();
-  await checkout.loses("ams", "not known", /not connected/);
+  await checkout.loses("bcn", "not known", /not connected/);
   await edge.writeFile("till.yaml", `# edited by hand\n${included}`);
   await edge.start();
-  await checkout.lacks("ams", "differ", /other files/);
+  await checkout.lacks("bcn", "differ", /other files/);
 
-  checkout.write("ams/till.yaml", `# edited by hand\n${included}`);
-  await checkout.confirmed("ams");
+  checkout.write("bcn/till.yaml", `# edited by hand\n${included}`);
+  await checkout.confirmed("bcn");
   await edge.stop();
-  await checkout.loses("ams", "not known", /not connected/);
+  await checkout.loses("bcn", "not known", /not connected/);
   await edge.start();
-  await checkout.confirmed("ams");
+  await checkout.confirmed("bcn");
 }
 
 async function refusedFile({ checkout, sink, namespace }: RolloutBench): Promise<void> {
-  const services = [serviceIn(namespace, "ber")];
-  const edge = await checkout.addSite("ber", { sinks: [sink], services });
-  await checkout.confirmed("ber");
-  await edge.write({ services: [serviceIn(namespace, "ber", { ports: ["eighty"] })] });
+  const services = [serviceIn(namespace, "cph")];
+  const edge = await checkout.addSite("cph", { sinks: [sink], services });
+  await checkout.confirmed("cph");
+  await edge.write({ services: [serviceIn(namespace, "cph", { ports: ["eighty"] })] });
   // The folder still has the last good file, which the edge keeps serving.
-  await checkout.loses("ber", "differ", /refuses its files/);
-  checkout.copy("ber", edge);
-  await checkout.lacks("ber", "differ", /refuses its files/);
+  await checkout.loses("cph", "differ", /refuses its files/);
+  checkout.copy("cph", edge);
+  await checkout.lacks("cph", "differ", /refuses its files/);
   await edge.write({ services });
-  checkout.copy("ber", edge);
-  await checkout.confirmed("ber");
+  checkout.copy("cph", edge);
+  await checkout.confirmed("cph");
 }
 
 async function blockedObject({ checkout, sink, namespace }: RolloutBench): Promise<void> {
-  const services = [serviceIn(namespace, "fra")];
-  const edge = await checkout.addSite("fra", { sinks: [sink], services });
-  await checkout.confirmed("fra");
-  await edge.write({ services: [...services, serviceIn("forbidden", "fra")] });
-  checkout.copy("fra", edge);
-  await checkout.lacks("fra", "current", /blocks or holds/);
-  const { code, stderr } = await checkout.fleet("fra", "--wait", "--timeout", "1s");
+  const services = [serviceIn(namespace, "dub")];
+  const edge = await checkout.addSite("dub", { sinks: [sink], services });
+  await checkout.confirmed("dub");
+  await edge.write({ services: [...services, serviceIn("forbidden", "dub")] });
+  checkout.copy("dub", edge);
+  await checkout.lacks("dub", "current", /blocks or holds/);
+  const { code, stderr } = await checkout.fleet("dub", "--wait", "--timeout", "1s");
   assertEquals(code, 1);
-  assertMatch(stderr, /^error: .* 1 site .* after 1 ?s:\n {2}fra: the receiver blocks/m);
+  assertMatch(stderr, /^error: .* 1 site .* after 1 ?s:\n {2}dub: the receiver blocks/m);
   await edge.write({ services });
-  checkout.copy("fra", edge);
-  await checkout.confirmed("fra");
+  checkout.copy("dub", edge);
+  await checkout.confirmed("dub");
 }
 
 async function holdAndPin({ checkout, sink, namespace }: RolloutBench): Promise<void> {
-  const services = Array.from({ length: 24 }, (_, at) => serviceIn(namespace, `lis${at}`));
-  const edge = await checkout.addSite("lis", { sinks: [sink], services });
-  await checkout.confirmed("lis");
+  const services = Array.from({ length: 24 }, (_, at) => serviceIn(namespace, `edi${at}`));
+  const edge = await checkout.addSite("edi", { sinks: [sink], services });
+  await checkout.confirmed("edi");
   const { snapshot } = await edge.status();
   await runSnapshots(edge, "pin", snapshot!.id);
-  await checkout.loses("lis", "current", /the site serves a pinned snapshot/);
+  await checkout.loses("edi", "current", /the site serves a pinned snapshot/);
   await edge.write({ services: services.slice(0, 1) });
-  checkout.copy("lis", edge);
+  checkout.copy("edi", edge);
   await edge.held();
   await runSnapshots(edge, "unpin");
-  await checkout.lacks("lis", "current", /the site holds a removal/);
+  await checkout.lacks("edi", "current", /the site holds a removal/);
   // Without the edge's guard, the receiver's own holds the removal.
   await edge.write({ push: { guard: 1 } });
-  checkout.copy("lis", edge);
-  await checkout.lacks("lis", "current", /the receiver blocks or holds/);
+  checkout.copy("edi", edge);
+  await checkout.lacks("edi", "current", /the receiver blocks or holds/);
   await edge.write({ services });
-  checkout.copy("lis", edge);
-  await checkout.confirmed("lis");
+  checkout.copy("edi", edge);
+  await checkout.confirmed("edi");
 }
 
 async function unhealthyBackends({ checkout, sink, namespace }: RolloutBench): Promise<void> {
@@ -117,11 +117,11 @@ async function unhealthyBackends({ checkout, sink, namespace }: RolloutBench): P
     endpoints: ["127.0.0.1"],
     healthCheck: { tcp: true, interval: "1s" },
   };
-  const services = [serviceIn(namespace, "osl", dead)];
-  const edge = await checkout.addSite("osl", { sinks: [sink], services });
-  await checkout.confirmed("osl");
+  const services = [serviceIn(namespace, "gva", dead)];
+  const edge = await checkout.addSite("gva", { sinks: [sink], services });
+  await checkout.confirmed("gva");
   const endpoints = ["127.0.0.1", "127.0.0.2"];
-  await edge.write({ services: [serviceIn(namespace, "osl", { ...dead, endpoints })] });
-  checkout.copy("osl", edge);
-  await checkout.confirmed("osl");
+  await edge.write({ services: [serviceIn(namespace, "gva", { ...dead, endpoints })] });
+  checkout.copy("gva", edge);
+  await checkout.confirmed("gva");
 }

@@ -30,6 +30,7 @@ const NOT_RULES = [
   "member-of",
   "port-roles",
   "report",
+  "files",
   "address",
   "blocked",
   "granted-hosts",
