@@ -47,6 +47,7 @@ services:
       # headers: { X-Forwarded-Proto: https }
       port: http                 # name or number; default: the first port with a suitable protocol
       tls: false                 # as for sinks; default: on for HTTPS and TLS ports, except with tcp
+      primary: false             # true serves only the endpoint whose check passes
       interval: 10s
       timeout: 2s
       unhealthyAfter: 3          # consecutive failures
