@@ -31,6 +31,7 @@ const SUFFIX = "_test.ts";
 const WAITING = [
   "nacos",
   "replay",
+  "primary",
   "envoy_operation",
   "consul",
   "grpc_routes",

@@ -118,7 +118,8 @@ export class Receiver implements AsyncDisposable {
   }
 }
 
-export async function startWorld(stack: AsyncDisposableStack): Promise<World> {
+/** `values` are further lines of the chart's values. */
+export async function startWorld(stack: AsyncDisposableStack, values = ""): Promise<World> {
   const mesh = stack.use(await AmbientMesh.start(["shop", "depot"]));
   const machine = stack.use(await Machine.create());
   Object.assign(machine.env, mesh.envFor(machine.env.PATH));
@@ -129,7 +130,7 @@ export async function startWorld(stack: AsyncDisposableStack): Promise<World> {
 
   const names = "--host receiver.example.org --namespace shop --image registry.example/pinnace";
   await machine.run(`pinnace init cluster ${names}`);
-  await machine.edit("receiver.yaml", /$/, "tunnel: { enabled: true }\n");
+  await machine.edit("receiver.yaml", /$/, `tunnel: { enabled: true }\n${values}`);
   const receiver = stack.use(new Receiver(mesh, machine));
   await receiver.apply();
 
