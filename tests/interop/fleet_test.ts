@@ -195,7 +195,8 @@ async function replicasShowSharedHosts(s: Scenario): Promise<void> {
   await s.kube.grant(s.limitedUser, [{ ...LEASE_RULE, verbs: ["list"] }], s.name);
   const { code, stdout, stderr } = await pinnace(...limited);
   assertEquals(code, 0, stderr);
-  assertMatch(stdout, /3 sites: 1 disconnected, 2 ok\n$/);
+  assertMatch(stdout, /^3 sites: 1 disconnected, 2 ok\n\nPROBLEMS\nfra: the site is disconnected/m);
+  assert(!stdout.includes("SHARED HOSTS"), stdout);
   assertEquals(
     stderr.match(/^warning: cannot read the shared hosts.*forbidden/gm)?.length,
     1,
