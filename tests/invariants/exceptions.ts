@@ -112,9 +112,8 @@ export const EXCEPTIONS: readonly Exception[] = [
   },
   {
     page: "reference/safety.md",
-    sentence:
-      "The same holds if two sites send identical manifests, and one then uses the rule's " +
-      "name for another host.",
+    sentence: "A host that the source serves already is never withdrawn for this, not even by a " +
+      "rename, a restart or an upgrade.",
     checks: /^closed: port without TLS/,
     applies: ({ host }, moment) => losesSharedRule(moment, host),
   },

@@ -104,13 +104,7 @@ function keeperOf(moment: Moment, host: Host, object: ServedObject): SiteName | 
     .flatMap((one) => [entryOf(one), ...rulesOf(one)])
     .filter(({ kind, name }) => kind === object.kind && name === object.name);
   if (!namesakes.every((one) => isIdentical(one, object))) return undefined;
-  // So they do once it has had the host served by an entry of another name.
-  const isRenamed = moment.writes.flatMap((served) => served.host(host.name).entries)
-    .some((entry) =>
-      entry.owner === owner && !host.entries.some(({ name }) => name === entry.name)
-    );
-  if (isRenamed) return undefined;
-  // The same holds if it renames the entry, and keeps only the entry's other hosts.
+  // So they do if it renames the entry, and keeps only the entry's other hosts.
   const others = host.entries.flatMap(hostsOf).filter((name) => name !== host.name);
   const keepsOtherHost = (state: State) =>
     servicesOf(state, owner).some(({ hosts }) =>
