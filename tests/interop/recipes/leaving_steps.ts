@@ -5,7 +5,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import { dump, load } from "js-yaml";
+import { dump, load, loadAll } from "js-yaml";
 import { documentedValues } from "../../helm_manual.ts";
 import { binary } from "../lib/binaries.ts";
 import { helm, type Values } from "../lib/chart.ts";
@@ -83,18 +83,21 @@ async function startReceiver(): Promise<Pod> {
   // The pod shares this machine's ports with the edge.
   const more = { tunnel: { enabled: true }, ports: { admin: 15114 } };
   await helm(["install", ...release], { ...values, ...volumes, ...more });
+  // The sidecar would otherwise open the receiver's port too.
+  await machine.run("kubectl -n pinnace annotate service pinnace networking.istio.io/exportTo=.");
   return await Pod.start(kube, "pinnace", "pinnace", { address: POD_IP, prefix: [] });
 }
 
-async function scrape({ name }: Pod): Promise<void> {
-  const status = JSON.stringify({ status: { podIP: POD_IP, podIPs: [{ ip: POD_IP }] } });
-  await machine.run(`
-    kubectl --namespace pinnace patch pod ${name} --subresource status --patch '${status}'
-    cp ca/ca.crt .`);
+/** Debian's Prometheus cannot discover pods, so it gets the target that discovery would give. */
+async function scrape(pod: Pod): Promise<void> {
+  await machine.run("cp ca/ca.crt .");
   const [, printed] = blocks(await section("operations.md", "Get alerts"), "yaml");
-  // This Prometheus runs outside the cluster.
-  const outside = printed!.replace("role: pod,", `$& kubeconfig_file: ${kube.kubeconfig},`);
-  const { scrape_configs: jobs } = load(outside) as { scrape_configs: object[] };
+  const discovered = JSON.stringify([{
+    targets: [`${POD_IP}:${pod.port("admin")}`],
+    labels: { __meta_kubernetes_pod_container_port_name: "admin" },
+  }]);
+  const config = printed!.replace(/kubernetes_sd_configs: .*/, `static_configs: ${discovered}`);
+  const { scrape_configs: jobs } = load(config) as { scrape_configs: object[] };
   await using prometheus = await startPrometheusJobs(machine.folder.path, 9090, jobs);
   await prometheus.expect("it has the replica's metrics", async () => {
     const query = "http://127.0.0.1:9090/api/v1/query?query=pinnace_source_connected";
@@ -126,9 +129,8 @@ const invitation = await machine.run("pinnace invite fra --namespace shop --tunn
 await machine.run(`pinnace join ${tokenIn(invitation)} --dir fra`);
 await machine.edit("fra/pinnace.yaml", /^services:.*/ms, SERVICES);
 const edge = await machine.serve("pinnace --config fra/pinnace.yaml");
-const istiod = stack.use(
-  await Istiod.inCluster(kube.kubeconfig, PLAIN_ENVOY.mesh, PLAIN_ENVOY.env),
-);
+const env = { ...PLAIN_ENVOY.env, PILOT_ENABLE_AMBIENT: "false" };
+const istiod = stack.use(await Istiod.inCluster(kube.kubeconfig, PLAIN_ENVOY.mesh, env));
 stack.use(await Envoy.start({ ads: istiod.xds, delta: true, ...SIDECAR }));
 await machine.run(WAIT);
 await assertAnswers(ANSWERS);
@@ -152,6 +154,8 @@ await machine.run(adopt!);
 edge.signal("SIGTERM");
 await edge.end();
 assertEquals(await generations(), before);
+const saved = loadAll(await machine.run("cat services.yaml"));
+assertEquals(saved.length, before.trim().split("\n").length);
 assertNotMatch(await machine.run("cat services.yaml"), /pinnace\/|managed-by|resourceVersion|uid/);
 assertNotMatch(await machine.run("kubectl get istio-io -A -o yaml"), /pinnace\//);
 await assertAnswers(ANSWERS);
