@@ -103,12 +103,14 @@ const OTHER_COMMAND =
 const OTHER_FLAGS: Readonly<Record<string, readonly string[]>> = {
   "docs/getting-started.md": ["--service-cluster-ip-range"],
   "docs/install.md": ["--prefix", "--set"],
+  "docs/reference/clients.md": ["--drain-time-s"],
   "docs/reference/installation.md": [
     "--no-healthcheck",
     "--platform",
     "--preserve-env",
     "--target",
   ],
+  "docs/reference/traffic.md": ["--drain-time-s"],
   "docs/sites.md": ["--preserve-env"],
   "packaging/helm/pinnace-receiver/README.md": ["--set", "--values"],
 };
