@@ -146,6 +146,11 @@ export const FIGURES = {
   idleEdit: ["edit without traffic", "ms"],
   loadedEdit: ["edit under full tunnel load, relative to none", "times"],
   besideEdit: ["edit with that load in other processes, relative to none", "times"],
+  switchover: ["planned switchover, directly", "s"],
+  tunnelSwitchover: ["planned switchover, through the tunnel", "s"],
+  powerLoss: ["the primary loses power, directly", "s"],
+  tunnelPowerLoss: ["the primary loses power, through the tunnel", "s"],
+  load: ["the machine's load average", "processes"],
 } as const;
 
 export type Figure = keyof typeof FIGURES;

@@ -47,9 +47,6 @@ function workloadOf({ name, only }: Pick<Task, "name" | "only">): Workload {
   return { ...workload, targets, contenders: Object.fromEntries(contenders) };
 }
 
-/**
- * Interleaves the runs of the contenders (A B A B) so that background noise affects them equally.
- */
 async function measure(task: Task): Promise<Result> {
   const { name, context, machine, runs } = task;
   const workload = workloadOf(task);
@@ -62,23 +59,37 @@ async function measure(task: Task): Promise<Result> {
   };
   if (!workload.needsNoPrograms) await buildPrograms(needs);
   await using kube = workload.needsKube ? await startCluster(context) : undefined;
+  const samples = new Map<string, Figures[]>();
+  for await (const [who, figures] of runsOf(workload, { ...context, kube }, runs)) {
+    samples.set(who, [...samples.get(who) ?? [], figures]);
+    const shown = Object.entries(figures).map(([key, value]) => `${key} ${rounded(value)}`);
+    print(`${name}, ${who}: ${shown.join(", ")}`);
+  }
+  const measured = Object.fromEntries(Array.from(samples, ([who, all]) => [who, spreadsOf(all)]));
+  return { machine, measured, verdicts: workload.targets.map((one) => checkTarget(one, measured)) };
+}
+
+/**
+ * Interleaves the runs of the contenders (A B A B) so that background noise affects them equally.
+ */
+async function* runsOf(
+  workload: Workload,
+  context: BenchContext,
+  runs: number | undefined,
+): AsyncGenerator<readonly [who: string, figures: Figures]> {
+  for (const run of await workload.together?.(context, runs ?? DEFAULT_RUNS) ?? []) {
+    yield* Object.entries(run);
+  }
   const all = Object.entries(workload.contenders).map(([who, run]) => ({
     who,
     run,
     rounds: runs ?? workload.runs?.[who] ?? DEFAULT_RUNS,
-    samples: [] as Figures[],
   }));
   for (let round = 0; all.some(({ rounds }) => round < rounds); round++) {
-    for (const { who, run, rounds, samples } of all) {
-      if (round >= rounds) continue;
-      const figures = await run({ ...context, kube });
-      samples.push(figures);
-      const shown = Object.entries(figures).map(([key, value]) => `${key} ${rounded(value)}`);
-      print(`${name}, ${who}: ${shown.join(", ")}`);
+    for (const { who, run, rounds } of all) {
+      if (round < rounds) yield [who, await run(context)];
     }
   }
-  const measured = Object.fromEntries(all.map(({ who, samples }) => [who, spreadsOf(samples)]));
-  return { machine, measured, verdicts: workload.targets.map((one) => checkTarget(one, measured)) };
 }
 
 /** The file is not JSON, which would turn a figure that is NaN into null. */

@@ -6,6 +6,7 @@
 import {
   baselineTable,
   comparisonTable,
+  failoverTable,
   fleetTable,
   hardwareNote,
   medianTable,
@@ -70,6 +71,10 @@ const TUNNEL: Selection = {
 
 const BULK: Selection = { tunnel: ["download", "upload", "bulkCpu"] };
 
+const FAILOVER = {
+  patroni: ["switchover", "tunnelSwitchover", "powerLoss", "tunnelPowerLoss"],
+} as const satisfies Selection;
+
 /** The figures with a target that `fleetTable` shows. */
 const FLEET: Selection = { fleet: ["editGrowth", "failoverPeak"] };
 
@@ -83,10 +88,11 @@ export const PAGES: Readonly<Record<string, Sections>> = {
     starts: (results) => medianTable(results, STARTS),
     tunnel: (results) => comparisonTable(results, TUNNEL),
     relay: (results) => baselineTable(results, BULK, BARE_RELAY),
+    failover: (results) => failoverTable(results, FAILOVER.patroni),
     fleet: fleetTable,
   },
   "docs/contributing/benchmarks.md": {
-    targets: (results) => targetSummary(results, [ALONE, COMPARED, TUNNEL, FLEET]),
+    targets: (results) => targetSummary(results, [ALONE, COMPARED, TUNNEL, FAILOVER, FLEET]),
   },
 };
 

@@ -5,7 +5,7 @@
  */
 import { exponent, type Figure, FIGURES, rounded, type Spread } from "./figures.ts";
 import type { Result, Verdict } from "./verdicts.ts";
-import { GROWTH, PINNACE, TENFOLD, WORKLOADS } from "./workloads.ts";
+import { GROWTH, HAPROXY, PINNACE, QUICK_HAPROXY, TENFOLD, WORKLOADS } from "./workloads.ts";
 
 /** Results by workload name. */
 export type Results = Readonly<Record<string, Result>>;
@@ -92,6 +92,18 @@ export function fleetTable({ fleet }: Results): string {
   return table(["3 replicas", "100 edges", "1,000 edges"], rows);
 }
 
+/** Renders the figures of `patroni` with their ranges, and the load under which they were measured. */
+export function failoverTable({ patroni }: Results, figures: readonly Figure[]): string {
+  const { measured } = patroni!;
+  const contenders = [PINNACE, HAPROXY, QUICK_HAPROXY];
+  const rows = figures.map((figure) => [
+    FIGURES[figure][0],
+    ...contenders.map((who) => spreadText(measured[who]![figure])),
+  ]);
+  const load = `The machine's load average was ${spreadText(measured[PINNACE]!.load)}.`;
+  return `${table(["seconds until the last failed write", ...contenders], rows)}\n\n${load}`;
+}
+
 /** Returns the median of a workload's first alternative, and the ratio of Pinnace's to it. */
 function rivalCells(results: Results, name: string, figure: Figure): string[] {
   const rival = rivalOf(name);
@@ -137,7 +149,8 @@ function withUnit(value: number | undefined, figure: Figure): string {
 /** Like {@link targetTable}, with one result for each target, and none for a figure in `elsewhere`. */
 export function targetSummary(results: Results, elsewhere: readonly Selection[]): string {
   const rows = Object.entries(results).flatMap(([name, { verdicts }]) =>
-    verdicts.map(({ figure, ours, best, most, met }, at) => {
+    verdicts.map((verdict, at) => {
+      const { figure, ours, best, most, met } = verdict;
       const [title, unit] = FIGURES[figure];
       const isShown = elsewhere.some((one) => one[name]?.includes(figure)) &&
         (best === undefined || best.rival === rivalOf(name));
@@ -146,7 +159,7 @@ export function targetSummary(results: Results, elsewhere: readonly Selection[])
       return [
         at === 0 ? titleOf(name) : "",
         title,
-        target,
+        target + conditionsOf(verdict),
         `${met ? "met" : "**missed**"}${result}`,
       ];
     })
@@ -217,11 +230,21 @@ function spreadText(spread: Spread | undefined): string {
   return min === max ? `${median}` : `${median} (${min}–${max})`;
 }
 
-function cellsOf({ figure, ours, best, most, met }: Verdict): (string | number)[] {
+/** Returns the text that follows a target's bound, or "" if the bound says it all. */
+function conditionsOf({ figure, plus, inEveryRun }: Verdict): string {
+  const margin = plus === undefined ? "" : ` + ${plus} ${FIGURES[figure][1]}`;
+  return inEveryRun ? `${margin} in every run` : margin;
+}
+
+function cellsOf(verdict: Verdict): (string | number)[] {
+  const { figure, ours, best, most, met } = verdict;
+  const conditions = conditionsOf(verdict);
   const [title, unit] = FIGURES[figure];
-  const against = best === undefined
-    ? ["", "", `≤ ${most} ${unit}`]
-    : [`${best.theirs} ${unit}, ${labelOf(best.rival)}`, best.ratio, `≤ ${rounded(most)}`];
+  const against = best === undefined ? ["", "", `≤ ${most} ${unit}${conditions}`] : [
+    `${best.theirs} ${unit}, ${labelOf(best.rival)}`,
+    best.ratio,
+    `≤ ${rounded(most)}${conditions}`,
+  ];
   return [title, `${ours} ${unit}`, ...against, met ? "met" : "**missed**"];
 }
 

@@ -11,7 +11,7 @@ export const MAX_REGRESSION = 1.5;
 
 /** A target and its result. */
 export interface Verdict extends Target {
-  /** Pinnace's median. */
+  /** Pinnace's median, or its worst run if the target is for every run. */
   readonly ours: number;
   /** The best of the named alternatives, its median, and Pinnace's median divided by it. */
   readonly best?: { readonly rival: string; readonly theirs: number; readonly ratio: number };
@@ -28,14 +28,16 @@ export interface Result {
 /** Checks the measurements against a target. */
 export function checkTarget(target: Target, measured: Measured): Verdict {
   const medianOf = (who: string, figure: Figure) => measured[who]![figure]!.median;
-  const ours = medianOf(PINNACE, target.figure);
+  const { median, values } = measured[PINNACE]![target.figure]!;
+  const ours = target.inEveryRun ? Math.max(...values) : median;
   // The alternatives read no files, so their time always starts at publication.
   const figure = target.figure === "file" ? "publish" : target.figure;
   const [best] = (target.of ?? []).map((rival) => ({ rival, theirs: medianOf(rival, figure) }))
     .sort((a, b) => a.theirs - b.theirs);
   if (best === undefined) return { ...target, ours, met: ours <= target.most };
   const ratio = ours / best.theirs;
-  return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met: ratio <= target.most };
+  const met = (ours - (target.plus ?? 0)) / best.theirs <= target.most;
+  return { ...target, ours, best: { ...best, ratio: rounded(ratio) }, met };
 }
 
 /** The figures that depend on a baseline in the same run, or on a timer, and not on the machine. */

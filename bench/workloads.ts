@@ -21,6 +21,7 @@ import { measureEdit, measureIdleFiles } from "./files_workloads.ts";
 import { measureBareApply, measureKubectl, measureSink } from "./kubernetes.ts";
 import { isolated, type Measurement } from "./live/isolated.ts";
 import { measureNoisy } from "./noisy.ts";
+import { measureFailovers } from "./patroni.ts";
 import {
   type BenchContext,
   flowService,
@@ -48,6 +49,8 @@ const UNCHECKED = "Pinnace without field checks";
 const BARE_CLIENT = "bare client in Deno";
 const KUBECTL = "kubectl";
 const DEBOUNCED = "Pinnace with push.quiet: 100ms";
+export const HAPROXY = "HAProxy";
+export const QUICK_HAPROXY = "HAProxy with Pinnace's timing";
 const ISTIO_MODULE = "Nacos's Istio module";
 
 /**
@@ -58,6 +61,10 @@ export interface Target {
   readonly figure: Figure;
   readonly most: number;
   readonly of?: readonly Rival[];
+  /** Added to the bound that follows from `of`, in the figure's unit. */
+  readonly plus?: number;
+  /** Set if the bound is on Pinnace's worst run, instead of its median. */
+  readonly inEveryRun?: true;
 }
 
 type Rival =
@@ -65,6 +72,7 @@ type Rival =
   | typeof KUBECTL
   | typeof DEBOUNCED
   | typeof ENVOY
+  | typeof HAPROXY
   | typeof RELEASED
   | typeof UNCHECKED;
 
@@ -74,11 +82,16 @@ export interface Workload {
   readonly title: string;
   /** Functions that each run one contender once, in a new process. */
   readonly contenders: Readonly<Record<string, Run>>;
+  /** Replaces `contenders` if all must see the same events. Returns each run's figures by contender. */
+  readonly together?: (
+    context: BenchContext,
+    runs: number,
+  ) => Promise<readonly Readonly<Record<string, Figures>>[]>;
   readonly targets: readonly Target[];
   /** Whether all its runs share a Kubernetes API. */
   readonly needsKube?: boolean;
   readonly needsEnvoy?: boolean;
-  /** Set if it starts only Pinnace, so that nothing else is built. */
+  /** Set if it starts only Pinnace or prepares its own peers, so that nothing else is built. */
   readonly needsNoPrograms?: boolean;
   /** Set if it starts istiod, which is not among its contenders. */
   readonly needsIstiod?: boolean;
@@ -322,6 +335,22 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       ...atMost({ besideDownloads: 2, besideUploads: 2 }),
     ],
     runs: { [PINNACE]: 3, [ENVOY]: 3, [BARE_RELAY]: BASELINE_RUNS },
+  },
+  "patroni": {
+    title: "a pool's last failed write, with PostgreSQL and Patroni",
+    needsNoPrograms: true,
+    contenders: {},
+    together: async (context, runs) =>
+      (await measureFailovers(context, runs)).map(({ pinnace, usual, quick }) => (
+        { [PINNACE]: pinnace, [HAPROXY]: usual, [QUICK_HAPROXY]: quick }
+      )),
+    targets: [
+      ...atMost({ switchover: 1, tunnelSwitchover: 1, tunnelPowerLoss: 1 }, [HAPROXY]),
+      // Istio's drain time is 45 s.
+      { figure: "powerLoss", most: 1, of: [HAPROXY], plus: 45 + 5 },
+      { figure: "switchover", most: 60, inEveryRun: true },
+      { figure: "tunnelSwitchover", most: 60, inEveryRun: true },
+    ],
   },
   "kubernetes": {
     title: "1,000 entries written to a Kubernetes API",

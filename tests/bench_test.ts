@@ -27,6 +27,18 @@ Deno.test("bench: compares the Pinnace median with the best alternative", () => 
   assertEquals([verdictOf(50).met, verdictOf(51).met], [true, false]);
 });
 
+Deno.test("bench: a target can have a margin, or apply to every run", () => {
+  const isMet = (target: Target, ...runs: number[]) =>
+    checkTarget(target, {
+      [PINNACE]: spreadsOf(runs.map((powerLoss) => ({ powerLoss }))),
+      HAProxy: spreadsOf([{ powerLoss: 30 }]),
+    }).met;
+  const margin: Target = { figure: "powerLoss", most: 1, of: ["HAProxy"], plus: 50 };
+  assertEquals([isMet(margin, 80), isMet(margin, 81)], [true, false]);
+  const everyRun: Target = { figure: "powerLoss", most: 60, inEveryRun: true };
+  assertEquals([isMet(everyRun, 1, 2, 60), isMet(everyRun, 1, 2, 61)], [true, false]);
+});
+
 Deno.test("bench: the check fails if the median regresses by over 50%, whatever the best run", () => {
   // Each verdict also has a run of 1 ms and a run of 900 ms.
   const passes = (...medians: number[]) => compare([verdictOf(20)], medians.map(verdictOf))[0]!.ok;

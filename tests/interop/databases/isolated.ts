@@ -11,8 +11,11 @@ import { Process } from "../lib/process.ts";
 /** Patroni detaches PostgreSQL from itself, so only a PID namespace ends every server for sure. */
 const UNSHARE = ["--net", "--ipc", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
-/** The shell stays as process 1, to reap the detached servers. Patroni would wait for a zombie. */
-const INIT = 'ip link set lo up && "$@"; exit';
+/**
+ * The shell stays as process 1, to reap the detached servers. Patroni would wait for a zombie. Linux
+ * divides CPU time by session, so scripts that run side by side each get a session of their own.
+ */
+const INIT = 'ip link set lo up && setsid --wait "$@"; exit';
 
 /** Milliseconds. */
 const DEADLINE = 900_000;
