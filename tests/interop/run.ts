@@ -31,6 +31,7 @@ const SUFFIX = "_test.ts";
 const WAITING = [
   "nacos",
   "replay",
+  "databases",
   "primary",
   "envoy_operation",
   "consul",
