@@ -10,7 +10,7 @@ import { KINDS } from "../../../base/model/kind.ts";
 import type { Json, JsonObject } from "../../../base/wire/proto_json.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { portsOf, type ServiceSpec } from "../../admin/service_spec.ts";
-import { withoutSecretHeaders } from "./secrets.ts";
+import { Secrets } from "./secrets.ts";
 import { diffSettings } from "./settings.ts";
 import type { DiffSide, SideObject } from "./side.ts";
 
@@ -127,9 +127,12 @@ function diffChecks(before: DiffSide, after: DiffSide): DiffReport["healthChecks
   if (before.checks === undefined || after.checks === undefined) return undefined;
   const servicesOf = ({ objects }: DiffSide): Set<string> =>
     new Set(objects.filter(({ kind }) => kind === SERVICE_ENTRY).map((one) => one.resource.name));
+  const secrets = new Secrets();
   const settingsOf = ({ checks }: DiffSide, name: string): JsonObject => {
     const healthCheck = checks!.get(name);
-    return healthCheck === undefined ? {} : { healthCheck };
+    if (healthCheck === undefined) return {};
+    if (typeof healthCheck.http !== "string") return { healthCheck };
+    return { healthCheck: { ...healthCheck, http: secrets.hideInQuery(healthCheck.http) } };
   };
   return [...servicesOf(before).intersection(servicesOf(after))].sort().flatMap((name) => {
     const changes = fieldChanges(settingsOf(before, name), settingsOf(after, name));
@@ -222,7 +225,7 @@ function specOf({ toJson }: ComparedObject): Json | undefined {
 
 function ruleOf(object: ComparedObject): Pick<WholeObject, "spec"> {
   const spec = object.kind === SERVICE_ENTRY ? undefined : specOf(object);
-  return spec === undefined ? {} : { spec: withoutSecretHeaders(spec) as WholeObject["spec"] };
+  return spec === undefined ? {} : { spec: new Secrets().hideInRule(spec) as WholeObject["spec"] };
 }
 
 function serviceOf(object: ComparedObject): Pick<z.infer<typeof added>, "service"> {
@@ -258,7 +261,9 @@ function diffResource(
 ): CollectionDiff["changed"][number] {
   const head = { name: after.name, oldBytes: before.bytes, newBytes: after.bytes };
   try {
-    const fields = fieldChanges(before.toJson(), after.toJson()).map(toSchemaChange);
+    const secrets = new Secrets();
+    const shown = ({ toJson }: ComparedObject) => secrets.hideInRule(toJson()) as JsonObject;
+    const fields = fieldChanges(shown(before), shown(after)).map(toSchemaChange);
     return { ...head, fields };
   } catch (error) {
     // An object from a newer release may not decode. It is still reported as changed.

@@ -13,6 +13,7 @@ const PUNCTUATION = /^(?:Bearer |Basic )?[ :/?&=]*$/i;
 /** A host and port. A variable in it has no default, or one that is a host or port itself. */
 const AUTHORITY = /(?:[\w.:*[\]-]|\$\{\w+(?::-[\w.:[\]-]*)?\})*/;
 const LOCATION = new RegExp(`^(\\w+://)?(?:([^/?#]*)@)?(${AUTHORITY.source})([/?#][^@]*)?$`);
+const PARAMETER = /(?<=[?&])([^?&=]+)=([^&]*)/g;
 
 /** Replaces secrets with numbers. Equal texts get the same one, so a change stays visible. */
 export class Secrets {
@@ -35,16 +36,25 @@ export class Secrets {
     const tail = rest === undefined ? "" : rest[0] + this.hide(rest.slice(1));
     return scheme + credentials + authority + tail;
   }
-}
 
-/** Returns the spec of a rule without the values of headers that it sets, if they look secret. */
-export function withoutSecretHeaders(value: Json, parentKey = ""): Json {
-  if (Array.isArray(value)) return value.map((item) => withoutSecretHeaders(item));
-  if (!isMapping(value)) return value;
-  const setsHeaders = parentKey === "set" || parentKey === "add";
-  const entries = Object.entries(value).map(([key, field]) => [
-    key,
-    setsHeaders && looksSecret(key) ? "(hidden)" : withoutSecretHeaders(field as Json, key),
-  ]);
-  return Object.fromEntries(entries);
+  /** Hides the values of the headers that a rule sets, if their names look secret. */
+  hideInRule(value: Json, parentKey = ""): Json {
+    if (Array.isArray(value)) return value.map((item) => this.hideInRule(item));
+    if (!isMapping(value)) return value;
+    const setsHeaders = parentKey === "set" || parentKey === "add";
+    const entries = Object.entries(value).map(([key, field]) => {
+      const isSecret = setsHeaders && typeof field === "string" && looksSecret(key);
+      return [key, isSecret ? this.hide(field) : this.hideInRule(field as Json, key)];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  /** Hides the values of a path's query parameters, if their names look secret. */
+  hideInQuery(path: string): string {
+    return path.replace(
+      PARAMETER,
+      (whole, name: string, value: string) =>
+        looksSecret(name) ? `${name}=${this.hide(value)}` : whole,
+    );
+  }
 }

@@ -233,3 +233,31 @@ Deno.test("diff: an added or removed rule shows what it does, without secret hea
     assert(!stdout.includes(SECRET), stdout);
   }
 });
+
+Deno.test("diff: a changed rule shows that a secret header has changed, but not its values", async () => {
+  const rule = (headers: string): string =>
+    `${SERVICE}\n---\n{ apiVersion: networking.istio.io/v1, kind: VirtualService, ` +
+    "metadata: { name: own }, spec: { hosts: [a], " +
+    `http: [{ ${headers} route: [{ destination: { host: a } }] }] } }`;
+  const setting = (token: string): string =>
+    rule(`headers: { request: { set: { authorization: Bearer ${token} } } },`);
+  const rotated = await run(setting(SECRET), setting(`${SECRET}x`));
+  assertStringIncludes(rotated.stdout, 'set.authorization: "(hidden 1)" → "(hidden 2)"');
+  for (const before of [rule(""), setting(`${SECRET}x`)]) {
+    for (const format of ["text", "json"]) {
+      const { code, stdout } = await run(before, setting(SECRET), "-o", format);
+      assertEquals(code, 1);
+      assertStringIncludes(stdout, "authorization");
+      assert(!stdout.includes(SECRET), stdout);
+    }
+  }
+});
+
+Deno.test("diff: a health check's path is shown without its secret parameters", async () => {
+  const checked = (token: string): string =>
+    'services: [{ name: a, ports: ["80/HTTP"], endpoints: [192.0.2.1], ' +
+    `healthCheck: { http: "/up?token=${token}&lag=1MB" } }]`;
+  const { code, stdout } = await run(checked(SECRET), checked(`${SECRET}x`));
+  assertEquals(code, 1);
+  assertStringIncludes(stdout, '"/up?token=(hidden 1)&lag=1MB" → "/up?token=(hidden 2)&lag=1MB"');
+});
