@@ -11,6 +11,12 @@ const RULE = "pinnace/health-check";
 
 const MYSQL_PORT = 3306;
 
+/** SQL Server, MySQL, PostgreSQL, Redis, PgBouncer and MongoDB. */
+const DATABASE_PORTS: readonly number[] = [1433, MYSQL_PORT, 5432, 6379, 6432, 27017];
+
+/** The protocols that answer neither HTTP nor gRPC. */
+export const DATABASE_PROTOCOLS: readonly string[] = ["MONGO", "MYSQL", "REDIS"];
+
 export function checkGrpcName({ grpc }: HealthCheckInput, path: Path): Problem[] {
   const hint = typeof grpc === "string" ? grpcSpelling(grpc) : undefined;
   if (hint === undefined) return [];
@@ -49,7 +55,7 @@ export function checkUnusedKeys(
  * address after `max_connect_errors` in a row: https://dev.mysql.com/doc/refman/8.4/en/host-cache.html
  */
 export function checkMysqlPort(check: HealthCheck, service: Service, path: Path): Problem[] {
-  if (check.kind !== "tcp" || !reachesMysql(check, service)) return [];
+  if (check.kind !== "tcp" || !reaches(check, service, ["MYSQL"], [MYSQL_PORT])) return [];
   const message =
     "MySQL and MariaDB count each `tcp` check as a failed connection, and after 100 " +
     "they block this machine's address, which clients that come through a tunnel share";
@@ -58,9 +64,31 @@ export function checkMysqlPort(check: HealthCheck, service: Service, path: Path)
   return [warning(RULE, path, message, hint)];
 }
 
-function reachesMysql(check: HealthCheck, { ports, endpoints }: Service): boolean {
+/** For a check with `primary`, which a database's own port can seldom answer. */
+export function checkPrimaryPort(check: HealthCheck, service: Service, path: Path): Problem[] {
+  if (!reaches(check, service, DATABASE_PROTOCOLS, DATABASE_PORTS)) return [];
+  const agent =
+    "check an agent beside the database, as in `http: /primary, port: 8008` for Patroni";
+  if (check.kind !== "tcp") {
+    const message = `the \`${check.kind}\` check goes to the database's own port, where it ` +
+      "cannot pass, so a standby may be served";
+    return [warning("pinnace/primary", path, message, agent)];
+  }
+  // Only a note, because it is right where the database is stopped on the standbys.
+  const message = "a `tcp` check also passes on a running standby, which may then be served";
+  const hint = `unless the standbys refuse connections, ${agent}`;
+  return [{ ...warning("pinnace/primary", path, message, hint), severity: "note" }];
+}
+
+/** Whether the check's port has one of the protocols, or one of the numbers on either side. */
+function reaches(
+  check: HealthCheck,
+  { ports, endpoints }: Service,
+  protocols: readonly string[],
+  numbers: readonly number[],
+): boolean {
   const port = ports.find(({ name }) => name === check.port);
-  if (port === undefined) return check.port === MYSQL_PORT;
-  const numbers = [port.number, port.targetPort, ...endpoints.map((one) => one.ports[port.name])];
-  return port.protocol === "MYSQL" || numbers.includes(MYSQL_PORT);
+  if (port === undefined) return numbers.some((number) => number === check.port);
+  const own = [port.number, port.targetPort, ...endpoints.map((one) => one.ports[port.name])];
+  return protocols.includes(port.protocol) || numbers.some((number) => own.includes(number));
 }

@@ -17,7 +17,13 @@ import type { Environment } from "../settings/expand.ts";
 import { toModel } from "../settings/fields.ts";
 import { checkClientTls } from "../settings/tls.ts";
 import { checkRequestHeaders, toStatusRange } from "./health_request.ts";
-import { checkGrpcName, checkMysqlPort, checkUnusedKeys } from "./health_mistakes.ts";
+import {
+  checkGrpcName,
+  checkMysqlPort,
+  checkPrimaryPort,
+  checkUnusedKeys,
+  DATABASE_PROTOCOLS,
+} from "./health_mistakes.ts";
 import { checkNoDefaultPrimary } from "./normalise_primary.ts";
 import { sorted } from "./normalise_traffic.ts";
 import { type HealthCheckInput, healthCheckSchema, healthTls } from "./health_schema.ts";
@@ -39,9 +45,6 @@ const SUITABLE: Readonly<Record<Kind, readonly string[]>> = {
   http: ["HTTP", "HTTPS", "HTTP2", "GRPC-WEB"],
   grpc: ["GRPC", "HTTP2"],
 };
-
-/** The protocols that answer neither HTTP nor gRPC. */
-const OTHER_PROTOCOLS: readonly string[] = ["MONGO", "MYSQL", "REDIS"];
 
 /** Converts a valid `healthCheck` mapping. */
 export function toHealthSettings({ tls, ...input }: HealthCheckInput): HealthCheckSettings {
@@ -138,6 +141,7 @@ export function normaliseHealth(
   problems.push(
     ...checkPort(input, kind, port),
     ...checkMysqlPort(healthCheck, service, input === undefined ? ["name"] : AT),
+    ...(input?.primary ? checkPrimaryPort(healthCheck, service, AT) : []),
     ...checkSkipped(input, service),
     ...checkServerName(healthCheck, port, service),
   );
@@ -256,7 +260,8 @@ function checkPort(
       `write \`healthCheck: { grpc: true }\`, or \`port: ${port.number}\` in the check if the server speaks both`;
     return input?.port === undefined ? [warning(RULE, input ? AT : ["name"], message, hint)] : [];
   }
-  if (kind === "tcp" || !OTHER_PROTOCOLS.includes(port.protocol)) return [];
+  // With `primary`, a `tcp` check is no cure, so `checkPrimaryPort` reports this.
+  if (kind === "tcp" || input?.primary || !DATABASE_PROTOCOLS.includes(port.protocol)) return [];
   const hint = port.protocol === "MYSQL"
     ? "select the `port` of an agent beside the server, or write `healthCheck: false` on the service"
     : "write `healthCheck: { tcp: true }` on the service, or select another `port`";

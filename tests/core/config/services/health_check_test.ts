@@ -188,10 +188,10 @@ Deno.test("healthCheck: the stored record has a header's variable, not its value
 
 Deno.test("healthCheck: `primary` inherits nothing, and is no default", () => {
   const defaults = "{ http: /healthz, status: 503, interval: 30s, timeout: 9s, unhealthyAfter: 9 }";
-  const keys = "ports: [5432], endpoints: [127.0.0.1, 127.0.0.2]";
+  const keys = "ports: [8200], endpoints: [127.0.0.1, 127.0.0.2]";
   const timing = { interval: 1000, timeout: 1000, unhealthyAfter: 1, healthyAfter: 1 };
   assertEquals(withDefault(defaults, `${keys}, healthCheck: { http: /primary, primary: true }`), {
-    check: { kind: "http", path: "/primary", port: "tcp-5432", ...timing, primary: true },
+    check: { kind: "http", path: "/primary", port: "tcp-8200", ...timing, primary: true },
     text: "",
   });
   const kindless = withDefault(defaults, `${keys}, healthCheck: { primary: true }`);

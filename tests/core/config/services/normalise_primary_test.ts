@@ -24,6 +24,7 @@ function load(...documents: object[]) {
       .map(({ severity, rule, path }) =>
         `${severity} ${rule} ${path?.slice(path.indexOf("services") + 2).join(".")}`
       ),
+    notes: findings.filter(({ severity }) => severity === "note").map(({ rule }) => rule),
     entries: rendered("ServiceEntry"),
     routes: rendered("VirtualService").map(({ spec }) => spec),
   };
@@ -35,7 +36,7 @@ Deno.test("primary: it marks the entry, and routes every port whose bytes a prox
   const { findings, entries, routes } = loadWith({ ports: ["5432/TCP", "443/HTTPS", "80/HTTP"] });
   assertEquals(findings, []);
   assertEquals(entries[0]!.metadata.annotations, { "pinnace-primary": "true" });
-  const [{ http, tcp, tls }] = routes;
+  const { http, tcp, tls } = routes[0]!;
   assertEquals(http, [{ route: [{ destination: { host: HOST } }] }]);
   assertEquals(tcp, [{ match: [{ port: 5432 }], route: TWICE }]);
   assertEquals(tls, [{ match: [{ sniHosts: [HOST], port: 443 }], route: TWICE }]);
@@ -94,4 +95,18 @@ Deno.test("primary: one endpoint and `drain` get a warning, and the drained one 
   const drained = loadWith({ endpoints: ["192.0.2.1", { address: "192.0.2.2", drain: true }] });
   assertEquals(drained.findings, ["warning pinnace/drain-ignored endpoints.1.drain"]);
   assertEquals(drained.entries, loadWith({}).entries);
+});
+
+Deno.test("primary: a check of the database's own port is reported", () => {
+  const healthCheck = { http: "/primary", primary: true };
+  for (const port of ["5432/TCP", "5000:5432/TCP", "3306/TCP", "7000/REDIS"]) {
+    const { findings } = loadWith({ ports: [port], healthCheck });
+    assertEquals(findings, ["warning pinnace/primary healthCheck"], port);
+  }
+  assertEquals(loadWith({ ports: ["8200/TCP"], healthCheck }).findings, []);
+  assertEquals(loadWith({ ports: ["5432/TCP", "8008/HTTP"], healthCheck }).findings, []);
+
+  const byTcp = loadWith({ healthCheck: { tcp: true, primary: true } });
+  assertEquals([byTcp.findings, byTcp.notes.includes("pinnace/primary")], [[], true]);
+  assertEquals(loadWith({}).notes.includes("pinnace/primary"), false);
 });
