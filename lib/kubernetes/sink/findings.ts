@@ -7,7 +7,7 @@ import type { ScopeFailure } from "./live/cluster.ts";
 import { type LiveObject, OWNER_KEY, ownerLabel, ownerNameOf } from "./live/objects.ts";
 import { SELECTOR_KEY } from "./live/spec_summary.ts";
 import { DEFINITION_ID_PREFIX } from "../../sources/hosts/definition.ts";
-import { ONE_SITE_REASON, ONE_SITE_REMEDY } from "../../sources/hosts/findings.ts";
+import { ONE_SITE_REASON, ONE_SITE_REMEDY } from "../../base/model/primary.ts";
 import {
   type BlockCause,
   type BlockCode,

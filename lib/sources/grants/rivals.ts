@@ -3,6 +3,7 @@
  * another owner's service, and an entry that is merged with the owner's. Other entries would still
  * get no traffic, so this file gives them a remedy without a grant.
  */
+import { ONE_SITE_REASON, ONE_SITE_REMEDY, PRIMARY_ANNOTATION } from "../../base/model/primary.ts";
 import { SERVICE_CLASH_REMEDY } from "../../base/model/service_clash.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Claims } from "./claims.ts";
@@ -48,12 +49,13 @@ export function explainRival(
 
 /** Returns a remedy if the entry would lose a conflict even with a grant for the host. */
 function unsharedRemedy(
-  { name, namespace }: Claims,
+  { name, namespace, metadataKeys }: Claims,
   rival: Holder,
   { ownerOf, mayMerge = () => true, mayWrite }: Sharing,
 ): string | undefined {
   // An entry that Pinnace does not manage holds its hosts only in its own namespace.
   if (ownerOf(rival) === "none") return rival.namespace === namespace ? CHANGE_HOST : undefined;
+  if (metadataKeys.includes(PRIMARY_ANNOTATION)) return `${ONE_SITE_REASON}: ${ONE_SITE_REMEDY}`;
   if (!mayMerge(rival, name)) {
     const settings = rival.name === name ? " with `mergeSameName`" : "";
     return `${CHANGE_HOST}; to share it, the receiver first needs \`receive.merge: endpoints\`${settings}`;

@@ -5,6 +5,7 @@
 import type { Finding } from "../../base/model/finding.ts";
 import { listFirst } from "../../base/util/text.ts";
 import type { BlockCause } from "../../base/model/blocks.ts";
+import { ONE_SITE_REASON } from "../../base/model/primary.ts";
 import type { Minority } from "./verdict.ts";
 
 export const SAME_ADDRESS_RULE = "receive/same-address";
@@ -12,12 +13,6 @@ export const WITHDRAWN_RULE = "receive/withdrawn";
 export const SUSPENDED_RULE = "receive/withdrawal-suspended";
 
 const MAX_NAMED = 5;
-
-/** Completes the reason of a conflict between two entries, of which one has a primary. */
-export const ONE_SITE_REASON = "a service with healthCheck.primary has only one site";
-
-export const ONE_SITE_REMEDY = "keep the service at one site, and list all its endpoints there; " +
-  "for a second edge, give both the same identity as an HA pair; or use another host";
 
 /**
  * Explains why an owner's change waits for a majority. `howToRemove` is the command that removes a

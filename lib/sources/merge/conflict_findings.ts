@@ -5,13 +5,12 @@ import type { Finding } from "../../base/model/finding.ts";
 import { LEFT_OUT_RULE } from "../grants/dns_notes.ts";
 import { isOfRegistry } from "../../core/snapshot/instances.ts";
 import {
-  ONE_SITE_REASON,
-  ONE_SITE_REMEDY,
   SAME_ADDRESS_RULE,
   sameAddressFinding,
   SUSPENDED_RULE,
   WITHDRAWN_RULE,
 } from "../hosts/findings.ts";
+import { ONE_SITE_REASON, ONE_SITE_REMEDY } from "../../base/model/primary.ts";
 import type { MergeObstacle } from "../hosts/verdict.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
 import { isCopy, type LostClaim, type MergeClaim } from "./claim.ts";

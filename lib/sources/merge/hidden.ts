@@ -3,7 +3,8 @@
  * file builds the reason and the remedy that the losing source is told. Neither may reveal the
  * names of other sources.
  */
-import { describeMinority, ONE_SITE_REASON, ONE_SITE_REMEDY } from "../hosts/findings.ts";
+import { describeMinority } from "../hosts/findings.ts";
+import { ONE_SITE_REASON, ONE_SITE_REMEDY } from "../../base/model/primary.ts";
 import type { Minority } from "../hosts/verdict.ts";
 import type { BlockedObject } from "../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";

@@ -1,6 +1,7 @@
 /** Which cause and which remedy the objects of one service get, if the grants refuse any of them. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { type BlockedObject, Blocks, keyOf } from "../../../lib/base/model/blocks.ts";
+import { PRIMARY_ANNOTATION } from "../../../lib/base/model/primary.ts";
 import { admit, type Candidate } from "../../../lib/sources/grants/admission.ts";
 import { type ClaimingSpec, type Claims, claimsOf } from "../../../lib/sources/grants/claims.ts";
 import { restrictedValuesOfJson } from "../../../lib/sources/grants/fields/restricted_values.ts";
@@ -127,6 +128,15 @@ Deno.test("refusals: another owner's host gets a grant only if the entries may m
   assertMatch(remedyWith({ mayMerge: () => true }), /pinnace grant fra --host/);
   assertNotMatch(remedyWith({ mayMerge: () => false }), /grant/);
   assertNotMatch(remedyWith({ ownerOf: () => "none" }), /grant/);
+});
+
+Deno.test("refusals: a service with a primary gets no grant for another site's host", () => {
+  const database = { ...entry(TAKEN), metadataKeys: [PRIMARY_ANNOTATION] };
+  for (const merges of [true, false]) {
+    const { remedy } = blocksOf([added(database)], [], { mayMerge: () => merges }).listed[0]!;
+    assertMatch(remedy, /keep the service at one site/);
+    assertNotMatch(remedy, /grant|merge/);
+  }
 });
 
 Deno.test("refusals: a namespace that no site can have gets no grant", () => {
