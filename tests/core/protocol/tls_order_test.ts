@@ -32,9 +32,14 @@ type Kind = typeof KINDS[number];
  */
 type Contents = Partial<Record<Kind, readonly string[]>>;
 
+/** The port of an entry whose name has none. Pushes are shown without it. */
+const IMPLIED_PORT = 8080;
+
 function specOf(kind: Kind, host: string, ports: readonly { number: number }[]): object {
   if (kind === ROUTE) return { hosts: [host] };
-  if (kind === ENTRY) return { hosts: [host], ports };
+  if (kind === ENTRY) {
+    return { hosts: [host], ports: ports.length > 0 ? ports : [{ number: IMPLIED_PORT }] };
+  }
   const tls = { mode: "SIMPLE" };
   const portLevelSettings = ports.map((port) => ({ port, tls }));
   return { host, trafficPolicy: ports.length === 0 ? { tls } : { portLevelSettings } };
@@ -51,7 +56,8 @@ function resourceOf(kind: Kind, service: string): Resource {
 
 function serviceOf(kind: string, resource: Resource): string {
   const { ports, encryptedPorts } = referencesOfResource(kind, resource);
-  return [resource.name.replace("shop/", ""), ...ports, ...encryptedPorts.exceptions].join(":");
+  const named = ports.filter((port) => port !== IMPLIED_PORT);
+  return [resource.name.replace("shop/", ""), ...named, ...encryptedPorts.exceptions].join(":");
 }
 
 function withTls(...services: string[]): Contents {
