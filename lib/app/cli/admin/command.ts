@@ -27,14 +27,21 @@ export function postAction(flags: AdminOptions, path: string, done?: string): Pr
   });
 }
 
-/** Runs a command that only reads, with a warning if another instance answers. Returns the exit code. */
+/**
+ * Runs a command that only reads, with a warning if another instance answers. Returns the exit code.
+ * A command that `waits` for the instance also runs if that does not answer yet.
+ */
 export function runAdminCommand(
   flags: AdminOptions,
   command: (located: Located) => Promise<void>,
+  { waits = false }: { readonly waits?: boolean } = {},
 ): Promise<number> {
   return reportingErrors(async () => {
     const located = locate(flags);
-    const mismatch = await findMismatch(located);
+    const mismatch = await findMismatch(located).catch((error) => {
+      if (waits && error instanceof AdminError && error.status === "none") return undefined;
+      throw error;
+    });
     if (mismatch !== undefined) await print(`warning: ${escapeControls(mismatch)}\n`, Deno.stderr);
     await command(located);
   });

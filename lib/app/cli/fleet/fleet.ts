@@ -57,9 +57,10 @@ async function withSource(
     shown = await show(source);
   };
   const admin = await chooseAdmin(flags, isNamed);
+  const waits = flags.wait === true;
   const read = admin === undefined
     ? await (await import("./cluster.ts")).withClusterFleet(flags, use)
-    : await runAdminCommand(admin, (located) => use(adminSource(located, flags)));
+    : await runAdminCommand(admin, (located) => use(adminSource(located, flags)), { waits });
   return read === EXIT.ok ? shown : read;
 }
 

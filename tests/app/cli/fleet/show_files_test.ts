@@ -82,3 +82,13 @@ Deno.test("fleet --files: mistakes are reported before a receiver is asked", asy
   await fails(2, /duration with a unit/, "--wait", "--timeout", "5");
   assertMatch((await pinnace("fleet", "--wait")).stderr, /--wait needs --files/);
 });
+
+Deno.test("fleet --files: waits for the receiver of --config if that is down at the start", async () => {
+  await using checkout = new Checkout();
+  checkout.write("fra/pinnace.yaml", "services: []\n");
+  checkout.write("receiver.yaml", `admin: 127.0.0.1:${freePort()}\n`);
+  const config = `${checkout.path}/receiver.yaml`;
+  const { code, stderr } = await checkout.fleet("--config", config, "--wait", "--timeout", "2s");
+  assertEquals(code, 1);
+  assertMatch(stderr, /^waiting: receiver: cannot reach Pinnace.*^error: cannot reach Pinnace/ms);
+});
