@@ -30,7 +30,7 @@ interface BlockCodeRow {
   readonly isRefusal: boolean;
   /** False for a planned step of a change, which raises no alert and needs no attention. */
   readonly isFault: boolean;
-  /** What a release that lacks this code is told. A code that all releases have names itself. */
+  /** The code for a release that lacks this one. A code that all releases have names itself. */
   readonly toldAs: ReleasedCode;
 }
 

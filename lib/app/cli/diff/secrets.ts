@@ -8,7 +8,7 @@ import { looksSecret } from "../../../core/config/settings/literal_secrets.ts";
 
 /** A variable without a default. Its name is no secret. */
 const VARIABLE = /(?<!\$)\$\{[A-Za-z_]\w*\}/g;
-/** What may stand around variables and tells nothing. */
+/** Matches the text around variables that reveals no secret. */
 const PUNCTUATION = /^(?:Bearer |Basic )?[ :/?&=]*$/i;
 /** A host and port. A variable in it has no default, or one that is a host or port itself. */
 const AUTHORITY = /(?:[\w.:*[\]-]|\$\{\w+(?::-[\w.:[\]-]*)?\})*/;

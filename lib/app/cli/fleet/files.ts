@@ -19,7 +19,7 @@ export interface Lack {
 }
 
 export interface ComparedFleet extends Fleet {
-  /** Those that lack something come first. */
+  /** The sites that lack something come first. */
   readonly sites: readonly ComparedSite[];
   readonly foldersWithoutSite: readonly string[];
   readonly waitingFor: readonly Lack[];

@@ -1,4 +1,4 @@
-/** What `pinnace fleet` needs of a receiver's admin API or of the replicas' cluster. */
+/** The interface through which `pinnace fleet` reads a receiver's admin API or the replicas' cluster. */
 import type { Fleet, FleetSite } from "../../../base/model/fleet.ts";
 import type { SiteDetails } from "./services.ts";
 

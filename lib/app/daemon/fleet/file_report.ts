@@ -13,7 +13,7 @@ import { sameContent } from "../../../core/snapshot/difference.ts";
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import type { LoadedState } from "./loaded_files.ts";
 
-/** What lies between an edge's files and its streams. */
+/** The state of each step between an edge's files and its streams. */
 export interface FileProgress {
   readonly loaded: LoadedState;
   readonly isHeld: boolean;

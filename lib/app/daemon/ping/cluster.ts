@@ -241,7 +241,10 @@ export class ClusterDestination implements PingDestination {
       if (port !== undefined) this.#targets.set(port, target!);
     };
     const scope = leaseScope(namespace);
-    if (ports.size > MAX_SINGLE_PORTS) return void await resources.list(scope, {}, add, signal);
+    if (ports.size > MAX_SINGLE_PORTS) {
+      await resources.list(scope, {}, add, signal);
+      return;
+    }
     await forEachConcurrently(ports, MAX_IN_FLIGHT, async (port) => {
       for (const lease of await listNamed(resources, scope, portLeaseName(port), signal)) {
         add(lease);

@@ -19,7 +19,7 @@ export interface FailingPort {
   readonly isRecent: boolean;
 }
 
-/** What a proxy has for each of a service's targets, in their order. */
+/** A proxy's state for each of a service's targets, in their order. */
 type Reading = readonly ProxyTarget[];
 
 /** The time between the two readings, in milliseconds. */

@@ -64,7 +64,7 @@ export interface ProxyEndpoint {
 /** Counted since the proxy got the host. Each try of a request counts. */
 export interface HostCounts {
   readonly requests: number;
-  /** Those with a status of 500 or more, or without a response. */
+  /** The requests with a status of 500 or more, or without a response. */
   readonly failedRequests: number;
   /** The requests, or on a TCP port the callers, that have got a connection to it. */
   readonly uses: number;
