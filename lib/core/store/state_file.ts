@@ -23,7 +23,7 @@ interface StateFormat {
   readonly damagedHint: string;
 }
 
-/** The check targets that are unhealthy. Their form is the concern of `app/health/`. */
+/** The unhealthy check targets, and the chosen primaries. `app/health/` defines their form. */
 export const HEALTH_STATE: StateFormat = {
   file: "health.state",
   name: "pinnace-health",

@@ -75,7 +75,11 @@ Deno.test("service health: a receiver counts every failing service, and names it
     quickLaunch(),
     `instance: fra\nsinks: ["127.0.0.1:${receive}"]\nservices:\n${services.join("\n")}\n`,
   );
-  await shows(receiver, "services", /It counts 160 failing\..*health check \(connection closed\)/);
+  await shows(receiver, "services", /It counts 160 failing\./);
+  // The report has the cause of the services that failed first, which may be on any page.
+  const site = JSON.parse((await receiver.get("/api/v1/fleet/fra")).text);
+  const { subject } = site.report.problems.find(({ kind }) => kind === "health");
+  await shows(receiver, `services?q=${subject}`, /health check \(connection closed\)/);
   const { stdout } = await pinnace("fleet", "fra", "--admin", receiver.admin);
   assertMatch(stdout, /^Services: +160 failing$.*\(connection closed\)/ms);
   assertEquals((await receiver.status()).serviceHealth?.failing, 160);
