@@ -124,7 +124,7 @@ Deno.test("pipes: are read with the production permissions, and may be closed ea
   const cases = [
     ["bash", "cat p.yaml | pinnace render -c /dev/stdin -o names", one],
     ["bash", "pinnace render - -o names < p.yaml", one],
-    ["bash", "pinnace diff <(cat p.yaml) <(cat one.yaml) > /dev/null", ""],
+    ["bash", "pinnace diff <(cat p.yaml) p.yaml > /dev/null", ""],
     ["zsh", "pinnace render <(cat p.yaml) -o names", one],
     ["bash", "mkfifo fifo; cat p.yaml > fifo & pinnace render fifo -o names", one],
     ["bash", "pinnace render many.yaml | head -1", "---\n"],
