@@ -66,6 +66,8 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
   readonly #closed = new AbortController();
   #pending = new Set<string>();
   #passes = 0;
+  /** Whether the edge dials a receiver, which needs a label to know that a service has failed. */
+  #hasReceiver = false;
   /** When the first unsaved change happened. */
   #unsavedSince: number | undefined;
   #loop: Promise<void> | undefined;
@@ -135,7 +137,9 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     ) => [...this.newEndpoints.failedOnTrial(name)]);
     const hasNews = this.newEndpoints.changes !== changes || spared.length + failed.length > 0;
     if (hasNews) this.changed(failed);
-    return waiting;
+    const hadReceiver = this.#hasReceiver;
+    this.#hasReceiver = input.newest.settings.sinks.some((sink) => !("kubernetes" in sink));
+    return hadReceiver === this.#hasReceiver ? waiting : [...waiting, ...this.#ailing];
   }
 
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined {
@@ -151,8 +155,7 @@ export class HealthEditor implements EndpointEditor, AsyncDisposable {
     const { decision, edit } = withdraw(record!, entry, failed, check, unproven, spared);
     service!.decision = decision;
     this.revision++;
-    const hasReceiver = snapshot.settings.sinks.some((sink) => !("kubernetes" in sink));
-    if (!hasReceiver) return edit;
+    if (!this.#hasReceiver) return edit;
     return labelIfAllFailed(edit ?? { record: record!, entry }, record!, failed) ?? edit;
   }
 

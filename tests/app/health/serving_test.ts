@@ -1,5 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStrictEquals } from "@std/assert";
 import { MAX_ALERTS } from "../../../lib/app/health/report.ts";
+import { UNHEALTHY_LABEL } from "../../../lib/base/model/shared_hosts.ts";
+import { decodeEntry } from "../../../lib/base/wire/decode_entry.ts";
 import { entriesOf } from "../../../lib/core/rollout/overlay.ts";
 import { encodeJsonFile } from "../../../lib/core/store/json_file.ts";
 import { ModelSink, wavesOf } from "../../core/rollout/site.ts";
@@ -202,4 +204,23 @@ Deno.test("health: a partition serves everything, with few alerts and log lines"
   assertEquals([unhealthy, withdrawn], [100, 0]);
   await site.fail();
   assertEquals(site.checks.alerts(), []);
+});
+
+Deno.test("health: a receiver that is added later learns that a service has failed", async () => {
+  await using site = await HealthSite.start();
+  const labels = () => {
+    const entry = entriesOf(site.overlay.of(1)!.snapshot).get("default/a")!;
+    return decodeEntry(entry)!.entry.endpoints.map((one) => Object.keys(one.labels ?? {}));
+  };
+  const publishWith = (sinks) => {
+    site.settings = { ...site.settings, sinks };
+    return site.publish([checked("a", [1])]);
+  };
+  await publishWith([]);
+  await site.fail(1);
+  assertEquals(labels(), [[]]);
+  await publishWith([{ name: "hq", address: "127.0.0.1:1", wave: 1, collections: [] }]);
+  assertEquals(labels(), [[UNHEALTHY_LABEL]]);
+  await publishWith([]);
+  assertEquals(labels(), [[]]);
 });

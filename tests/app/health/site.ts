@@ -107,7 +107,8 @@ export class HealthSite implements AsyncDisposable {
   newest!: Snapshot;
   #cache!: SnapshotCache;
 
-  private constructor(readonly settings: Settings) {}
+  /** `settings` are those of the next snapshot. */
+  private constructor(public settings: Settings) {}
 
   static async start(settings: Settings = SETTINGS): Promise<HealthSite> {
     const pull = [{ kind: "consul", url: REGISTRY, namespaces: [] }];
