@@ -66,7 +66,12 @@ export async function startEnrollingReplica(
   return await startReplica(s, "replica", { sinks, receive }, launcher);
 }
 
-/** Starts the replica and both edges with empty stores. Returns the edges once they are in sync. */
+/**
+ * Starts the replica and both edges with empty stores. Returns the edges once they are in sync.
+ *
+ * The recorded objects show the results of health checks, which an upgraded edge has in its store.
+ * So the dialling edge connects only once it has them. Nothing listens on the checked endpoints.
+ */
 export async function startSite(
   s: Scenario,
   { namespace, direct, dialling }: Omit<ClusterFixture, "objects">,
@@ -76,8 +81,13 @@ export async function startSite(
   const replica = await startReplica(s, "replica", { sinks }, launcher);
   const edges = {
     direct: await s.start(direct, launcher),
-    dialling: await s.start({ ...dialling, sinks: [replica.sink] }, launcher),
+    dialling: await s.start({ ...dialling, sinks: [] }, launcher),
   };
+  const checked = (dialling.services as Config[]).filter(({ healthCheck }) => healthCheck);
+  const failing = async () =>
+    (await edges.dialling.metrics()).sum("pinnace_health_failing_open_services");
+  await edges.dialling.eventually("each check has failed", failing, checked.length);
+  await edges.dialling.edit({ sinks: [replica.sink] });
   for (const edge of Object.values(edges)) await edge.synced();
   return edges;
 }
