@@ -2,11 +2,13 @@
 import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { BLOCK_CODES, type BlockedObject, explainBlock, keyOf } from "../../base/model/blocks.ts";
 import type { Finding } from "../../base/model/finding.ts";
-import { generatorsOf } from "../../base/model/generated_names.ts";
 import { namespaceOf, type Resource } from "../../base/model/resource.ts";
-import { makesCallersEncrypt } from "../../base/model/rule_tls.ts";
+import { includesPort } from "../../base/model/rule_tls.ts";
+import { Multimap } from "../../base/util/indexes/multimap.ts";
+import { coveringHosts } from "../convert/analysis/visibility_index.ts";
+import { ROOT_NAMESPACE } from "../safety/dependence.ts";
+import { referencesOfResource } from "../safety/references.ts";
 import type { Collection } from "../snapshot/collection.ts";
-import { decodeObject } from "../snapshot/decode_object.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
 import type { Consumer } from "./consumer.ts";
 
@@ -37,23 +39,58 @@ const unrequestedIn = cachedByIdentity((rules: Collection): BlockedObject[] =>
 
 /** Lists each service once. */
 export function unencryptedAt(destination: DeliveringSink): Unencrypted[] {
-  const { blocks, desired } = destination;
-  const entries = desired?.view.collections.get(SERVICE_ENTRY);
-  const found = new Map<string, Unencrypted>();
-  for (const block of blockedTlsRules(destination)) {
-    const namespace = namespaceOf(block.name);
-    const service = generatorsOf(RULE, block.name.slice(namespace.length + 1))
-      .map((name) => `${namespace}/${name}`)
-      .find((key) => entries?.get(key) !== undefined);
-    if (service === undefined) continue;
-    const entry = blocks?.get(keyOf({ kind: SERVICE_ENTRY, name: service }));
-    if (entry?.awaitsTls) continue;
-    // Any other entry that waits for another object is served already.
-    const isEntryRefused = entry !== undefined && entry.waitsFor === undefined &&
-      BLOCK_CODES[entry.code].isRefusal;
-    if (!isEntryRefused) found.set(service, { service, block });
+  const blocked = new Map(blockedTlsRules(destination).map((block) => [block.name, block]));
+  if (blocked.size === 0) return [];
+  const { collections } = destination.desired!.view;
+  const rules = rulesByHost(collections.get(RULE)!);
+  const found: Unencrypted[] = [];
+  for (const entry of collections.get(SERVICE_ENTRY) ?? []) {
+    const rule = encryptingRulesOf(entry, rules).find(({ name }) => blocked.has(name));
+    if (rule === undefined || !isServed(entry, destination)) continue;
+    found.push({ service: entry.name, block: blocked.get(rule.name)! });
   }
-  return [...found.values()];
+  return found;
+}
+
+function isServed({ name }: Resource, { blocks }: DeliveringSink): boolean {
+  const block = blocks?.get(keyOf({ kind: SERVICE_ENTRY, name }));
+  if (block === undefined) return true;
+  if (block.awaitsTls) return false;
+  // Any other entry that waits for another object is served already.
+  return block.waitsFor !== undefined || !BLOCK_CODES[block.code].isRefusal;
+}
+
+const rulesByHost = cachedByIdentity((rules: Collection): Multimap<Resource> => {
+  const byHost = new Multimap<Resource>();
+  for (const rule of rules) {
+    for (const host of referencesOfResource(RULE, rule).hosts) byHost.add(host, rule);
+  }
+  return byHost;
+});
+
+/** Returns the rules that apply to a host of the entry, and encrypt one of its ports. */
+function encryptingRulesOf(entry: Resource, rules: Multimap<Resource>): Resource[] {
+  const { hosts, ports } = referencesOfResource(SERVICE_ENTRY, entry);
+  const applying = hosts.flatMap((host) => rulesFor(host, namespaceOf(entry.name), rules));
+  return applying.filter((rule) => {
+    const { encryptedPorts } = referencesOfResource(RULE, rule);
+    return ports.some((port) => includesPort(encryptedPorts, port));
+  });
+}
+
+/**
+ * Istio applies only the most specific rules. A wildcard outside the service's namespace and the
+ * root namespace is about that namespace's own callers.
+ * https://istio.io/latest/docs/ops/best-practices/traffic-management/#cross-namespace-configuration
+ */
+function rulesFor(host: string, namespace: string, rules: Multimap<Resource>): Resource[] {
+  const reaches = ({ name }: Resource): boolean =>
+    [namespace, ROOT_NAMESPACE].includes(namespaceOf(name));
+  for (const pattern of coveringHosts(host)) {
+    const found = [...rules.get(pattern)].filter((rule) => pattern === host || reaches(rule));
+    if (found.length > 0) return found;
+  }
+  return [];
 }
 
 /** A sink does not say which rule it serves in place of a blocked one. */
@@ -92,5 +129,5 @@ function blockedTlsRules(destination: DeliveringSink): readonly BlockedObject[] 
 }
 
 function hasTls(rule: Resource | undefined): boolean {
-  return rule !== undefined && makesCallersEncrypt(decodeObject(RULE, rule).spec);
+  return rule !== undefined && referencesOfResource(RULE, rule).encrypts;
 }

@@ -1,51 +1,18 @@
 /** An entry waits for a blocked rule only if that rule would encrypt one of its new ports. */
 import { assertEquals } from "@std/assert";
 import { type BlockCause, type BlockedObject, keyOf } from "../../../../lib/base/model/blocks.ts";
-import { MCP_RESOURCE_TYPE_URL } from "../../../../lib/base/model/kind.ts";
-import type { Resource } from "../../../../lib/base/model/resource.ts";
-import { convertManifest } from "../../../../lib/core/convert/manifest/manifest.ts";
 import { resolveSet } from "../../../../lib/core/safety/resolve/resolve_set.ts";
-import { Collection, type Collections } from "../../../../lib/core/snapshot/collection.ts";
+import {
+  collectionsOf,
+  convert,
+  type Converted,
+  entry,
+  HOST,
+  rule,
+  WILDCARD,
+} from "./tls_objects.ts";
 
-const HOST = "api.pay.test";
-const WILDCARD = "*.pay.test";
 const REJECTED: BlockCause = { code: "rejected", reason: "a reason", remedy: "a remedy" };
-
-interface Converted {
-  readonly kind: string;
-  readonly resource: Resource;
-}
-
-function convert(kind: string, name: string, spec: object): Converted {
-  const manifest = { apiVersion: "networking.istio.io/v1", kind, metadata: { name }, spec };
-  const { resource } = convertManifest(manifest, {
-    namespace: "shop",
-    domain: "svc.cluster.local",
-  });
-  return { kind, resource: resource! };
-}
-
-function entry(numbers: readonly number[], hosts: readonly string[] = [HOST]): Converted {
-  const ports = numbers.map((number) => ({ number, name: `http-${number}`, protocol: "HTTP" }));
-  const endpoints = [{ address: "192.0.2.1" }];
-  return convert("ServiceEntry", "pay", { hosts, ports, resolution: "STATIC", endpoints });
-}
-
-function rule(name: string, host: string, numbers: readonly number[]): Converted {
-  const portLevelSettings = numbers.map((number) => ({
-    port: { number },
-    tls: { mode: "SIMPLE" },
-  }));
-  return convert("DestinationRule", name, { host, trafficPolicy: { portLevelSettings } });
-}
-
-function collectionsOf(objects: readonly Converted[]): Collections {
-  const byKind = Map.groupBy(objects, ({ kind }) => kind);
-  return new Map(Array.from(byKind, ([kind, own]) => {
-    const resources = own.map(({ resource }) => resource);
-    return [kind, Collection.of(MCP_RESOURCE_TYPE_URL, resources)];
-  }));
-}
 
 /** Returns the entry's block after an edit whose rule `blocked` is rejected. */
 function blockOfEntry(
