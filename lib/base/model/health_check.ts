@@ -1,5 +1,5 @@
 /** The normalised `healthCheck` of a service. */
-import type { CheckRequest, ClientTlsSettings } from "./settings.ts";
+import type { CheckRequest, ClientTlsSettings, StatusRange } from "./settings.ts";
 
 /** The request that a check makes. An empty gRPC `service` asks about the whole server. */
 export type ProbeKind =
@@ -32,3 +32,6 @@ export type HealthCheck = ProbeKind & CheckTiming & CheckRequest & {
 export function isCheckable({ address }: { readonly address: string }): boolean {
   return address !== "" && !address.startsWith("unix://");
 }
+
+/** The codes that pass an HTTP check without `status`. */
+export const DEFAULT_STATUS: readonly StatusRange[] = [[200, 299]];

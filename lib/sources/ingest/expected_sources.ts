@@ -42,7 +42,7 @@ export function expectedSources(rules: SourceRules): Expectation[] {
 }
 
 /** Returns the HA pairs and the allowed literal names. One edge is enough to satisfy a pair. */
-function defaultPatterns({ from, tokens }: ReceiveSettings): string[] {
+export function defaultPatterns({ from, tokens }: ReceiveSettings): string[] {
   const literals = [...from.map(({ source }) => source), ...Object.keys(tokens)]
     .filter((name) => !name.includes("*"));
   const standalone = literals.filter((name) => {

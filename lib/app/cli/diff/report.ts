@@ -2,7 +2,9 @@
  * Computes the differences between the resources of two sides. docs/api/diff.schema.json is
  * generated from the schema in this file.
  */
+import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
+import { DEFAULT_STATUS } from "../../../base/model/health_check.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import { type FieldChange, fieldChanges } from "../../../core/convert/field_changes.ts";
 import { renderResource } from "../../../core/convert/render.ts";
@@ -125,19 +127,42 @@ export function diffReport(before: DiffSide, after: DiffSide): DiffReport {
 
 function diffChecks(before: DiffSide, after: DiffSide): DiffReport["healthChecks"] {
   if (before.checks === undefined || after.checks === undefined) return undefined;
-  const servicesOf = ({ objects }: DiffSide): Set<string> =>
-    new Set(objects.filter(({ kind }) => kind === SERVICE_ENTRY).map((one) => one.resource.name));
   const secrets = new Secrets();
-  const settingsOf = ({ checks }: DiffSide, name: string): JsonObject => {
-    const healthCheck = checks!.get(name);
-    if (healthCheck === undefined) return {};
+  const [oldEntries, newEntries] = [entriesOf(before), entriesOf(after)];
+  const settingsOf = ({ checks }: DiffSide, entry: SideObject): JsonObject => {
+    const check = checks!.get(entry.resource.name);
+    if (check === undefined) return {};
+    const healthCheck = withoutDefaults(check, entry);
     if (typeof healthCheck.http !== "string") return { healthCheck };
     return { healthCheck: { ...healthCheck, http: secrets.hideInQuery(healthCheck.http) } };
   };
-  return [...servicesOf(before).intersection(servicesOf(after))].sort().flatMap((name) => {
-    const changes = fieldChanges(settingsOf(before, name), settingsOf(after, name));
+  const common = [...oldEntries.keys()].filter((name) => newEntries.has(name));
+  return common.sort().flatMap((name) => {
+    const changes = fieldChanges(
+      settingsOf(before, oldEntries.get(name)!),
+      settingsOf(after, newEntries.get(name)!),
+    );
     return changes.length === 0 ? [] : [{ name, fields: changes.map(toSchemaChange) }];
   });
+}
+
+function entriesOf({ objects }: DiffSide): ReadonlyMap<string, SideObject> {
+  const entries = objects.filter(({ kind }) => kind === SERVICE_ENTRY);
+  return new Map(entries.map((one) => [one.resource.name, one]));
+}
+
+/** A check's other defaults are filled in when its service is loaded. */
+function withoutDefaults(check: JsonObject, entry: SideObject): JsonObject {
+  const rest = { ...check };
+  if (isDeepStrictEqual(check.status, DEFAULT_STATUS)) delete rest.status;
+  if (check.host !== undefined && check.host === checkedHostOf(entry)) delete rest.host;
+  return rest;
+}
+
+/** Without endpoints, each host is checked under its own name. */
+function checkedHostOf(entry: SideObject): string | undefined {
+  const { hosts = [], endpoints = [] } = (specOf(toCompared(entry)) ?? {}) as ServiceSpec;
+  return endpoints.length > 0 || hosts.length === 1 ? hosts[0] : undefined;
 }
 
 /** Compares two sets of objects, kind by kind. */
@@ -151,9 +176,10 @@ export function diffObjects(
     ...oldObjects.keys(),
     ...newObjects.keys(),
   ]);
+  const secrets = new Secrets();
   const collections = [...kinds].filter((kind) => oldObjects.has(kind) || newObjects.has(kind))
     .map((kind) =>
-      diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE)
+      diffCollection(kind, oldObjects.get(kind) ?? NONE, newObjects.get(kind) ?? NONE, secrets)
     );
   return {
     equal: collections.every(isEqual),
@@ -191,7 +217,12 @@ function byKind(objects: readonly ComparedObject[]): ReadonlyMap<string, ByName>
   return kinds;
 }
 
-function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): CollectionDiff {
+function diffCollection(
+  kind: string,
+  oldObjects: ByName,
+  newObjects: ByName,
+  secrets: Secrets,
+): CollectionDiff {
   const name = KINDS.find((one) => one.kind === kind)?.collection;
   const both = [...newObjects.keys()].filter((name) => oldObjects.has(name));
   return {
@@ -199,19 +230,25 @@ function diffCollection(kind: string, oldObjects: ByName, newObjects: ByName): C
     ...(name === undefined ? {} : { collection: name }),
     old: totalsOf(oldObjects),
     new: totalsOf(newObjects),
-    added: wholeObjects([...newObjects.values()].filter(({ name }) => !oldObjects.has(name)))
+    added: wholeObjects(
+      [...newObjects.values()].filter(({ name }) => !oldObjects.has(name)),
+      secrets,
+    )
       .map((one) => ({ ...one, ...serviceOf(newObjects.get(one.name)!) })),
-    removed: wholeObjects([...oldObjects.values()].filter(({ name }) => !newObjects.has(name))),
+    removed: wholeObjects(
+      [...oldObjects.values()].filter(({ name }) => !newObjects.has(name)),
+      secrets,
+    ),
     changed: both.filter((name) => oldObjects.get(name)!.version !== newObjects.get(name)!.version)
       .sort()
-      .map((name) => diffResource(oldObjects.get(name)!, newObjects.get(name)!)),
+      .map((name) => diffResource(oldObjects.get(name)!, newObjects.get(name)!, secrets)),
   };
 }
 
 type WholeObject = z.infer<typeof wholeObject>;
 
-function wholeObjects(objects: readonly ComparedObject[]): WholeObject[] {
-  return objects.map((one) => ({ name: one.name, bytes: one.bytes, ...ruleOf(one) }))
+function wholeObjects(objects: readonly ComparedObject[], secrets: Secrets): WholeObject[] {
+  return objects.map((one) => ({ name: one.name, bytes: one.bytes, ...ruleOf(one, secrets) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -223,9 +260,9 @@ function specOf({ toJson }: ComparedObject): Json | undefined {
   }
 }
 
-function ruleOf(object: ComparedObject): Pick<WholeObject, "spec"> {
+function ruleOf(object: ComparedObject, secrets: Secrets): Pick<WholeObject, "spec"> {
   const spec = object.kind === SERVICE_ENTRY ? undefined : specOf(object);
-  return spec === undefined ? {} : { spec: new Secrets().hideInRule(spec) as WholeObject["spec"] };
+  return spec === undefined ? {} : { spec: secrets.hideInRule(spec) as WholeObject["spec"] };
 }
 
 function serviceOf(object: ComparedObject): Pick<z.infer<typeof added>, "service"> {
@@ -258,10 +295,10 @@ function sum(amounts: readonly z.infer<typeof totals>[]) {
 function diffResource(
   before: ComparedObject,
   after: ComparedObject,
+  secrets: Secrets,
 ): CollectionDiff["changed"][number] {
   const head = { name: after.name, oldBytes: before.bytes, newBytes: after.bytes };
   try {
-    const secrets = new Secrets();
     const shown = ({ toJson }: ComparedObject) => secrets.hideInRule(toJson()) as JsonObject;
     const fields = fieldChanges(shown(before), shown(after)).map(toSchemaChange);
     return { ...head, fields };

@@ -15,6 +15,22 @@ const AUTHORITY = /(?:[\w.:*[\]-]|\$\{\w+(?::-[\w.:[\]-]*)?\})*/;
 const LOCATION = new RegExp(`^(\\w+://)?(?:([^/?#]*)@)?(${AUTHORITY.source})([/?#][^@]*)?$`);
 const PARAMETER = /(?<=[?&])([^?&=]+)=([^&]*)/g;
 
+/** The fields of Istio's objects whose keys are the names of headers, parameters or variables. */
+const BY_NAME = [
+  "set",
+  "add",
+  "headers",
+  "withoutHeaders",
+  "queryParams",
+  "environmentVariables",
+  "pluginConfig",
+];
+/** The fields that hold the value for a `name` or `key`, as in an AuthorizationPolicy or EnvoyFilter. */
+const BESIDE_NAME = /^(?:values?|notValues|\w+match)$/i;
+const AUTHORIZATION = /^(?:Bearer|Basic) \S+$/i;
+/** Names that validation lets pass. Hiding a harmless value costs less than refusing its file. */
+const MAY_BE_SECRET = /auth(?!or(?!iz))|session|signature|jwt/i;
+
 /** Replaces secrets with numbers. Equal texts get the same one, so a change stays visible. */
 export class Secrets {
   readonly #numbers = new Map<string, number>();
@@ -37,15 +53,32 @@ export class Secrets {
     return scheme + credentials + authority + tail;
   }
 
-  /** Hides the values of the headers that a rule sets, if their names look secret. */
+  /** Hides the values that a rule sets or matches under a name that looks secret, and bearer tokens. */
   hideInRule(value: Json, parentKey = ""): Json {
+    if (typeof value === "string") {
+      return AUTHORIZATION.test(value) ? this.hide(value) : this.hideInQuery(value);
+    }
     if (Array.isArray(value)) return value.map((item) => this.hideInRule(item));
     if (!isMapping(value)) return value;
-    const setsHeaders = parentKey === "set" || parentKey === "add";
+    const name = value["name"] ?? value["key"];
+    const hasSecretName = typeof name === "string" && namesSecret(name);
     const entries = Object.entries(value).map(([key, field]) => {
-      const isSecret = setsHeaders && typeof field === "string" && looksSecret(key);
-      return [key, isSecret ? this.hide(field) : this.hideInRule(field as Json, key)];
+      const isSecret = BY_NAME.includes(parentKey)
+        ? namesSecret(key)
+        : hasSecretName && BESIDE_NAME.test(key);
+      return [key, isSecret ? this.#hideAll(field as Json) : this.hideInRule(field as Json, key)];
     });
+    return Object.fromEntries(entries);
+  }
+
+  /** Keeps the keys, which tell `exact` from `prefix`. */
+  #hideAll(value: Json): Json {
+    if (typeof value === "string") return this.hide(value);
+    if (Array.isArray(value)) return value.map((item) => this.#hideAll(item));
+    if (!isMapping(value)) return value;
+    const entries = Object.entries(value).map((
+      [key, field],
+    ) => [key, this.#hideAll(field as Json)]);
     return Object.fromEntries(entries);
   }
 
@@ -54,7 +87,13 @@ export class Secrets {
     return path.replace(
       PARAMETER,
       (whole, name: string, value: string) =>
-        looksSecret(name) ? `${name}=${this.hide(value)}` : whole,
+        namesSecret(name) ? `${name}=${this.hide(value)}` : whole,
     );
   }
+}
+
+function namesSecret(name: string): boolean {
+  // A claim or principal in a condition is an identity, which a review must see.
+  if (name.startsWith("request.auth.")) return false;
+  return looksSecret(name) || MAY_BE_SECRET.test(name);
 }

@@ -2,8 +2,7 @@
 import type { Socket } from "node:net";
 import { VERSION } from "../../../base/util/version.ts";
 import { expand, withoutSecret } from "../../../core/config/settings/expand.ts";
-import type { HealthCheck } from "../../../base/model/health_check.ts";
-import type { StatusRange } from "../../../base/model/settings.ts";
+import { DEFAULT_STATUS, type HealthCheck } from "../../../base/model/health_check.ts";
 import type { CheckTarget } from "../target.ts";
 import { failed, PASSED, type ProbeFailure, type ProbeResult } from "./result.ts";
 
@@ -25,8 +24,6 @@ export type Request = (socket: Socket, exchange: Exchange) => Promise<ProbeResul
 export const MAX_BODY = 10 * 1024;
 
 export const REQUIRES_TLS: ProbeFailure = failed("the port requires TLS; set `tls`", "tls");
-
-const DEFAULT_STATUS: readonly StatusRange[] = [[200, 299]];
 
 const DEFAULT_HEADERS: Readonly<Record<string, string>> = {
   "User-Agent": `pinnace-health-check/${VERSION}`,

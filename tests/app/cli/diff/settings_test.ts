@@ -2,24 +2,17 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import * as z from "zod";
 import { diffSchema } from "../../../../lib/app/cli/diff/report.ts";
-import { diffSettings } from "../../../../lib/app/cli/diff/settings.ts";
 import { registerKinds } from "../../../../lib/app/daemon/config/kinds.ts";
 import { looksSecret } from "../../../../lib/core/config/settings/literal_secrets.ts";
 import { settingsSchema } from "../../../../lib/core/config/settings/schema.ts";
 import { traitsOf } from "../../../../lib/core/config/settings/traits.ts";
 import type { FieldChange } from "../../../../lib/core/convert/field_changes.ts";
-import { folder, pinnace, spawnWith } from "../command.ts";
+import { folder, spawnWith } from "../command.ts";
 import { leavesOf, valuesOf } from "./schema_samples.ts";
+import { changes, linesOf, run } from "./two_files.ts";
 
 registerKinds();
 const LEAVES = [...leavesOf(settingsSchema)];
-
-function changes(before: object, after: object): FieldChange[] {
-  const [old, now] = [before, after].map((settings) => (
-    { written: [{ file: "", path: [], settings }], services: [] }
-  ));
-  return diffSettings(old, now);
-}
 
 /** `alerts.tls[0].ca` gives `alerts.tls.ca`. */
 function keysIn({ path }: FieldChange): string {
@@ -106,19 +99,6 @@ Deno.test("diff of settings: no key of the schema shows a secret, and its change
   }
   assert(checked > 150, `only ${checked} values were checked`);
 });
-
-async function run(before: string, after: string, ...flags: string[]) {
-  await using dir = await folder({ "old.yaml": `${before}\n`, "new.yaml": `${after}\n` });
-  return await pinnace("diff", `${dir.path}/old.yaml`, `${dir.path}/new.yaml`, ...flags);
-}
-
-/** Returns the lines below "~ settings". */
-async function linesOf(before: string, after: string): Promise<string[]> {
-  const { code, stdout, stderr } = await run(before, after);
-  const lines = /^~ settings\n((?: {4}.*\n)*)/m.exec(stdout)?.[1].split("\n").slice(0, -1) ?? [];
-  assertEquals(code, lines.length > 0 ? 1 : 0, stdout + stderr);
-  return lines.map((line) => line.trim());
-}
 
 const SINK = "sinks: [{ name: receiver, address: r.example:1, tls: tls, tunnel: true }]";
 const SERVICE = "services: [{ name: a, ports: [80/HTTP], endpoints: [192.0.2.1] }]";
