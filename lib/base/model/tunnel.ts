@@ -73,6 +73,8 @@ export interface TunnelPlacement {
   readonly shouldStayElsewhere?: boolean;
   /** Set while a new tunnel would carry no traffic here, with the reason. */
   readonly refusal?: string | undefined;
+  /** Whether no served endpoint has this port, which is open only for proxies that learn late. */
+  readonly isPortUnused?: (port: number) => boolean;
 }
 
 /** A backend to which the edge cannot connect. */
@@ -153,6 +155,8 @@ export interface Permission {
   readonly mayBeLocal: boolean;
   /** Set for a service with `healthCheck.primary`. It is equal for the targets of one endpoint. */
   readonly primary?: string | undefined;
+  /** The hosts of such a service, by which it is recognised after a rename. */
+  readonly hosts?: readonly string[];
 }
 
 export type Permissions = ReadonlyMap<TunnelTarget, Permission>;

@@ -16,6 +16,7 @@ import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.
 import type { Snapshot } from "../../../core/snapshot/snapshot.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
 import { encodeResource } from "../../../base/wire/encode_resource.ts";
+import { readEntryHead } from "../../../base/wire/entry_head.ts";
 import {
   type Any,
   mcpResourceCodec,
@@ -78,12 +79,13 @@ export function markEntry(resource: Resource, { view, allowLocal }: MarkContext)
 function primaryOf(
   entry: Resource,
   endpoints: readonly WorkloadEntry[],
-): Pick<Permission, "primary"> {
+): Pick<Permission, "primary" | "hosts"> {
   if (endpoints.length !== 1) return {};
   if (!hasPrimary(decodeObject(SERVICE_ENTRY, entry).annotations)) return {};
   const { address, ports } = endpoints[0]!;
   const numbers = [...new Set(Object.values(ports))].sort();
-  return { primary: `${address.toLowerCase()} ${numbers}` };
+  const { hosts } = readEntryHead(entry.bytes);
+  return { primary: `${address.toLowerCase()} ${numbers}`, hosts };
 }
 
 /** `selecting` has the ServiceEntries that select the workload. It opts out if all of them do. */

@@ -6,6 +6,7 @@ import type {
   RetainedTarget,
   TunnelTarget,
 } from "../../../base/model/tunnel.ts";
+import { NewestPrimaries } from "./newest_primaries.ts";
 
 /** The time that proxies get to learn of a removal that the receiver has applied. Milliseconds. */
 export const REMOVAL_GRACE = 30_000;
@@ -41,8 +42,8 @@ export class PermittedTargets {
   /** The value of `#sent` before the first view. */
   readonly #earlier: ReadonlyMap<string, Permissions>;
   readonly #removals = new Map<string, Removal>();
-  /** The targets that the edge has now. They are newer than `#sent` while the stream is down. */
-  #newest: ReadonlyMap<string, Permissions> = new Map();
+  /** The primaries that the edge has now. They are newer than `#sent` while the stream is down. */
+  readonly #primaries: NewestPrimaries;
   /** Built at the first lookup after a change. */
   #index: Index | undefined;
 
@@ -53,6 +54,7 @@ export class PermittedTargets {
       sent.set(object, (sent.get(object) ?? new Map()).set(target, { mayBeLocal }));
     }
     this.#sent = this.#earlier = sent;
+    this.#primaries = new NewestPrimaries(sent);
   }
 
   /** The targets that are sent, and all removed ones that are still permitted. */
@@ -87,9 +89,7 @@ export class PermittedTargets {
 
   /** Takes the primaries from the edge's newest targets, whether or not those could be sent. */
   followPrimaries(newest: ReadonlyMap<string, Permissions>): void {
-    if (newest === this.#newest) return;
-    this.#newest = newest;
-    this.#index = undefined;
+    if (this.#primaries.follow(newest)) this.#index = undefined;
   }
 
   /** Replaces the targets that the receiver is sent, by object key. The maps must not change. */
@@ -112,7 +112,7 @@ export class PermittedTargets {
       if (isRestored || this.#removals.size > MAX_REMOVALS) this.#removals.delete(key);
     }
     this.#sent = sent;
-    this.#newest = sent;
+    this.#primaries.follow(sent);
     this.#index = undefined;
   }
 
@@ -136,6 +136,11 @@ export class PermittedTargets {
       this.#removals.delete(key);
       this.#index = undefined;
     }
+    let removedFrom: ReadonlySet<string> | undefined;
+    this.#primaries.retain((object) => {
+      removedFrom ??= new Set(this.#removals.values().map((one) => one.object));
+      return this.#sent.has(object) || removedFrom.has(object);
+    });
   }
 
   #buildIndex(): Index {
@@ -155,8 +160,8 @@ export class PermittedTargets {
   }
 
   #hasOtherPrimary(object: string, { primary }: Permission): boolean {
-    const [newest] = this.#newest.get(object)?.values() ?? [];
-    return newest?.primary !== undefined && newest.primary !== primary;
+    const newest = this.#primaries.of(object);
+    return newest !== undefined && newest !== primary;
   }
 }
 

@@ -103,3 +103,52 @@ Deno.test("permitted targets: another port, the key's removal and the service's 
     assertEquals(stateOf(permitted, "a:1"), "primary");
   }
 });
+
+function named(name: string, target: string, host = name) {
+  const permission = { mayBeLocal: false, primary: target, hosts: [host] };
+  return new Map([[`ServiceEntry ${name}`, new Map([[target, permission]])]]);
+}
+
+Deno.test("permitted targets: the old name of a service does not keep its former primary", () => {
+  const histories = {
+    "a rename, then a switch": [named("db", "a:1"), named("new", "a:1"), named("new", "b:1")],
+    "a switch, then a rename": [named("db", "a:1"), named("db", "b:1"), named("new", "b:1")],
+    "both at once": [named("db", "a:1", "host"), named("new", "b:1", "host")],
+    "two renames": [...["db", "next", "new"].map((one) => named(one, "a:1")), named("new", "b:1")],
+    "a rename that adds the key": [entry("db", "a:1"), named("new", "a:1"), named("new", "b:1")],
+    "both names for a while": [
+      new Map([...named("db", "a:1"), ...named("new", "a:1")]),
+      named("new", "a:1"),
+      named("new", "b:1"),
+    ],
+  };
+  for (const [title, [first, ...later]] of Object.entries(histories)) {
+    for (const change of ["send", "followPrimaries"] as const) {
+      const permitted = new PermittedTargets();
+      permitted.send(first!);
+      for (const next of later) {
+        permitted[change](next);
+        permitted.expire(0);
+      }
+      assertEquals(stateOf(permitted, "a:1"), "former", `${title}, by ${change}`);
+    }
+  }
+});
+
+Deno.test("permitted targets: a service that is renamed during a restart keeps its primary", () => {
+  const before = new PermittedTargets();
+  before.send(named("db", "a:1"));
+  const after = new PermittedTargets(before.all);
+  after.send(named("new", "a:1"));
+  assertEquals(stateOf(after, "a:1"), "primary");
+  after.send(named("new", "b:1"));
+  assertEquals(stateOf(after, "a:1"), "former");
+});
+
+Deno.test("permitted targets: another service's removal is no rename, and keeps its grace", () => {
+  const permitted = new PermittedTargets();
+  permitted.send(new Map([...named("db", "a:1"), ...entry("reads", "a:1"), ...named("x", "x:1")]));
+  permitted.send(new Map([...named("db", "a:1"), ...named("y", "y:1")]));
+  permitted.send(new Map([...named("db", "b:1"), ...named("y", "y:1")]));
+  assertEquals([stateOf(permitted, "a:1"), stateOf(permitted, "x:1")], ["plain", "primary"]);
+});
