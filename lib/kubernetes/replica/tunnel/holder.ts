@@ -110,11 +110,21 @@ export class TunnelHolder implements TunnelKeeper {
     this.#connection = { context, lease, mayRecover, policies };
   }
 
+  placementOf(source: string): TunnelPlacement {
+    return { ...this.#placementOf(source), isPortUnused: (port) => this.#isUnused(source, port) };
+  }
+
+  /** Without any object of the source, its namespaces may only not be watched yet. */
+  #isUnused(source: string, port: number): boolean {
+    const objects = tunnelledObjectsOf(this.#connection!.context, source);
+    return objects.size > 0 && !objects.values().some(({ tunnel }) => tunnel!.ports.includes(port));
+  }
+
   /**
    * A replica turns away a site whose endpoints it could not publish. The edge then keeps dialling
    * until it reaches the replica whose address its endpoints have.
    */
-  placementOf(source: string): TunnelPlacement {
+  #placementOf(source: string): TunnelPlacement {
     const { context: { cluster, directory }, mayRecover } = this.#connection!;
     const isolation = this.#isolation;
     const isPublished = this.#held.get(source)?.isPublished === true;

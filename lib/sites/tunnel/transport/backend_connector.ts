@@ -49,9 +49,12 @@ export class BackendConnector {
     this.#clock = clock;
   }
 
+  /** Leaves out the backends that are no longer published, such as a former primary. */
   listDead(): DeadBackend[] {
     const now = this.#clock.now();
-    const recent = [...this.#failures].filter(([, { at }]) => now - at < FAILURE_LIFETIME);
+    const recent = [...this.#failures].filter(([target, { at }]) =>
+      now - at < FAILURE_LIFETIME && this.#options.lookup(target) !== undefined
+    );
     return recent.map(([target, { reason }]) => ({ target, reason }));
   }
 

@@ -38,7 +38,7 @@ export interface TunnelHubOptions {
   readonly authorize: (peer: Required<TunnelPeer>) => TunnelVerdict;
   /** Read for each new tunnel, and every second for each open one. */
   readonly placementOf: (source: string) => TunnelPlacement;
-  /** Called when a backend dies, and with undefined when it recovers. */
+  /** Called when a served backend dies, and with undefined when it recovers. */
   readonly onBackendChange?: (route: TunnelRoute, reason: string | undefined) => void;
   /** Called when a source's tunnel goes up or down. */
   readonly onChange?: (source: string, status: TunnelStatus) => void;
@@ -171,11 +171,11 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
   /** Undefined for a source that has had no tunnel. */
   status(source: string): TunnelStatus | undefined {
     const site = this.#sites.get(source);
-    return site && statusOf(site, this.#ports);
+    return site && this.#statusOf(site);
   }
 
   statuses(): ReadonlyMap<string, TunnelStatus> {
-    return new Map(this.#sites.values().map((site) => [site.source, statusOf(site, this.#ports)]));
+    return new Map(this.#sites.values().map((site) => [site.source, this.#statusOf(site)]));
   }
 
   current(source: string): CurrentTunnel | undefined {
@@ -277,13 +277,27 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
         link: () => tunnels.current?.link,
         onChange: (target, reason) => {
           this.#ports.refresh();
-          this.#options.onBackendChange?.({ source, target }, reason);
+          const isUnused = this.#isUnused(source, this.#ports.portsOf(source).get(target));
+          if (!isUnused) this.#options.onBackendChange?.({ source, target }, reason);
         },
       });
       site = { source, state, tunnels, health };
       this.#sites.set(source, site);
     }
     return site;
+  }
+
+  #statusOf({ source, state, health }: Site): TunnelStatus {
+    const dead = health.listDead();
+    const portOf = dead.length > 0 ? this.#ports.portsOf(source) : undefined;
+    const inUse = dead.map((one) => ({ ...one, port: portOf?.get(one.target) }))
+      .filter(({ port }) => !this.#isUnused(source, port));
+    return withDeadBackends(state.status(), inUse);
+  }
+
+  /** A backend that has left the mesh, such as a former primary, is no fault if it is dead. */
+  #isUnused(source: string, port: number | undefined): boolean {
+    return port !== undefined && this.#options.placementOf(source).isPortUnused?.(port) === true;
   }
 
   #established(source: string, tunnel: Tunnel): void {
@@ -310,7 +324,7 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
     if (!state.setUp(tunnels.current !== undefined)) return;
     if (tunnels.current === undefined) this.#ports.closeNow(source);
     this.#ports.refresh();
-    this.#options.onChange?.(source, statusOf(site, this.#ports));
+    this.#options.onChange?.(source, this.#statusOf(site));
   }
 
   /** A socket that has no address any more could be from a refused one. */
@@ -350,11 +364,4 @@ export class TunnelHub implements PortTunnels, AsyncDisposable {
       link.retire("the tunnel is running out of stream IDs");
     }
   }
-}
-
-function statusOf({ source, state, health }: Site, ports: RoutePorts): TunnelStatus {
-  const dead = health.listDead();
-  const portOf = dead.length > 0 ? ports.portsOf(source) : undefined;
-  const withPorts = dead.map((one) => ({ ...one, port: portOf?.get(one.target) }));
-  return withDeadBackends(state.status(), withPorts);
 }

@@ -109,10 +109,12 @@ export class SingleBackend implements ReceiverBackend, AsyncDisposable {
    * last reported, also before a restart.
    */
   placementOf(source: string): TunnelPlacement {
-    const connected = this.#options.receiver.listener.boxOf(source);
+    const { listener, tunnelling } = this.#options.receiver;
+    const connected = listener.boxOf(source);
     return {
       served: connected ?? this.#contacts?.book.find(source)?.report?.box,
       isPublished: true,
+      isPortUnused: (port) => tunnelling?.routes.isUnused(port) ?? false,
     };
   }
 

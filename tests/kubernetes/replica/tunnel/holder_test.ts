@@ -57,3 +57,16 @@ Deno.test("replica tunnels: the holder examines only the tunnels that have chang
   assertEquals(await examinedAt(22_000), SOURCES);
   assertEquals(recorded("b").holder, undefined);
 });
+
+Deno.test("replica tunnels: a port is unused once the source's objects have only others", () => {
+  const objects = new Set();
+  const cluster = { signal: AbortSignal.any([]), objects: { find: () => objects } };
+  const context = { cluster, leases: { namespace: "pinnace" }, directory: { records: new Map() } };
+  const holder = new TunnelHolder({}, { address: "10.0.0.5" }, "one", { now: () => 0 });
+  holder.connect(context, { isLate: false }, () => false);
+  const unused = () => [7, 8].filter(holder.placementOf("a").isPortUnused);
+
+  assertEquals(unused(), []);
+  objects.add({ tunnel: { ports: [8] } });
+  assertEquals(unused(), [7]);
+});

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { freePort } from "../../../interop/lib/ports.ts";
 import { echo, TunnelPair } from "./tunnel_pair.ts";
 
 Deno.test("backend connector: resets only what was opened to a former primary as such", async () => {
@@ -17,4 +18,14 @@ Deno.test("backend connector: resets only what was opened to a former primary as
   assertEquals(await ofPool.outcome(), "ECONNRESET");
   await ofOtherService.echoes();
   await ofOtherPool.echoes();
+});
+
+Deno.test("backend connector: a backend that is no longer published is not dead", async () => {
+  await using pair = await TunnelPair.start();
+  const site = await pair.site();
+  const target = `127.0.0.1:${freePort()}`;
+  await pair.connect(await pair.route(target, { mayBeLocal: true })).outcome();
+  assertEquals(site.status().deadBackends?.map((one) => one.target), [target]);
+  pair.published.delete(target);
+  assertEquals(site.status().deadBackends, undefined);
 });

@@ -140,6 +140,11 @@ export class LocalRoutes implements AsyncDisposable {
     return this.#options.keeper?.leases ?? [];
   }
 
+  /** See {@link PortKeeper.isUnused}. */
+  isUnused(port: number): boolean {
+    return this.#options.keeper?.isUnused(port) ?? false;
+  }
+
   findings(hasIstioStream: boolean): Finding[] {
     const { keeper } = this.#options;
     const state = keeper === undefined ? "off" : keeper.isRecovering ? "lost" : "on";

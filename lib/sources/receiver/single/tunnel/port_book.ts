@@ -29,6 +29,10 @@ export class PortBook {
     return this.#byPort.has(port);
   }
 
+  get(port: number): PortLease | undefined {
+    return this.#byPort.get(port);
+  }
+
   all(): MapIterator<PortLease> {
     return this.#byPort.values();
   }

@@ -133,6 +133,12 @@ export class PortKeeper {
     return portUsageFindings(this.#book.all(), settings.ports, clock.now());
   }
 
+  /** Whether no wanted or served endpoint has this port, which only waits to be released. */
+  isUnused(port: number): boolean {
+    const lease = this.#book.get(port);
+    return lease !== undefined && this.#unusedSince.has(lease);
+  }
+
   /** Returns the sites that have a port for any of these stand-ins. */
   sitesOf(standIns: Iterable<string>): ReadonlySet<string> {
     return this.#book.sitesOf(standIns);
