@@ -7,6 +7,9 @@ import { plural } from "../../base/util/text.ts";
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { type DryRun, listRefusals, MAX_REFUSALS } from "../../base/model/dry_run.ts";
 import { heldCause } from "../../core/safety/guard.ts";
+import { primaryForms } from "../../core/safety/primary_forms.ts";
+import type { SwitchWeights } from "../../core/safety/switch_weights.ts";
+import type { Collections } from "../../core/snapshot/collection.ts";
 import { needsServiceRanges } from "../../sources/grants/mesh_network.ts";
 import { MAX_IN_FLIGHT } from "../api/client.ts";
 import type { GrantsOf } from "./judge/confinement.ts";
@@ -16,6 +19,7 @@ import { findCancelledKeys } from "./keys/cancelled_keys.ts";
 import { isGone, ownerLabel } from "./live/objects.ts";
 import type { ClusterPlan } from "./plan/plan.ts";
 import { type DesiredState, Planner, type PlannerOptions } from "./plan/planner.ts";
+import { switchWeightsIn } from "./live/rule_outline.ts";
 import { OwnerScopes } from "./live/scopes.ts";
 import { serviceRangesOf } from "./live/service_ranges.ts";
 import { planInSlices } from "./plan/sliced_plan.ts";
@@ -28,6 +32,12 @@ export interface ClusterDryRunOptions extends PlannerOptions {
   readonly grantsOf?: GrantsOf | undefined;
   /** Whether the state has all objects of the owner, so that the others would be removed. */
   readonly isComplete: boolean;
+}
+
+interface PlannedWrites {
+  readonly plan: ClusterPlan;
+  readonly steps: Steps;
+  readonly writes: readonly WriteStep[];
 }
 
 /** No further write is tested after this many milliseconds, so that the caller gets an answer. */
@@ -53,13 +63,25 @@ export async function dryRunInCluster(
   await scopes.watchOptional(planner.scopesFor(state.collections));
 
   // 2. Plan.
-  const start = () => planner.plan(state, grantsOf);
-  const { plan, workloads } = await planInSlices(cluster, start, signal);
-  const steps = new Steps({
-    ...{ plan, workloads, unwatched, progress, time: cluster.clock.now() },
-    review: { hold: undefined, removable: isComplete ? plan.orphans : [], problems: [] },
-    describeHold: (hold) => heldCause({ id: hold.id, message: describeClusterHold(hold) }),
-  });
+  const planFor = async (collections: Collections): Promise<PlannedWrites> => {
+    const start = () => planner.plan({ ...state, collections }, grantsOf);
+    const { plan, workloads } = await planInSlices(cluster, start, signal);
+    const steps = new Steps({
+      ...{ plan, workloads, unwatched, progress, time: cluster.clock.now() },
+      review: { hold: undefined, removable: isComplete ? plan.orphans : [], problems: [] },
+      describeHold: (hold) => heldCause({ id: hold.id, message: describeClusterHold(hold) }),
+    });
+    const writes = steps.ready().filter(({ resource, endpoints }) => resource && !endpoints);
+    return { plan, steps, writes };
+  };
+  const { plan, steps, writes } = await planFor(state.collections);
+
+  // An object that the cluster has with any of the edge's choices of a primary is no change.
+  let pending = keysOf(writes);
+  for (const form of primaryForms(state.collections, (name) => liveWeights(options, name))) {
+    pending = pending.intersection(keysOf((await planFor(form)).writes));
+    if (pending.size === 0) break;
+  }
 
   const cancelled = findCancelledKeys({
     desired: state.collections,
@@ -71,12 +93,11 @@ export async function dryRunInCluster(
     .map(({ subject, message, hint }) => ({ name: subject!, reason: message, remedy: hint! }));
 
   // 3. Test the writes.
-  const writes = steps.ready().filter(({ resource, endpoints }) => resource && !endpoints);
   const { rejected, untested } = await testWrites(options, writes, signal);
   return {
     ...listRefusals([...steps.outcome().blocked, ...rejected]),
     held: isComplete ? heldLoss(options, plan) : undefined,
-    pending: new Set(writes.map(subjectOf).map(keyOf)).size,
+    pending: pending.size,
     ...(cancelled.length > 0 && { cancelled }),
     untested: untested === 0
       ? undefined
@@ -103,6 +124,15 @@ async function testWrites(
     }
   });
   return { rejected, untested: writes.length - passed - rejected.length };
+}
+
+function liveWeights({ cluster }: ClusterDryRunOptions, route: string): SwitchWeights {
+  const spec = cluster.objects.get("VirtualService", route)?.spec;
+  return switchWeightsIn(spec ? JSON.parse(spec) : {});
+}
+
+function keysOf(writes: readonly WriteStep[]): Set<string> {
+  return new Set(writes.map(subjectOf).map(keyOf));
 }
 
 /** A generated WorkloadEntry stands for its ServiceEntry. */

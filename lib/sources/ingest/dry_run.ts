@@ -3,9 +3,11 @@
  * them. This file puts the objects through the checks of a real push to a single receiver, and
  * stores nothing.
  */
-import { type BlockedObject, keyOf } from "../../base/model/blocks.ts";
+import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import { type DryRun, listRefusals } from "../../base/model/dry_run.ts";
 import { Guard } from "../../core/safety/guard.ts";
+import { primaryForms } from "../../core/safety/primary_forms.ts";
+import { type SwitchWeights, switchWeightsOf } from "../../core/safety/switch_weights.ts";
 import { maxBytesOf } from "../grants/quota.ts";
 import type { SourceGrants } from "../grants/rights.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -78,6 +80,27 @@ export function dryRunInUnion(input: DryRunInput, pushes: readonly AcceptedPush[
   return {
     ...listRefusals([...oversized, ...input.blocked, ...losers, ...blocked.objects]),
     held: verdict.pass ? undefined : { removed: verdict.removed, of: verdict.of },
-    pending: pending.length,
+    pending: withoutPrimaries(pending, set.collections, stored).length,
   };
+}
+
+/** Leaves out the objects that differ from the stored ones only by the edge's choice of a primary. */
+function withoutPrimaries(
+  pending: readonly ObjectName[],
+  admitted: Collections,
+  stored: Collections,
+): readonly ObjectName[] {
+  const weightsOf = (name: string): SwitchWeights => {
+    const route = stored.get("VirtualService")?.get(name);
+    return switchWeightsOf(route === undefined ? [] : [route]);
+  };
+  let differing = pending;
+  for (const form of primaryForms(admitted, weightsOf)) {
+    differing = differing.filter(({ kind, name }) => {
+      const own = form.get(kind)?.get(name);
+      const isChosen = own !== admitted.get(kind)?.get(name);
+      return !isChosen || own!.version !== stored.get(kind)?.get(name)?.version;
+    });
+  }
+  return differing;
 }

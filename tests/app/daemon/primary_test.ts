@@ -1,8 +1,15 @@
-import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertNotMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { explanationSchema } from "../../../lib/app/cli/explain/schema.ts";
 import { Instance } from "../../interop/kubernetes/instance.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 import { fullTest } from "../../scale.ts";
+import { eventually, greeting, Mesh, read } from "../../sources/receiver/single/tunnel/mesh.ts";
 import { pinnace } from "../cli/command.ts";
 import { Peer, PEER_PROTOCOLS } from "./peer.ts";
 import { quickLaunch, Running } from "./running.ts";
@@ -101,4 +108,62 @@ fullTest("primary: a receiver names it, and says when there is none", async () =
   await shows(/healthy: primary 127\.0\.0\.2, 1 standby/);
   assertStringIncludes((await at(receiver, "ping", "db")).stdout, `the primary is ${B}`);
   assertStringIncludes((await receiver.running.get("/ui/services")).text, `primary ${B}`);
+});
+
+fullTest("primary: check counts the edge's choice as no change, also with the tunnel", async () => {
+  await using mesh = new Mesh();
+  await using stack = new AsyncDisposableStack();
+  const { port } = startMachines(stack);
+  await mesh.start({ merge: "endpoints" });
+  const services = [database("tunnelled", port), { ...database("direct", port), tunnel: false }];
+  const edge = await mesh.edge("fra", services);
+  const waited = await pinnace("status", "--wait", "--config", edge.config, "--store", edge.store);
+  assertEquals(waited.code, 0, waited.stdout);
+  const files = await Deno.readTextFile(edge.config);
+  const check = async (text: string) => {
+    await Deno.writeTextFile(`${edge.folder}/draft.yaml`, text);
+    return (await pinnace("check", `${edge.folder}/draft.yaml`)).stdout;
+  };
+
+  assertMatch(await check(files), /has every resource of the files/);
+  assertMatch(await check(files.replaceAll(A, "127.0.0.3")), /has every resource of the files/);
+  assertMatch(await check(files.replace(B, "127.0.0.3")), /which change 1 resource/);
+  assertMatch(await check(files.replace("5432:", "6432:")), /which change 2 resources/);
+});
+
+/** A tunnelled service whose primary an edit can replace. */
+function tunnelled(mesh: Mesh, name: string, backend: string) {
+  const healthCheck = { tcp: true, primary: true, timeout: "1s" };
+  return mesh.service(name, [backend], { hosts: ["db.example"], healthCheck });
+}
+
+fullTest("primary: the tunnel resets its connections at a switch after a rename", async () => {
+  await using mesh = new Mesh();
+  await mesh.start({ merge: "endpoints" });
+  await mesh.edge("fra", [tunnelled(mesh, "db", "a")]);
+  const [port] = await mesh.reaches("db", ["a"]);
+  using before = await mesh.connect(port!);
+  await mesh.edge("fra", [tunnelled(mesh, "ledger", "a")]);
+  await mesh.reaches("ledger", ["a"]);
+  using after = await mesh.connect(port!);
+
+  await mesh.edge("fra", [tunnelled(mesh, "ledger", "b")]);
+  await mesh.reaches("ledger", ["b"]);
+  assertNotEquals(await greeting(mesh.address, port!), "a");
+  assertEquals([await read(before), await read(after)], ["closed", "closed"]);
+});
+
+fullTest("primary: a receiver does not report the former one as a dead backend", async () => {
+  await using mesh = new Mesh();
+  // While a sink is away, the receiver releases no port.
+  await mesh.start({}, { sinks: [{ name: "away", address: `127.0.0.1:${freePort()}` }] });
+  await mesh.edge("fra", [tunnelled(mesh, "db", "a")]);
+  const [port] = await mesh.reaches("db", ["a"]);
+  await mesh.edge("fra", [tunnelled(mesh, "db", "b")]);
+  await mesh.reaches("db", ["b"]);
+  await eventually(async () => {
+    assertEquals(await greeting(mesh.address, port!), "refused");
+    assertNotMatch(await mesh.command("fleet", "fra"), /refuses connections/);
+    assertNotMatch(await mesh.command("status", "--verbose"), /unreachable/);
+  });
 });

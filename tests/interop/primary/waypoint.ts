@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { assertMatch } from "@std/assert";
 import type { AmbientPod } from "../lib/ambient/pod.ts";
 import { Process } from "../lib/process.ts";
 import { until } from "../lib/wait.ts";
@@ -55,6 +56,13 @@ async function main(): Promise<void> {
     { route: tunnelled, tunnel: "own" },
     { route: tunnelled, tunnel: "shared" },
   ]);
+  for (const { config } of [fra, lis]) {
+    const check = async () => {
+      assertMatch(await world.machine.run(`pinnace check ${config}`), /has every resource/);
+      return true;
+    };
+    await until("check takes no choice of a primary for a change", check);
+  }
 }
 
 addEventListener("unhandledrejection", () => Process.killAll());

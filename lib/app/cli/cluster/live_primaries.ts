@@ -5,12 +5,13 @@
 import type { Resource } from "../../../base/model/resource.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { decodeEntry } from "../../../base/wire/decode_entry.ts";
-import { switchWeightOf } from "../../../core/convert/switch_route.ts";
-import { isPrimaryEntry, withSwitchWeights } from "../../../core/safety/switch_weights.ts";
+import { withWeights } from "../../../core/safety/primary_forms.ts";
+import { isPrimaryEntry } from "../../../core/safety/switch_weights.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 import { editEntry } from "../../../core/snapshot/endpoints.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { ApiObject } from "../../../kubernetes/api/resources.ts";
+import { switchWeightsIn } from "../../../kubernetes/sink/live/rule_outline.ts";
 import { mappings } from "../../../kubernetes/sink/live/spec_summary.ts";
 
 const ROUTE = "VirtualService";
@@ -21,16 +22,11 @@ export function withLivePrimaries(
   liveOf: (kind: string, name: string) => ApiObject | undefined,
 ): Collections {
   const entries = desired.get(SERVICE_ENTRY)!;
-  const routes = desired.get(ROUTE)!;
   const primaries = [...entries].filter(isPrimaryEntry);
   if (primaries.length === 0) return desired;
   const chosen = primaries.map((one) => withLiveEndpoint(one, liveOf(SERVICE_ENTRY, one.name)));
-  const weighted = [...routes].map((one) =>
-    withSwitchWeights(one, liveWeights(liveOf(ROUTE, one.name)))
-  );
-  return new Map(desired)
-    .set(SERVICE_ENTRY, entries.patch(chosen, []))
-    .set(ROUTE, routes.patch(weighted, []));
+  const weighted = withWeights(desired, (name) => switchWeightsIn(liveOf(ROUTE, name)?.spec ?? {}));
+  return new Map(weighted).set(SERVICE_ENTRY, entries.patch(chosen, []));
 }
 
 /** Keeps all endpoints unless the cluster has exactly one of them. */
@@ -45,17 +41,4 @@ function withLiveEndpoint(entry: Resource, live: ApiObject | undefined): Resourc
       Object.entries(ports).every(([name, number]) => livePorts[name] === number)
     ) ?? listed[0];
   return endpoint === undefined ? entry : editEntry(entry, decoded, { endpoints: [endpoint] });
-}
-
-/** By the host of the destination, in lower case. */
-function liveWeights(live: ApiObject | undefined): Map<string, number> {
-  const weights = new Map<string, number>();
-  for (const { route } of [...mappings(live?.spec?.tcp), ...mappings(live?.spec?.tls)]) {
-    const targets = mappings(route);
-    const weight = switchWeightOf(targets);
-    const destination = targets[0]?.destination;
-    if (weight === undefined || !isMapping(destination)) continue;
-    weights.set(String(destination.host).toLowerCase(), weight);
-  }
-  return weights;
 }

@@ -7,6 +7,7 @@ import { ROUTE_KEYS, TRAFFIC_KEYS, type TrafficKey } from "../../../base/model/t
 import { canonicalJson } from "../../../base/util/canonical_json.ts";
 import { isMapping } from "../../../base/util/is_mapping.ts";
 import { switchWeightOf } from "../../../core/convert/switch_route.ts";
+import type { SwitchWeights } from "../../../core/safety/switch_weights.ts";
 import type { ApiObject } from "../../api/resources.ts";
 import { isForMesh, list, mappings } from "./spec_summary.ts";
 
@@ -53,6 +54,19 @@ export function outlineRule(spec: Fields): RuleOutline {
     subsets: mappings(spec.subsets),
     routes: [...new Map(routes.map((route) => [canonicalJson(route), route])).values()],
   };
+}
+
+/** Returns the weights of a VirtualService's routes to services with `healthCheck.primary`. */
+export function switchWeightsIn({ tcp, tls }: Fields): SwitchWeights {
+  const weights = new Map<string, number>();
+  for (const { route } of [...mappings(tcp), ...mappings(tls)]) {
+    const targets = mappings(route);
+    const weight = switchWeightOf(targets);
+    const destination = targets[0]?.destination;
+    if (weight === undefined || !isMapping(destination)) continue;
+    weights.set(String(destination.host).toLowerCase(), weight);
+  }
+  return weights;
 }
 
 /** Returns undefined for a route that applies only at gateways. */
