@@ -67,7 +67,7 @@ export class Parts implements ReportedParts {
   constructor(
     readonly options: DaemonOptions,
     readonly state: Readonly<DaemonState>,
-    settingsFollower: Pick<SettingsFollower, "read">,
+    readonly settingsFollower: Pick<SettingsFollower, "read" | "needsRestart">,
   ) {
     const folder = folderOf(options.config);
     this.configProblems = new ConfigProblems(options.config, folder);
@@ -79,7 +79,7 @@ export class Parts implements ReportedParts {
     this.holds = new Holds(publisher, [sources, this.delivery.sinks], commands.admin);
     this.alerting = this.#createAlerting();
     this.configState = this.#createConfigState();
-    this.files = this.#createFollower(settingsFollower);
+    this.files = this.#createFollower();
   }
 
   #createShared(folder: string): SharedParts {
@@ -162,7 +162,7 @@ export class Parts implements ReportedParts {
     });
   }
 
-  #createFollower(settingsFollower: Pick<SettingsFollower, "read">): ConfigFollower {
+  #createFollower(): ConfigFollower {
     const { options, state, cache, admin, configState } = this;
     return new ConfigFollower({
       ...options,
@@ -180,7 +180,7 @@ export class Parts implements ReportedParts {
         configState.loaded(result);
         this.loadedFiles.loaded(result);
       },
-      read: (settings) => settingsFollower.read(settings),
+      read: (settings) => this.settingsFollower.read(settings),
     });
   }
 

@@ -17,6 +17,7 @@ import type { Delivery, DeliveryOptions } from "./delivery.ts";
 import type { ConfigProblems } from "./fleet/config_problems.ts";
 import type { EdgeState } from "./fleet/edge_report.ts";
 import type { FileProgress } from "./fleet/file_report.ts";
+import type { SettingsFollower } from "./config/settings_follower.ts";
 import type { LoadedFiles } from "./fleet/loaded_files.ts";
 import type { Intake, IntakeOptions } from "./intake.ts";
 import { type DaemonState, portOptions, type SharedParts } from "./shared_parts.ts";
@@ -36,6 +37,7 @@ export interface ReportedParts {
   readonly configState: ConfigState;
   readonly files: ConfigFollower;
   readonly loadedFiles: LoadedFiles;
+  readonly settingsFollower: Pick<SettingsFollower, "needsRestart">;
 }
 
 export function alertsOf({ shared, delivery, intake, holds, configState }: ReportedParts): Alert[] {
@@ -72,10 +74,11 @@ export function edgeStateOf(parts: ReportedParts): EdgeState {
 }
 
 export function fileProgressOf(parts: ReportedParts): FileProgress {
-  const { loadedFiles, intake, delivery, cache } = parts;
+  const { loadedFiles, settingsFollower, intake, delivery, cache } = parts;
   const newEndpoints = () => delivery.live.results?.waiting() ?? [];
   return {
     loaded: loadedFiles.state,
+    needsRestart: settingsFollower.needsRestart,
     // The hold of another sink does not concern this receiver.
     isHeld: intake.publisher.holds().length + intake.sources.holds().length > 0,
     isPinned: delivery.rollouts.rollout.isPinned,

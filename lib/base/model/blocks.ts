@@ -270,7 +270,7 @@ export class Blocks {
   }
 }
 
-/** Of blocks with one code, causes precede the changes that wait for them. */
+/** A cause precedes the changes that wait for it, if their blocks have the same code. */
 function mostSeriousFirst(a: Block, b: Block): number {
   return seriousnessOf(b) - seriousnessOf(a) ||
     CODE_ORDER.indexOf(a.code) - CODE_ORDER.indexOf(b.code) ||

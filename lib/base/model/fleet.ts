@@ -100,7 +100,7 @@ export interface ReportedHealth {
   readonly omitted: number;
 }
 
-/** What can keep the files of an edge from being confirmed. Only a receiver sets `receiverPinned`. */
+/** The reasons for which an edge's files are not confirmed. Only a receiver sets `receiverPinned`. */
 export const FILE_OBSTACLES = [
   "errors",
   "loading",
@@ -119,6 +119,11 @@ export const FILE_OBSTACLES = [
 
 export type FileObstacle = typeof FILE_OBSTACLES[number];
 
+/** The top-level keys that have settings which only a restart applies. */
+export const RESTART_KEYS = ["instance", "listen", "receive", "admin", "limits"] as const;
+
+export type RestartKey = typeof RESTART_KEYS[number];
+
 /** The configuration that an edge runs. It holds only for the stream that has carried it. */
 export interface ReportedFiles {
   /** Covers the text of the files. Absent unless the edge has loaded all of them without an error. */
@@ -126,6 +131,20 @@ export interface ReportedFiles {
   /** Whether this receiver has acknowledged the whole result of those files. */
   readonly isConfirmed: boolean;
   readonly obstacle?: FileObstacle | undefined;
+  /** The keys of those files that are not in effect. Absent if there are none. */
+  readonly needsRestart?: readonly RestartKey[] | undefined;
+}
+
+/**
+ * Whether a report takes back what the previous one has confirmed. No rate limit may delay such a
+ * report, because `fleet --files --wait` would pass meanwhile.
+ */
+export function endsConfirmation(
+  before: ReportedFiles | undefined,
+  now: ReportedFiles | undefined,
+): boolean {
+  if (!before?.isConfirmed) return false;
+  return !now?.isConfirmed || now.digest !== before.digest;
 }
 
 /** An edge's account of itself. Nothing in it changes while the edge is idle. */
@@ -267,7 +286,7 @@ export interface FleetSite extends SiteContact {
 }
 
 export interface Fleet {
-  /** Those with the most services that do not work come first, and then others with problems. */
+  /** The sites with the most services that do not work come first, then others with problems. */
   readonly sites: readonly FleetSite[];
   /** Absent if no host is shared. */
   readonly sharedHosts?: HostList<HostSummary> | undefined;

@@ -1,7 +1,13 @@
 /** Sends the edge's report on one stream: when the receiver has answered, and after each change. */
 import type { Clock } from "../../base/util/clock.ts";
 import { TokenBucket } from "../../base/util/token_bucket.ts";
-import { REPORT_COLLECTION, type ReportAudience, type SiteReport } from "../../base/model/fleet.ts";
+import {
+  endsConfirmation,
+  REPORT_COLLECTION,
+  type ReportAudience,
+  type ReportedFiles,
+  type SiteReport,
+} from "../../base/model/fleet.ts";
 import { kindByName } from "../../base/model/kind.ts";
 import { type DeliveringSink, unencryptedAt } from "../plugin/unencrypted.ts";
 import type { Session } from "../server/session/session.ts";
@@ -27,11 +33,14 @@ export async function sendReports(
 ): Promise<void> {
   const budget = new TokenBucket(RATE);
   let sent: string | undefined;
+  let sentFiles: ReportedFiles | undefined;
   while (!signal.aborted) {
     const current = report();
     const text = current && JSON.stringify(current);
-    if (text !== undefined && text !== sent && budget.spend(clock.now())) {
+    const isUrgent = endsConfirmation(sentFiles, current?.files);
+    if (text !== undefined && text !== sent && (budget.spend(clock.now()) || isUrgent)) {
       sent = text;
+      sentFiles = current!.files;
       session.sendWhenIdle(composeMcp({ type: REPORT_COLLECTION, version: text, nonce: "" }, []));
     }
     await clock.sleep(POLL_INTERVAL, signal);

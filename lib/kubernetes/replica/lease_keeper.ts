@@ -5,7 +5,7 @@
  * it.
  */
 import { TokenBucket } from "../../base/util/token_bucket.ts";
-import type { SiteReport } from "../../base/model/fleet.ts";
+import { endsConfirmation, type ReportedFiles, type SiteReport } from "../../base/model/fleet.ts";
 import { RENEW_INTERVAL, type ReplicaContext } from "./delivery.ts";
 import { HeldLease, RELEASE_TIMEOUT } from "./lease.ts";
 import {
@@ -36,6 +36,7 @@ export class LeaseKeeper {
   /** Aborted when there may be work. */
   #idle = new AbortController();
   #needsRead = false;
+  #describedFiles: ReportedFiles | undefined;
 
   constructor(context: KeeperContext, claim: LeaseClaim, taken: LeaseObject, signal: AbortSignal) {
     this.lease = new HeldLease(context.leases, claim, taken, context.cluster.clock, signal);
@@ -54,6 +55,9 @@ export class LeaseKeeper {
   /** Writes the source's report soon. Its `files` stand apart, because no later stream keeps them. */
   describe({ files, ...report }: SiteReport): void {
     const term = this.lease.stored.spec?.leaseTransitions ?? 0;
+    // The rate at which a receiver reads reports bounds these additional writes.
+    if (endsConfirmation(this.#describedFiles, files)) this.#writes.refund();
+    this.#describedFiles = files;
     this.annotate("report", JSON.stringify(report));
     this.annotate("files", files && JSON.stringify({ term, ...files }));
   }

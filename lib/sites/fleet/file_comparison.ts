@@ -1,5 +1,5 @@
 /** Compares the files that sites report with those that they should run. No I/O. */
-import type { FileObstacle, FleetSite, ReportedFiles } from "../../base/model/fleet.ts";
+import type { FileObstacle, FleetSite, ReportedFiles, RestartKey } from "../../base/model/fleet.ts";
 
 /** The digest of the files in a site's folder, or the reason why it cannot be computed. */
 export type ExpectedFiles = { readonly digest: string } | { readonly error: string };
@@ -10,6 +10,8 @@ export interface FileComparison {
   readonly isConfirmed: boolean;
   /** Why a site with a folder is not confirmed. Sites with the same cause have the same text. */
   readonly lacks?: string;
+  /** The keys of the current files that take effect only when the edge restarts. */
+  readonly needsRestart?: readonly RestartKey[];
 }
 
 const SEE_SITE = "see `pinnace fleet SITE`";
@@ -49,6 +51,11 @@ export function compareFiles(site: FleetSite, expected: ExpectedFiles | undefine
   if (files.digest !== expected.digest) {
     return lacking("differ", "the site has loaded other files than those in its folder");
   }
+  const { needsRestart } = files;
+  return { ...judgeCurrent(site, files), ...(needsRestart && { needsRestart }) };
+}
+
+function judgeCurrent(site: FleetSite, files: ReportedFiles): FileComparison {
   if (!files.isConfirmed) return lacking("current", describeObstacle(files));
   // The receiver knows of a refusal, as after a change of grants, before the site reports it.
   const isRefused = site.problems.some(({ kind, severity }) =>

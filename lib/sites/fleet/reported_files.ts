@@ -4,6 +4,7 @@ import {
   type Fleet,
   type FleetSite,
   type ReportedFiles,
+  RESTART_KEYS,
   type SiteReport,
 } from "../../base/model/fleet.ts";
 import { isMapping } from "../../base/util/is_mapping.ts";
@@ -16,10 +17,12 @@ export function readFiles(value: unknown): ReportedFiles | undefined {
   const { digest, isConfirmed } = value;
   const hasDigest = typeof digest === "string" && DIGEST_SYNTAX.test(digest);
   const obstacle = FILE_OBSTACLES.find((known) => known === value["obstacle"]);
+  const needsRestart = RESTART_KEYS.filter((key) => [value["needsRestart"]].flat().includes(key));
   return {
     ...(hasDigest && { digest }),
     isConfirmed: hasDigest && isConfirmed === true && value["obstacle"] === undefined,
     ...(obstacle && { obstacle }),
+    ...(needsRestart.length > 0 && { needsRestart }),
   };
 }
 

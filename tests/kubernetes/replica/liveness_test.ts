@@ -12,6 +12,7 @@ import {
 import { Liveness } from "../../../lib/kubernetes/replica/liveness.ts";
 import { ReplicaLease } from "../../../lib/kubernetes/replica/replica_lease.ts";
 import { FakeClock } from "../../base/util/fake_clock.ts";
+import { reportWith } from "../../sites/fleet/reports.ts";
 
 /** Starts one replica with `liveness: replica`, on an API server in memory. */
 async function start() {
@@ -97,6 +98,20 @@ Deno.test("liveness: changing reports are written at a bounded rate, and the las
   await clock.advance(5000);
   assert(api.sourceWrites <= 18, `${api.sourceWrites} writes`);
   assertEquals(stored.get(leaseName("fra"))!.metadata.annotations!["pinnace/report"], "600");
+});
+
+Deno.test("liveness: the rate of writes does not delay the end of a confirmation of files", async () => {
+  const { clock, stored, connect } = await start();
+  const keeper = await connect("fra");
+  const storedFiles = () => stored.get(leaseName("fra"))!.metadata.annotations!["pinnace/files"];
+  for (let services = 0; services < 10; services++) {
+    keeper.describe(reportWith({ services, files: { digest: "a", isConfirmed: true } }));
+    await clock.advance(100);
+  }
+  assertEquals(JSON.parse(storedFiles()).isConfirmed, true);
+  keeper.describe(reportWith({ files: { isConfirmed: false, obstacle: "errors" } }));
+  await clock.advance(100);
+  assertEquals(JSON.parse(storedFiles()).isConfirmed, false);
 });
 
 Deno.test("liveness: a replica is dead after 10 s, and its sources since its last renewal", async () => {

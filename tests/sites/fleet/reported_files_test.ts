@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { RESTART_KEYS } from "../../../lib/base/model/fleet.ts";
 import { contactsOf, recordOf } from "../../../lib/kubernetes/replica/lease_records.ts";
 import { ANNOTATIONS, taken } from "../../../lib/kubernetes/replica/lease_rules.ts";
 import { boundReport, MAX_REPORT_BYTES, parseReport } from "../../../lib/sites/fleet/report.ts";
@@ -19,11 +20,18 @@ Deno.test("reported files: only a digest without any obstacle is confirmed", () 
   assertEquals(readFiles([]), undefined);
 });
 
+Deno.test("reported files: only known keys can need a restart, and each counts once", () => {
+  const files = readFiles({ ...CONFIRMED, needsRestart: ["admin", "<b>", "admin", 1, "listen"] });
+  assertEquals(files, { ...CONFIRMED, needsRestart: ["listen", "admin"] });
+  assertEquals(readFiles({ ...CONFIRMED, needsRestart: {} }), CONFIRMED);
+});
+
 Deno.test("reported files: they stay in a report that is full", () => {
   const problems = Array(50).fill({ severity: "error", message: "é".repeat(400) });
-  const text = JSON.stringify(boundReport({ ...reportWith({ files: CONFIRMED }), problems }));
+  const files = { ...CONFIRMED, needsRestart: RESTART_KEYS };
+  const text = JSON.stringify(boundReport({ ...reportWith({ files }), problems }));
   assert(new TextEncoder().encode(text).length <= MAX_REPORT_BYTES);
-  assertEquals(parseReport(text)?.files, CONFIRMED);
+  assertEquals(parseReport(text)?.files, files);
 });
 
 Deno.test("reported files: a single receiver does not carry them over to the next stream", () => {

@@ -38,6 +38,12 @@ export interface WaitOptions {
 /** In milliseconds. A site reports at most once a second. */
 const POLL_INTERVAL = 1000;
 
+/**
+ * The milliseconds within which a receiver learns that a site has loaded other files. After a revert,
+ * the report from before the reverted commit matches the folder again, so no earlier one is trusted.
+ */
+const REPORT_DELAY = 3000;
+
 /** A signal ends the process, so nothing interrupts a pause. */
 const NEVER = new AbortController().signal;
 
@@ -76,18 +82,20 @@ export async function waitForFiles(
   { timeout, onProgress, clock = monotonicClock }: WaitOptions,
 ): Promise<ComparedFleet> {
   const deadline = clock.now() + timeout;
+  const trustedFrom = clock.now() + REPORT_DELAY;
   while (clock.now() < deadline) {
+    const isTrusted = clock.now() >= trustedFrom;
     let waitingFor: readonly Lack[];
     try {
       let compared = compareFleet(await source.poll(), folders);
-      if (compared.synced) compared = compareFleet(await source.read(), folders);
-      if (compared.synced) return compared;
+      if (compared.synced && isTrusted) compared = compareFleet(await source.read(), folders);
+      if (compared.synced && isTrusted) return compared;
       waitingFor = compared.waitingFor;
     } catch (error) {
       if (!source.isOutage(error)) throw error;
       waitingFor = [{ name: "receiver", lacks: errorMessage(error) }];
     }
-    await onProgress(waitingFor);
+    if (waitingFor.length > 0) await onProgress(waitingFor);
     await clock.sleep(Math.max(0, Math.min(POLL_INTERVAL, deadline - clock.now())), NEVER);
   }
   return compareFleet(await source.read(), folders);

@@ -61,6 +61,16 @@ export function lackLines(waitingFor: readonly Lack[], indent = ""): string[] {
   });
 }
 
+/** Returns a warning for the sites that have loaded their files, but do not apply all of them. */
+export function restartLines(sites: ComparedFleet["sites"]): string[] {
+  const waiting = sites.flatMap(({ name, files: { needsRestart } }) => {
+    const keys = needsRestart?.map((key) => `\`${key}\``).join(", ");
+    return keys ? [{ name, lacks: `restart the edge to apply the change of ${keys}` }] : [];
+  });
+  if (waiting.length === 0) return [];
+  return ["warning: some settings are loaded, but not in effect:", ...lackLines(waiting, "  ")];
+}
+
 export function progressLine(waitingFor: readonly Lack[]): string {
   const { lacks } = waitingFor[0]!;
   const names = waitingFor.filter((one) => one.lacks === lacks).map(({ name }) => name);

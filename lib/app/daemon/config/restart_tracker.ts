@@ -1,10 +1,11 @@
 /** Detects and logs changes to settings that need a restart. */
 import type { Logger } from "../../../base/log/log.ts";
 import { BOUND_NAMES, boundsOf } from "../../../base/model/bounds.ts";
+import { RESTART_KEYS, type RestartKey } from "../../../base/model/fleet.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import { fixedPart } from "../../../core/net/listen/live_access.ts";
 
-/** The settings that cannot change at run time. */
+/** The settings that cannot change at run time. Each starts with one of {@link RESTART_KEYS}. */
 const RESTART_ONLY = {
   instance: ({ instance }: Settings) => instance,
   listen: ({ listen }: Settings) => listen.map((port) => fixedPart(port)),
@@ -26,6 +27,14 @@ export class RestartTracker {
 
   constructor(logger: Logger) {
     this.#logger = logger;
+  }
+
+  /** The keys whose configured value is not in effect. */
+  get pending(): RestartKey[] {
+    const changed = [...this.#configured ?? []]
+      .filter(([setting, value]) => value !== this.#inEffect?.get(setting))
+      .map(([setting]) => setting.split(".")[0]);
+    return RESTART_KEYS.filter((key) => changed.includes(key));
   }
 
   /** Records the settings that are in effect. */

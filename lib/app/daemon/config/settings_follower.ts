@@ -1,5 +1,6 @@
 /** Works out the settings to apply at run time, from the published snapshot and the files. */
 import type { Logger } from "../../../base/log/log.ts";
+import type { RestartKey } from "../../../base/model/fleet.ts";
 import type { Settings } from "../../../base/model/settings.ts";
 import {
   type Ports,
@@ -31,6 +32,10 @@ export class SettingsFollower {
   constructor(options: SettingsFollowerOptions) {
     this.#options = options;
     this.#restartTracker = new RestartTracker(options.logger);
+  }
+
+  get needsRestart(): readonly RestartKey[] {
+    return this.#restartTracker.pending;
   }
 
   /** Returns the settings to start with: the published ones, with the ports of the last load. */

@@ -5,7 +5,7 @@
  * costs a replica a write, so files that a stream has confirmed stay confirmed during such pushes.
  * Only a new load, a hold, a pin or a refusal ends that.
  */
-import type { FileObstacle, ReportedFiles } from "../../../base/model/fleet.ts";
+import type { FileObstacle, ReportedFiles, RestartKey } from "../../../base/model/fleet.ts";
 import { Blocks, isUnconfirmed, isUnderWay } from "../../../base/model/blocks.ts";
 import { unrequestedKinds } from "../../../core/dialout/lag.ts";
 import type { ReportingSession } from "../../../core/plugin/sink.ts";
@@ -16,6 +16,7 @@ import type { LoadedState } from "./loaded_files.ts";
 /** The state of each step between an edge's files and its streams. */
 export interface FileProgress {
   readonly loaded: LoadedState;
+  readonly needsRestart: readonly RestartKey[];
   readonly isHeld: boolean;
   readonly isPinned: boolean;
   readonly isWithheld: boolean;
@@ -39,23 +40,23 @@ export class FileReports {
     session: ReportingSession,
     collections: readonly string[],
   ): ReportedFiles | undefined {
-    const { loaded, now } = progress;
+    const { loaded, needsRestart, now } = progress;
     const isNewStream = now - session.openedAt < FIRST_ANSWER_TIME;
     if ("obstacle" in loaded) {
       if (isNewStream && loaded.obstacle === "loading") return undefined;
       return { isConfirmed: false, obstacle: loaded.obstacle };
     }
-    const { digest } = loaded;
+    const files = { digest: loaded.digest, ...(needsRestart.length > 0 && { needsRestart }) };
     const wasConfirmed = this.#confirmed.get(session) === loaded;
     const obstacle = stopOf(progress, session) ??
       (wasConfirmed ? undefined : delayOf(progress, session, collections));
     if (obstacle === undefined) {
       this.#confirmed.set(session, loaded);
-      return { digest, isConfirmed: true };
+      return { ...files, isConfirmed: true };
     }
     this.#confirmed.delete(session);
     const isOpening = isNewStream && (obstacle === "unanswered" || obstacle === "unrequested");
-    return isOpening ? undefined : { digest, isConfirmed: false, obstacle };
+    return isOpening ? undefined : { ...files, isConfirmed: false, obstacle };
   }
 }
 

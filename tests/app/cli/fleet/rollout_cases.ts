@@ -1,5 +1,5 @@
 /** What `pinnace fleet --files` must show on both kinds of receiver. Each case has its own site. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { dump } from "js-yaml";
 import type { Config, Instance } from "../../../interop/kubernetes/instance.ts";
 import { freePort } from "../../../interop/lib/ports.ts";
@@ -15,11 +15,18 @@ export interface RolloutBench {
 }
 
 export async function runRolloutCases(bench: RolloutBench): Promise<void> {
-  const cases = [commentAndRestart, refusedFile, blockedObject, holdAndPin, unhealthyBackends];
+  const cases = [
+    commentAndRestart,
+    refusedFile,
+    blockedObject,
+    holdAndPin,
+    unhealthyBackends,
+    settingForRestart,
+  ];
   const results = await Promise.allSettled(cases.map((run) => run(bench)));
   for (const result of results) if (result.status === "rejected") throw result.reason;
   const table = await bench.checkout.confirmed();
-  assertMatch(table, /^SITE +VERSION +STATE +FILES\n(\w+ +[\d.]+ +(ok|error) +current\n){5}$/);
+  assertMatch(table, /^SITE +VERSION +STATE +FILES\n(\w+ +[\d.]+ +(ok|error) +current\n){6}$/);
 }
 
 export function serviceIn(namespace: string, name: string, more: Config = {}): Config {
@@ -73,6 +80,27 @@ async function refusedFile({ checkout, sink, namespace }: RolloutBench): Promise
   await edge.write({ services });
   checkout.copy("cph", edge);
   await checkout.confirmed("cph");
+}
+
+async function settingForRestart({ checkout, sink, namespace }: RolloutBench): Promise<void> {
+  const services = [serviceIn(namespace, "krk")];
+  const edge = await checkout.addSite("krk", { sinks: [sink], services });
+  const wait = () => checkout.fleet("krk", "--wait", "--timeout", "90s", "-o", "json");
+  await checkout.confirmed("krk");
+  await edge.write({ limits: { streams: 999 } });
+  checkout.copy("krk", edge);
+  const loaded = await wait();
+  assertEquals(loaded.code, 0, loaded.stderr);
+  assertMatch(loaded.stderr, /^warning: .*not in effect:\n {2}krk: restart the edge .* `limits`$/m);
+  const files = { state: "current", isConfirmed: true };
+  assertEquals(JSON.parse(loaded.stdout).files, { ...files, needsRestart: ["limits"] });
+
+  await edge.stop();
+  await checkout.loses("krk", "not known", /not connected/);
+  await edge.start();
+  const restarted = await wait();
+  assertEquals(JSON.parse(restarted.stdout).files, files);
+  assertNotMatch(restarted.stderr, /restart/);
 }
 
 async function blockedObject({ checkout, sink, namespace }: RolloutBench): Promise<void> {

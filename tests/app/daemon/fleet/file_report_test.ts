@@ -8,6 +8,7 @@ const SNAPSHOT = emptySnapshot(normaliseSettings({}, { hostName: "fra" }));
 
 const PROGRESS = {
   loaded: { digest: "a" },
+  needsRestart: [],
   isHeld: false,
   isPinned: false,
   isWithheld: false,

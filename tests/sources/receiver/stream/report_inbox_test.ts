@@ -51,6 +51,37 @@ Deno.test("reports: an edge sends only changes, at a limited rate, and the last 
   await sending;
 });
 
+Deno.test("reports: the rate limit does not delay the end of a confirmation", async () => {
+  const confirmed = { digest: "a", isConfirmed: true };
+  const endings = [{ digest: "b", isConfirmed: true }, { isConfirmed: false, obstacle: "errors" }];
+  for (const ending of endings) {
+    const clock = new FakeClock();
+    const abort = new AbortController();
+    const sentFiles: unknown[] = [];
+    let files = confirmed;
+    let services = 0;
+    const sending = sendReports({
+      clock,
+      report: () => reportWith({ services: services++, files }),
+      session: {
+        sendWhenIdle: ({ pieces }) => {
+          const bytes = Uint8Array.from(pieces.flatMap((piece) => [...piece]));
+          sentFiles.push(JSON.parse(resourcesCodec.decode(bytes).systemVersionInfo).files);
+        },
+      },
+    }, abort.signal);
+    await clock.pass(20_000);
+    // The next report uses up the budget.
+    const { length } = sentFiles;
+    while (sentFiles.length === length) await clock.pass(1000);
+    files = ending;
+    await clock.pass(1000);
+    assertEquals(sentFiles.at(-1), ending);
+    abort.abort();
+    await sending;
+  }
+});
+
 Deno.test("reports: malformed and oversized ones do not disturb pushes", async () => {
   await using bench = await Bench.start({ collections: [ENTRIES] });
   await using source = new RawSource(bench.serving.port, FEATURES_OFFER);
