@@ -44,7 +44,7 @@ export function checkNoDefaultPrimary({ primary }: HealthCheckInput, path: Path)
 export function checkPrimary(input: ServiceInput, service: Service): Problem[] {
   const errors = [...checkExcludedKeys(input), ...checkEndpoints(service)];
   if (errors.length > 0) return errors;
-  return [...checkCount(service), ...checkDrain(input)];
+  return [...checkCount(service), ...checkDrain(input), ...checkServerNames(service)];
 }
 
 /** Returns the service with its check, its mark for receivers, and the key that asks for a route. */
@@ -96,6 +96,19 @@ function checkCount({ endpoints }: Service): Problem[] {
   if (endpoints.length > 1) return [];
   const message = "`primary` has only one endpoint to choose from, so it cannot follow a failover";
   return [warning(RULE, AT, message, "list the standbys under `endpoints` too")];
+}
+
+/**
+ * A sidecar takes every connection to a service's address, but Istio's route for a TLS port must
+ * match server names: https://istio.io/latest/docs/reference/config/networking/virtual-service/#TLSMatchAttributes
+ */
+function checkServerNames({ addresses, ports }: Service): Problem[] {
+  const port = ports.find(callerEncrypts);
+  if (port === undefined || addresses.length === 0) return [];
+  const message = `with \`primary\`, sidecars close the connections to the ${port.protocol} port ` +
+    `${port.number} that do not name one of the service's hosts by SNI`;
+  const hint = "declare the port as TCP, which takes every connection to the service's address";
+  return [warning(RULE, AT, message, hint)];
 }
 
 function checkDrain({ endpoints = [] }: ServiceInput): Problem[] {

@@ -110,3 +110,13 @@ Deno.test("primary: a check of the database's own port is reported", () => {
   assertEquals([byTcp.findings, byTcp.notes.includes("pinnace/primary")], [[], true]);
   assertEquals(loadWith({}).notes.includes("pinnace/primary"), false);
 });
+
+Deno.test("primary: a TLS port gets a warning if callers could reach it without a server name", () => {
+  const addresses = ["240.0.0.1"];
+  for (const port of ["6380/TLS", "8200/HTTPS"]) {
+    const { findings } = loadWith({ ports: [port], addresses });
+    assertEquals(findings, ["warning pinnace/primary healthCheck.primary"], port);
+    assertEquals(loadWith({ ports: [port] }).findings, [], port);
+  }
+  assertEquals(loadWith({ ports: ["6380/TCP"], addresses }).findings, []);
+});
