@@ -16,7 +16,7 @@ export interface CheckedService {
   readonly version: string;
   readonly endpoints: readonly CheckedEndpoint[];
   readonly workloads: ResolvedRecord["workloads"];
-  /** Whether it has no check of its own, and uses the results of the newest version. */
+  /** Whether the version has no check of its own, and uses the results of the newest version. */
   readonly isBorrowed: boolean;
   /** Whether a wave has this version. Otherwise it is checked so that it is known when released. */
   isServed: boolean;

@@ -1,9 +1,6 @@
 /** Keeps the state of every checked target, and reports those that turn unhealthy or recover. */
 import { type Clock, monotonicClock } from "../../base/util/clock.ts";
-import { escapeControls } from "../../base/util/display.ts";
-import { errorMessage } from "../../base/util/error_message.ts";
 import { wallTimeOf } from "../../base/util/monotonic_time.ts";
-import { truncate } from "../../base/util/text.ts";
 import type { CheckFailure } from "../../base/model/check_results.ts";
 import type { CheckTiming } from "../../base/model/health_check.ts";
 import { spareDescriptors } from "../../core/net/listen/open_files.ts";
@@ -15,7 +12,7 @@ import type {
   TargetHealth,
 } from "./monitor_types.ts";
 import { networkProbe } from "./probe/probe.ts";
-import { blocked, type Probe, type ProbeResult } from "./probe/result.ts";
+import { failureOf, oneLine, type Probe, type ProbeResult } from "./probe/result.ts";
 import { type Job, Schedule } from "./schedule.ts";
 import { afterCheck, type CheckState, passesNeeded, UNKNOWN } from "./state.ts";
 import { addressOfKey, type CheckTarget, isSameRequest } from "./target.ts";
@@ -37,8 +34,6 @@ const SOCKETS = { min: 16, max: 4096, unknown: 512 } as const;
  * would otherwise hold a local port for a minute, and a destination has about 28,000 of them.
  */
 const MAX_CLOSES = 50;
-
-const MAX_ERROR_LENGTH = 299;
 
 /** The `goodUntil` of a target that only damping keeps out. A service that fails open prefers it. */
 const STILL_PASSING = Number.MAX_SAFE_INTEGER;
@@ -85,16 +80,12 @@ class Entry implements Job {
 
   run(signal: AbortSignal): Promise<ProbeResult> {
     const reset = this.destination.perSecond > MAX_CLOSES;
-    return this.host.probe(this.target, { signal, reset }).catch(asBlocked);
+    return this.host.probe(this.target, { signal, reset });
   }
 
   report(result: ProbeResult): void {
     this.host.record(this, result);
   }
-}
-
-function asBlocked(error: unknown): ProbeResult {
-  return blocked(errorMessage(error));
 }
 
 export class HealthMonitor implements Monitor {
@@ -110,7 +101,6 @@ export class HealthMonitor implements Monitor {
   /** The changes since the last tick, which are reported together. */
   readonly #changed = new Set<string>();
   #blockedBy: string | undefined;
-  readonly #totals = { passed: 0, failed: 0, blocked: 0 };
   #isClosed = false;
 
   constructor(options: MonitorOptions, parts: MonitorParts = {}) {
@@ -203,8 +193,7 @@ export class HealthMonitor implements Monitor {
   }
 
   counters(): MonitorCounters {
-    const { running, waiting } = this.#schedule;
-    return { ...this.#totals, targets: this.#entries.size, running, waiting };
+    return this.#schedule.counters();
   }
 
   close(): Promise<void> {
@@ -250,7 +239,6 @@ export class HealthMonitor implements Monitor {
   }
 
   #record(entry: Entry, result: ProbeResult): void {
-    this.#totals[result.outcome]++;
     const { key } = entry.target;
     if (result.outcome === "blocked") {
       if (entry.isExpedited && entry.blocked === undefined) this.#changed.add(key);
@@ -264,8 +252,7 @@ export class HealthMonitor implements Monitor {
     if (result.outcome === "failed") {
       entry.lastError = oneLine(result.error);
       entry.lastErrorAt = now;
-      const { cause, httpStatus } = result;
-      entry.lastFailure = { cause, ...(httpStatus !== undefined && { httpStatus }) };
+      entry.lastFailure = failureOf(result);
     }
     const [before, wasPassing] = [entry.state.state, entry.goodUntil === STILL_PASSING];
     entry.state = afterCheck(entry.state, result.outcome === "passed", entry.timing);
@@ -307,10 +294,6 @@ function toSaved(target: Entry | SavedTarget): SavedTarget {
   if (!(target instanceof Entry)) return target;
   const { since, goodUntil, lastError = "", state } = target;
   return { key: target.target.key, since, goodUntil, lastError, flaps: state.flaps };
-}
-
-export function oneLine(error: string): string {
-  return truncate(escapeControls(error), MAX_ERROR_LENGTH).toWellFormed();
 }
 
 /** Checks use half of the descriptors that the listeners may not take. */

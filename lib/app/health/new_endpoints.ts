@@ -6,7 +6,6 @@
  * service. If it fails, it goes back to waiting as soon as the service can spare it. Its trial ends
  * when it first passes, or becomes unhealthy.
  */
-import { isMapping } from "../../base/util/is_mapping.ts";
 import type { OverlayInput } from "../../core/rollout/overlay.ts";
 import type { Snapshot } from "../../core/snapshot/snapshot.ts";
 import type { CheckedService, CheckedServices } from "./checked_services.ts";
@@ -14,6 +13,7 @@ import type { Monitor } from "./monitor_types.ts";
 import { hasSameRules } from "./routed_subsets.ts";
 import type { ResolvedRecord, SelectedWorkloads } from "./selected_workloads.ts";
 import { ServedEndpoints } from "./served_endpoints.ts";
+import { isSavedKeys, replaceKeys } from "./service_keys.ts";
 import { checkedEndpoints } from "./target.ts";
 import { parseRecord } from "./withdraw.ts";
 
@@ -25,8 +25,7 @@ export interface SavedWaiting {
 }
 
 export function isSavedWaiting(value: unknown): value is SavedWaiting {
-  return isMapping(value) && typeof value.service === "string" && Array.isArray(value.waiting) &&
-    value.waiting.every((key) => typeof key === "string");
+  return isSavedKeys(value, "waiting");
 }
 
 const NONE: ReadonlySet<string> = new Set();
@@ -226,8 +225,7 @@ export class NewEndpoints {
   }
 
   #setTrials(name: string, keys: ReadonlySet<string>): void {
-    if (keys.size === 0) this.#trials.delete(name);
-    else this.#trials.set(name, keys);
+    replaceKeys(this.#trials, name, keys);
     for (const key of keys) if (this.#isUnproven(key)) this.#monitor.watch(key, "failed");
   }
 
@@ -260,10 +258,8 @@ export class NewEndpoints {
 
   /** Returns whether the keys differ from the present ones. */
   #set(name: string, keys: ReadonlySet<string>): boolean {
-    if (keys.symmetricDifference(this.keysOf(name)).size === 0) return false;
-    if (keys.size === 0) this.#waiting.delete(name);
-    else this.#waiting.set(name, keys);
-    this.#changes++;
-    return true;
+    const hasChanged = replaceKeys(this.#waiting, name, keys);
+    if (hasChanged) this.#changes++;
+    return hasChanged;
   }
 }

@@ -23,7 +23,7 @@ const NOTHING_TO_WITHDRAW = "it has no endpoints that could be withdrawn";
 interface Row {
   readonly target: CheckTarget;
   readonly withdrawn: boolean;
-  /** Whether it is new, and left out until it passes. */
+  /** Whether the endpoint is new, and left out until it passes. */
   readonly waiting: boolean;
   /** Whether `drain` keeps traffic from it, so that its state does not matter. */
   readonly drained: boolean;

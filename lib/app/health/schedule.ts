@@ -5,9 +5,11 @@
  * one went. The slow lanes together get only a part of the sockets.
  */
 import type { Clock } from "../../base/util/clock.ts";
+import { errorMessage } from "../../base/util/error_message.ts";
 import type { CheckTiming } from "../../base/model/health_check.ts";
 import { DueQueue } from "./due_queue.ts";
-import type { ProbeResult } from "./probe/result.ts";
+import type { MonitorCounters } from "./monitor_types.ts";
+import { blocked, type ProbeResult } from "./probe/result.ts";
 
 /** The resolution of intervals and timeouts, in milliseconds. */
 export const TICK = 50;
@@ -42,9 +44,9 @@ const [MAX_STARTS, MIN_STARTS] = [512, 8];
 /** A recurring check. */
 export interface Job {
   readonly timing: CheckTiming;
-  /** Whether it is known to be unhealthy, so that a failure is no news. */
+  /** Whether its target is known to be unhealthy, so that a failure is no news. */
   readonly isUnhealthy: boolean;
-  /** Runs it once. It must not reject, and must resolve soon after the signal aborts. */
+  /** Runs the check once, and ends soon after the signal aborts. A rejection counts as blocked. */
   run(signal: AbortSignal): Promise<ProbeResult>;
   report(result: ProbeResult): void;
 }
@@ -102,6 +104,7 @@ export class Schedule {
   readonly #lanes: readonly Lane[] = [this.#proven, this.#fast, this.#slow, this.#dead];
   /** New jobs, which get their first time once their number is known. */
   readonly #added = new Set<Slot>();
+  readonly #totals = { passed: 0, failed: 0, blocked: 0 };
   #loop: Promise<void> | undefined;
   /** Ends a sleep that is longer than a tick, or the last one. */
   #wake = new AbortController();
@@ -126,6 +129,11 @@ export class Schedule {
 
   get waiting(): number {
     return this.#lanes.reduce((sum, { waiting }) => sum + waiting.size, 0);
+  }
+
+  counters(): MonitorCounters {
+    const { running, waiting } = this;
+    return { ...this.#totals, targets: this.#slots.size, running, waiting };
   }
 
   add(job: Job): void {
@@ -266,7 +274,9 @@ export class Schedule {
       activeAt: this.#active,
       isDeferred: false,
     };
-    void slot.job.run(run.controller.signal).then((result) => this.#finish(slot, run, result));
+    void slot.job.run(run.controller.signal)
+      .catch((error) => blocked(errorMessage(error)))
+      .then((result) => this.#finish(slot, run, result));
   }
 
   #finish(slot: Slot, run: Run, result: ProbeResult): void {
@@ -286,7 +296,9 @@ export class Schedule {
       const stalled = clock.now() - run.startedAt - age - MAX_TICK;
       const isUnfair = result.outcome === "failed" && !run.controller.signal.aborted &&
         stalled > Math.max(1000, job.timing.timeout);
-      job.report(isUnfair ? STALLED : result);
+      const counted = isUnfair ? STALLED : result;
+      this.#totals[counted.outcome]++;
+      job.report(counted);
       this.#plan(slot, run.startedAt + job.timing.interval * (1 + JITTER * (2 * random() - 1)));
     }
     this.#startWaiting();

@@ -3,10 +3,10 @@
  * When a check is wrong, all backends fail, but each reaches `unhealthyAfter` at another moment.
  * Withdrawing them one by one would send the whole load to the last.
  */
-import { isMapping } from "../../base/util/is_mapping.ts";
 import type { CheckedService, CheckedServices } from "./checked_services.ts";
 import type { Spared } from "./fail_open.ts";
 import type { Monitor } from "./monitor_types.ts";
+import { isSavedKeys, replaceKeys } from "./service_keys.ts";
 import { addressOfKey } from "./target.ts";
 
 /** The spared endpoints of a service, as JSON. Releases before 0.8.0 skip it in `health.state`. */
@@ -17,8 +17,7 @@ export interface SavedSpared {
 }
 
 export function isSavedSpared(value: unknown): value is SavedSpared {
-  return isMapping(value) && typeof value.service === "string" && Array.isArray(value.spared) &&
-    value.spared.every((address) => typeof address === "string");
+  return isSavedKeys(value, "spared");
 }
 
 /** Whether an endpoint has passed its latest check. One that could never be checked counts too. */
@@ -39,7 +38,7 @@ export class SparedEndpoints {
   constructor(services: CheckedServices, monitor: Monitor, restored: readonly SavedSpared[]) {
     this.#services = services;
     this.#monitor = monitor;
-    for (const { service, spared } of restored) this.#set(service, new Set(spared));
+    for (const { service, spared } of restored) replaceKeys(this.#spared, service, new Set(spared));
   }
 
   /** Returns the spared endpoints of one version of a service. */
@@ -75,7 +74,7 @@ export class SparedEndpoints {
       }
       for (const { target } of version.endpoints) this.#monitor.watch(target.key, "passed");
     }
-    return this.#set(name, spared);
+    return replaceKeys(this.#spared, name, spared);
   }
 
   /** Forgets the restored services that no longer have a check. */
@@ -87,13 +86,5 @@ export class SparedEndpoints {
 
   saved(): SavedSpared[] {
     return Array.from(this.#spared, ([service, spared]) => ({ service, spared: [...spared] }));
-  }
-
-  /** Returns whether the addresses differ from the present ones. */
-  #set(name: string, addresses: ReadonlySet<string>): boolean {
-    const before = this.#spared.get(name) ?? new Set();
-    if (addresses.size === 0) this.#spared.delete(name);
-    else this.#spared.set(name, addresses);
-    return addresses.symmetricDifference(before).size > 0;
   }
 }

@@ -39,7 +39,7 @@ export interface EndpointEditor {
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined;
   /** Returns all replacements for a served snapshot's WorkloadEntries, which services may share. */
   editWorkloads?(snapshot: Snapshot): readonly Resource[];
-  /** The same for its VirtualServices. */
+  /** Returns all replacements for a served snapshot's VirtualServices. */
   editRoutes?(snapshot: Snapshot): readonly Resource[];
 }
 

@@ -5,10 +5,14 @@
 import type { CheckFailure } from "../../../base/model/check_results.ts";
 import type { CheckTiming } from "../../../base/model/health_check.ts";
 import type { Clock } from "../../../base/util/clock.ts";
-import { errorMessage } from "../../../base/util/error_message.ts";
-import { oneLine } from "../monitor.ts";
 import type { MonitorCounters } from "../monitor_types.ts";
-import { blocked, type Probe, type ProbeFailure, type ProbeResult } from "../probe/result.ts";
+import {
+  failureOf,
+  oneLine,
+  type Probe,
+  type ProbeFailure,
+  type ProbeResult,
+} from "../probe/result.ts";
 import { type Job, Schedule } from "../schedule.ts";
 import type { CheckTarget } from "../target.ts";
 import type { Streak } from "./choose.ts";
@@ -53,8 +57,7 @@ class Check implements Job {
   }
 
   run(signal: AbortSignal): Promise<ProbeResult> {
-    return this.probe(this.target, { signal, reset: false })
-      .catch((error) => blocked(errorMessage(error)));
+    return this.probe(this.target, { signal, reset: false });
   }
 }
 
@@ -63,7 +66,6 @@ export class PrimaryChecks {
   readonly #schedule: Schedule;
   readonly #checks = new Map<string, Check>();
   readonly #keysByService = new Map<string, ReadonlySet<string>>();
-  readonly #totals = { passed: 0, failed: 0, blocked: 0 };
   /** The services that have got a result since the last tick. */
   #fresh = new Set<string>();
   #isClosed = false;
@@ -95,8 +97,7 @@ export class PrimaryChecks {
   }
 
   counters(): MonitorCounters {
-    const { running, waiting } = this.#schedule;
-    return { ...this.#totals, targets: this.#checks.size, running, waiting };
+    return this.#schedule.counters();
   }
 
   close(): Promise<void> {
@@ -117,7 +118,6 @@ export class PrimaryChecks {
   }
 
   #record(check: Check, result: ProbeResult): void {
-    this.#totals[result.outcome]++;
     check.result = afterResult(check, result, this.#options.clock.now());
     if (check.result.blocked !== undefined) this.#options.blocked(check.result.blocked);
     for (const name of check.users) this.#fresh.add(name);
@@ -143,13 +143,11 @@ function afterResult(
     const { unanswered } = before;
     return { ...reset, unanswered, isBlocked: true, blocked: oneLine(result.error) };
   }
-  const { cause, httpStatus } = result;
-  const failure = { cause, ...(httpStatus !== undefined && { httpStatus }) };
   return {
     ...reset,
     failures: before.failures + 1,
     unanswered: isAnswer(result, target) ? 0 : before.unanswered + 1,
-    last: { error: oneLine(result.error), failure, at },
+    last: { error: oneLine(result.error), failure: failureOf(result), at },
   };
 }
 

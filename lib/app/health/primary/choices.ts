@@ -62,7 +62,7 @@ export function indexOfChoice(choice: Choice, service: Service): number | undefi
   return index < 0 ? undefined : index;
 }
 
-/** Whether both lead to the same server: by their common ports, or else by a port of the server. */
+/** Whether two mappings of ports lead to one server: by their common ports, or else by any target. */
 function agree(own: Choice["ports"], other: Choice["ports"]): boolean {
   const common = Object.keys(own).filter((number) => Object.hasOwn(other, number));
   if (common.length > 0) return common.every((number) => own[number] === other[number]);

@@ -74,7 +74,10 @@ export class PrimaryEditor implements EndpointEditor, Disposable {
 
   mustWait({ served }: OverlayInput, names: ReadonlySet<string>): boolean {
     this.#offered = served;
-    this.#update(names);
+    for (const name of this.#update(names)) {
+      // The wait depends only on first choices. `follow` judges the other services that remain.
+      if (this.#services.get(name)?.isWaiting ?? true) this.#choose(name);
+    }
     const isWaiting = this.#services.values().some((one) => one.isWaiting);
     if (isWaiting) this.#startWait();
     else this.#endWait();
@@ -83,7 +86,7 @@ export class PrimaryEditor implements EndpointEditor, Disposable {
 
   follow({ served }: OverlayInput, names: ReadonlySet<string>): void {
     this.#served = served;
-    this.#update(names);
+    for (const name of this.#update(names)) this.#choose(name);
   }
 
   edit(name: string, snapshot: Snapshot): ServiceEdit | undefined {
@@ -130,8 +133,8 @@ export class PrimaryEditor implements EndpointEditor, Disposable {
     for (const { timer } of this.#routeDelays.values()) timer.abort();
   }
 
-  /** Brings the versions and the checks of these services up to date. */
-  #update(names: ReadonlySet<string>): void {
+  /** Brings the versions and the checks of these services up to date. Returns those to judge. */
+  #update(names: ReadonlySet<string>): string[] {
     const snapshots = [...new Set([...this.#offered, ...this.#served])];
     const changed = [...names].flatMap((name) => {
       const records = snapshots.flatMap(({ services }) => services.get(name) ?? [])
@@ -143,6 +146,7 @@ export class PrimaryEditor implements EndpointEditor, Disposable {
       if (!this.#services.has(name)) this.#services.set(name, this.#successor(name, records[0]!));
     }
     for (const { name, records } of changed) this.#setRecords(name, records);
+    return changed.map(({ name }) => name);
   }
 
   #setRecords(name: string, records: readonly Resource[]): void {
@@ -154,7 +158,6 @@ export class PrimaryEditor implements EndpointEditor, Disposable {
     // A restored service that has had no version yet may still come with the configuration.
     const isGone = records.length === 0 && before !== "";
     if (isGone) this.#services.delete(name);
-    this.#choose(name);
     if (before !== [...service.versions.keys()].join()) this.#options.onChange();
   }
 

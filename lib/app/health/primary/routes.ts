@@ -36,7 +36,7 @@ const switchingInRun = cachedByIdentity((run: readonly Resource[]): readonly Res
   run.filter((route) => switchWeightsOf([route]).size > 0)
 );
 
-/** Of several services with one host, a route leads to that of its own namespace. */
+/** Returns the route with its weights. If services share a host, that of its namespace counts. */
 function withWeights(route: Resource, byHost: ReadonlyMap<string, Weighted[]>): Resource {
   const weights = new Map<string, number>();
   for (const host of switchWeightsOf([route]).keys()) {

@@ -1,4 +1,6 @@
 /** The contract of a probe, and the attribution of errors to the endpoint or to this process. */
+import { escapeControls } from "../../../base/util/display.ts";
+import { truncate } from "../../../base/util/text.ts";
 import { errorMessage } from "../../../base/util/error_message.ts";
 import type { ConnectError } from "../../../core/net/connect_error.ts";
 import type { CheckCause, CheckFailure } from "../../../base/model/check_results.ts";
@@ -58,6 +60,18 @@ export function blocked(error: string): ProbeResult {
 export function cannotConnect(cause: Unconnected["cause"], reason: string): ProbeFailure {
   const failure = failed(CANNOT_CONNECT + reason, cause === "unreachable" ? "noAnswer" : cause);
   return { ...failure, unconnected: { cause, reason } };
+}
+
+/** Returns the part of a failure that a site reports. */
+export function failureOf({ cause, httpStatus }: ProbeFailure): CheckFailure {
+  return { cause, ...(httpStatus !== undefined && { httpStatus }) };
+}
+
+const MAX_ERROR_LENGTH = 299;
+
+/** Makes the error of a check fit for a line of the status or the log. */
+export function oneLine(error: string): string {
+  return truncate(escapeControls(error), MAX_ERROR_LENGTH).toWellFormed();
 }
 
 const OUT_OF_FILES = "out of file descriptors; raise the open file limit";
