@@ -3,6 +3,7 @@ import type { Alert } from "../../base/model/alerts.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import type { Fleet } from "../../base/model/fleet.ts";
 import { monotonicClock } from "../../base/util/clock.ts";
+import { primaryRouteFindings } from "../../core/plugin/primary_route_findings.ts";
 import { unencryptedFindings } from "../../core/plugin/unencrypted.ts";
 import type { Holds } from "../../core/publish/holds.ts";
 import type { SnapshotCache } from "../../core/snapshot/cache.ts";
@@ -154,7 +155,7 @@ export function adminSourcesOf(parts: ReportedParts): AdminServiceSources {
   };
 }
 
-function findingsOf({ options, intake, delivery }: ReportedParts): Finding[] {
+function findingsOf({ options, intake, delivery, shared }: ReportedParts): Finding[] {
   const consumers = delivery.consumers();
   return [
     ...intake.merge.findings(),
@@ -164,6 +165,7 @@ function findingsOf({ options, intake, delivery }: ReportedParts): Finding[] {
     ...delivery.sinks.findings(),
     ...alteredAt(consumers),
     ...unencryptedFindings(consumers),
+    ...primaryRouteFindings(consumers, shared.settings().sinks),
     ...options.sources.findings(),
     ...options.rollouts.findings(),
     ...options.health.findings(),

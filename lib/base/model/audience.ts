@@ -13,8 +13,17 @@ export function isVisibleTo({ namespace, exportTo }: Exported, viewer: string): 
   return exportTo.includes(viewer) || (namespace === viewer && exportTo.includes("."));
 }
 
-/** Returns the namespaces in which the object is visible, or `*` for all. */
-export function audienceOf({ namespace, exportTo }: Exported): "*" | readonly string[] {
+/** Namespaces, or `*` for all. */
+type Namespaces = "*" | readonly string[];
+
+/** Whether two results of {@link audienceOf} have a namespace in common. */
+export function audiencesOverlap(one: Namespaces, other: Namespaces): boolean {
+  if (one === "*" || other === "*") return one.length > 0 && other.length > 0;
+  return one.some((namespace) => other.includes(namespace));
+}
+
+/** Returns the namespaces in which the object is visible. */
+export function audienceOf({ namespace, exportTo }: Exported): Namespaces {
   if (exportTo.length === 0 || exportTo.includes("*")) return "*";
   return exportTo.filter((entry) => entry !== "~")
     .map((entry) => (entry === "." ? namespace : entry));

@@ -110,6 +110,56 @@ fullTest("primary: a receiver names it, and says when there is none", async () =
   assertStringIncludes((await receiver.running.get("/ui/services")).text, `primary ${B}`);
 });
 
+function plainRoute(service: string) {
+  const host = `${service}.default.svc.cluster.local`;
+  return {
+    apiVersion: "networking.istio.io/v1",
+    kind: "VirtualService",
+    metadata: { name: "rival" },
+    spec: { hosts: [host], tcp: [{ route: [{ destination: { host } }] }] },
+  };
+}
+
+fullTest("primary: status warns of a route that is left out, or has a rival", async () => {
+  await using stack = new AsyncDisposableStack();
+  const machines = startMachines(stack);
+  const address = `127.0.0.1:${freePort()}`;
+  const from = ["fra", "lis", { source: "ams", kinds: ["ServiceEntry"] }];
+  // Like an istiod, a second receiver requests every kind.
+  const next = `127.0.0.1:${freePort()}`;
+  const mesh = { instance: "mesh", receive: { address: next } };
+  await stack.use(await Instance.prepare(mesh, "in-process")).start();
+  const sinks = [{ name: "mesh", address: next }];
+  const settings = { receive: { address, from, warmup: "0s" }, sinks, include: ["rival.yaml"] };
+  const receiver = stack.use(await Instance.prepare(settings, "in-process"));
+  await receiver.writeFile("rival.yaml", JSON.stringify(plainRoute("db-lis")));
+  await receiver.start();
+  const warns = (instance: Instance, pattern: RegExp) =>
+    instance.running.process.expect(`status shows ${pattern}`, async () => {
+      const { admin, store } = instance.running;
+      const { stdout } = await pinnace("status", "--admin", admin, "--store", store);
+      return pattern.test(stdout.replace(/\s+/g, " "));
+    });
+  const startEdge = async (instance: string, sink: object) => {
+    const services = [database(`db-${instance}`, machines.port)];
+    const settings = { instance, sinks: [{ name: "hub", address, ...sink }], services };
+    const edge = stack.use(await Instance.prepare(settings, "in-process"));
+    await edge.start();
+    return edge;
+  };
+
+  const limited = await startEdge("fra", {
+    collections: ["istio/networking/v1alpha3/serviceentries"],
+  });
+  await warns(limited, /db-fra.*the sink hub is sent no VirtualService/);
+  await warns(await startEdge("ams", {}), /db-ams.*the sink hub does not request VirtualServices/);
+  await warns(receiver, /db-fra.*the sink mesh gets no route that follows its primary/);
+  await startEdge("lis", {});
+  await warns(receiver, /db-lis.*also gets the VirtualService default\/rival/);
+  stack.use(await Peer.open(receiver.running.address, PEER_PROTOCOLS.delta));
+  await warns(receiver, /a peer does not request VirtualServices/);
+});
+
 fullTest("primary: check counts the edge's choice as no change, also with the tunnel", async () => {
   await using mesh = new Mesh();
   await using stack = new AsyncDisposableStack();

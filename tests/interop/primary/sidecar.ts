@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertNotMatch } from "@std/assert";
 import { isIPv4 } from "node:net";
 import { print } from "../../../scripts/script.ts";
 import { Authority, TempFolder } from "../../core/net/tls/certificates.ts";
@@ -192,6 +192,7 @@ async function main(): Promise<void> {
     for (const one of edges) print(await one.status());
     throw error;
   });
+  for (const one of edges) assertNotMatch(await one.status(), /sink\/primary-route/);
 }
 
 addEventListener("unhandledrejection", () => Process.killAll());

@@ -2,7 +2,7 @@
  * Finds the rules of other people that can cancel a key of one owner's services. Only rules in a
  * service's own namespace count. Their age does not, because re-creating one changes it. No I/O.
  */
-import { audienceOf } from "../../../base/model/audience.ts";
+import { audienceOf, audiencesOverlap } from "../../../base/model/audience.ts";
 import { keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { fullHost } from "../../../base/model/full_host.ts";
 import { generatorsOf } from "../../../base/model/generated_names.ts";
@@ -194,8 +194,5 @@ function haveCommonCallers({ namespace }: OwnRule, one: RuleOutline, other: Rule
   // A rule with a workload selector is never exported.
   const callersOf = ({ isSelective, exportTo }: RuleOutline): "*" | readonly string[] =>
     isSelective ? [namespace] : audienceOf({ namespace, exportTo });
-  const ours = callersOf(one);
-  const theirs = callersOf(other);
-  if (ours === "*" || theirs === "*") return ours.length > 0 && theirs.length > 0;
-  return ours.some((caller) => theirs.includes(caller));
+  return audiencesOverlap(callersOf(one), callersOf(other));
 }
