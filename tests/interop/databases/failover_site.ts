@@ -49,6 +49,7 @@ export async function openFailoverSite(
   await sites.direct.publish(recipe!.replace(SERVICES.tunnel, SERVICES.direct) + moreServices);
   await mesh.resolve(hostOf(SERVICES.tunnel), [TUNNEL]);
   await mesh.resolve(hostOf(SERVICES.direct), [primary]);
+  for (const service of Object.values(SERVICES)) await mesh.awaitRoute(hostOf(service));
   stack.use(await startHaproxy(machine));
 
   const inPod = (route: Route): Pool =>

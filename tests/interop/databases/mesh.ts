@@ -137,6 +137,15 @@ export class Mesh {
     await Deno.writeTextFile(this.machine.folder.at(POD_HOSTS), line, { append: true });
   }
 
+  /** Waits for the route of a service with a primary, whose arrival cuts earlier connections. */
+  async awaitRoute(host: string): Promise<void> {
+    const weighted = new RegExp(`"weighted_clusters":[^}]*\\|${RegExp.escape(host)}"`);
+    await until(`the sidecar has the route of ${host}`, async () => {
+      const dumps = await this.#sidecar.configDump();
+      return weighted.test(JSON.stringify([...dumps.values()]));
+    });
+  }
+
   /** Starts a program in the pod. */
   startInPod(name: string, words: readonly string[]): Process {
     const mount = 'mount --bind "$0" /etc/hosts && exec "$@"';
