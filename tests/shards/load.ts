@@ -8,6 +8,7 @@
  */
 import { posix } from "node:path";
 import { crc32 } from "node:zlib";
+import { registerKinds } from "../../lib/app/daemon/config/kinds.ts";
 import { PATHS_VARIABLE, unitFiles } from "../runner/unit_files.ts";
 import { ONLY_SLOW } from "../scale.ts";
 import { stub } from "../stub.ts";
@@ -28,6 +29,8 @@ export async function loadShard(url: string): Promise<void> {
   if (index < 0) throw new Error(`${url} is not a shard`);
   const paths = Deno.env.get(PATHS_VARIABLE);
   const files = paths === undefined ? unitFiles() : unitFiles(JSON.parse(paths));
+  // The first test that reads a configuration fixes its schema for the whole isolate.
+  registerKinds();
   // `fullTest` keeps the real function.
   using _ = ONLY_SLOW ? stub(Deno, "test", () => {}) : undefined;
   for (const file of files) {
