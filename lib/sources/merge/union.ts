@@ -324,7 +324,9 @@ export class Union {
   /** Updates the rules of these sources, and of those that have joined or left a host. */
   #updateRules(edited: readonly MergeSource[]): void {
     const { ruleOwners } = this.#hosts;
-    this.#serveRulesOf(new Set([...edited, ...ruleOwners.takeChanged()]));
+    // An heir must claim its rule's name before the last owner frees it for a third source.
+    const affected = new Set(ruleOwners.takeChanged()).difference(new Set(edited));
+    this.#serveRulesOf(new Set([...affected, ...edited]));
     // A member's rule is blocked while the owner's equal one is not served.
     const members = [...this.#withNewLosses].flatMap((owner) => ruleOwners.allMembersOf(owner));
     this.#withNewLosses.clear();

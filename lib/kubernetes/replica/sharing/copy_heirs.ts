@@ -60,24 +60,33 @@ export function findCopyHeirs(
     const isEntry = live.kind === SERVICE_ENTRY;
     pass(live, isEntry ? heirOfEntry(live, input) : holdersOf(live, input).find(mayInherit(live)));
   }
+  const nextOwnersOf = (key: string): (SiteName | undefined)[] =>
+    [...input.objects.find(key)]
+      .filter((live) => !isGone(live) && !deleted.has(live))
+      .map((live) => departures.get(live)?.successor ?? ownerNameOf(live));
   for (const live of sent.filter((one) => one.rule !== undefined && deleted.has(one))) {
-    const routing = [...input.objects.find(splitKey(live.rule!.host.toLowerCase()))]
-      .filter((route) => !isGone(route) && !deleted.has(route))
-      .map((route) => departures.get(route)?.successor ?? ownerNameOf(route));
-    pass(
-      live,
-      replacersOf(live, input).filter((site) => routing.includes(site)).find(mayInherit(live)),
-    );
+    pass(live, replacersOf(live, nextOwnersOf, input).find(mayInherit(live)));
   }
   return departures;
 }
 
 /**
- * Returns the connected sites that have lost the name of a DestinationRule. A site whose route
- * stays gets the rule and replaces it in one write, so that the route is never without its subsets.
+ * Returns the sites that have lost the name of a DestinationRule, and cannot do without it. Such a
+ * site gets the rule and replaces it in one write. So a route is never without its subsets, and an
+ * entry never without TLS, even if its site is disconnected.
  */
-function replacersOf(rule: LiveObject, { sites, mayWrite }: HeirInput): SiteName[] {
-  return waitingSites([ruleMark(rule.name)], sites)
+function replacersOf(
+  rule: LiveObject,
+  nextOwnersOf: (indexKey: string) => readonly (SiteName | undefined)[],
+  { sites, mayWrite }: HeirInput,
+): SiteName[] {
+  const mark = ruleMark(rule.name);
+  const host = rule.rule!.host.toLowerCase();
+  const routing = nextOwnersOf(splitKey(host));
+  const encrypted = rule.rule!.encrypts ? nextOwnersOf(host) : [];
+  const withEntry = [...sites.sitesOffering(mark)].filter((site) => encrypted.includes(site));
+  const withRoute = waitingSites([mark], sites).filter((site) => routing.includes(site));
+  return [...withEntry, ...withRoute]
     .filter((site) => ownerLabel(site) !== rule.owner)
     .filter((site) => mayWrite?.(site, namespaceOf(rule.name)) !== false);
 }
