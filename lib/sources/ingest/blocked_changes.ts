@@ -8,20 +8,16 @@
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../base/model/blocks.ts";
 import type { AcceptedPush, ReceivedResource, RefusedObject, SourceSet } from "./received.ts";
-import { hostsOfRuleSpec } from "../../base/model/full_host.ts";
 import type { Resource } from "../../base/model/resource.ts";
-import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { AUTHORIZATION_POLICY, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import { isPolicy } from "../../core/safety/dependence.ts";
-import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
 import { ROUTE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { KeptObject } from "../../core/safety/resolve/resolve_set.ts";
-import { trafficObjectOf } from "../../core/safety/resolve/host_changes.ts";
-import { findByHost } from "../../core/safety/resolve/host_index.ts";
+import { findOutdatedEntries, findStrandedRules } from "./outdated_losers.ts";
 import { judge, type Judgement, refusedHostsOf } from "./judgement.ts";
 import { type Conflicts, removes, resourceOf, type SentChange } from "./judgement_terms.ts";
 
@@ -111,8 +107,8 @@ export class BlockedChanges {
     }
     let held: SentChange[] = [];
     if (conflicts !== undefined) {
-      next = withoutStrandedRules(next, set, waiting, yielded, conflicts);
-      next = withoutReplacedLosers(next, waiting, conflicts);
+      next = without(next, findStrandedRules(next, set, waiting, yielded, conflicts));
+      next = without(next, findOutdatedEntries(next, waiting, conflicts));
       const added = [...entering].map((key) => sent.get(key)!)
         .filter(({ kind, name }) => !set.collections.get(kind)?.get(name));
       held = placeholdersAmong(added, waiting, next, conflicts).map((one) => sent.get(keyOf(one))!);
@@ -240,78 +236,6 @@ function placeholdersAmong(
     return resource ? [{ kind, name, resource: complete(kind, resource) }] : [];
   };
   return findPlaceholders(added.flatMap(find), waiting.flatMap(find));
-}
-
-/**
- * Drops the outdated version of a waiting rule that is not served, or has lost or yielded its host.
- * Nothing keeps the endpoints that the outdated rule needs, and the rule would be served as soon as
- * its rival goes. `before` is the set without the changes that have just entered it.
- */
-function withoutStrandedRules(
-  set: SourceSet,
-  before: SourceSet,
-  waiting: readonly SentChange[],
-  yielded: readonly string[],
-  { lost, predict, complete }: Conflicts,
-): SourceSet {
-  const lostKeys = new Set(lost.map(keyOf));
-  const entriesFor = ({ collections }: SourceSet, hosts: readonly string[]): Resource[] => {
-    const entries = collections.get(SERVICE_ENTRY);
-    return entries ? hosts.flatMap((one) => findByHost(SERVICE_ENTRY, entries, one)) : [];
-  };
-  const wasLost = ({ name }: Resource): boolean =>
-    lostKeys.has(keyOf({ kind: SERVICE_ENTRY, name }));
-  const isLoser = (entry: Resource): boolean => {
-    const conflict = predict(SERVICE_ENTRY, complete(SERVICE_ENTRY, entry));
-    return conflict !== undefined && !conflict.awaitsOtherSites;
-  };
-  const isStranded = (change: SentChange): boolean => {
-    const { kind, name } = change;
-    if (!RULE_KINDS.includes(kind)) return false;
-    const stored = set.collections.get(kind)?.get(name);
-    if (stored === undefined || stored.version === resourceOf(change)?.version) return false;
-    const hosts = hostsOfRuleSpec(trafficObjectOf(kind, stored).spec);
-    // A delegate has no host to lose.
-    if (hosts.length === 0) return false;
-    if (lostKeys.has(keyOf(change)) || hosts.every((one) => yielded.includes(one))) return true;
-    // The new half of a rename is in the set already if it is blocked for the host.
-    const newest = change.received
-      ? [change.received.resource]
-      : hosts.flatMap((one) => findByHost(kind, set.collections.get(kind)!, one));
-    if (newest.some((one) => predict(kind, complete(kind, one))?.drops === name)) return true;
-    const own = entriesFor(set, hosts);
-    if (own.length > 0) return own.every(isLoser);
-    // A rule that equals the winner's is not among the lost ones, although its entry is.
-    const left = entriesFor(before, hosts);
-    return left.length > 0 && left.every(wasLost);
-  };
-  return without(set, waiting.filter(isStranded));
-}
-
-/**
- * Drops the unserved version of a waiting entry whose edit leaves its hosts to other entries of the
- * set. The old version and those entries would all be served as soon as the rival goes.
- */
-function withoutReplacedLosers(
-  set: SourceSet,
-  waiting: readonly SentChange[],
-  { lost }: Conflicts,
-): SourceSet {
-  const entries = set.collections.get(SERVICE_ENTRY);
-  if (entries === undefined || lost.length === 0) return set;
-  const lostKeys = new Set(lost.map(keyOf));
-  const edits = waiting.filter(({ kind }) => kind === SERVICE_ENTRY);
-  const waitingNames = new Set(edits.map(({ name }) => name));
-  const hasOtherEntry = (host: string): boolean =>
-    findByHost(SERVICE_ENTRY, entries, host).some(({ name }) => !waitingNames.has(name));
-  const isReplaced = (change: SentChange): boolean => {
-    const stored = entries.get(change.name);
-    const wanted = resourceOf(change);
-    if (!stored || !wanted || !lostKeys.has(keyOf(change))) return false;
-    const wantedHosts = hostsOfEntry(wanted);
-    return hostsOfEntry(stored).every((host) => !wantedHosts.includes(host) && hasOtherEntry(host));
-  };
-  return without(set, edits.filter(isReplaced));
 }
 
 /** Returns the change that has brought an object to its state in the set. */
