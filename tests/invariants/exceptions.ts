@@ -108,7 +108,15 @@ export const EXCEPTIONS: readonly Exception[] = [
     sentence:
       "If an edit replaces a host, the rule changes first, so the old host briefly has none.",
     checks: /^closed: port without TLS/,
-    applies: ({ host }, moment) => isReplaced(moment, host),
+    applies: ({ host }, moment) => !isRest(moment) && isReplaced(moment, host),
+  },
+  {
+    page: "reference/safety.md",
+    sentence:
+      "Changing ports while you rename the service or its rule, or move its host to another service",
+    checks: /^closed: port without TLS/,
+    applies: ({ host, subject }, moment) =>
+      !isRest(moment) && leavesWithRename(moment, host, Number(subject)),
   },
   {
     page: "reference/safety.md",
@@ -239,6 +247,13 @@ function isReplaced({ served, previous, recent }: Moment, name: string): boolean
   const hasOtherHost = (rule: ServedObject | undefined): boolean =>
     rule !== undefined && !hostsOf(rule).includes(name);
   return isGivenUp && rules.some((rule) => hasOtherHost(served.find(rule)));
+}
+
+/** Whether the owner of a host wants it on another port, and under another name. */
+function leavesWithRename({ served, state }: Moment, host: string, port: number): boolean {
+  const { name, owner } = served.host(host).entries[0]!;
+  const wanted = servicesOf(state, owner).find(({ hosts }) => hosts.includes(host));
+  return wanted !== undefined && wanted.port !== port && qualified(wanted.name) !== name;
 }
 
 /** Whether a site has inherited an entry, whose identical rule the last owner has given another host. */

@@ -43,6 +43,16 @@ const MAX_UNREST = 300_000;
 /** Far more writes and dry runs than an event needs. The cluster then fails, which ends a loop. */
 const MAX_REQUESTS = 500;
 
+const AT_REST = [
+  checkQuota,
+  checkClosed,
+  checkEncrypted,
+  checkWhole,
+  checkFresh,
+  checkVotes,
+  checkUnblocked,
+];
+
 const ENDLESS: Violation = { check: "the destination never rests", host: "", subject: "" };
 
 /** Returns the first violation that no exception covers. */
@@ -168,11 +178,7 @@ class Judge {
     const rest = { ...this.#moment(served), blocks, earlierBlocks, isHeld: holds.length > 0 };
     this.#options.trace?.(["  rest", ...describe(rest)].join("\n      "));
     this.record(this.#working.check(rest), rest, "rest");
-    for (
-      const check of [checkQuota, checkClosed, checkWhole, checkFresh, checkVotes, checkUnblocked]
-    ) {
-      this.record(check(rest), rest, "rest");
-    }
+    for (const check of AT_REST) this.record(check(rest), rest, "rest");
     this.#served = this.#rested = served;
     this.#blocks = blocks;
     this.#sinceRest = [];

@@ -22,6 +22,35 @@ const ALLOW_GUESTS = { ...ALLOW_OPS, app: "pos", callers: ["guests"] } as const;
 const REFUSED_DENIAL = { name: "istio-system/a", action: "DENY", callers: ["guests"] } as const;
 
 export const OWNER_CASES: Cases = {
+  "an entry passes to a site whose TLS rule differs": [false, true].flatMap((isOffline) =>
+    on(RECEIVERS, [
+      { do: "edit", site: "b", hasTls: true },
+      { do: "copy", site: "a", from: "b" },
+      { do: "edit", site: "b", split: "all" },
+      ...isOffline ? [{ do: "disconnect", site: "a" } as const] : [],
+      { do: "remove", site: "b" },
+      { do: "connect", site: "a" },
+    ])
+  ),
+  "an entry that has lost its host takes over while its new port is refused": on(SEPARATE, [
+    { do: "edit", site: "b", hasTls: true },
+    { do: "edit", site: "a", hasTls: true },
+    { do: "edit", site: "a", port: 8080 },
+    { do: "edit", site: "b", endpoints: { x6: "v1" } },
+    { do: "copy", site: "a", from: "b" },
+    { do: "remove", site: "b" },
+    { do: "edit", site: "a", endpoints: { a1: "v1" } },
+  ]),
+  "a third site wants the name of the TLS rule of a shared host whose owner leaves": (
+    ["forget", "remove"] as const
+  ).flatMap((departure) =>
+    on(MERGING, [
+      { do: "edit", site: "a", hasTls: true },
+      { do: "edit", site: "b", hasTls: true },
+      { do: "edit", site: "c", hosts: ["cam"], hasTls: true },
+      { do: departure, site: "a" },
+    ])
+  ),
   "the owners of two hosts both want one service with both": ["v1", "v2"].flatMap((version) =>
     on(MERGING, [
       { do: "edit", site: "a", name: "pos-a", hosts: ["cam"], split: "all" },

@@ -6,12 +6,14 @@
  */
 import type { Json } from "../../comparison/memory_api.ts";
 import type { ServedObject } from "../../comparison/streams.ts";
-import { type Moment, servicesOf, type Violation } from "../moment.ts";
+import { isRest, type Moment, servicesOf, type Violation } from "../moment.ts";
 import type { Host } from "../served.ts";
 
 export function* checkEncrypted(moment: Moment): Generator<Violation, void> {
+  // A gap that is excused between two writes must have closed by the next rest.
+  const earlier = isRest(moment) ? moment.rested : moment.previous;
   for (const host of moment.served.hosts) {
-    const before = moment.previous.host(host.name);
+    const before = earlier.host(host.name);
     const exposedBefore = before.entries.flatMap((entry) => plaintextPortsOf(entry, before));
     for (const entry of host.entries.filter((one) => wantsTls(moment, one, host.name))) {
       const exposed = plaintextPortsOf(entry, host).filter((port) => !exposedBefore.includes(port));
