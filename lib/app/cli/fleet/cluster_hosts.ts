@@ -1,19 +1,13 @@
 /** Reads the shared hosts of a cluster with the reader that replicas use, and the entries of a site. */
-import { forEachConcurrently } from "../../../base/util/semaphore.ts";
 import { type FleetSite, ownerOfSite, type SharedHost } from "../../../base/model/fleet.ts";
 import type { LeaseRecords } from "../../../kubernetes/replica/lease_records.ts";
 import { isShareable } from "../../../kubernetes/replica/sharing/definition.ts";
 import { listSharedHosts } from "../../../kubernetes/replica/sharing/list_hosts.ts";
 import { SharedEntries } from "../../../kubernetes/replica/sharing/shared_entries.ts";
-import { MAX_IN_FLIGHT } from "../../../kubernetes/api/client.ts";
 import { ApiError, hasStatus, OutageError } from "../../../kubernetes/api/errors.ts";
-import type { ApiObject } from "../../../kubernetes/api/resources.ts";
 import { ObjectIndex } from "../../../kubernetes/sink/live/object_index.ts";
-import {
-  type LiveObject,
-  OWNER_KEY,
-  summarizeLive,
-} from "../../../kubernetes/sink/live/objects.ts";
+import type { LiveObject } from "../../../kubernetes/sink/live/objects.ts";
+import { listOwned } from "../../../kubernetes/sink/live/owned_list.ts";
 import { SERVICE_ENTRY, WORKLOAD_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Connection } from "../cluster/connection.ts";
 import { writtenFor } from "../cluster/search.ts";
@@ -35,26 +29,10 @@ export class OwnedObjects {
 
   /** Reads all namespaces, or `fallback` if that is forbidden. A later one must be a part of it. */
   async of(kind: string, fallback: ReadonlySet<string>): Promise<readonly LiveObject[]> {
-    if (!this.#byKind.has(kind)) this.#byKind.set(kind, await this.#list(kind, fallback));
-    return this.#byKind.get(kind)!;
-  }
-
-  async #list(kind: string, fallback: ReadonlySet<string>): Promise<LiveObject[]> {
     const { resources, signal } = this.#connection;
-    const objects: LiveObject[] = [];
-    const list = async (namespace: string): Promise<void> => {
-      const scope = { kind, namespace, labelSelector: OWNER_KEY };
-      const read = (object: ApiObject): LiveObject => summarizeLive(kind, object);
-      for (const live of (await resources.list(scope, {}, read, signal)).objects) {
-        objects.push(live);
-      }
-    };
-    try {
-      await list("");
-    } catch (error) {
-      if (!hasStatus(error, 403) || fallback.size === 0) throw error;
-      await forEachConcurrently(fallback, MAX_IN_FLIGHT, list);
-    }
+    const objects = this.#byKind.get(kind) ??
+      await listOwned(kind, { resources, namespaces: fallback, signal });
+    this.#byKind.set(kind, objects);
     return objects;
   }
 }
