@@ -8,7 +8,7 @@ import {
 import { entriesOf } from "../../core/rollout/overlay.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Snapshot, sourceOf } from "../../core/snapshot/snapshot.ts";
-import { refusedServices } from "../../sites/fleet/blocked.ts";
+import { refusedServices, withAwaitedCause } from "../../sites/fleet/blocked.ts";
 
 export interface RefusedService {
   readonly name: string;
@@ -27,7 +27,8 @@ export function refusalsOf(
   const found = new Map<string, RefusedService>();
   for (const site of fleet?.sites ?? []) {
     const owner = ownerOfSite(site);
-    for (const [name, problem] of refusedServices(site)) {
+    for (const [name, own] of refusedServices(site)) {
+      const problem = own && withAwaitedCause(own, site.problems);
       const isServed = snapshot !== undefined && entriesOf(snapshot).get(name) !== undefined &&
         sourceOf(snapshot.origins, SERVICE_ENTRY, name) === owner;
       found.set(`${name} ${owner}`, { name, site, problem, isServed });

@@ -31,6 +31,21 @@ export function refusedProblems(objects: readonly BlockedObject[]): SiteProblem[
   return refused.slice(0, MAX_NAMED).flatMap((object) => readProblem(blockProblem(object)) ?? []);
 }
 
+/**
+ * A report does not repeat a cause for the objects that wait for it. This adds it to a problem that is
+ * shown without the other `problems` of its site.
+ */
+export function withAwaitedCause(
+  problem: SiteProblem,
+  problems: readonly SiteProblem[],
+): SiteProblem {
+  const cause = problems.find(({ kind, subject = "" }) =>
+    kind === "blocked" && problem.message === waitsForMessage(subject)
+  );
+  if (cause === undefined) return problem;
+  return { ...problem, message: `${problem.message}, ${cause.message}` };
+}
+
 /** Returns the JSON that replicas share, or undefined if nothing is refused. */
 export function formatRefused(objects: readonly BlockedObject[]): string | undefined {
   const problems = refusedProblems(objects);

@@ -117,10 +117,22 @@ function withoutEffects(problems: readonly SiteProblem[]): SiteProblem[] {
   });
 }
 
+/** An object that waits for another has that one's remedy, which belongs under the cause alone. */
+function withoutBorrowedRemedies(problems: readonly SiteProblem[]): SiteProblem[] {
+  const waitsForListed = new Set(
+    problems.flatMap(({ kind, subject }) =>
+      kind === "blocked" && subject !== undefined ? [waitsForMessage(subject)] : []
+    ),
+  );
+  return problems.map((one) =>
+    waitsForListed.has(one.message) ? { ...one, remedy: undefined } : one
+  );
+}
+
 /** Joins the problems that differ only in their subject, so that each cause is explained once. */
 export function mergeProblems(problems: readonly SiteProblem[]): SiteProblem[] {
   const byCause = Map.groupBy(
-    withoutEffects(problems),
+    withoutBorrowedRemedies(withoutEffects(problems)),
     ({ subject: _, ...cause }) => JSON.stringify(cause),
   );
   return Array.from(byCause.values(), (alike) => {

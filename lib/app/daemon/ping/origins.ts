@@ -14,7 +14,8 @@ import { suggestService } from "../find_service.ts";
 import { isPrimaryFault } from "./primary.ts";
 import type { Origin, PingDestination, PingProblem } from "./destination.ts";
 import { DELAYS, remedyOf } from "./unapplied.ts";
-import { unencryptedSubject, waitsForMessage } from "../../../base/model/wire_phrases.ts";
+import { unencryptedSubject } from "../../../base/model/wire_phrases.ts";
+import { withAwaitedCause } from "../../../sites/fleet/blocked.ts";
 
 /** The most sites or problems that get a step of their own. */
 const MAX_LISTED = 5;
@@ -116,11 +117,8 @@ export function explainAbsence(query: string, destination: PingDestination): Che
   const own = problems.filter((one) => concerns(one, query));
   const block = own.find(({ subject }) => subject?.startsWith(`${SERVICE_ENTRY} `));
   if (block !== undefined) {
-    // A change that only depends on a blocked one does not repeat the cause.
-    const cause = problems.find(({ site, subject }) =>
-      site === block.site && block.message === waitsForMessage(subject ?? "")
-    );
-    const detail = `${name} lacks it: ${problemText(block)}${cause ? `, ${cause.message}` : ""}`;
+    const ofSite = problems.filter(({ site }) => site === block.site);
+    const detail = `${name} lacks it: ${problemText(withAwaitedCause(block, ofSite))}`;
     return [
       ok("site", `${block.site} declares it`),
       failed("delivery", detail, remedyOf(block)),
