@@ -23,9 +23,12 @@ export function completeRemedy(remedy: string, flags: string): string {
   return flags.startsWith("--config ") ? granting.replace(CONFIRM, complete) : granting;
 }
 
-/** Completes the remedies of a site's problems. */
+/** Completes the remedies of a site's problems. Without a report, a refusal's message has its remedy. */
 export function withReceiverFlags(site: FleetSite, flags: string): FleetSite {
-  const problems = site.problems
-    .map((one) => ({ ...one, remedy: one.remedy && completeRemedy(one.remedy, flags) }));
+  const problems = site.problems.map((one) => ({
+    ...one,
+    message: completeRemedy(one.message, flags),
+    remedy: one.remedy && completeRemedy(one.remedy, flags),
+  }));
   return { ...site, problems };
 }

@@ -1,21 +1,18 @@
 /** Runs each `pinnace grant` command that a remedy prints, and checks that the service is served. */
-import { assert, assertEquals, assertNotMatch } from "@std/assert";
-import type { FleetSite } from "../../../lib/base/model/fleet.ts";
+import { assertEquals, assertNotMatch } from "@std/assert";
 import { FLAGS } from "../../../lib/sources/grants/remedies.ts";
-import { argumentsOf, commandIn, unwrapped } from "../../app/cli/admin/pasting.ts";
-import { pinnace } from "../../app/cli/command.ts";
 import { InProcess } from "../../app/cli/in_process.ts";
-import { TempFolder } from "../../core/net/tls/certificates.ts";
-import { Bench, succeeds } from "../../interop/enrolment/bench.ts";
+import { succeeds } from "../../interop/enrolment/bench.ts";
 import { freePort } from "../../interop/lib/ports.ts";
 import { fullTest, isSampled } from "../../scale.ts";
 import { sources } from "../../source_files.ts";
-
-const PATIENCE = { deadline: 60_000 };
+import { NewerEdge } from "./newer_edge.ts";
+import { type Printer, Rig } from "./rig.ts";
 
 /**
  * The number of lines in each file that name a grant for a remedy. If it changes, give the new
- * remedy a case below, and then correct the number.
+ * remedy a case below, and then correct the number. The case of a rule for a Kubernetes Service needs
+ * a cluster, and is in `tests/interop/invited/kubernetes_services.ts`.
  */
 const REMEDY_LINES: Readonly<Record<string, number>> = {
   "app/kinds/mcp/diagnose_admission.ts": 1,
@@ -26,7 +23,6 @@ const REMEDY_LINES: Readonly<Record<string, number>> = {
   "sources/grants/remedies.ts": 1,
   "sources/grants/rights.ts": 12,
   "sources/ingest/source_admission.ts": 1,
-  // No edge of this release sends an unknown field, so `ingest/tunnelled_test.ts` has this case.
   "sources/ingest/tunnelled.ts": 1,
   // These print no command: they complete one, replace it, or name it without its arguments.
   "app/admin/receiver_commands.ts": 1,
@@ -37,8 +33,6 @@ const REMEDY_LINES: Readonly<Record<string, number>> = {
 };
 
 const NAMES_GRANT = /pinnace grant|\("grant",|\bgrant(?::| =) \["|\bgrant: \[\w+, String/;
-
-type Printer = "fleet" | "status" | "check";
 
 interface Case {
   readonly title: string;
@@ -60,12 +54,6 @@ interface Case {
 const WEB = "web.shop.svc.cluster.local";
 const OF_OTHER_SITE = "till.shop.svc.cluster.local";
 const HAS_WEB = /web\.shop\.svc/;
-
-/** The services of the site `ams`, whose hosts, address and port some cases want too. */
-const OTHER_SITE = [
-  { name: "till", ports: ["80/HTTP"], endpoints: ["192.0.2.1"] },
-  { name: "desk", ports: ["80/HTTP"], endpoints: ["192.0.2.1"], addresses: ["198.51.100.9"] },
-];
 
 function manifest(kind: string, spec: object, name = "extra"): object {
   const metadata = { name, namespace: "shop" };
@@ -274,92 +262,6 @@ Deno.test("remedies: every remedy that prints a grant has a case", () => {
   assertEquals(new Set(CASES.flatMap(({ flags }) => flags)), new Set(Object.values(FLAGS)));
 });
 
-/** A single receiver that merges, and the site `ams`. Each case invites a site of its own. */
-class Rig {
-  #sites = 0;
-
-  private constructor(
-    readonly bench: Bench,
-    readonly receiver: InProcess,
-    readonly listen: string,
-  ) {}
-
-  static async start(stack: AsyncDisposableStack): Promise<Rig> {
-    const root = stack.use(await TempFolder.create());
-    await succeeds("certs", "ca", root.at("ca"));
-    const ca = ["--ca", root.at("ca")];
-    await succeeds("certs", "issue", root.at("hq/tls"), "127.0.0.1", "--server", ...ca);
-    const listen = `127.0.0.1:${freePort()}`;
-    const address = `127.0.0.1:${freePort()}`;
-    const merging = { merge: "endpoints", mergeSameName: true };
-    const receive = { address, tls: "tls", warmup: "0s", enrol: {}, ...merging };
-    const services = [{ name: "db", ports: ["3306/TCP"], endpoints: ["192.0.2.2"] }];
-    const file = root.at("hq/pinnace.yaml");
-    const config = { admin: `127.0.0.1:${freePort()}`, listen, receive, services };
-    await Deno.writeTextFile(file, JSON.stringify(config));
-    const bench = new Bench(root, ["--config", file, "--store", root.at("hq/data")]);
-    const receiver = stack.use(new InProcess([...bench.receiver]));
-    const rig = new Rig(bench, receiver, listen);
-    await rig.until("it listens", () => /accepting connections from/.test(receiver.stderr));
-    await rig.join("ams", ["--address-range", "198.51.100.9"], OTHER_SITE);
-    stack.use(new InProcess(bench.config("ams")));
-    await rig.until("ams is served", async () => /desk\.shop/.test(await rig.served()));
-    return rig;
-  }
-
-  nextSite(): string {
-    return `site-${++this.#sites}`;
-  }
-
-  until<T>(what: string, check: () => T | Promise<T>): Promise<NonNullable<T>> {
-    return this.receiver.expect(what, check, PATIENCE) as Promise<NonNullable<T>>;
-  }
-
-  async join(
-    site: string,
-    grants: readonly string[],
-    services: readonly object[],
-    manifests: readonly object[] = [],
-  ): Promise<void> {
-    const { bench } = this;
-    await succeeds(...bench.joinArguments(await bench.invite(site, ...grants), site));
-    const documents = [
-      `services: ${JSON.stringify(services)}`,
-      ...manifests.map((one) => JSON.stringify(one)),
-    ];
-    await bench.edit(`${site}/pinnace.yaml`, /^services:.*/ms, `${documents.join("\n---\n")}\n`);
-  }
-
-  served(): Promise<string> {
-    const kinds = ["ServiceEntry", "VirtualService", "DestinationRule", "Sidecar"];
-    return succeeds(
-      "probe",
-      this.listen,
-      ...kinds.flatMap((one) => ["--type", one]),
-      "--format",
-      "yaml",
-    );
-  }
-
-  async problemsOf(site: string): Promise<FleetSite["problems"]> {
-    const { stdout } = await pinnace("fleet", site, "-o", "json", ...this.bench.receiver);
-    return JSON.parse(stdout).problems;
-  }
-
-  /** Returns the arguments of the first `pinnace grant` that a command prints. Throws if none. */
-  async printedGrant(site: string, printer: Printer): Promise<string[]> {
-    const { bench } = this;
-    const place = printer === "fleet" ? [site, ...bench.receiver] : bench.config(site);
-    const { stdout } = await pinnace(printer, ...place);
-    const printed = /`pinnace grant [^`]*`|^ +pinnace grant .*$/m.exec(stdout)?.[0];
-    assert(printed !== undefined, stdout);
-    const args = await argumentsOf(commandIn(unwrapped(printed)));
-    // A site knows neither where its receiver's files are nor, in one remedy, its own name there.
-    const named = args.map((one) => one === "SITE" ? site : one);
-    return printer === "fleet" ? named : [...named, ...bench.receiver];
-  }
-}
-
 async function followRemedy(rig: Rig, one: Case): Promise<void> {
   const { flags, service, manifests, given = [], served, printer = "fleet" } = one;
   const site = rig.nextSite();
@@ -399,5 +301,30 @@ fullTest("remedies: after each printed grant, the service is served", async (tes
   const rig = await Rig.start(stack);
   for (const one of CASES.filter((_, index) => isSampled(index))) {
     await test.step(one.title, () => followRemedy(rig, one));
+  }
+});
+
+fullTest("remedies: after the grant of an unknown field, the service is served", async (test) => {
+  for (const usesTunnel of [false, true]) {
+    await test.step(usesTunnel ? "through the tunnel" : "directly", async () => {
+      await using stack = new AsyncDisposableStack();
+      const port = freePort();
+      const tunnel = { address: "127.0.0.1", ports: `${port}-${port}` };
+      const rig = await Rig.start(stack, { tunnel });
+      await rig.join("fra", [], []);
+      stack.use(new NewerEdge(rig.address, rig.bench.root.at("fra/tls"), usesTunnel));
+
+      const args = await rig.until("a grant is printed", () => rig.printedGrant("fra", "fleet"));
+      assertEquals(args.slice(0, 4), ["grant", "fra", "--field", "ServiceEntry.unknown"]);
+      // A tunnel drops the field. With it, `probe` gets the entry, but can print only its name.
+      const served = usesTunnel ? new RegExp(`web\\.shop\\.svc.*http: ${port}`, "s") : /shop\/web/;
+      assertNotMatch(await rig.served(), /web/);
+
+      await succeeds(...args);
+      await rig.until(`${served} is served`, async () => served.test(await rig.served()));
+      const isClear = async (): Promise<boolean> =>
+        (await rig.problemsOf("fra")).every(({ kind }) => kind !== "blocked");
+      await rig.until("nothing is blocked", isClear);
+    });
   }
 });
