@@ -5,6 +5,7 @@ import { globSync, statSync } from "node:fs";
 import { recordId, sourceOf } from "../../lib/sites/enrol/record.ts";
 import { runsInFull } from "../scale.ts";
 import { fails, succeeds } from "./enrolment/bench.ts";
+import { KUBERNETES_SERVICES } from "./invited/kubernetes_services.ts";
 import { type Receiver, startReplicas, startSingle } from "./invited/receivers.ts";
 import { Site } from "./invited/site.ts";
 import { binary, interopTest } from "./lib/binaries.ts";
@@ -315,6 +316,8 @@ const ON_SINGLE: Cases = {
 };
 
 const ON_REPLICAS: Cases = {
+  ...KUBERNETES_SERVICES,
+
   async "the Kubernetes API does not accept an invited key"(receiver) {
     const { root, receiver: [, kubeconfig] } = receiver.bench;
     await using site = await Site.start(receiver, "api");

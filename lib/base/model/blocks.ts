@@ -103,6 +103,8 @@ export interface BlockedObject extends ObjectName, BlockCause {
 export interface AlteredObject extends ObjectName, Pick<BlockCause, "reason" | "remedy"> {
   /** Set if someone else's rule can cancel one of its keys. Otherwise something is left out. */
   readonly hasRival?: true;
+  /** Set with `hasRival` if that rival is a Kubernetes Service with one of its hosts. */
+  readonly hasService?: true;
 }
 
 /** The rule of the findings about an object with {@link AlteredObject.hasRival}. */
@@ -245,8 +247,15 @@ export class Blocks {
   /** Returns this list with other altered objects, or itself if they are equal. */
   withAltered(objects: readonly AlteredObject[]): Blocks {
     const altered = objects.toSorted((a, b) => keyOf(a) < keyOf(b) ? -1 : 1).slice(0, MAX_ALTERED)
-      .map(({ kind, name, reason, remedy, hasRival }) => (
-        { kind, name, reason, remedy, ...(hasRival && { hasRival }) }
+      .map(({ kind, name, reason, remedy, hasRival, hasService }) => (
+        {
+          kind,
+          name,
+          reason,
+          remedy,
+          ...(hasRival && { hasRival }),
+          ...(hasService && { hasService }),
+        }
       ));
     const isSame = JSON.stringify(altered) === JSON.stringify(this.altered);
     return isSame ? this : new Blocks(this.listed, this.omitted, altered);

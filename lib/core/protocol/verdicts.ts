@@ -98,13 +98,15 @@ function readBlock(block: Block): Block {
   };
 }
 
-function readAltered({ kind, name, reason, remedy, hasRival }: AlteredObject): AlteredObject {
+function readAltered(object: AlteredObject): AlteredObject {
+  const { kind, name, reason, remedy, hasRival, hasService } = object;
   return {
     kind: text(kind),
     name: text(name),
     reason: text(reason),
     remedy: text(remedy),
     ...(hasRival === true && { hasRival }),
+    ...(hasService === true && { hasService }),
   };
 }
 

@@ -14,6 +14,7 @@ import {
   CANCELLED_KEY_RULE,
   keyOf,
 } from "../../base/model/blocks.ts";
+import { SERVICE_HOST_RULE } from "../../base/model/service_clash.ts";
 
 export const RULES = {
   nameConflict: { id: "kubernetes/name-conflict", severity: "error" },
@@ -22,7 +23,7 @@ export const RULES = {
   sharedHost: { id: "kubernetes/shared-host", severity: "error" },
   rejected: { id: "kubernetes/rejected", severity: "error" },
   blocked: { id: "kubernetes/blocked", severity: "error" },
-  serviceHost: { id: "kubernetes/service-host", severity: "warning" },
+  serviceHost: { id: SERVICE_HOST_RULE, severity: "warning" },
   otherWriter: { id: "kubernetes/other-writer", severity: "warning" },
   removalDeferred: { id: "kubernetes/removal-deferred", severity: "warning" },
   terminating: { id: "kubernetes/terminating", severity: "warning" },

@@ -27,6 +27,7 @@ import { type GuardInput, RouteGuard } from "./order/route_guard.ts";
 import { withStaleMarks } from "./order/stale_endpoints.ts";
 import { findBrokenForeignRoutes } from "./order/foreign_routes.ts";
 import { asAltered } from "./keys/findings.ts";
+import { RULES } from "./findings.ts";
 import { RivalWatch } from "./keys/rival_watch.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
@@ -198,7 +199,8 @@ export class Reconciler<State extends DesiredState> {
           this.#planner.clusterDomain,
         );
         const problems = [...outcome.problems, ...broken, ...cancelled];
-        const tolerated = [...planned.tolerated, ...cancelled.map(asAltered)];
+        const clashes = outcome.problems.filter(({ rule }) => rule === RULES.serviceHost.id);
+        const tolerated = [...planned.tolerated, ...[...cancelled, ...clashes].map(asAltered)];
         onOutcome(state, { ...outcome, blocked, problems }, tolerated);
         // These depend on other owners' objects, which wake no plan.
         needsRecheck ||= broken.length > 0 ||

@@ -9,6 +9,7 @@ import {
   type BlockedObject,
   CANCELLED_KEY_RULE,
 } from "../../base/model/blocks.ts";
+import { SERVICE_HOST_RULE } from "../../base/model/service_clash.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { type Grouping, PLACEMENT_FIELD } from "./dns_groups.ts";
@@ -65,11 +66,12 @@ export function describeWaitingPriorities(name: string): BlockedObject {
 
 /** `place` names the source or the destination. */
 export function leftOutFinding(
-  { name, reason, remedy, hasRival }: AlteredObject,
+  { name, reason, remedy, hasRival, hasService }: AlteredObject,
   place?: string,
 ): Finding {
   const message = place === undefined ? reason : `${reason} (${place})`;
-  const rule = hasRival ? CANCELLED_KEY_RULE : LEFT_OUT_RULE;
+  const rivalRule = hasService ? SERVICE_HOST_RULE : CANCELLED_KEY_RULE;
+  const rule = hasRival ? rivalRule : LEFT_OUT_RULE;
   return { severity: "warning", rule, subject: name, message, hint: remedy };
 }
 

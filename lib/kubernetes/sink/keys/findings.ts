@@ -46,7 +46,7 @@ export function hiddenWildcard(contest: Contest): SinkProblem {
 
 /** Returns a warning as a tolerated object, which a replica reports to the site and the fleet. */
 export function asAltered(
-  { kind, subject, message, hint }: SinkProblem,
+  { kind, rule, subject, message, hint }: SinkProblem,
 ): AlteredObject & BlockedObject {
   return {
     kind,
@@ -56,6 +56,7 @@ export function asAltered(
     remedy: hint!,
     isAltered: true,
     hasRival: true,
+    ...(rule === RULES.serviceHost.id && { hasService: true }),
   };
 }
 
