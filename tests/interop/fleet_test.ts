@@ -14,6 +14,7 @@ import {
   CONFIG_MAP_RULE,
   ISTIO_RULE,
   LEASE_RULE,
+  needsIdleThread,
   runScenarios,
   type Scenario,
 } from "./kubernetes/scenario.ts";
@@ -147,7 +148,8 @@ async function replicasAgree(s: Scenario): Promise<void> {
   assertMatch(await fleetMetrics(one), /source_connected\{.*\/fra"\} 1/);
   await notified(/fra configInvalid resolved/);
   await notified(/fra certificateExpiring resolved/);
-  assertEquals(notices.filter((notice) => !notice.startsWith("fra ")), []);
+  // A replica whose own disk takes 250 ms for a snapshot says so, which concerns no site.
+  assertEquals(notices.filter((notice) => !/^fra |^\w+ saveSlow /.test(notice)), []);
 
   // The first clone meets the site's replica, and the second another.
   await ams.start();
@@ -230,7 +232,7 @@ async function singleReceiverRemembers(s: Scenario): Promise<void> {
   assert(!JSON.stringify(before).includes("hunter"));
   await receiver.stop();
   await receiver.start();
-  assertEquals(await fleetOf(receiver), before);
+  await receiver.eventually("the stored fleet", () => fleetOf(receiver), before);
 
   const command = ["fleet", "--admin", receiver.running.admin];
   assertMatch(
@@ -256,7 +258,8 @@ async function reportsKeepSecrets(s: Scenario): Promise<void> {
   );
   const failing = {
     ports: [`${freePort()}/HTTP`],
-    healthCheck: { tcp: true, interval: "1s", unhealthyAfter: 1 },
+    // A stall of the test's thread that outlasts the timeout raises `checksBlocked` for a minute.
+    healthCheck: { tcp: true, interval: "1m", timeout: "1m", unhealthyAfter: 1 },
   };
   const hidden = s.service("hidden", "127.0.0.1", { ...failing, namespace: "hidden" });
   const sent = [
@@ -272,8 +275,11 @@ async function reportsKeepSecrets(s: Scenario): Promise<void> {
   });
   await edge.edit({ services: [...sent, { ...hidden, hiddenKey: 1 }] });
   await shows(receiver, "fra error config health blocked registry");
-  const text = await succeeds("fleet", "fra", "--admin", receiver.running.admin);
-  assertMatch(text, /\/pos: 1 unhealthy endpoint.*refused.*other\/denied.*403/s);
+  const text = await receiver.expect("each problem has its cause", async () => {
+    const printed = await succeeds("fleet", "fra", "--admin", receiver.running.admin);
+    assertMatch(printed, /\/pos: 1 unhealthy endpoint.*refused.*other\/denied.*403/s);
+    return printed;
+  });
   assert(!JSON.stringify(await fleetOf(receiver)).includes("hidden"), text);
 }
 
@@ -300,7 +306,7 @@ interopTest(
       "files: a write that the cluster denies is not confirmed": clusterMustHaveFiles,
       ...(isStarted(WITHOUT_FILES) &&
         { "files: those of an earlier edge or receiver are not known": filesOfEarlierReleases }),
-      "every replica and the kubeconfig give one answer": replicasAgree,
+      "every replica and the kubeconfig give one answer": needsIdleThread(replicasAgree),
       "shared hosts are shown to every account that may list them": replicasShowSharedHosts,
       "a single receiver keeps the report of an edge that started with a broken file":
         singleReceiverRemembers,

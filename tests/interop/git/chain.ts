@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { assertMatch } from "@std/assert";
 import { shellWords } from "../../../lib/base/util/shell.ts";
 import { processLaunch } from "../../program.ts";
 import { blocks, section } from "../lib/guide.ts";
@@ -104,9 +105,23 @@ export class Chain {
     return await this.run(wait!);
   }
 
-  /** Returns the receiver's ServiceEntries, as YAML. */
-  served(): Promise<string> {
+  /** Waits until the comparison of the checkout with the fleet has a matching row. */
+  async shows(row: RegExp): Promise<void> {
+    await until(`the fleet shows ${row}`, async () => {
+      assertMatch(await this.run("pinnace fleet --files sites/"), row);
+      return true;
+    });
+  }
+
+  /**
+   * Waits until the receiver's ServiceEntries, as YAML, pass an assertion. A receiver publishes a push
+   * just after it has confirmed it.
+   */
+  async serves(check: (yaml: string) => void): Promise<void> {
     const server = `127.0.0.1:15012 --ca ca/ca.crt --server-name ${PUBLIC}`;
-    return shell(`pinnace probe ${server} --collection ServiceEntry -o yaml`);
+    await until("the receiver serves the files", async () => {
+      check(await shell(`pinnace probe ${server} --collection ServiceEntry -o yaml`));
+      return true;
+    });
   }
 }

@@ -44,6 +44,8 @@ async function badCommits(chain: Chain): Promise<void> {
   await chain.run("sed -i s/ports/prots/ sites/fra/services/orders.yaml");
   await chain.merge();
   const wait = () => chain.run("pinnace fleet --files sites/ --wait --timeout 1s");
+  // A refused delivery wakes the edge's watcher, so the site may still report that it is loading.
+  await chain.shows(/^fra .* differ$/m);
   await assertRejects(wait, Error, "fra: the site has loaded other files");
   await chain.revert();
 }

@@ -53,9 +53,11 @@ async function startDelivery(chain: Chain): Promise<void> {
     await machine.shell(start!);
   }));
   assertEquals((await chain.wait()).match(/ current$/gm)?.length, 3);
-  assertMatch(await chain.served(), /till-lis\.shop[^]*?192\.0\.2\.3/);
+  await chain.serves((yaml) => assertMatch(yaml, /till-lis\.shop[^]*?192\.0\.2\.3/));
   assertEquals(await chain.fra.state("tls"), keys);
-  assertEquals(await chain.fra.run("find /var/lib/pinnace-git ! -user pinnace-git"), "");
+  // The timer may start a run meanwhile.
+  const ofOthers = "find /var/lib/pinnace-git -ignore_readdir_race ! -user pinnace-git";
+  assertEquals(await chain.fra.run(ofOthers), "");
   assertEquals(
     await chain.fra.run("stat --format '%a %U:%G' services services/till.yaml"),
     "2750 root:pinnace\n640 root:pinnace\n",
@@ -87,12 +89,12 @@ async function changeTwoSitesFirst(chain: Chain): Promise<void> {
   const commit = await chain.merge({
     "ams/services/till.yaml": servicesFile("192.0.2.20", "till-ams"),
   });
-  assertMatch(await chain.run("pinnace fleet --files sites/"), /^ams .* differ$/m);
+  await chain.shows(/^ams .* differ$/m);
   await Promise.all([fra.deliver(), ams.deliver()]);
   const [commands] = await printed("Change two sites first");
   // No mesh reads this receiver, which `ping` would report.
   await chain.run(commands!.replace("pinnace ping orders", ""));
-  assertMatch(await chain.served(), /orders\.shop[^]*192\.0\.2\.20/);
+  await chain.serves((yaml) => assertMatch(yaml, /orders\.shop[^]*192\.0\.2\.20/));
   assertEquals(await ams.run("stat --format '%a %U' services/till.yaml"), "400 pinnace\n");
 
   const [log] = await printed("Find out who changed what");
@@ -120,9 +122,7 @@ async function goBack(chain: Chain): Promise<void> {
 async function editByHand(chain: Chain): Promise<void> {
   const { fra } = chain;
   await fra.run("sed -i s/192.0.2.10/192.0.2.66/ services/orders.yaml");
-  const differs = async () =>
-    /^fra .* differ$/m.test(await chain.run("pinnace fleet --files sites/"));
-  await until("the fleet shows the edit", differs);
+  await chain.shows(/^fra .* differ$/m);
   await fra.deliver();
   await chain.wait();
   assertStringIncludes(await fra.run("cat .replaced/*/services/orders.yaml"), "192.0.2.66");
@@ -138,6 +138,6 @@ async function removeFile(chain: Chain): Promise<void> {
   await chain.merge({ "lis/services/till.yaml": null, "lis/services/.gitkeep": "" });
   await lis.deliver();
   await chain.wait();
-  assertNotMatch(await chain.served(), /till-lis/);
+  await chain.serves((yaml) => assertNotMatch(yaml, /till-lis/));
   assertEquals(await lis.run("ls -A own.yaml services"), "own.yaml\n\nservices:\n.gitkeep\n");
 }

@@ -3,6 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { Checkout } from "../../app/cli/fleet/checkout.ts";
 import { runRolloutCases } from "../../app/cli/fleet/rollout_cases.ts";
 import { type Release, releaseLaunch } from "../lib/releases.ts";
+import { until } from "../lib/wait.ts";
 import { startPair, startReplica } from "./replicas.ts";
 import { A, B, type Receiver, type Scenario } from "./scenario.ts";
 
@@ -69,8 +70,12 @@ export async function filesOfEarlierReleases(s: Scenario): Promise<void> {
   await inCluster.confirmed("prg");
   await inCluster.lacks("bud", "not known", NOT_REPORTED);
   await atSingle.lacks("waw", "not known", NOT_REPORTED);
-  assertMatch((await inCluster.fleet()).stdout, /^bud +0\.7\.0 +ok +not known\nprg .* current$/m);
-  assertMatch((await atSingle.fleet()).stdout, /^waw .* ok +not known$/m);
+  // A site that has sent no report at all lacks the same.
+  await until("every site has reported", async () => {
+    assertMatch((await inCluster.fleet()).stdout, /^bud +0\.7\.0 +ok +not known\nprg .* current$/m);
+    assertMatch((await atSingle.fleet()).stdout, /^waw +[\d.]+ +ok +not known$/m);
+    return true;
+  });
 
   // The earlier replica takes over the Lease, and leaves the confirmation in it.
   await replica.stop();

@@ -2,7 +2,7 @@
  * What replicas know of each site's services, also beside the release before sites named them.
  * The scenarios share a cluster, where a site's name owns objects, so each has its own names.
  */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertMatch } from "@std/assert";
 import { leaseName } from "../../../lib/kubernetes/replica/lease_rules.ts";
 import { shows } from "../../app/admin/ui/site.ts";
 import { type Launch, processLaunch } from "../../program.ts";
@@ -72,19 +72,24 @@ export async function everyReplicaListsEverySite(s: Scenario): Promise<void> {
   await everyPageShows(replicas, /till\S* \S+ Not checked/, /shared.*1 passing \(par\)/);
   for (const replica of replicas) {
     await shows(replica.running, "services", /13 services 2 failing 7 refused/);
-    const { serviceHealth, services } = await replica.status();
-    const refused = services?.listed.filter(({ delivery }) => delivery.state === "blocked");
-    assertEquals([serviceHealth?.failing, services?.count, refused?.length], [2, 13, 7]);
+    await replica.eventually("its status has the same counts", async () => {
+      const { serviceHealth, services } = await replica.status();
+      const refused = services?.listed.filter(({ delivery }) => delivery.state === "blocked");
+      return [serviceHealth?.failing, services?.count, refused?.length];
+    }, [2, 13, 7]);
   }
   const cluster = ["--kubeconfig", await s.kubeconfig()];
-  assertMatch(
-    await succeeds("fleet", ...cluster),
-    /^par .* 2 failing, 7 refused, 2 passing, 1 not checked, 1 backend drained$[^]*^par .*ledger: /m,
-  );
-  assertMatch(
-    await succeeds("fleet", "par", ...cluster),
-    /orders [^\n]* served[^\n]* healthy: 1 passing, 1 drained$.*denied6 +blocked/ms,
-  );
+  await one.expect("the cluster has the same report", async () => {
+    assertMatch(
+      await succeeds("fleet", ...cluster),
+      /^par .* 2 failing, 7 refused, 2 passing, 1 not checked, 1 backend drained$[^]*^par .*ledger: /m,
+    );
+    assertMatch(
+      await succeeds("fleet", "par", ...cluster),
+      /orders [^\n]* served[^\n]* healthy: 1 passing, 1 drained$.*denied6 +blocked/ms,
+    );
+    return true;
+  });
   await par.stop();
   await everyPageShows(replicas, /orders\S* \S+ Not checked the site is disconnected/);
 }

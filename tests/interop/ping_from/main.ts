@@ -113,20 +113,21 @@ function writeFile(more: readonly object[] = []): Promise<void> {
   });
 }
 
-/** Waits until the requests of each trial are broken or intact, as `expectsFault` says. */
+/** Waits until a trial's requests are broken or intact, as expected, and returns their fault. */
+async function settleOne(trial: Trial, expectsFault: boolean): Promise<string | undefined> {
+  const settled = await until(`the requests of ${nameOf(trial)} settle`, async () => {
+    const fault = await observe(trial.subject, trial.caller);
+    assertEquals(fault !== undefined, expectsFault, fault ?? "they work");
+    return { fault };
+  }, { every: 1000 });
+  return settled.fault;
+}
+
 async function settle(
   trials: readonly Trial[],
   expectsFault: (one: Trial) => boolean,
 ): Promise<void> {
-  await Promise.all(
-    trials.map((trial) =>
-      until(`the requests of ${nameOf(trial)} settle`, async () => {
-        const fault = await observe(trial.subject, trial.caller);
-        assertEquals(fault !== undefined, expectsFault(trial), fault ?? "they work");
-        return true;
-      }, { every: 1000 })
-    ),
-  );
+  await Promise.all(trials.map((trial) => settleOne(trial, expectsFault(trial))));
 }
 
 async function ping({ subject, caller }: Trial, timeout: string): Promise<PingReport> {
@@ -162,17 +163,17 @@ async function underLoad<T>({ subject, caller, planned }: Trial, work: Promise<T
 
 /** Returns how `ping` disagrees with the requests, if it does. */
 async function compare(trial: Trial): Promise<string | undefined> {
-  const { subject, caller, planned } = trial;
+  const { caller, planned } = trial;
   const cause = planned.breaks?.[caller.kind];
   // Some of these requests are meant to fail, so they must end before `ping` counts failures.
-  const fault = await observe(subject, caller);
+  const fault = await settleOne(trial, isBroken(trial));
   const pinging = cause === undefined ? ping(trial, TIMEOUTS.long) : pingBriefly(trial);
   const { ok, steps } = await underLoad(trial, pinging);
   const failures = steps.filter(({ status }) => status === "failed")
     .map(({ step, detail, remedy }) => `${step}: ${detail}; ${remedy}`).join("\n");
   const hasReadProxy = steps.some(({ step }) => step === "caller");
   const agrees = cause === undefined ? ok && hasReadProxy : !ok && cause.test(failures);
-  if (agrees && (fault !== undefined) === isBroken(trial)) return undefined;
+  if (agrees) return undefined;
   const said = steps.map(({ status, step, detail, remedy = "" }) =>
     `  ${status} ${step}: ${detail} ${remedy}`
   );
