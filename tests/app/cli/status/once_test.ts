@@ -176,5 +176,7 @@ Deno.test("fleet: a missing grant is explained by its entry, and not again by it
   const entry = blocked("ServiceEntry shop/a", "needs a grant", "a");
   assertEquals(mergeProblems([rule, other, entry]), [other, entry]);
   const waiting = { ...entry, message: "waits for DestinationRule shop/a" };
-  assertEquals(mergeProblems([rule, waiting]), [rule, waiting]);
+  assertEquals(mergeProblems([rule, waiting]), [rule, { ...waiting, remedy: undefined }]);
+  // Without its cause in the list, it is the only place for the remedy.
+  assertEquals(mergeProblems([waiting]), [waiting]);
 });
