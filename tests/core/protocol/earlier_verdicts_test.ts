@@ -37,3 +37,11 @@ Deno.test("earlier verdicts: a rule without an entry keeps its grant", () => {
     assertEquals(withoutFutileGrants([rule])[0]!.remedy, GRANT);
   }
 });
+
+Deno.test("earlier verdicts: an entry that waits for a refused rule keeps that rule's grant", () => {
+  for (const reason of [NO_ENTRY.reason, CLASH]) {
+    const entry = { ...block("ServiceEntry", reason), waitsFor: "DestinationRule shop/cart" };
+    const blocks = [block("DestinationRule", reason), entry];
+    assertEquals(withoutFutileGrants(blocks), blocks);
+  }
+});
