@@ -2,7 +2,13 @@
 import type { XdsTypeName } from "../../base/model/xds_type.ts";
 import type { Collection } from "../snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../snapshot/instances.ts";
-import { entriesToOffer, routesToOffer, rulesToOffer } from "../safety/resolve/peer_entries.ts";
+import {
+  entriesToOffer,
+  routesToOffer,
+  rulesToOffer,
+  withoutEarlyMoves,
+} from "../safety/resolve/peer_entries.ts";
+import { changesBetween, type ResourceChange } from "../safety/resolve/resolve_set.ts";
 import { isPlaceholder } from "./initial_versions.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { STREAM_LIMITS, type StreamLimits } from "./limits.ts";
@@ -314,7 +320,8 @@ export class Subscriptions {
       rules: rules.served.collection(this.#snapshot)!,
     };
     const held = { entries: sent, rules: this.#rulesAtPeer(rules, wanted.rules) };
-    const offer = entriesToOffer(held, wanted);
+    const movable = withoutEarlyMoves(sent, wanted.entries, this.#delayedRules(this.#snapshot));
+    const offer = entriesToOffer(held, { ...wanted, entries: movable });
     // A version that is known only from the peer's report has no content to keep.
     const canKeep = offer === wanted.entries ||
       !offer.diff(wanted.entries).changed.some(isPlaceholder);
@@ -324,6 +331,19 @@ export class Subscriptions {
     const sentRules = rules.inFlight ?? held.rules;
     const offeredRules = rulesToOffer({ entries: sent, rules: sentRules }, wanted);
     if (rules.retarget(offeredRules)) this.#waiting.add(rules);
+  }
+
+  /** Returns the changes of traffic rules that must wait for the answer to an earlier push. */
+  #delayedRules(snapshot: Snapshot): ResourceChange[] {
+    const subscriptions = [this.#rules, this.#routes].filter((one) => one !== undefined);
+    return subscriptions.filter((one) => this.#waitsForOthers(one, ENDPOINT_KINDS)).flatMap(
+      (one) => {
+        const kind = shortTypeName(one.type);
+        const sent = one.inFlight ?? one.accepted ?? one.served.empty;
+        const wanted = one.served.collection(snapshot)!;
+        return changesBetween(new Map([[kind, sent]]), new Map([[kind, wanted]]));
+      },
+    );
   }
 
   /**

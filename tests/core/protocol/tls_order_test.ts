@@ -28,7 +28,7 @@ type Kind = typeof KINDS[number];
 
 /**
  * The services, by the kind of object that they have. Every rule has TLS. A name such as `pay:80:81`
- * gives an entry those ports, and limits a rule's TLS to them.
+ * gives an entry those ports, and limits a rule's TLS to them. `till=pay` has the host of `pay`.
  */
 type Contents = Partial<Record<Kind, readonly string[]>>;
 
@@ -46,10 +46,11 @@ function specOf(kind: Kind, host: string, ports: readonly { number: number }[]):
 }
 
 function resourceOf(kind: Kind, service: string): Resource {
-  const [name = "", ...numbers] = service.split(":");
+  const [title = "", ...numbers] = service.split(":");
+  const [name = "", host = name] = title.split("=");
   const ports = numbers.map((number) => ({ number: Number(number) }));
   const codec = specCodec(kind);
-  const { message } = readIstioJson(codec.typeName, specOf(kind, `${name}.test`, ports));
+  const { message } = readIstioJson(codec.typeName, specOf(kind, `${host}.test`, ports));
   const metadata = { namespace: "shop", name, labels: {}, annotations: {} };
   return encodeResource(metadata, codec.pack(message!));
 }
@@ -223,4 +224,23 @@ Deno.test("a peer that gives verdicts gets new ports with their rule, also behin
   assertEquals(peer.publish(earlier), ["DestinationRule pay:80 web"]);
   assertEquals(peer.publish(withTls("pay:81")), []);
   assertEquals(peer.answer(RULE), ["DestinationRule pay:81 +", "ServiceEntry pay:81"]);
+});
+
+Deno.test("a host that moves back reaches a receiver together with its rules", () => {
+  for (const kind of [RULE, ROUTE]) {
+    const peer = Peer.synced(KINDS, true);
+    const save = (service, ...others) =>
+      peer.publish({ [ENTRY]: [service, ...others], [kind]: [service] });
+    save("pay");
+    for (const answered of [ENTRY, kind]) peer.answer(answered);
+    save("till=pay");
+    assertEquals(peer.answer(ENTRY), []);
+    // The receiver is still writing the rule of the first save.
+    assertEquals(save("pay", "web"), ["ServiceEntry till web"]);
+    assertEquals(peer.answer(ENTRY), []);
+    const together = kind === RULE
+      ? ["DestinationRule pay +", "ServiceEntry pay web"]
+      : ["ServiceEntry pay web +", "VirtualService pay"];
+    assertEquals(peer.answer(kind), together);
+  }
 });

@@ -1,15 +1,17 @@
 /**
  * A peer gets entries and rules in separate pushes, and may be slow to answer one, or reject it.
  * This file keeps out of a push the entries that would overtake their TLS rule (`tls_waits.ts`),
- * the end of a port's TLS while the peer still has the port (`tls_holds.ts`), and the weight for a
- * new primary while the peer still has the old one (`primary_routes.ts`).
+ * the end of a port's TLS while the peer still has the port (`tls_holds.ts`), the move of a host
+ * that would meet the rules of its previous service, and the weight for a new primary while the
+ * peer still has the old one (`primary_routes.ts`).
  */
 import { type BlockCause, keyOf } from "../../../base/model/blocks.ts";
+import { hostsOfRuleSpec } from "../../../base/model/full_host.ts";
 import type { Resource } from "../../../base/model/resource.ts";
 import { withTlsPortsOf } from "../../../base/model/rule_tls.ts";
 import type { Collection, Collections } from "../../snapshot/collection.ts";
 import { decodeObject } from "../../snapshot/decode_object.ts";
-import { hostsOfEntry } from "../../snapshot/entry_hosts.ts";
+import { addedHosts, hostsOfEntry } from "../../snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../snapshot/instances.ts";
 import { referencesOfResource } from "../references.ts";
 import type { RuleSpec } from "../stages/edit.ts";
@@ -46,7 +48,36 @@ export function entriesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): 
 }
 
 /**
- * Returns the rules to offer such a peer. A rule that waits for an entry still gets its new ports,
+ * Returns `wanted` without the moves of hosts from one entry of `held` to another, if one of the
+ * `unsent` changes of traffic rules is for such a host. The entries keep their newest endpoints.
+ */
+export function withoutEarlyMoves(
+  held: Collection,
+  wanted: Collection,
+  unsent: readonly ResourceChange[],
+): Collection {
+  if (unsent.length === 0) return wanted;
+  const from = new Map([[SERVICE_ENTRY, held]]);
+  const to = new Map([[SERVICE_ENTRY, wanted]]);
+  const changes = changesBetween(from, to);
+  const served = new Set(
+    changes.flatMap(({ delivered }) => delivered ? hostsOfEntry(delivered) : []),
+  );
+  const contested = served.intersection(new Set(unsent.flatMap(hostsOfRuleChange)));
+  const takers = changes.filter(({ delivered, desired }) =>
+    desired !== undefined && addedHosts(delivered, desired).some((host) => contested.has(host))
+  );
+  if (takers.length === 0) return wanted;
+  return resolveSet(from, to, new Set(takers.map(keyOf)), NOT_TAKEN).served.get(SERVICE_ENTRY)!;
+}
+
+function hostsOfRuleChange({ kind, delivered, desired }: ResourceChange): string[] {
+  const versions = [delivered, desired].filter((one) => one !== undefined);
+  return versions.flatMap((one) => hostsOfRuleSpec(decodeObject(kind, one).spec));
+}
+
+/**
+ * Returns the rules to offer a peer that has `held`. A rule that waits for an entry still gets its new ports,
  * because the entry may wait for those.
  */
 export function rulesToOffer(held: EntriesAndRules, wanted: EntriesAndRules): Collection {
