@@ -5,9 +5,9 @@
  * @module
  */
 import { Process } from "../lib/process.ts";
-import { databaseRecipe } from "../recipes/machine.ts";
+import { databaseRecipe, type Machine } from "../recipes/machine.ts";
 import { type HaproxyTiming, startHaproxy, throughHaproxy } from "./haproxy.ts";
-import { hostOf, Mesh, openMachine, type Site, TUNNEL } from "./mesh.ts";
+import { addSite, hostOf, Mesh, openMachine, type Site, startReceiver, TUNNEL } from "./mesh.ts";
 import { Patroni, type Timing } from "./patroni.ts";
 import { Pool, poolCommand } from "./pool.ts";
 
@@ -41,7 +41,7 @@ export async function openFailoverSite(
   const machine = await openMachine(stack);
   const [patroni, [mesh, sites]] = await Promise.all([
     Patroni.start(stack, machine, timing),
-    Mesh.start(stack, machine, drainTime).then(withSites),
+    startMesh(stack, machine, drainTime),
   ]);
   const primary = await patroni.settled();
   const [recipe] = await databaseRecipe("Follow the primary", "yaml");
@@ -69,8 +69,14 @@ export async function openFailoverSite(
   return { mesh, patroni, sites, pools };
 }
 
-async function withSites(mesh: Mesh): Promise<[Mesh, FailoverSite["sites"]]> {
-  const tunnel = await mesh.addSite("fra", "tunnel");
-  const direct = await mesh.addSite("ams", "direct");
+async function startMesh(
+  stack: AsyncDisposableStack,
+  machine: Machine,
+  drainTime: number | undefined,
+): Promise<[Mesh, FailoverSite["sites"]]> {
+  await startReceiver(machine);
+  const tunnel = await addSite(machine, "fra", "tunnel");
+  const direct = await addSite(machine, "ams", "direct");
+  const mesh = await Mesh.start(stack, machine, drainTime);
   return [mesh, { tunnel, direct }];
 }

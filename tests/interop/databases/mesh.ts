@@ -91,13 +91,15 @@ export class Mesh {
     this.#dns = dns;
   }
 
-  /** `drainTime` is the sidecar's, in seconds. */
+  /**
+   * Add a site first, because a new receiver answers istiod only then, or after its warm-up.
+   * `drainTime` is the sidecar's, in seconds.
+   */
   static async start(
     stack: AsyncDisposableStack,
     machine: Machine,
     drainTime: number = DRAIN_TIME,
   ): Promise<Mesh> {
-    await startReceiver(machine);
     const istiod = stack.use(await machine.startIstiod());
     const authority = await Authority.create("mesh");
     const { cert, key } = await authority.issue();
@@ -107,16 +109,6 @@ export class Mesh {
     const sidecar = stack.use(await Envoy.run(bootstrap, "warning", drain));
     const dns = stack.use(MeshProxy.sidecar(istiod.xds, "shop"));
     return new Mesh(stack, machine, authority, sidecar, dns);
-  }
-
-  /** Invites a site, and starts its edge. */
-  async addSite(name: string, route: "tunnel" | "direct"): Promise<Site> {
-    const flags = `--namespace shop --config ${RECEIVER_FILE}`;
-    const tunnel = route === "tunnel" ? "--tunnel" : "";
-    const token = tokenIn(await this.machine.run(`pinnace invite ${name} ${flags} ${tunnel}`));
-    await this.machine.run(`pinnace join ${token} --dir ${name}`);
-    const edge = await this.machine.serve(`pinnace --config ${name}/pinnace.yaml`);
-    return new Site(this.machine, name, edge);
   }
 
   /** Returns the addresses to which the sidecar sends a host's connections, without ports. */
@@ -183,11 +175,25 @@ export async function openMachine(
   return machine;
 }
 
-async function startReceiver(machine: Machine): Promise<void> {
+export async function startReceiver(machine: Machine): Promise<void> {
   const [commands] = await receiverTask("Set it up", "sh");
   const [_comment, init, _invite, start] = commands!.split("\n");
   await machine.run(init!);
   const tunnel = `  tunnel: { address: ${TUNNEL}, ports: 21000-21999 }\n`;
   await machine.edit(RECEIVER_FILE, /^receive:\n/m, `$&${tunnel}`);
   await machine.serve(start!);
+}
+
+/** Invites a site, and starts its edge. */
+export async function addSite(
+  machine: Machine,
+  name: string,
+  route: "tunnel" | "direct",
+): Promise<Site> {
+  const flags = `--namespace shop --config ${RECEIVER_FILE}`;
+  const tunnel = route === "tunnel" ? "--tunnel" : "";
+  const token = tokenIn(await machine.run(`pinnace invite ${name} ${flags} ${tunnel}`));
+  await machine.run(`pinnace join ${token} --dir ${name}`);
+  const edge = await machine.serve(`pinnace --config ${name}/pinnace.yaml`);
+  return new Site(machine, name, edge);
 }

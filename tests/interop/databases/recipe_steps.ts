@@ -7,7 +7,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { until } from "../lib/wait.ts";
 import { databaseRecipe, VENDOR_HOSTS } from "../recipes/machine.ts";
-import { hostOf, Mesh, openMachine, pythonClient, TUNNEL } from "./mesh.ts";
+import { addSite, hostOf, Mesh, openMachine, pythonClient, startReceiver, TUNNEL } from "./mesh.ts";
 import { Mysql, mysqlClient } from "./mysql.ts";
 import { psql, startPostgres } from "./postgres.ts";
 import { startSentinels, startTlsRedis } from "./redis.ts";
@@ -22,8 +22,9 @@ const MAX_CONNECT_ERRORS = 100;
 const stack = new AsyncDisposableStack();
 // On one machine, the edge connects from the server's own address. MySQL counts it only with a name.
 const machine = await openMachine(stack, { ...VENDOR_HOSTS, "edge.example.org": SALES });
+await startReceiver(machine);
+const site = await addSite(machine, "fra", "tunnel");
 const mesh = await Mesh.start(stack, machine);
-const site = await mesh.addSite("fra", "tunnel");
 
 /** Runs a recipe's grant, publishes its services, and waits until the pod can call `hosts`. */
 async function follow(title: string, ...hosts: readonly string[]): Promise<string> {
