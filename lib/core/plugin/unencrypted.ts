@@ -43,9 +43,11 @@ export function unencryptedAt(destination: DeliveringSink): Unencrypted[] {
   if (blocked.size === 0) return [];
   const { collections } = destination.desired!.view;
   const rules = rulesByHost(collections.get(RULE)!);
+  const areAllBlocked = (some: readonly Resource[]): boolean =>
+    some.length > 0 && some.every(({ name }) => blocked.has(name));
   const found: Unencrypted[] = [];
   for (const entry of collections.get(SERVICE_ENTRY) ?? []) {
-    const rule = encryptingRulesOf(entry, rules).find(({ name }) => blocked.has(name));
+    const [rule] = encryptingRulesOf(entry, rules).find(areAllBlocked) ?? [];
     if (rule === undefined || !isServed(entry, destination)) continue;
     found.push({ service: entry.name, block: blocked.get(rule.name)! });
   }
@@ -68,14 +70,17 @@ const rulesByHost = cachedByIdentity((rules: Collection): Multimap<Resource> => 
   return byHost;
 });
 
-/** Returns the rules that apply to a host of the entry, and encrypt one of its ports. */
-function encryptingRulesOf(entry: Resource, rules: Multimap<Resource>): Resource[] {
+/** Returns, for each host and port of an entry, the rules that apply to it and encrypt it. */
+function encryptingRulesOf(entry: Resource, rules: Multimap<Resource>): Resource[][] {
   const { hosts, ports } = referencesOfResource(SERVICE_ENTRY, entry);
-  const applying = hosts.flatMap((host) => rulesFor(host, namespaceOf(entry.name), rules));
-  return applying.filter((rule) => {
-    const { encryptedPorts } = referencesOfResource(RULE, rule);
-    return ports.some((port) => includesPort(encryptedPorts, port));
+  return hosts.flatMap((host) => {
+    const applying = rulesFor(host, namespaceOf(entry.name), rules);
+    return ports.map((port) => applying.filter((rule) => encryptsPort(rule, port)));
   });
+}
+
+function encryptsPort(rule: Resource, port: number): boolean {
+  return includesPort(referencesOfResource(RULE, rule).encryptedPorts, port);
 }
 
 /**

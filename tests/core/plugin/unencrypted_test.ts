@@ -31,6 +31,12 @@ Deno.test("unencrypted: a rule that would not encrypt the entry does not count",
   assertEquals(unencrypted([rule("wide", WILDCARD, [80]), rule("narrow", HOST, [80])]), []);
 });
 
+Deno.test("unencrypted: a served rule of the same source is enough for the ports that it has", () => {
+  const blocked = rule("second", HOST, [80]);
+  assertEquals(unencrypted([blocked, rule("first", HOST, [80])]), []);
+  assertEquals(unencrypted([blocked, rule("first", HOST, [9443])]), ["shop/pay"]);
+});
+
 Deno.test("unencrypted: an entry that is not served does not count", () => {
   const rules = [rule("origination", HOST, [80])];
   const waiting = { ...CONFLICT, waitsFor: "DestinationRule shop/origination" };
