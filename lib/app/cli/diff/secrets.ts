@@ -29,7 +29,7 @@ const BY_NAME = [
 const BESIDE_NAME = /^(?:values?|notValues|\w+match)$/i;
 const AUTHORIZATION = /^(?:Bearer|Basic) \S+$/i;
 /** Names that validation lets pass. Hiding a harmless value costs less than refusing its file. */
-const MAY_BE_SECRET = /auth(?!or(?!iz))|session|signature|jwt/i;
+const MAY_BE_SECRET = /auth(?!or(?!iz))|session|signature|\bsig\b|jwt/i;
 
 /** Replaces secrets with numbers. Equal texts get the same one, so a change stays visible. */
 export class Secrets {

@@ -31,6 +31,7 @@ const WITH_SECRET = [
   route(`match: [{ headers: { x-caller: { exact: Bearer ${SECRET} } } }]`),
   route(`match: [{ withoutHeaders: { x-api-key: { exact: ${SECRET} } } }]`),
   route(`match: [{ queryParams: { access_token: { exact: ${SECRET} } } }]`),
+  route(`match: [{ queryParams: { sig: { exact: ${SECRET} } } }]`),
   route(`rewrite: { uri: "/a?token=${SECRET}" }`),
   route(`headers: { response: { add: { x-auth: ${SECRET} } } }`),
   condition(`key: "request.headers[Authorization]", values: [${SECRET}]`),
