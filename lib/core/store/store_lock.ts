@@ -67,7 +67,7 @@ export async function lockStore(folder: string, owner: StoreOwner): Promise<Stor
         try {
           await file.truncate(0);
         } finally {
-          file.close();
+          release(file);
         }
       },
     };
@@ -86,7 +86,7 @@ export async function holdStore(folder: string): Promise<Disposable | undefined>
   const info = await Deno.lstat(path).catch(() => undefined);
   if (!info?.isFile) return undefined;
   using stack = new DisposableStack();
-  const file = stack.use(await Deno.open(path));
+  const file = stack.adopt(await Deno.open(path), release);
   if (await tryLock(file) === false) throw new StoreLockedError(folder, await readOwner(file));
   return stack.move();
 }
@@ -94,11 +94,26 @@ export async function holdStore(folder: string): Promise<Disposable | undefined>
 /** Whether it is certain that no process holds the store. */
 export function isStoreFree(folder: string): boolean {
   try {
-    using file = Deno.openSync(join(folder, "lock"));
+    using stack = new DisposableStack();
+    const file = stack.adopt(Deno.openSync(join(folder, "lock")), release);
     return file.tryLockSync(false);
   } catch (error) {
     return error instanceof Deno.errors.NotFound;
   }
+}
+
+/**
+ * Unlocks and closes a file. Closing alone leaves the lock with any child process that is just
+ * starting, which shares the open file until it runs its program.
+ * https://man7.org/linux/man-pages/man2/flock.2.html
+ */
+function release(file: Deno.FsFile): void {
+  try {
+    file.unlockSync();
+  } catch {
+    // The file is not locked, or its file system has no locks.
+  }
+  file.close();
 }
 
 /** Returns whether the lock was acquired, or an error message if locking is unsupported. */

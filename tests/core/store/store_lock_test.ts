@@ -1,5 +1,10 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { lockStore, StoreLockedError } from "../../../lib/core/store/store_lock.ts";
+import {
+  holdStore,
+  isStoreFree,
+  lockStore,
+  StoreLockedError,
+} from "../../../lib/core/store/store_lock.ts";
 
 const OWNER = { pid: 4711, host: "edge-1", started: "2026-01-02T03:04:05.000Z" };
 
@@ -29,6 +34,29 @@ Deno.test("store lock: a released lock is free and not reported as abandoned", (
     for (let i = 0; i < 3; i++) {
       await using lock = await lockStore(folder, OWNER);
       assertEquals(lock.abandonedBy, undefined);
+    }
+  }));
+
+Deno.test("store lock: a released lock is free while another thread starts processes", () =>
+  inFolder(async (folder) => {
+    const script = `while (true) {
+      await new Deno.Command("true").output();
+      postMessage("started");
+    }`;
+    const url = `data:text/javascript,${encodeURIComponent(script)}`;
+    const worker = new Worker(url, { type: "module" });
+    let started = 0;
+    worker.onmessage = () => started++;
+    try {
+      while (started < 300) {
+        const lock = await lockStore(folder, OWNER);
+        await lock[Symbol.asyncDispose]();
+        const hold = await holdStore(folder);
+        hold![Symbol.dispose]();
+        assert(isStoreFree(folder));
+      }
+    } finally {
+      worker.terminate();
     }
   }));
 
