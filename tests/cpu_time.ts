@@ -8,7 +8,7 @@ import { assert } from "@std/assert";
 import process from "node:process";
 
 /** The step in which the kernel counts CPU time, in milliseconds. */
-const RESOLUTION = 10;
+export const RESOLUTION = 10;
 
 /** The number of small inputs that are compared with one large input of the same total size. */
 const PARTS = 100;

@@ -3,7 +3,7 @@ import { disk, type FileSystem } from "../../../lib/core/store/file_system.ts";
 import { FileStore, type FileStoreOptions } from "../../../lib/core/store/file_store.ts";
 import { StoreError } from "../../../lib/core/store/store.ts";
 import { NO_ORIGINS, sourceOf } from "../../../lib/core/snapshot/snapshot.ts";
-import { cpuTime } from "../../cpu_time.ts";
+import { cpuTime, RESOLUTION } from "../../cpu_time.ts";
 import { fullTest } from "../../scale.ts";
 import { SimulatedDisk } from "./simulated_disk.ts";
 import { contentOf, largeSnapshot, snapshotOf } from "../snapshot/snapshots.ts";
@@ -273,35 +273,37 @@ Deno.test("file store: an aborted save leaves the store unchanged", async () => 
   }
 });
 
-/** Returns the share of a save's CPU time that the longest turn of the event loop takes. */
-async function longestTurnOfSave() {
+/** Returns the CPU time of a save, and that of its longest turn of the event loop. */
+async function timeSave(services: number) {
   const folder = await Deno.makeTempDir();
   try {
     await using store = await FileStore.open(folder, { files: disk, now: Date.now });
-    const snapshot = largeSnapshot(10_000);
-    let longest = 0;
-    let turns = 0;
-    const began = cpuTime();
-    let last = began;
-    const timer = setInterval(() => {
-      const now = cpuTime();
-      turns++;
-      [longest, last] = [Math.max(longest, now - last), now];
-    }, 1);
+    const snapshot = largeSnapshot(services);
+    const readings = [cpuTime()];
+    const timer = setInterval(() => readings.push(cpuTime()), 1);
     await store.save(snapshot, { signal });
     clearInterval(timer);
-    assert(turns > 0, "the save never yielded to the event loop");
-    return longest / (last - began);
+    assert(readings.length > 1, "the save never yielded to the event loop");
+    readings.push(cpuTime());
+    const turns = readings.slice(1).map((reading, at) => reading - readings[at]!);
+    return { longest: Math.max(...turns), whole: readings.at(-1)! - readings[0]! };
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
 }
 
-fullTest("file store: saving 10,000 services does not block the event loop for long", async () => {
-  // A full garbage collection can fall into one save, whereas a long step is in all of them.
-  const longest = [];
-  for (let save = 0; save < 5; save++) longest.push(await longestTurnOfSave());
-  assert(Math.min(...longest) <= 0.5, `the longest turns took ${longest.join(", ")} of a save`);
+fullTest("file store: saving many services does not block the event loop for long", async () => {
+  let services = 10_000;
+  const shares = [];
+  while (shares.length < 5) {
+    const { longest, whole } = await timeSave(services);
+    // The share of a save that ends within a few steps of the clock cannot be measured.
+    if (whole < 5 * RESOLUTION) services *= 2;
+    else shares.push(longest / whole);
+  }
+  // A full garbage collection can raise or lower the share of one save.
+  const median = shares.toSorted((one, other) => one - other)[2]!;
+  assert(median <= 0.5, `the longest turns took ${shares.join(", ")} of a save`);
 });
 
 Deno.test("file store: prunes history to fit the next snapshot on a full disk", async () => {
