@@ -90,7 +90,7 @@ export async function dryRunInCluster(
     clusterDomain: planner.clusterDomain,
     refused: plan.refused,
   }).slice(0, MAX_REFUSALS)
-    .map(({ subject, message, hint }) => ({ name: subject!, reason: message, remedy: hint! }));
+    .map(({ subject, message, hint }) => ({ name: subject, reason: message, remedy: hint }));
 
   // 3. Test the writes.
   const { rejected, untested } = await testWrites(options, writes, signal);

@@ -48,6 +48,12 @@ export interface SinkProblem extends Finding {
   readonly namespace?: string;
 }
 
+/** A finding about one object, which `subject` names. */
+export interface ObjectProblem extends SinkProblem {
+  readonly subject: string;
+  readonly hint: string;
+}
+
 type Named = Pick<LiveObject, "kind" | "name">;
 
 export const CANNOT_SEARCH: SinkProblem = {
@@ -61,7 +67,12 @@ export const CANNOT_SEARCH: SinkProblem = {
 /** The finalizers that a message names. The rest are counted. */
 const MAX_QUOTED = 3;
 
-export function problem(rule: RuleInfo, about: Named, message: string, hint: string): SinkProblem {
+export function problem(
+  rule: RuleInfo,
+  about: Named,
+  message: string,
+  hint: string,
+): ObjectProblem {
   const { kind, name: subject } = about;
   return { kind, subject, rule: rule.id, severity: rule.severity, message, hint };
 }
@@ -145,6 +156,11 @@ export function serviceHost(entry: Named, host: string, service: string): SinkPr
       "entry or send the Service's traffic to its endpoints",
     "give the entry another host, or delete the Service",
   );
+}
+
+/** Whether it is a {@link serviceHost}. {@link servicesUnread} has the same rule, but no object. */
+export function isServiceClash(one: SinkProblem): one is ObjectProblem {
+  return one.rule === RULES.serviceHost.id && one.subject !== undefined;
 }
 
 export function addressConflict(entry: Named, listener: string, holder: LiveObject): SinkProblem {

@@ -27,7 +27,7 @@ import { type GuardInput, RouteGuard } from "./order/route_guard.ts";
 import { withStaleMarks } from "./order/stale_endpoints.ts";
 import { findBrokenForeignRoutes } from "./order/foreign_routes.ts";
 import { asAltered } from "./keys/findings.ts";
-import { RULES } from "./findings.ts";
+import { isServiceClash } from "./findings.ts";
 import { RivalWatch } from "./keys/rival_watch.ts";
 import { namespaceOf } from "../../base/model/resource.ts";
 import type { Collections } from "../../core/snapshot/collection.ts";
@@ -199,7 +199,7 @@ export class Reconciler<State extends DesiredState> {
           this.#planner.clusterDomain,
         );
         const problems = [...outcome.problems, ...broken, ...cancelled];
-        const clashes = outcome.problems.filter(({ rule }) => rule === RULES.serviceHost.id);
+        const clashes = outcome.problems.filter(isServiceClash);
         const tolerated = [...planned.tolerated, ...[...cancelled, ...clashes].map(asAltered)];
         onOutcome(state, { ...outcome, blocked, problems }, tolerated);
         // These depend on other owners' objects, which wake no plan.

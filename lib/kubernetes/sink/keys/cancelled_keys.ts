@@ -13,7 +13,7 @@ import { RULE } from "../../../core/safety/resolve/host_changes.ts";
 import { findByHost } from "../../../core/safety/resolve/host_index.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import type { SinkProblem } from "../findings.ts";
+import type { ObjectProblem } from "../findings.ts";
 import { ruledHostKey } from "../live/index_keys.ts";
 import type { ObjectIndex } from "../live/object_index.ts";
 import { isGone, type LiveObject, summarizeDesired } from "../live/objects.ts";
@@ -56,9 +56,9 @@ export const MAX_CANCELLED = 50;
 export function findCancelledKeys(
   input: CancelInput,
   overlaps: readonly Overlap[] = findOverlaps(input),
-): SinkProblem[] {
+): ObjectProblem[] {
   const refused = new Set(input.refused.map(keyOf));
-  const problems = new Map<string, SinkProblem>();
+  const problems = new Map<string, ObjectProblem>();
   for (const overlap of overlaps) {
     const { kind, resource: { name } } = overlap.rule;
     if (refused.has(keyOf({ kind, name }))) continue;
@@ -95,7 +95,7 @@ function* ownRules({ desired, clusterDomain }: CancelInput): Iterable<OwnRule> {
   }
 }
 
-function problemsOf({ rule, rivals, wildcards }: Overlap, input: CancelInput): SinkProblem[] {
+function problemsOf({ rule, rivals, wildcards }: Overlap, input: CancelInput): ObjectProblem[] {
   const { resource, host } = rule;
   const entry = entryOf(rule, input);
   if (entry === undefined) return [];
@@ -120,7 +120,7 @@ function problemsOf({ rule, rivals, wildcards }: Overlap, input: CancelInput): S
   return [...cancelling, ...hidden.map(hiddenWildcard)];
 }
 
-function judgeRival(contest: Contest, ports: readonly number[]): SinkProblem | undefined {
+function judgeRival(contest: Contest, ports: readonly number[]): ObjectProblem | undefined {
   const { own, theirs, other } = contest;
   if (other.kind !== RULE) {
     const loss = lossToRoutes(own, theirs, ports);

@@ -2,7 +2,7 @@
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { AlteredObject, BlockedObject } from "../../../base/model/blocks.ts";
 import type { TrafficKey } from "../../../base/model/traffic_keys.ts";
-import { kubectlName, problem, RULES, type SinkProblem, whose } from "../findings.ts";
+import { kubectlName, type ObjectProblem, problem, RULES, whose } from "../findings.ts";
 import { type LiveObject, ownerNameOf } from "../live/objects.ts";
 import type { RuleOutline } from "../live/rule_outline.ts";
 import type { Loss } from "./rule_keys.ts";
@@ -22,18 +22,18 @@ export interface Contest {
 }
 
 /** `isMergeEnough` says whether the loss would end if Istio merged the two rules. */
-export function rivalRule(contest: Contest, loss: Loss, isMergeEnough: boolean): SinkProblem {
+export function rivalRule(contest: Contest, loss: Loss, isMergeEnough: boolean): ObjectProblem {
   const remedy = isMergeEnough ? mergeRemedy(contest) : removalRemedy(contest);
   return warn(contest, describeLoss(contest, loss), remedy);
 }
 
-export function rivalRoutes(contest: Contest, loss: Loss): SinkProblem {
+export function rivalRoutes(contest: Contest, loss: Loss): ObjectProblem {
   const remedy = "if you need its routes, copy it under another name into the service's file, " +
     `where the keys apply to it; then ${removal(contest.other)}`;
   return warn(contest, describeLoss(contest, loss), remedy);
 }
 
-export function hiddenWildcard(contest: Contest): SinkProblem {
+export function hiddenWildcard(contest: Contest): ObjectProblem {
   const { other, host } = contest;
   return warn(
     contest,
@@ -46,14 +46,14 @@ export function hiddenWildcard(contest: Contest): SinkProblem {
 
 /** Returns a warning as a tolerated object, which a replica reports to the site and the fleet. */
 export function asAltered(
-  { kind, rule, subject, message, hint }: SinkProblem,
+  { kind, rule, subject, message, hint }: ObjectProblem,
 ): AlteredObject & BlockedObject {
   return {
     kind,
-    name: subject!,
+    name: subject,
     code: "conflict",
     reason: message,
-    remedy: hint!,
+    remedy: hint,
     isAltered: true,
     hasRival: true,
     ...(rule === RULES.serviceHost.id && { hasService: true }),
@@ -67,7 +67,7 @@ export function formatKeys(keys: readonly TrafficKey[]): string {
   return quoted.length === 0 ? last : `${quoted.join(", ")} and ${last}`;
 }
 
-function warn({ service }: Contest, message: string, remedy: string): SinkProblem {
+function warn({ service }: Contest, message: string, remedy: string): ObjectProblem {
   return problem(RULES.cancelledKey, { kind: SERVICE_ENTRY, name: service }, message, remedy);
 }
 

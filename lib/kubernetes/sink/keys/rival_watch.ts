@@ -1,7 +1,7 @@
 /** Reports other people's rules that can cancel a key, and notices when one of them changes. */
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
-import type { SinkProblem } from "../findings.ts";
+import type { ObjectProblem } from "../findings.ts";
 import type { ChangeListener, Cluster } from "../live/cluster.ts";
 import { ownerLabel } from "../live/objects.ts";
 import type { ClusterPlan } from "../plan/plan.ts";
@@ -42,7 +42,7 @@ export class RivalWatch implements Disposable {
     desired: Collections,
     { refused }: Pick<ClusterPlan, "refused">,
     clusterDomain: string,
-  ): SinkProblem[] {
+  ): ObjectProblem[] {
     const { objects } = this.#cluster;
     const input = { desired, refused, clusterDomain, objects, label: this.#label };
     const inputs = [clusterDomain, ...RULE_KINDS.map((kind) => desired.get(kind))];
