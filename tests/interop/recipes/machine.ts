@@ -107,8 +107,7 @@ export class Machine implements AsyncDisposable {
   async edit(path: string, part: RegExp, replacement: string): Promise<void> {
     const text = await Deno.readTextFile(this.folder.at(path));
     assert(part.test(text), `${path} lacks ${part}:\n${text}`);
-    const edited = await this.folder.write("edited", text.replace(part, replacement));
-    await Deno.rename(edited, this.folder.at(path));
+    await this.folder.write(path, text.replace(part, replacement));
   }
 
   /** Sets up the single receiver of docs/single-receiver.md, and the site `fra`. */

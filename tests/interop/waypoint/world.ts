@@ -61,8 +61,7 @@ export class Publisher {
       this.#services.set(one.name, { ...one, name: `${this.name}-${one.name}` });
     }
     const text = dump({ services: [...this.#services.values()] }, { noRefs: true });
-    const draft = await this.#machine.folder.write(`${this.name}.draft`, text);
-    await Deno.rename(draft, this.#machine.folder.at(`${this.name}/${INCLUDED}`));
+    await this.#machine.folder.write(`${this.name}/${INCLUDED}`, text);
   }
 
   /** Runs `status --wait` with its default timeout, and returns its output. */

@@ -45,8 +45,9 @@ export class TempFolder implements AsyncDisposable {
 
   /** Writes a file atomically by renaming it into place, as Kubernetes does. */
   async write(name: string, text: string): Promise<string> {
-    await Deno.writeTextFile(this.at(`.${name}.new`), text);
-    await Deno.rename(this.at(`.${name}.new`), this.at(name));
+    const draft = this.at(`.${crypto.randomUUID()}.new`);
+    await Deno.writeTextFile(draft, text);
+    await Deno.rename(draft, this.at(name));
     return this.at(name);
   }
 
