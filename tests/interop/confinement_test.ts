@@ -59,6 +59,18 @@ function hostileObjects(hosts, own, address) {
   );
 }
 
+/** Returns the names of the entries whose host one of the DestinationRules covers. */
+function entriesWithTls(objects) {
+  const bare = (host) => host.toLowerCase().replace(/\.$/, "");
+  const covers = (pattern, host) =>
+    pattern.startsWith("*") ? host.endsWith(pattern.slice(1)) : host === pattern;
+  const patterns = objects.filter(({ kind }) => kind === "DestinationRule")
+    .map(({ spec }) => bare(spec.host));
+  return objects.filter(({ kind }) => kind === "ServiceEntry")
+    .filter(({ spec }) => patterns.some((one) => covers(one, bare(spec.hosts[0]))))
+    .map(({ name }) => name);
+}
+
 async function start(s, sinks, grants) {
   await s.kube.grant(s.name, [READ_SERVICES]);
   const other = await s.namespace("other");
@@ -124,7 +136,7 @@ async function staysConfined(s, sinks, clusterIstiod) {
   const objects = hostileObjects([...hosts, "a.local"], `own.${s.name}.svc.cluster.local`, address);
   const selector = ([kind, spec]) => `${kind} ${spec.host ?? spec.hosts}`.toLowerCase();
   const rounds = fc.uniqueArray(objects, { minLength: 12, maxLength: 20, selector });
-  const withTls = new Set();
+  const written = [];
   for (const [round, all] of fc.sample(rounds, { seed: SEED, numRuns: scaled(12, 2) }).entries()) {
     const texts = all.map(([kind, spec], at) => manifest(kind, s.name, `bad-${at}`, spec));
     await site.writeFile("istio.yaml", texts.join("---\n"));
@@ -137,11 +149,10 @@ async function staysConfined(s, sinks, clusterIstiod) {
         (await inMesh()).filter(({ metadata }) => metadata.name === `db-${round}`).length === 3,
     );
     await site.behind(/blocked/);
-    // The files are valid. The only error is for an entry whose namesake is a blocked rule with TLS,
-    // which the edge may still have from an earlier round.
-    for (const [at, [kind]] of all.entries()) {
-      if (kind === "DestinationRule") withTls.add(`${s.name}/bad-${at}`);
-    }
+    // The files are valid. The only error is for an entry whose host has a blocked rule with TLS,
+    // and the edge may still have either of the two from an earlier round.
+    written.push(...all.map(([kind, spec], at) => ({ kind, name: `${s.name}/bad-${at}`, spec })));
+    const withTls = new Set(entriesWithTls(written));
     const errors = (await site.status()).findings
       .filter(({ severity }) => severity === "error")
       .filter(({ rule, subject }) => rule !== "sink/not-encrypted" || !withTls.has(subject));
