@@ -63,74 +63,80 @@ for (const kind of ["single", "replica"]) {
       .filter((one) => one.kind === "AuthorizationPolicy");
     assertEquals(policies.map(({ name }) => name), ["shop/tills"]);
   });
-}
 
-Deno.test("single receiver: an ALLOW policy takes over closed while its DENY policy is refused", async () => {
-  const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
-  const collections = [kindByName("AuthorizationPolicy").collection];
-  await using world = new World("single", "separate", { from, collections });
-  const servedRules = async () => {
-    await world.time.sleep(20_000);
-    return (await world.receiver.objects()).map(({ name, spec }) => [name, spec.rules]);
-  };
-  await world.receiver.start();
-  const allowance = allowPolicy("shop/callers");
-  const denial = allowPolicy("istio-system/guests");
-  denial.spec.action = "DENY";
-  const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
-  const second = await world.connect("b", [allowance, denial]);
-
-  await world.publish(first, []);
-  assertEquals(await servedRules(), [["shop/callers", undefined]]);
-  const block = second.blocks.get("AuthorizationPolicy shop/callers");
-  assertEquals(block.waitsFor, "AuthorizationPolicy istio-system/guests");
-  assertMatch(block.reason, /served without its rules/);
-
-  await world.publish(second, [allowance]);
-  assertEquals(await servedRules(), [["shop/callers", allowance.spec.rules]]);
-});
-
-Deno.test("single receiver: an ALLOW policy is closed only while its DENY policy has lost its name", async () => {
-  const collections = [kindByName("AuthorizationPolicy").collection];
-  const policiesOf = (site) =>
-    ["ALLOW", "DENY"].map((action) => ({
-      kind: "AuthorizationPolicy",
-      name: `shop/${action.toLowerCase()}`,
-      spec: { action, rules: [{ to: [{ operation: { paths: [`/${site}`] } }] }] },
-    }));
-  const pathsIn = (objects) =>
-    objects.map(({ name, spec }) => `${name} ${spec.rules?.[0].to[0].operation.paths ?? "closed"}`);
-  for (const keepsDenial of [true, false]) {
-    await using world = new World("single", "separate", { collections });
+  Deno.test(`${kind} receiver: an ALLOW policy takes over closed while its DENY policy is refused`, async () => {
+    const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
+    const collections = [kindByName("AuthorizationPolicy").collection];
+    await using world = new World(kind, "separate", { from, collections });
+    const servedRules = async () => {
+      await world.time.sleep(20_000);
+      return (await world.receiver.objects()).map(({ name, spec }) => [name, spec.rules]);
+    };
     await world.receiver.start();
-    const first = await world.connect("a", policiesOf("a"));
-    await world.connect("b", policiesOf("b"));
-    await world.time.sleep(5000);
-    const pushes = new Set();
-    world.receiver.onWrite = (objects) => pushes.add(pathsIn(objects).sort().join(", "));
+    const allowance = allowPolicy("shop/callers");
+    const denial = allowPolicy("istio-system/guests");
+    denial.spec.action = "DENY";
+    const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
+    const second = await world.connect("b", [allowance, denial]);
 
-    await world.publish(first, keepsDenial ? policiesOf("a").slice(1) : []);
+    await world.publish(first, []);
+    assertEquals(await servedRules(), [["shop/callers", undefined]]);
+    const block = second.blocks.get("AuthorizationPolicy shop/callers");
+    assertEquals(block.waitsFor, "AuthorizationPolicy istio-system/guests");
+    assertMatch(block.reason, /served without its rules/);
+
+    await world.publish(second, [allowance]);
+    assertEquals(await servedRules(), [["shop/callers", allowance.spec.rules]]);
+  });
+
+  Deno.test(`${kind} receiver: an ALLOW policy is closed only while its DENY policy has lost its name`, async () => {
+    const collections = [kindByName("AuthorizationPolicy").collection];
+    const policiesOf = (site) =>
+      ["ALLOW", "DENY"].map((action) => ({
+        kind: "AuthorizationPolicy",
+        name: `shop/${action.toLowerCase()}`,
+        spec: { action, rules: [{ to: [{ operation: { paths: [`/${site}`] } }] }] },
+      }));
+    const pathsIn = (objects) =>
+      objects.map(({ name, spec }) =>
+        `${name} ${spec.rules?.[0].to[0].operation.paths ?? "closed"}`
+      );
+    for (const keepsDenial of [true, false]) {
+      await using world = new World(kind, "separate", { collections });
+      await world.receiver.start();
+      const first = await world.connect("a", policiesOf("a"));
+      await world.connect("b", policiesOf("b"));
+      await world.time.sleep(5000);
+      const pushes = new Set();
+      world.receiver.onWrite = (objects) => pushes.add(pathsIn(objects).sort().join(", "));
+
+      await world.publish(first, keepsDenial ? policiesOf("a").slice(1) : []);
+      await world.time.sleep(20_000);
+      const expected = keepsDenial
+        ? "shop/allow closed, shop/deny /a"
+        : "shop/allow /b, shop/deny /b";
+      // A cluster takes one policy at a time, so the ALLOW policy is closed between the two states.
+      const between = keepsDenial || kind === "single"
+        ? []
+        : ["shop/allow closed, shop/deny /a", "shop/allow closed, shop/deny /b"];
+      assertEquals([...pushes], [...between, expected]);
+    }
+  });
+
+  Deno.test(`${kind} receiver: a refused AUDIT policy closes no ALLOW policy that takes over`, async () => {
+    const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
+    const collections = [kindByName("AuthorizationPolicy").collection];
+    await using world = new World(kind, "separate", { from, collections });
+    await world.receiver.start();
+    const allowance = allowPolicy("shop/callers");
+    const audit = allowPolicy("istio-system/guests");
+    audit.spec.action = "AUDIT";
+    const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
+    await world.connect("b", [allowance, audit]);
+
+    await world.publish(first, []);
     await world.time.sleep(20_000);
-    const expected = keepsDenial
-      ? "shop/allow closed, shop/deny /a"
-      : "shop/allow /b, shop/deny /b";
-    assertEquals([...pushes], [expected]);
-  }
-});
-
-Deno.test("single receiver: a refused AUDIT policy closes no ALLOW policy that takes over", async () => {
-  const from = [{ source: "*", exceptNamespaces: ["istio-system"] }];
-  const collections = [kindByName("AuthorizationPolicy").collection];
-  await using world = new World("single", "separate", { from, collections });
-  await world.receiver.start();
-  const allowance = allowPolicy("shop/callers");
-  const audit = allowPolicy("istio-system/guests");
-  audit.spec.action = "AUDIT";
-  const first = await world.connect("a", [{ ...allowance, spec: { rules: [{}] } }]);
-  await world.connect("b", [allowance, audit]);
-
-  await world.publish(first, []);
-  await world.time.sleep(20_000);
-  const served = await world.receiver.objects();
-  assertEquals(served.map(({ spec }) => spec.rules), [allowance.spec.rules]);
-});
+    const served = await world.receiver.objects();
+    assertEquals(served.map(({ spec }) => spec.rules), [allowance.spec.rules]);
+  });
+}

@@ -27,7 +27,9 @@ export class Replica extends ClusterWriter implements BackEnd {
       `${source} has released its Lease`,
       async () => !await this.#isHeld(source),
     );
-    const flags = ["--kubeconfig", this.kubeconfig, "--namespace", this.#cluster.namespace];
+    const { namespace, others = [] } = this.#cluster;
+    const namespaces = [namespace, ...others].flatMap((one) => ["--namespace", one]);
+    const flags = ["--kubeconfig", this.kubeconfig, ...namespaces];
     const command = await runCommand(this.#time, ["cluster", "remove", source, "--yes", ...flags]);
     const { success } = command.ended!;
     if (success || command.stderr.includes(REFUSAL)) return success;

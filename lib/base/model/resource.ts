@@ -15,6 +15,9 @@ export interface Resource {
 /** The label that assigns an object to an Istio revision. */
 export const REVISION_LABEL = "istio.io/rev";
 
+/** The annotation with which Istio only logs the verdicts of an AuthorizationPolicy. */
+export const DRY_RUN_KEY = "istio.io/dry-run";
+
 /** Returns the namespace part of `namespace/name`. */
 export function namespaceOf(objectName: string): string {
   return objectName.slice(0, Math.max(0, objectName.indexOf("/")));

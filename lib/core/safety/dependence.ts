@@ -26,6 +26,8 @@ export interface ObjectChange extends ObjectName {
   readonly after: References | undefined;
   /** Set if several sources share a destination. Each source's changes are independent. */
   readonly source?: string | undefined;
+  /** Set for a policy that takes over from another source's. It neither waits nor delays others. */
+  readonly isTakeover?: boolean;
 }
 
 /** Istio's default root namespace, whose policies apply to the whole mesh. */
@@ -43,6 +45,7 @@ export class Dependences<Change extends ObjectChange> {
   constructor(changes: readonly Change[]) {
     this.#changes = changes;
     for (const change of changes) {
+      if (change.isTakeover) continue;
       for (const one of removed(change, "provides")) this.#index.add(`removes ${one}`, change);
       for (const one of added(change, "identities")) this.#index.add(`takes ${one}`, change);
       if (RULE_KINDS.includes(change.kind)) {
@@ -71,7 +74,7 @@ export class Dependences<Change extends ObjectChange> {
    * Yields the changes that must not be made before `change`: rules 1, 3, 4 and 5. Calls that
    * share `visited` may skip what an earlier one has yielded.
    */
-  *dependentsOf(change: Change, visited?: Set<string>): Generator<Change, void> {
+  *dependentsOf(change: ObjectChange, visited?: Set<string>): Generator<Change, void> {
     const kept = [...added(change, "roles"), ...removed(change, "uses")];
     yield* this.#find(change, kept.map((one) => `removes ${one}`), visited);
     yield* this.#find(change, added(change, "provides").map((one) => `needs ${one}`), visited);
@@ -165,8 +168,13 @@ export class Dependences<Change extends ObjectChange> {
     return this.#find(change, added(change, "needs").map((one) => `writes ${one}`), visited);
   }
 
-  *#find(change: Change, keys: readonly string[], visited?: Set<string>): Generator<Change, void> {
-    const { source } = change;
+  *#find(
+    change: ObjectChange,
+    keys: readonly string[],
+    visited?: Set<string>,
+  ): Generator<Change, void> {
+    const { source, isTakeover } = change;
+    if (isTakeover) return;
     for (const key of keys) {
       if (!this.#index.has(key) || visited?.has(`${source} ${key}`)) continue;
       visited?.add(`${source} ${key}`);
@@ -202,7 +210,7 @@ function changesSubsets(change: ObjectChange): boolean {
     .some((one) => one.startsWith("endpoint "));
 }
 
-export function isPolicy({ kind }: ObjectName): boolean {
+export function isPolicy({ kind }: Pick<ObjectName, "kind">): boolean {
   return kindByName(kind)?.group === "security.istio.io";
 }
 

@@ -10,6 +10,7 @@ import type { Delivery } from "../../sources/receiver/backend.ts";
 import type { Problems } from "../../core/plugin/problem_report.ts";
 import type { Select } from "../../core/view/select.ts";
 import type { Cluster } from "../sink/live/cluster.ts";
+import type { ReplicaAttachment } from "./attachment.ts";
 import type { Leases } from "./lease.ts";
 import type { LeaseDirectory } from "./directory.ts";
 import type { Liveness } from "./liveness.ts";
@@ -24,6 +25,8 @@ export interface ReplicaContext {
   readonly liveness: Liveness;
   readonly log: Logger;
   readonly settings: () => Settings;
+  /** See `ReplicaAttachment.mayHave`. */
+  readonly mayHave: ReplicaAttachment["mayHave"];
   /** Returns undefined while neither this replica nor any other has tunnels. */
   readonly tunnels: () => ReplicaTunnels | undefined;
   /** The sink's `peers` filter. */

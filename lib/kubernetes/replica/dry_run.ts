@@ -22,7 +22,7 @@ export async function dryRunOnReplica(
   { source, owner, state: sent, isComplete }: DryRunRequest,
   signal: AbortSignal,
 ): Promise<DryRun> {
-  const { cluster, directory, settings, select } = context;
+  const { cluster, directory, settings, select, mayHave } = context;
   const { grants } = sent;
   const all = { ...emptySnapshot(settings()), collections: sent.collections };
   const { collections } = select === undefined ? all : new SnapshotViews().of(select, all);
@@ -30,12 +30,12 @@ export async function dryRunOnReplica(
   using followed = new FollowedSites(directory, () => {});
   const sites = sitePlanner((site) => followed.siteFacts(site));
   const limits = grants && isRestricted(grants) ? grants : undefined;
-  const recorded = () => directory.siteFacts(owner)?.offers?.marks;
+  const recorded = () => directory.siteFacts(owner)?.offers;
   return await dryRunInCluster(
     {
       ...{ cluster, owner, settings, isComplete },
       sitePlanner: () => mergeModeOf(settings()) === "refuse" ? undefined : sites,
-      rivals: new SourceRivals({ sites: directory, followed, recorded }),
+      rivals: new SourceRivals({ sites: directory, followed, recorded, mayHave }),
       mayWrite: (name, namespace) => mayWrite(settings(), name, namespace),
       grantsOf: limits && (() => limits),
     },

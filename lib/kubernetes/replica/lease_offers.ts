@@ -5,11 +5,15 @@
  * together are its "offers". This defines the marks and their annotation. No I/O.
  */
 import { contentHash } from "../../base/wire/hash.ts";
+import type { Policy } from "../../core/safety/closed_policies.ts";
+import { formatPolicies, parsePolicies } from "./lease_policies.ts";
 
 export interface Offers {
   /** False if the marks date from an earlier connection of the source than its latest. */
   readonly isCurrent: boolean;
   readonly marks: ReadonlySet<string>;
+  /** The security policies that wait for their names, if any. See `lease_policies.ts`. */
+  readonly policies?: readonly Policy[] | undefined;
 }
 
 /** With {@link MARK_LENGTH}, that is under a quarter of what Kubernetes allows for annotations. */
@@ -77,20 +81,25 @@ export function moveMark(entry: string): string {
 }
 
 /**
- * Returns `TERM`, or `TERM current|earlier MARK,MARK`. `term` is the Lease's `leaseTransitions`.
- * Marks beyond {@link MAX_MARKS} are left out.
+ * Returns `TERM`, or `TERM current|earlier MARK,MARK`, and then any policies. `term` is the Lease's
+ * `leaseTransitions`. Marks beyond {@link MAX_MARKS} are left out.
  */
-export function formatOffers(term: number, { isCurrent, marks }: Offers): string {
+export function formatOffers(term: number, { isCurrent, marks, policies = [] }: Offers): string {
   if (marks.size === 0) return `${term}`;
   const listed = marks.values().take(MAX_MARKS).toArray().sort();
-  return `${term} ${isCurrent ? "current" : "earlier"} ${listed.join()}`;
+  const text = `${term} ${isCurrent ? "current" : "earlier"} ${listed.join()}`;
+  return policies.length === 0 ? text : `${text} ${formatPolicies(policies)}`;
 }
 
 /** Returns undefined if a release that records no offers has taken the Lease last. */
 export function parseOffers(text: string | undefined, term: number): Offers | undefined {
-  const [recordedIn, age, marks] = text?.split(" ") ?? [];
+  const [recordedIn, age, marks, policies] = text?.split(" ") ?? [];
   if (recordedIn !== `${term}`) return undefined;
-  return { isCurrent: age === "current", marks: new Set(marks?.split(",", MAX_MARKS)) };
+  return {
+    isCurrent: age === "current",
+    marks: new Set(marks?.split(",", MAX_MARKS)),
+    ...(policies !== undefined && { policies: parsePolicies(policies) }),
+  };
 }
 
 function markOf(...parts: string[]): string {

@@ -320,9 +320,9 @@ export function taken(
   const before = currentAnnotations(lease) ?? {};
   // Another process may be of a release that sends no report to replace the old one.
   const isSameProcess = label && label.process === parseLabel(before[ANNOTATIONS.stream])?.process;
-  const marks = offersIn(lease)?.marks ?? new Set();
+  const { marks = new Set<string>(), policies } = offersIn(lease) ?? {};
   const isOwner = memberOf === undefined && !isStandby;
-  const offers = isOwner ? formatOffers(term, { isCurrent: false, marks }) : undefined;
+  const offers = isOwner ? formatOffers(term, { isCurrent: false, marks, policies }) : undefined;
   const role = isOwner
     ? { [OWNER_KEY]: ownerLabel(owner) }
     : { [ROLE_KEY]: isStandby ? "standby" : "member" };

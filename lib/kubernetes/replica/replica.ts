@@ -41,6 +41,7 @@ import { LeaseKeeper } from "./lease_keeper.ts";
 import type { DryRun } from "../../base/model/dry_run.ts";
 import type { Finding } from "../../base/model/finding.ts";
 import { parseLabel, relationOfLabels } from "../../core/server/session/duplicate_streams.ts";
+import { AbsentPolicies } from "./absent_policies.ts";
 import { SharedHosts } from "./shared_hosts.ts";
 import { RULES } from "../sink/findings.ts";
 import type { ReplicaTunnels, TunnelsOptions } from "./tunnel/tunnels.ts";
@@ -136,6 +137,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
   readonly #declines = new Throttle({ period: 60_000 });
   readonly #sweepFailures = new Throttle({ period: 60_000 });
   readonly #sharedHosts: SharedHosts;
+  readonly #absentPolicies: AbsentPolicies;
   readonly #refusals: SharedRefusals;
   #listing: SiteListing | undefined;
   #tunnels: ReplicaTunnels | undefined;
@@ -147,19 +149,21 @@ class Replica implements ConnectedReplica, AsyncDisposable {
     attachment: ReplicaAttachment,
     sink: SinkContext,
     identity: string,
-    parts: Omit<ReplicaContext, "settings" | "tunnels" | "onProblems">,
+    parts: Omit<ReplicaContext, "settings" | "mayHave" | "tunnels" | "onProblems">,
   ) {
     this.#attachment = attachment;
     this.#sink = sink;
     this.#context = {
       ...parts,
       settings: sink.settings,
+      mayHave: attachment.mayHave,
       tunnels: () => this.#tunnels,
       onProblems: () => this.#report(),
     };
     this.#identity = identity;
     this.#refusals = new SharedRefusals(parts.leases);
     this.#sharedHosts = new SharedHosts(this.#context);
+    this.#absentPolicies = new AbsentPolicies(this.#context);
     this.#report();
   }
 
@@ -375,6 +379,7 @@ class Replica implements ConnectedReplica, AsyncDisposable {
         ...own,
         ...this.#tunnels?.findings ?? [],
         ...this.#sharedHosts.findings,
+        ...this.#absentPolicies.findings,
         ...all.flatMap(({ findings }) => findings),
       ],
       holds: all.flatMap(({ holds }) => holds),

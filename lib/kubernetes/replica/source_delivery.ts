@@ -2,6 +2,7 @@
  * Handles one source's connection to a replica. For as long as the connection holds the source's
  * Lease, this writes the source's objects to the cluster and reports the blocked ones back.
  */
+import { cachedByIdentity } from "../../base/util/cached_by_identity.ts";
 import { matchesAny } from "../../base/util/pattern.ts";
 import { policyOf } from "../../sources/ingest/source_rules.ts";
 import { mergeModeOf, type Settings } from "../../base/model/settings.ts";
@@ -39,7 +40,8 @@ import { sitePlanner } from "./sharing/site_plan.ts";
 import { forfeitsRoute } from "./sharing/forfeited_routes.ts";
 import { withOwnerStages } from "./sharing/owner_stages.ts";
 import { SourceRivals } from "./sharing/rivals.ts";
-import { formatOffers } from "./lease_offers.ts";
+import { marksOfPolicies } from "./sharing/waiting_policies.ts";
+import { formatOffers, type Offers } from "./lease_offers.ts";
 import { formatRefused } from "../../sites/fleet/blocked.ts";
 import type { BlockedObject, ObjectName } from "../../base/model/blocks.ts";
 import { FollowedSites } from "./followed_sites.ts";
@@ -54,6 +56,9 @@ interface State extends DeliveryState, GuardedState {
   readonly report: Reporter;
   readonly isWithdrawn: (object: ObjectName) => boolean;
 }
+
+/** A plan reads the offers several times, and caches what it derives from their policies. */
+const recordedIn = cachedByIdentity<LeaseObject, Offers | undefined>(offersIn);
 
 export class SourceDelivery implements RunningDelivery {
   /** Both are set by {@link start}. */
@@ -76,8 +81,8 @@ export class SourceDelivery implements RunningDelivery {
   #ports: SourcePorts<State> | undefined;
   #hasEntries = false;
   #files: SiteReport["files"];
-  /** The hashes that the last plan wants in the Lease, for other sources to read. */
-  #offers: ReadonlySet<string> = new Set();
+  /** What the last plan wants in the Lease, for other sources to read. */
+  #offers: Offers = { isCurrent: true, marks: new Set() };
   #inOwnerStages: ClusterPlan["inOwnerStages"];
 
   /** `taken` is the Lease as the claim has just written it. */
@@ -158,7 +163,8 @@ export class SourceDelivery implements RunningDelivery {
       rivals: new SourceRivals({
         sites: context.directory,
         followed,
-        recorded: () => offersIn(lease.stored)?.marks,
+        recorded: () => recordedIn(lease.stored),
+        mayHave: context.mayHave,
       }),
       forfeits: (route, write) => forfeitsRoute(route, write, context.directory),
       namespaces: lease,
@@ -215,7 +221,7 @@ export class SourceDelivery implements RunningDelivery {
 
   #review(plan: ClusterPlan, state: State): Review {
     const hold = this.#guard.check(plan, state);
-    this.#offers = plan.offers!;
+    this.#offers = this.#offersAfter(plan, hold !== undefined);
     this.#inOwnerStages = plan.inOwnerStages;
     if (hold === undefined) this.#markSynced();
     const { withdrawn = [], removable = [] } = Object.groupBy(
@@ -225,11 +231,19 @@ export class SourceDelivery implements RunningDelivery {
     return { hold, removable, withdrawn, problems: [] };
   }
 
+  /** While the guard holds a change, the source's waiting policies stay, like its served ones. */
+  #offersAfter({ offers, policies }: ClusterPlan, isHeld: boolean): Offers {
+    const held = isHeld ? recordedIn(this.#keeper.lease.stored)?.policies : undefined;
+    if (held === undefined) return { isCurrent: true, marks: offers!, policies };
+    const marks = new Set([...marksOfPolicies(held), ...offers!]);
+    return { isCurrent: true, marks, policies: held };
+  }
+
   /** Updates the Lease before the push is acknowledged, as the source may then go offline. */
   #saveReview({ hold }: Review): Promise<void> {
     const { leaseTransitions: term = 0 } = this.#keeper.lease.stored.spec ?? {};
     return this.#keeper.save({
-      [ANNOTATIONS.offers]: formatOffers(term, { isCurrent: true, marks: this.#offers }),
+      [ANNOTATIONS.offers]: formatOffers(term, this.#offers),
       ...this.#guard.annotationsAfter(hold),
     });
   }

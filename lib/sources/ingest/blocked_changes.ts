@@ -12,7 +12,8 @@ import type { Resource } from "../../base/model/resource.ts";
 import { addMissing, applyPush, withCollections } from "./source_set.ts";
 import { AUTHORIZATION_POLICY, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
-import { isPolicy } from "../../core/safety/dependence.ts";
+import { withClosedNote } from "../../core/safety/closed_policies.ts";
+import { type ClosedPolicy, closePolicies } from "./closed_policies.ts";
 import { findPlaceholders, type SentObject } from "./placeholders.ts";
 import { ROUTE, RULE } from "../../core/safety/resolve/host_changes.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
@@ -88,11 +89,11 @@ export class BlockedChanges {
     if (isFree && !hasRules && pushes.every(isClean)) {
       return { set: pushes.reduce(applyPush, set), blocked: this };
     }
-    const sent = withLostPolicies(allSent(), set, conflicts?.lost ?? []);
+    const sent = allSent();
     const judgement: Judgement = conflicts
       ? judge(set.collections, sent, conflicts)
       : { kept: onlyRefused(sent) };
-    const { kept, entering = new Set<string>(), closed = [], yielded = [] } = judgement;
+    const { kept, entering = new Set<string>(), yielded = [] } = judgement;
     const waiting: SentChange[] = [];
     let next = set;
     for (const [kindName, changes] of Map.groupBy(sent.values(), ({ kind }) => kind)) {
@@ -107,7 +108,7 @@ export class BlockedChanges {
         }
         waiting.push(change);
         const { served } = object;
-        const isUpdated = [SERVICE_ENTRY, ROUTE, AUTHORIZATION_POLICY].includes(kindName) &&
+        const isUpdated = [SERVICE_ENTRY, ROUTE].includes(kindName) &&
           served?.version !== set.collections.get(kindName)?.get(change.name)?.version;
         if (served && isUpdated) resources.push({ resource: served, upstreamVersion: "" });
       }
@@ -123,18 +124,16 @@ export class BlockedChanges {
     }
     const known = new Set(this.changes);
     const changes = [...waiting, ...held].map((one) => known.has(one) ? one : copyOf(one));
-    const objects = changes.map((change) => kept.get(keyOf(change))!.block);
+    const objects = changes.map(({ kind, name, received }) => {
+      const { block, served } = kept.get(keyOf({ kind, name }))!;
+      return withClosedNote(block, { kind, name, resource: received?.resource }, served?.version);
+    });
     const placeholders = changes.slice(waiting.length).map(({ kind, name, received }) => {
       return { kind, name, resource: conflicts!.complete(kind, received!.resource) };
     });
-    // The `DENY` policy may win at the same moment, so a closed policy is judged again if it wins.
-    for (const { block: { kind, name }, served } of Array.from(closed, (key) => kept.get(key)!)) {
-      placeholders.push({ kind, name, resource: served! });
-    }
-    return {
-      set: without(next, held),
-      blocked: new BlockedChanges(changes, objects, placeholders),
-    };
+    const blocked = new BlockedChanges(changes, objects, placeholders);
+    const closed = conflicts ? closePolicies(next.collections, waiting, kept, conflicts) : [];
+    return blocked.#close(without(next, held), closed);
   }
 
   /**
@@ -201,6 +200,24 @@ export class BlockedChanges {
     return { set: withCollections(set, collections), blocked };
   }
 
+  /** Stores policies without their rules, and keeps the versions with rules as blocked changes. */
+  #close(set: SourceSet, closed: readonly ClosedPolicy[]): AppliedPushes {
+    if (closed.length === 0) return { set, blocked: this };
+    const waiting = new Set(this.changes.map(keyOf));
+    const further = closed.filter((one) => !waiting.has(keyOf(one)));
+    const resources = closed.map(({ resource }) => ({ resource, upstreamVersion: "" }));
+    const head = { incremental: true };
+    return {
+      set: applyPush(set, { head, kindName: AUTHORIZATION_POLICY, resources, removed: [] }),
+      blocked: new BlockedChanges(
+        [...this.changes, ...further.map((one) => copyOf(changeIn(set, one)))],
+        [...this.objects, ...further.map(({ block }) => block)],
+        // The `DENY` policy may wait only for the closed one, so both are judged again if that wins.
+        [...this.placeholders, ...closed],
+      ),
+    };
+  }
+
   #merge(set: SourceSet, pushes: readonly AcceptedPush[]): Map<string, SentChange> {
     const sent = new Map(this.changes.map((change) => [keyOf(change), change]));
     const add = (change: SentChange) => sent.set(keyOf(change), change);
@@ -216,19 +233,6 @@ export class BlockedChanges {
     }
     return sent;
   }
-}
-
-/** When any policy changes, adds the policies that have lost their name, to be judged again. */
-function withLostPolicies(
-  sent: ReadonlyMap<string, SentChange>,
-  set: SourceSet,
-  lost: readonly ObjectName[],
-): ReadonlyMap<string, SentChange> {
-  const policies = lost.filter(({ kind }) => kind === AUTHORIZATION_POLICY)
-    .map((one) => changeIn(set, one))
-    .filter(({ received }) => received !== undefined);
-  if (policies.length === 0 || !sent.values().some(isPolicy)) return sent;
-  return new Map([...policies.map((one) => [keyOf(one), one] as const), ...sent]);
 }
 
 /** `set` has the objects of `added`, and the kept versions of `waiting`. */

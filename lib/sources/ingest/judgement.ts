@@ -17,7 +17,6 @@ import type { Collections } from "../../core/snapshot/collection.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import type { Admission } from "../grants/admission.ts";
 import { findLosersWithoutTls, findRulesLostByJoining, rulesOf } from "./awaited_tls.ts";
-import { closePolicies } from "./closed_policies.ts";
 import { causeOf, type Conflicts, removes, type SentChange } from "./judgement_terms.ts";
 import {
   predictConflicts,
@@ -33,8 +32,6 @@ export interface Judgement {
   readonly kept: ReadonlyMap<string, KeptObject>;
   /** The keys in `kept` of the objects that enter the set nonetheless. */
   readonly entering?: ReadonlySet<string>;
-  /** The keys in `kept` of policies that have lost their name, and enter the set without rules. */
-  readonly closed?: ReadonlySet<string>;
   /** The hosts that the source gives up with the previous versions that are dropped. */
   readonly yielded?: readonly string[];
 }
@@ -166,7 +163,7 @@ function bar(verdicts: Verdicts, causes: ReadonlyMap<string, BlockCause>): Verdi
  * `closed_policies.ts`.
  */
 function admitLosers(
-  kept: Map<string, KeptObject>,
+  kept: ReadonlyMap<string, KeptObject>,
   { predicted, changes, excluded, surroundings }: Verdicts,
   { stored, sent, conflicts: { isServed } }: Submission,
 ): Judgement {
@@ -176,7 +173,6 @@ function admitLosers(
     .filter((one) => isCopyOfServed(one, isServed));
   const losers = [...newLosers, ...copies.map(keyOf)];
   const candidates = losers.filter((key) => !excluded.has(key));
-  const closed = closePolicies(changes, kept, candidates);
   if (losers.length === 0) return { kept, yielded: yieldedLater };
 
   const contested = new Set([...candidates, ...storedLosers.map(keyOf)]).difference(excluded);
@@ -185,11 +181,11 @@ function admitLosers(
     .filter((one) => kept.get(keyOf(one))?.block.awaitsTls);
   const withoutEntry = new Set(rulesOf(awaitingTls, changes).keys().map(keyOf));
   const waits = (key: string): boolean =>
-    closed.has(key) || withoutEntry.has(key) ||
+    withoutEntry.has(key) ||
     (keptAfterWin.has(key) && RULE_KINDS.includes(sent.get(key)!.kind));
   const entering = new Set(candidates.filter((key) => !waits(key)));
   const yielded = [...entering].flatMap((key) => yielding.get(key)?.yieldedHosts ?? []);
-  return { kept, entering, closed, yielded: [...yielded, ...yieldedLater] };
+  return { kept, entering, yielded: [...yielded, ...yieldedLater] };
 }
 
 export function refusedHostsOf(

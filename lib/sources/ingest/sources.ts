@@ -18,6 +18,7 @@ import type {
 import { ownedBefore, rebuiltSet, type Restored } from "./restored.ts";
 import { emptySet } from "./source_set.ts";
 import { MAX_SOURCES } from "./store/source_store.ts";
+import type { SourceGrants } from "../grants/rights.ts";
 import { isAuthenticated, isPulled, isSite, policyOf, type SourceRules } from "./source_rules.ts";
 import { KnownSource } from "./source.ts";
 import { BlockedChanges } from "./blocked_changes.ts";
@@ -138,6 +139,11 @@ export class Sources implements PullConnector, AsyncDisposable {
       this.#changed(source.name);
     }
     for (const source of offering) source.offerAccepted(options.causes);
+  }
+
+  /** Returns the grants of a source, which need not be known here. */
+  grantsOf(name: string): SourceGrants | undefined {
+    return policyOf({ name }, this.#rules);
   }
 
   /** Applies new rules. Removes the sources that they do not allow, subject to the guard. */

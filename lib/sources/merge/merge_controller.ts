@@ -177,6 +177,11 @@ export class MergeController implements Disposable {
     return groups.notesOf(source);
   }
 
+  /** See {@link Union.closedPolicies}. */
+  closedPoliciesOf(source: string): readonly BlockedObject[] {
+    return this.#union?.closedPolicies(source) ?? [];
+  }
+
   /** See {@link Union.predict}. */
   predict(
     source: string,

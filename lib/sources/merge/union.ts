@@ -7,15 +7,24 @@
  */
 import type { HostPolicy, MergeBounds, Presence } from "../hosts/offer.ts";
 import type { Finding } from "../../base/model/finding.ts";
-import { KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
+import type { BlockedObject } from "../../base/model/blocks.ts";
+import { AUTHORIZATION_POLICY, KINDS, MCP_RESOURCE_TYPE_URL } from "../../base/model/kind.ts";
 import type { Resource } from "../../base/model/resource.ts";
 import type { MergeMode } from "../../base/model/settings.ts";
 import { RULE_KINDS } from "../../base/model/shared_hosts.ts";
+import { closedCause } from "../../core/safety/closed_policies.ts";
+import { isPolicy } from "../../core/safety/dependence.ts";
 import { Collection } from "../../core/snapshot/collection.ts";
 import { hostsOfEntry } from "../../core/snapshot/entry_hosts.ts";
 import { SERVICE_ENTRY } from "../../core/snapshot/instances.ts";
 import { LOCAL_PART } from "../../core/publish/source_states.ts";
-import { isCopy, type LostClaim, type MergeSource, type PendingEntries } from "./claim.ts";
+import {
+  isCopy,
+  type LostClaim,
+  type MergeClaim,
+  type MergeSource,
+  type PendingEntries,
+} from "./claim.ts";
 import { listFindings } from "./conflict_findings.ts";
 import { type Hidden, hiddenChange, hiddenClaim, hiddenRule } from "./hidden.ts";
 import { HostTable } from "./host_table.ts";
@@ -26,6 +35,7 @@ import { type LostSubset, MemberRules } from "./member_rules.ts";
 import { findYieldingEntry } from "./moves.ts";
 import { NameTable } from "./name_table.ts";
 import { NamespaceLimits } from "./namespace_limits.ts";
+import { PolicyTakeovers } from "./policy_takeovers.ts";
 import type { SharedEntry } from "./shared_entry.ts";
 
 export type { Hidden } from "./hidden.ts";
@@ -63,6 +73,7 @@ export class Union {
   readonly #hosts: HostTable;
   readonly #kinds = new Map<string, KindUnion>();
   readonly #rules: readonly MemberRules[];
+  readonly #takeovers: PolicyTakeovers;
   /** The sources whose lost DestinationRules have changed since their routes were judged. */
   readonly #withNewWinners = new Set<MergeSource>();
   /** The sources whose unserved rules have changed since their members' rules were judged. */
@@ -106,6 +117,7 @@ export class Union {
       const table = kind === SERVICE_ENTRY ? this.#hosts : new NameTable(lost);
       this.#kinds.set(kind, new KindUnion(table, lost));
     }
+    this.#takeovers = new PolicyTakeovers(this.#kinds, onLoss, served?.get(AUTHORIZATION_POLICY));
     this.#rules = RULE_KINDS.map((kind) =>
       new MemberRules(kind, this.#hosts.ruleOwners, lostByKind.get(kind)!)
     );
@@ -146,15 +158,18 @@ export class Union {
       if (!this.#kinds.has(kind)) throw new TypeError(`unknown kind ${kind}`);
     }
     const known = this.#sources.get(name);
-    if (known !== undefined) this.finishRestore();
+    if (known !== undefined) this.#served = undefined;
     else if (collections === undefined) return;
     const source = known ?? { name, order: name === LOCAL_PART ? 0 : ++this.#lastOrder };
     if (collections === undefined) this.#sources.delete(name);
     else this.#sources.set(name, source);
     const sent = (kind: string): Collection => collections?.get(kind) ?? EMPTY;
     for (const [kind, union] of this.#kinds) {
-      if (!RULE_KINDS.includes(kind)) union.set(source, sent(kind), this.#served?.get(kind));
+      if (RULE_KINDS.includes(kind) || kind === AUTHORIZATION_POLICY) continue;
+      union.set(source, sent(kind), this.#served?.get(kind));
     }
+    const restored = this.#served?.get(AUTHORIZATION_POLICY);
+    this.#takeovers.set(source, sent(AUTHORIZATION_POLICY), restored);
     this.#updateRules(this.#rules.flatMap((rules) => rules.set(source, sent(rules.kind))));
   }
 
@@ -164,6 +179,7 @@ export class Union {
    */
   finishRestore(): void {
     this.#served = undefined;
+    this.#takeovers.finishRestore();
   }
 
   /**
@@ -244,6 +260,11 @@ export class Union {
     return [...claims, ...this.#rules.flatMap((rules) => rules.blockedOf(source)).map(hiddenRule)];
   }
 
+  /** Returns a source's policies that have taken over, and are served without their rules. */
+  closedPolicies(name: string): BlockedObject[] {
+    return this.#takeovers.blocksOf(this.#sourceNamed(name));
+  }
+
   /** Returns the sources whose {@link hidden} resources may have changed since the last call. */
   takeAffected(): ReadonlySet<string> {
     const affected = this.#affected;
@@ -260,6 +281,7 @@ export class Union {
   ): Hidden | undefined {
     const source = this.#sourceNamed(name);
     const claim = { source, resource };
+    if (isPolicy({ kind })) return this.#predictPolicy(kind, claim);
     const { refusedHosts } = pending;
     const winnerOf = refusedHosts && this.#kinds.get(SERVICE_ENTRY)!.indexRivalsOf(source)
       ? (host: string) =>
@@ -316,6 +338,16 @@ export class Union {
   /** See {@link KindUnion.takeReassigned}. */
   takeReassigned(kind: string): Iterable<string> {
     return this.#kinds.get(kind)?.takeReassigned() ?? [];
+  }
+
+  /** The version that waits to take over is always the newest, so the previous one is dropped. */
+  #predictPolicy(kind: string, claim: MergeClaim): Hidden | undefined {
+    const { source, resource: { name } } = claim;
+    const lost = this.#kinds.get(kind)!.predict(claim, {});
+    if (lost?.is === "conflict") return { ...this.#hiddenClaim(kind, lost), drops: name };
+    const denial = kind === AUTHORIZATION_POLICY && this.#takeovers.denialOf(source, name);
+    if (!denial) return undefined;
+    return { kind, name, winner: source.name, cause: closedCause(denial), drops: name };
   }
 
   /** A source that has not been set yet would rank last. */

@@ -24,7 +24,12 @@ function displacedBeside(...live: LiveObject[]): string[] {
     mayWrite: (owner, namespace) => owner !== "edge" || namespace === "shop",
   };
   const sites = { hasOffers: false, siteFacts: () => undefined, sitesOffering: () => [] };
-  const rivals = new SourceRivals({ sites, followed: sites, recorded: () => undefined });
+  const rivals = new SourceRivals({
+    sites,
+    followed: sites,
+    recorded: () => undefined,
+    mayHave: () => true,
+  });
   return names(
     rivals.settle(plan(input), { ...input, problemOf: () => undefined }, undefined).displaced,
   );

@@ -1,4 +1,5 @@
 /** Rules for object metadata: name, namespace and annotations. */
+import { DRY_RUN_KEY } from "../../../base/model/resource.ts";
 import {
   isKubernetesLabel,
   isKubernetesSubdomain,
@@ -7,8 +8,6 @@ import {
   suggestName,
 } from "./names.ts";
 import type { Rule } from "./rule.ts";
-
-const DRY_RUN = "istio.io/dry-run";
 
 /** Annotations that Istio sets on objects it generates and rejects on all others. */
 const INTERNAL_ANNOTATIONS = [
@@ -22,10 +21,10 @@ const dryRun: Rule<unknown> = {
   severity: "error",
   of: "metadata",
   check: ({ metadata: { annotations } }, report) => {
-    if (!Object.hasOwn(annotations, DRY_RUN)) return;
+    if (!Object.hasOwn(annotations, DRY_RUN_KEY)) return;
     report({
-      path: ["annotations", DRY_RUN],
-      message: `annotation ${DRY_RUN} is not supported on this kind`,
+      path: ["annotations", DRY_RUN_KEY],
+      message: `annotation ${DRY_RUN_KEY} is not supported on this kind`,
       hint: "only AuthorizationPolicy supports it; remove it",
     });
   },

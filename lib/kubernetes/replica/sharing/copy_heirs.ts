@@ -3,7 +3,6 @@
  * such a site (the "heir") in place of being deleted. This chooses the heir.
  */
 import type { SiteName } from "../../../sources/hosts/offer.ts";
-import { keyOf } from "../../../base/model/blocks.ts";
 import { namespaceOf } from "../../../base/model/resource.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
 import { type Departure, rulesInHandover } from "../../sink/plan/departure.ts";
@@ -25,10 +24,11 @@ import { isShareable, sharedIdOf } from "./definition.ts";
 import { hostsOfRule } from "./handover.ts";
 import { entriesWithHosts, workloadsOf } from "./members.ts";
 import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
+import { handOverPolicy, type PolicyHeirInput } from "./policy_handover.ts";
 import { mayHaveRule, type Offering, type Outlook } from "./rule_rights.ts";
 
-export interface HeirInput extends Pick<PlanInput, "mayWrite">, Omit<Outlook, "deleted"> {
-  readonly sites: OtherSites;
+export interface HeirInput
+  extends Pick<PlanInput, "mayWrite">, Omit<Outlook, "deleted">, PolicyHeirInput {
   /** The hosts that the owner's remaining entries have. */
   readonly keptHosts: ReadonlySet<string>;
 }
@@ -45,7 +45,11 @@ export function findCopyHeirs(
   const deleted = new Set(leaving);
   const nextOwnerOf = (host: string) => waitingSites([waitMark(host)], input.sites)[0];
   const outlook = { ...input, deleted, nextOwnerOf };
-  const sent = leaving.filter((live) => parentOf(live) === undefined)
+  for (const live of leaving.filter(isPolicy)) {
+    const departure = handOverPolicy(live, input);
+    if (departure !== undefined) departures.set(live, departure);
+  }
+  const sent = leaving.filter((live) => parentOf(live) === undefined && !isPolicy(live))
     .sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind));
   const pass = (live: LiveObject, successor: SiteName | undefined): void => {
     if (successor === undefined) return;
@@ -121,16 +125,10 @@ function heirOfEntry(entry: LiveObject, input: HeirInput): SiteName | undefined 
   return holders.find((site) => input.sites.siteFacts(site)!.isConnected) ?? holders[0];
 }
 
-/**
- * Returns the other sites that have an object, in the order in which they first connected. For a
- * security policy, the connected sites that have lost its name follow. Such a site replaces it in one
- * write, so that no moment without either policy opens access.
- */
+/** Returns the other sites that have an object, in the order in which they first connected. */
 function holdersOf(live: LiveObject, { objects, sites, mayWrite }: HeirInput): SiteName[] {
-  const identical = marksOfHolders(live, objects).flatMap((mark) => [...sites.sitesOffering(mark)])
-    .sort((a, b) => compareSites(a, b, sites));
-  const waiting = isPolicy(live) ? waitingSites([waitMark(keyOf(live))], sites) : [];
-  return [...identical, ...waiting]
+  return marksOfHolders(live, objects).flatMap((mark) => [...sites.sitesOffering(mark)])
+    .sort((a, b) => compareSites(a, b, sites))
     .filter((site) => ownerLabel(site) !== live.owner)
     .filter((site) => mayWrite?.(site, namespaceOf(live.name)) !== false);
 }

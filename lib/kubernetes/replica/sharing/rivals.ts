@@ -6,6 +6,7 @@
  * - One whose DestinationRule has lost its name has no route to a subset that the winner lacks.
  * - An object stays in the cluster while another source has an identical one.
  * - A rule keeps the TLS of an entry that passes to another source.
+ * - A security policy passes to a source that has another of its name (`waiting_policies.ts`).
  * - A free name or host goes to the source that is next in line.
  * - The source's Lease tells the others what they need to know for this, also while it is offline.
  */
@@ -27,17 +28,17 @@ import {
 } from "../../sink/live/objects.ts";
 import type { ClusterPlan, PlanInput, RefusedWrite } from "../../sink/plan/plan.ts";
 import type { Rivals, SitePlan } from "../../sink/plan/site_planner.ts";
-import { writeStep } from "../../sink/plan/step.ts";
+import { deleteStep, writeStep } from "../../sink/plan/step.ts";
 import type { ShapeInput } from "../../sink/workloads/changes.ts";
 import { WorkloadGenerator } from "../../sink/workloads/generate.ts";
 import { LabelUsers } from "../../sink/workloads/label_users.ts";
 import { isPolicy } from "../../../core/safety/dependence.ts";
 import { canonicalHost } from "../../../sources/grants/hosts.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { hostMark, waitMark } from "../lease_offers.ts";
+import { hostMark } from "../lease_offers.ts";
 import { rulesOfAbsentMembers } from "./absent_members.ts";
 import { claimMarksOf, markOfLive, marksOfGenerated, marksOfSent } from "./copies.ts";
-import { findCopyHeirs, offeringOf } from "./copy_heirs.ts";
+import { findCopyHeirs, type HeirInput, offeringOf } from "./copy_heirs.ts";
 import { hostsOfRule } from "./handover.ts";
 import { findInheritedTls } from "./inherited_tls.ts";
 import { findBrokenRoutes, foreignObject, isWrittenRule } from "./lost_objects.ts";
@@ -46,17 +47,20 @@ import { findRulesInStages, stageMarksOf } from "./owner_stages.ts";
 import { mayHaveRule, type Outlook } from "./rule_rights.ts";
 import { planRules, type RulePlan } from "./site_rules.ts";
 import { type Contenders, settleSuccession } from "./succession.ts";
+import { withWaitingPolicies } from "./waiting_policies.ts";
+
+type RivalsOptions = Contenders & Required<Pick<HeirInput, "mayHave">>;
 
 export class SourceRivals implements Rivals {
-  readonly #options: Contenders;
+  readonly #options: RivalsOptions;
   readonly #generator = new WorkloadGenerator();
 
-  constructor(options: Contenders) {
+  constructor(options: RivalsOptions) {
     this.#options = options;
   }
 
   knownCopies(input: PlanInput): OwnerHistory["isKnownCopy"] {
-    const recorded = this.#options.recorded();
+    const recorded = this.#options.recorded()?.marks;
     if (!recorded?.size) return undefined;
     const isCopy = this.#copyTest(input);
     return (resource, live) =>
@@ -113,12 +117,13 @@ export class SourceRivals implements Rivals {
     const displaced = [...new Set([...plan.displaced, ...routes.keys(), ...ofAbsent])];
 
     // 3. Whatever would be deleted passes to a source that has it too.
-    const leaving = [...new Set([...plan.orphans, ...evictedBy.keys(), ...ofAbsent])]
+    const evicted = [...evictedBy.keys(), ...ofAbsent, ...plan.displaced.filter(isPolicy)];
+    const leaving = [...new Set([...plan.orphans, ...evicted])]
       .filter((live) => !plan.departures?.has(live));
     const departures = new Map([...plan.departures ?? [], ...this.#heirsOf(leaving, plan, input)]);
     for (const live of departures.keys()) evictedBy.delete(live);
     const writes = plan.writes.filter(({ live }) => !live || !routes.has(live));
-    return {
+    const settled = {
       ...plan,
       writes,
       waits: findInheritedTls({ writes, departures }, input, this.#options.followed),
@@ -128,6 +133,7 @@ export class SourceRivals implements Rivals {
       evictedBy,
       inOwnerStages: site && findRulesInStages(plan, input, this.#options.followed),
     };
+    return withWaitingPolicies(settled, input, this.#options.recorded()?.policies ?? []);
   }
 
   #withoutCopies<Input extends PlanInput>(input: Input): Input {
@@ -179,7 +185,7 @@ export class SourceRivals implements Rivals {
   ): ClusterPlan {
     let recorded: ReadonlySet<string> | undefined;
     const withCopy = (write: RefusedWrite): RefusedWrite => {
-      if (write.kind === SERVICE_ENTRY) return write;
+      if (write.kind === SERVICE_ENTRY || isPolicy(write)) return write;
       const live = foreignObject(write, input);
       if (live === undefined) return write;
       const hosts = RULE_KINDS.includes(live.kind) ? hostsOfRule(live) : [];
@@ -188,7 +194,7 @@ export class SourceRivals implements Rivals {
       if (hosts.some((host) => lostHosts.has(canonicalHost(host, input.clusterDomain)))) {
         return write;
       }
-      recorded ??= this.#options.recorded();
+      recorded ??= this.#options.recorded()?.marks;
       return recorded?.has(markOfLive(live, input.objects)) ? { ...write, live } : write;
     };
     return { ...plan, refused: plan.refused.map(withCopy) };
@@ -233,7 +239,7 @@ export class SourceRivals implements Rivals {
     { hosts: keptHosts, writes }: ClusterPlan,
     { objects, mayWrite, problemOf }: ShapeInput,
   ): Map<LiveObject, Departure> {
-    const { sites } = this.#options;
+    const { sites, mayHave } = this.#options;
     if (leaving.length === 0 || !sites.hasOffers) return new Map();
     // After a failed write, the other sources' copies are still identical to what is served.
     const expected = writes.filter((write) => problemOf(writeStep(write, false)) === undefined);
@@ -241,6 +247,9 @@ export class SourceRivals implements Rivals {
       objects,
       sites,
       mayWrite,
+      mayHave,
+      // If the cluster refuses the heir's rules, the policy must still lose this source's.
+      mayOpen: (policy) => problemOf(deleteStep(policy)) === undefined,
       keptHosts,
       updates: updatesOf(expected),
     });
@@ -292,7 +301,9 @@ function withRules(
 
 /** Yields the hashes for the source's Lease: of its identical objects, then of what it has lost. */
 function* offersOf(plan: ClusterPlan, input: PlanInput): Generator<string, void> {
-  const { copies, refused } = plan;
+  // `waiting_policies.ts` adds the hashes of policies.
+  const copies = plan.copies.filter((one) => !isPolicy(one));
+  const refused = plan.refused.filter((one) => !isPolicy(one));
   const label = ownerLabel(input.owner);
   const keepsCopy = ({ live }: RefusedWrite): boolean => live !== undefined && live.owner !== label;
   // A rule waits for a blocked edit that adds its host, so it must not pass to this source before.
@@ -308,7 +319,6 @@ function* offersOf(plan: ClusterPlan, input: PlanInput): Generator<string, void>
     // The planned form of a shared entry has no endpoints, so it would equal every other site's.
     yield* marksOfSent(input.desired.get(kind)?.get(name) ?? resource);
     yield* claimMarksOf({ kind, name, hosts: summarizeDesired(resource).hosts });
-    if (isPolicy({ kind, name })) yield waitMark(keyOf({ kind, name }));
   }
   for (const write of refused.filter(isUnserved)) yield* claimedHostsOf(write, plan).map(hostMark);
 }

@@ -19,7 +19,7 @@ import { writeStep } from "../../sink/plan/step.ts";
 import { existingWorkloads, type ShapeInput } from "../../sink/workloads/changes.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { referencesOfResource } from "../../../core/safety/references.ts";
-import { waitMark } from "../lease_offers.ts";
+import { type Offers, waitMark } from "../lease_offers.ts";
 import { awaitsEarlierSite } from "./findings.ts";
 import { compareSites, type OtherSites, waitingSites } from "./other_sites.ts";
 
@@ -34,8 +34,8 @@ export interface Contenders {
   readonly sites: OtherSites & { readonly hasOffers: boolean };
   /** Like `sites`, but the plan is repeated when facts that it has read change. */
   readonly followed: OtherSites;
-  /** Returns the marks that the source's own Lease has now. */
-  readonly recorded: () => ReadonlySet<string> | undefined;
+  /** Returns what the source's own Lease has now. */
+  readonly recorded: () => Offers | undefined;
 }
 
 export function settleSuccession(
@@ -48,7 +48,7 @@ export function settleSuccession(
   const marks = lost.flatMap((write) => keysOf(write, input).taken).map(waitMark);
   if (!sites.hasOffers) return { plan, marks };
 
-  const recorded = contenders.recorded();
+  const recorded = contenders.recorded()?.marks;
   const yielding = new Map<Write, SinkProblem>();
   let serving: ReadonlyMap<string, unknown> | undefined;
   for (const write of plan.writes.filter(({ kind }) => kind === SERVICE_ENTRY)) {

@@ -62,6 +62,8 @@ const PHASES = [
   "passLostRules",
   "deleteWorkloads",
   ...POLICY_PHASES.slice(POLICY_PHASES.indexOf("endAllowances")),
+  // If the policy's next owner still saw its copy of a DENY policy, it would admit its callers.
+  "passClosedPolicies",
 ] as const;
 
 export function firstPhase<Step extends PhasedStep>(steps: readonly Step[]): Step[] {
@@ -137,6 +139,7 @@ function phaseOf(step: PhasedStep): typeof PHASES[number] {
   if (isDryRun) return "dryRuns";
   if (step.departure && !step.departure.copy && RULE_KINDS.includes(kind)) return "finishHandovers";
   if (step.departure?.awaitsDeletions) return "passLostRules";
+  if (step.departure?.awaitsDenials) return "passClosedPolicies";
   if (step.departure?.copy && kind === SERVICE_ENTRY) return "passEntries";
   if (kind === AUTHORIZATION_POLICY) return policyPhaseOf(step);
   if (verb === "delete" && kind === ROUTE_KIND) return "deleteRoutes";

@@ -4,12 +4,14 @@
  */
 import { type BlockedObject, keyOf, type ObjectName } from "../../../base/model/blocks.ts";
 import { RULE_KINDS } from "../../../base/model/shared_hosts.ts";
+import { withClosedNote } from "../../../core/safety/closed_policies.ts";
 import type { Dependences } from "../../../core/safety/dependence.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import { dependencesAmong, type Kept, resolve } from "../../../core/safety/resolve/resolve.ts";
 import { findTlsHolds } from "../../../core/safety/resolve/tls_holds.ts";
 import { findTlsWaits, type TlsWait } from "../../../core/safety/resolve/tls_waits.ts";
 import { withReferences } from "../live/cluster_change.ts";
+import { VERSION_KEY } from "../live/objects.ts";
 import { ClusterDestination, type PlannedChange } from "./cluster_destination.ts";
 import { removalDeferred, type SinkProblem } from "../findings.ts";
 import { positionOf } from "./phases.ts";
@@ -199,7 +201,8 @@ function report(
   for (const change of waiting) {
     const { kind, name, resource } = change;
     const cause = apartFromHold?.get(change) ?? kept.get(change)!.cause;
-    blocked.push({ kind, name, ...cause });
+    const served = change.live?.annotations[VERSION_KEY];
+    blocked.push({ kind, name, ...withClosedNote(cause, change, served) });
     const needsFix = cause.code !== "slow" && cause.code !== "deferred";
     if (!resource && change.step && !change.cause && needsFix) deferred.push(change);
   }

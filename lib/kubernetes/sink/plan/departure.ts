@@ -5,7 +5,7 @@
  */
 import { cachedByIdentity } from "../../../base/util/cached_by_identity.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
-import { type LiveObject, OWNER_KEY, ownerLabel } from "../live/objects.ts";
+import { type LiveObject, OWNER_KEY, ownerLabel, VERSION_KEY } from "../live/objects.ts";
 
 /**
  * The annotation of an entry that has passed to another site. It lists the rules that pass with the
@@ -25,6 +25,10 @@ export interface Departure {
   readonly copy?: { readonly spec?: object };
   /** Whether the successor may have the object only once the site's other objects are deleted. */
   readonly awaitsDeletions?: boolean;
+  /** Whether the successor may have a policy only once the site has edited its DENY policies. */
+  readonly awaitsDenials?: boolean;
+  /** Whether the object differs from the successor's version, which must still be written. */
+  readonly dropsVersion?: boolean;
 }
 
 type RuleReference = Pick<LiveObject, "kind" | "name" | "uid">;
@@ -36,13 +40,13 @@ export interface HandoverPatch {
 
 /** Returns the merge patch that passes one object of a departure to the successor. */
 export function handoverPatch(live: LiveObject, departure: Departure): HandoverPatch {
-  const { successor, handedOver, copy } = departure;
+  const { successor, handedOver, copy, dropsVersion } = departure;
   const rules = handedOver.slice(1).map(({ kind, name, uid }) => `${kind} ${name} ${uid}`);
   // In a merge patch, null removes the list of an earlier handover.
   const list = live.kind === SERVICE_ENTRY && { [HANDOVER_KEY]: rules.join() || null };
   const metadata = {
     labels: { [OWNER_KEY]: ownerLabel(successor!) },
-    annotations: { [OWNER_KEY]: successor, ...list },
+    annotations: { [OWNER_KEY]: successor, ...list, ...(dropsVersion && { [VERSION_KEY]: null }) },
   };
   return { metadata, ...copy };
 }

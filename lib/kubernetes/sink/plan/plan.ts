@@ -3,7 +3,7 @@
  * objects to write, to delete and to refuse. Does no I/O.
  */
 import { withEitherExport } from "../../../core/snapshot/default_export.ts";
-import { namespaceOf, type Resource } from "../../../base/model/resource.ts";
+import { DRY_RUN_KEY, namespaceOf, type Resource } from "../../../base/model/resource.ts";
 import { clusterShareOf } from "../../../base/model/cluster_move.ts";
 import { type Scope, SERVICE } from "../../api/resources.ts";
 import {
@@ -42,6 +42,7 @@ import { type BlockCause, keyOf, type ObjectName } from "../../../base/model/blo
 import type { RefusedObject } from "../../../sources/ingest/received.ts";
 import { SERVICE_ENTRY } from "../../../core/snapshot/instances.ts";
 import type { Collections } from "../../../core/snapshot/collection.ts";
+import type { Policy } from "../../../core/safety/closed_policies.ts";
 import { ROUTE } from "../../../core/safety/stages/objects.ts";
 import { onlySwitches } from "../../../core/safety/switch_weights.ts";
 
@@ -51,6 +52,8 @@ export interface Write {
   readonly name: string;
   readonly resource: Resource;
   readonly live: LiveObject | undefined;
+  /** See `ObjectChange.isTakeover`. */
+  readonly isTakeover?: boolean;
 }
 
 /**
@@ -80,6 +83,8 @@ export interface ClusterPlan {
    * On a replica, the hashes that the owner's Lease is to show other sites, most important first.
    */
   readonly offers?: ReadonlySet<string>;
+  /** On a replica, the security policies that the owner's Lease is to keep until they take over. */
+  readonly policies?: readonly Policy[];
   /** On a replica, whether a write waits for a source whose Lease may expire without an event. */
   readonly awaitsOtherSites?: boolean;
   /** On a replica, the keys of the refused rules that equal the goal of their owner's stages. */
@@ -224,7 +229,14 @@ function conflictOverName(resource: Resource, live: LiveObject, owner: string): 
 /** Whether another source has written the same object, as sites with one file do. */
 function isServedByOther({ live, resource }: Write, label: string): boolean {
   if (live?.owner === undefined || live.owner === label || isGone(live)) return false;
-  return hasSpecOf(resource, live) && oneSiteKeyBetween(resource, live) === undefined;
+  return isCopyOf(resource, live);
+}
+
+/** Whether another source's object has the same effect as a resource. */
+export function isCopyOf(resource: Resource, live: LiveObject): boolean {
+  const { annotations } = summarizeDesired(resource);
+  return hasSpecOf(resource, live) && oneSiteKeyBetween(resource, live) === undefined &&
+    annotations[DRY_RUN_KEY] === live.annotations[DRY_RUN_KEY];
 }
 
 export function hasSpecOf(resource: Resource, live: LiveObject): boolean {

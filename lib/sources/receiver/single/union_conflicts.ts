@@ -46,7 +46,12 @@ export class UnionConflicts {
     const { merge, sources, delayers, ranges } = this.#options;
     const delayed = delayers.flatMap((one) => one.blocksOf(source));
     return {
-      undelivered: [...merge.threatenedRulesOf(source), ...this.#inCluster.of(source), ...delayed],
+      undelivered: [
+        ...merge.threatenedRulesOf(source),
+        ...merge.closedPoliciesOf(source),
+        ...this.#inCluster.of(source),
+        ...delayed,
+      ],
       notes: merge.notesOf(source),
       lost: Array.from(merge.hidden(source), conflictBlock),
       othersFor: (kind, host) => merge.othersFor(source, kind, host),

@@ -1,4 +1,5 @@
 /** Top-level AuthorizationPolicy rules, including those that depend on the action. */
+import { DRY_RUN_KEY } from "../../../../base/model/resource.ts";
 import type { AuthorizationPolicy, Rule as PolicyRule } from "../../../../base/wire/istio.ts";
 import { CONDITION_RULES } from "./authorization_condition_rules.ts";
 import { OPERATION_RULES } from "./authorization_operation_rules.ts";
@@ -7,8 +8,6 @@ import { METADATA_RULES } from "../metadata_rules.ts";
 import { quote } from "../names.ts";
 import type { Report, Rule } from "../rule.ts";
 import { TARGET_RULES } from "../target_rules.ts";
-
-const DRY_RUN = "istio.io/dry-run";
 
 /** The strings that Go's `strconv.ParseBool` accepts. */
 const GO_BOOLEAN = /^(?:1|t|T|TRUE|true|True|0|f|F|FALSE|false|False)$/;
@@ -50,9 +49,9 @@ const dryRun: Rule<AuthorizationPolicy> = {
   severity: "error",
   of: "metadata",
   check: ({ metadata: { annotations }, spec }, report) => {
-    if (!Object.hasOwn(annotations, DRY_RUN)) return;
-    const path = ["annotations", DRY_RUN];
-    const value = annotations[DRY_RUN]!;
+    if (!Object.hasOwn(annotations, DRY_RUN_KEY)) return;
+    const path = ["annotations", DRY_RUN_KEY];
+    const value = annotations[DRY_RUN_KEY]!;
     if (spec.action !== "ALLOW" && spec.action !== "DENY") {
       report({
         path,
